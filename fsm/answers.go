@@ -55,6 +55,8 @@ var machineAnswers = query.Table(
 			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
 				h.Quote, h.HasPerson = &quote, m.findPerson(q.Hold) != 0
 			}
+		} else if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
+			h.Payment = string(m.state.payments.At(slot).ref())
 		}
 		return query.HoldAnswer{Hold: h}, nil
 	}),

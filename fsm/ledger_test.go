@@ -374,7 +374,7 @@ func TestTicketStatusAndVersion(t *testing.T) {
 		}
 		equal(t, "tickets "+when, strings.Join(got, ", "), text)
 	}
-	want("before the capture", "unpaid v0, unpaid v0")
+	want("before the capture", "valid v0, valid v0")
 	s.finishEffects()
 	want("after the capture", "valid v0, valid v0")
 	s.must(

@@ -7,7 +7,7 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 //
 // The states of an order:
 //
-//	capturing  the card is authorised, and is about to be charged
+//	capturing  the tickets are valid; the card is authorised, and is charged when the provider's rate limit has room
 //	paid       the tickets are valid; an order starts here if it costs nothing, is invoiced, or was charged at once
 //	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again

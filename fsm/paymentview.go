@@ -67,6 +67,15 @@ func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 	})
 }
 
+// DueMessages is like DueEffects for one kind of message, EffectReceipt or EffectNotify. Its cost does not depend on
+// how many captures or other effects are waiting.
+func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
+	m.dueEffects.From(effectPriority(&effectRecord{Kind: kind}).Class, func(slot uint32) bool {
+		max--
+		return max >= 0 && m.state.effects.At(slot).Kind == kind && visit(m.state.effectView(slot))
+	})
+}
+
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.
 func (m *Machine) Effects(from holdfast.EffectID, max int) (views []holdfast.Effect) {
 	return m.state.effectsFrom(from, max)

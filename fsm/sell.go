@@ -148,6 +148,7 @@ func (m *Machine) attachPaymentToOrder(order, payment uint32) {
 		m.state.orders.Edit(order).State = holdfast.OrderCapturing
 		m.enqueueEffect(payment, holdfast.EffectCapture, false)
 	}
+	m.notify(order, holdfast.NotificationPaid)
 	m.requireBalance(payment)
 }
 
@@ -157,9 +158,7 @@ func (m *Machine) markPaid(order uint32) {
 	o.State = holdfast.OrderPaid
 	if m.unrefundedUnits(o) == 0 {
 		o.State = holdfast.OrderRefunded
-		return
 	}
-	m.notify(order, holdfast.NotificationPaid)
 }
 
 // sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, paid by invoice,

@@ -259,6 +259,7 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 // ends their shopping session. If the seats were offered to the buyer from the waitlist, that offer ends in both cases.
 func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
 	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
+	e.queue.admission.totals.Payments += uint64(h.Attempt)
 	e.queue.admission.conversionRate.add(0, 1)
 	switch state, _ := b.queueState(); {
 	case state == holdfast.EntryOffered && isOffer(h.ID):
@@ -283,7 +284,7 @@ func (m *Machine) expireSession(e *event, slot uint32) {
 // finishQueueEntry marks a buyer's queue entry as finished, after they have bought the seats of hold h.
 func (m *Machine) finishQueueEntry(h *holdRecord) {
 	e := m.state.events[h.Event]
-	e.queue.admission.totals.Sold++
+	e.queue.admission.totals.Payments += uint64(max(h.Attempt, 1))
 	e.queue.admission.conversionRate.add(1, 1)
 	e.queue.admission.ticketsPerOrder.add(e.ticketCount(h), 1)
 	if state, _ := m.queueStateOf(h.Buyer); state == holdfast.EntryAdmitted {

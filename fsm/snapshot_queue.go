@@ -130,7 +130,7 @@ func (a *admissionState) write(f *frame.Writer) {
 		f.U32(v)
 	}
 	t := &a.totals
-	for _, v := range []uint64{t.Arrived, t.Sold} {
+	for _, v := range []uint64{t.Arrived, t.Payments} {
 		f.U64(v)
 	}
 	f.U8(uint8(len(a.calledGroups)))
@@ -252,7 +252,7 @@ func (a *admissionState) read(f *frame.Reader) {
 		f.U32(),
 	), f.U32()
 	t := &a.totals
-	for _, v := range []*uint64{&t.Arrived, &t.Sold} {
+	for _, v := range []*uint64{&t.Arrived, &t.Payments} {
 		*v = f.U64()
 	}
 	n := int(f.U8())

@@ -338,7 +338,9 @@ type admissionState struct {
 // QueueTotals holds a waiting room's cumulative counters. The leader computes rates from how fast they grow.
 type QueueTotals struct {
 	Arrived uint64 // sessions started
-	Sold    uint64 // visitors who completed a purchase
+	// Payments counts the payments that visitors began, each when its hold was sold or ended. An order that needed no
+	// payment counts as one.
+	Payments uint64
 }
 
 // calledGroup is a range of queue positions whose visitors were all invited into the shop at the same time. The range

@@ -142,7 +142,7 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 		return holdfast.TicketEventCancelled
 	case s.isDisputed(o):
 		return holdfast.TicketDisputed
-	case o.State != holdfast.OrderPaid:
+	case o.State != holdfast.OrderPaid && o.State != holdfast.OrderCapturing:
 		return holdfast.TicketUnpaid
 	}
 	return holdfast.TicketValid

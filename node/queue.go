@@ -121,7 +121,7 @@ func (g *group) advanceQueue(
 		CalledTotal:    uint64(queue.CalledUpTo),
 		CalledRecently: int(e.CalledRecently),
 		ArrivedTotal:   e.Totals.Arrived,
-		SoldTotal:      e.Totals.Sold,
+		PaymentsTotal:  e.Totals.Payments,
 		Sessions:       int(queue.Sessions),
 		Browsing:       int(queue.Browsing),
 	}

@@ -224,16 +224,17 @@ func (r *reading) leaseEffects(c *query.Call, q query.LeaseRequest) (query.Lease
 // grantPermits gives a frontend a share of the payment provider's rate limit.
 func (r *reading) grantPermits(_ *query.Call, q query.GrantRequest) (query.Grant, error) {
 	request := outbox.PermitRequest{
-		Account:     q.Account,
-		RateLimited: q.RateLimited,
+		Account:  q.Account,
+		Exceeded: payment.Exceeded(q.Exceeded),
 		Limits: payment.RateLimits{
 			ReadsPerSecond:  q.ReadsPerSecond,
 			WritesPerSecond: q.WritesPerSecond,
-			Burst:           q.Burst,
+			TotalPerSecond:  q.TotalPerSecond,
 		},
 	}
 	copy(request.Want[:], q.Want)
 	copy(request.Unused[:], q.Unused)
 	g, err := r.node.GrantPermits(request)
-	return query.Grant{Permits: g.Permits[:], ValidFor: g.ValidFor, RetryAfter: g.RetryAfter}, err
+	return query.Grant{Permits: g.Permits[:], ValidFor: g.ValidFor, RetryAfter: g.RetryAfter,
+		PaymentsPerMinute: uint32(60 * g.PaymentsPerSecond)}, err
 }

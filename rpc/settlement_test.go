@@ -185,7 +185,7 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
 			g, err := plumbing.Of(c).
-				RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Burst: time.Second, Want: acts[:]})
+				RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Want: acts[:]})
 			must(t, err)
 			return g
 		}

@@ -67,7 +67,7 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 		fmt.Sprintf("host: %s\nport: %d\ntls: none\nfrom: shop@example.org", s.mails.Host, s.mails.Port))
 	s.must("event", "apply", "-f", event)
 	s.must("event", "open", "gig")
-	bank := localcluster.SandboxConfig(1, 1000)
+	bank := localcluster.SandboxConfig(1, 0)
 	for _, change := range changes {
 		change(&bank)
 	}

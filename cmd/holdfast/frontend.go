@@ -452,7 +452,7 @@ func (f *frontendFlags) startWorker(
 			Client:         c,
 			Provider:       p,
 			Name:           f.Name,
-			RateLimits:     f.provider.Limits(),
+			RateLimits:     f.provider.Limits(p),
 			Handlers:       handlers,
 			Logger:         f.Logger,
 			ReconcileEvery: f.reconcileEvery,

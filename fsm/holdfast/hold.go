@@ -25,6 +25,8 @@ type Hold struct {
 	Deadline  Clock
 	Remaining time.Duration
 	Attempt   Attempt // number of the latest payment attempt, or 0 if there has been none
+	// Payment is the provider's id of that attempt's payment, if the shard knows it. Only GetHold sets it.
+	Payment string `cbor:",omitzero"`
 	// Quote is the hold's price without a promotion code. HasPerson is true if the buyer's personal data is stored.
 	// Only GetHold sets these two fields, and only for an open hold of an event with payment settings.
 	Quote     *Quote

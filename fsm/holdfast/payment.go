@@ -99,7 +99,7 @@ type OrderState uint8
 
 // The states of an order. The numbers are stored in snapshots and sent on the wire.
 const (
-	OrderCapturing OrderState = 1 // sold; the payment is authorised and its capture pending
+	OrderCapturing OrderState = 1 // the ticket is valid; the payment is authorised and its capture pending
 	OrderPaid      OrderState = 2 // the ticket is valid; free and invoiced orders start here
 	OrderUnpaid    OrderState = 3 // the capture failed for good: the buyer pays again, or the seats are released
 	OrderRefunded  OrderState = 4 // no valid ticket is left: each was refunded, is being refunded, or was charged back
@@ -212,7 +212,7 @@ func (k LineItemKind) String() string {
 type NotificationReason uint8
 
 const (
-	NotificationPaid      NotificationReason = 1 // the order is paid and its tickets are valid
+	NotificationPaid      NotificationReason = 1 // the payment is authorised or made, and the tickets are valid
 	NotificationRefunded  NotificationReason = 2 // a refund was completed
 	NotificationUnpaid    NotificationReason = 3 // the capture failed; the buyer has to pay again
 	NotificationCancelled NotificationReason = 4 // never paid; the seats were released

@@ -60,7 +60,7 @@ type TicketStatus uint8
 // The statuses of a ticket. The numbers are sent on the wire.
 const (
 	TicketValid          TicketStatus = 1
-	TicketUnpaid         TicketStatus = 2 // the capture is pending or has failed, or the order was never paid
+	TicketUnpaid         TicketStatus = 2 // the capture has failed, or the order was never paid
 	TicketDisputed       TicketStatus = 3 // the buyer's bank disputes the payment, or has taken it back
 	TicketRefunded       TicketStatus = 4
 	TicketEventCancelled TicketStatus = 5

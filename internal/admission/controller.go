@@ -14,7 +14,7 @@ type Inputs struct {
 	CalledTotal    uint64 // visitors called since the queue opened
 	CalledRecently int    // the part of CalledTotal that has not arrived, but was called only seconds ago
 	ArrivedTotal   uint64 // sessions opened since the queue opened
-	SoldTotal      uint64 // sessions that ended with an order
+	PaymentsTotal  uint64 // payments that sessions began, counted when their holds were sold or ended
 	Sessions       int    // open sessions
 	Browsing       int    // open sessions that have no hold yet
 
@@ -37,7 +37,7 @@ const (
 	throughputSeconds = 1.5 // smoothing of the throughput
 	floorFallSeconds  = 2.
 	floorRiseSeconds  = 40.
-	estimateSeconds   = 90. // smoothing of the shares of visitors who arrive and who buy
+	estimateSeconds   = 90. // smoothing of the shares of visitors who arrive and who pay
 	stepSecondsMax    = 2.  // cap on the elapsed time of one step
 )
 
@@ -56,7 +56,7 @@ type Controller struct {
 	carry      float64 // what the last step left over when it rounded down to whole visitors
 
 	holds, checkouts recentLatencies
-	showUp, buy      share // of called visitors who arrive; of ended sessions that bought
+	showUp, pay      share // called visitors who arrive; payments begun for each ended session
 	last             Inputs
 }
 
@@ -72,8 +72,8 @@ func Resume(in Inputs, from Handover) *Controller {
 	c := &Controller{
 		floor:  initialRate,
 		holds:  recentLatencies{from.HoldLatency, from.HoldLatency, from.HoldLatency},
-		showUp: share{prior: 0.9, priorWeight: 20},
-		buy:    share{prior: 0.8, priorWeight: 100},
+		showUp: share{prior: 0.9, priorWeight: 20, max: 1},
+		pay:    share{prior: 0.8, priorWeight: 100, max: 2},
 		last:   in,
 	}
 	if from.Rate > 0 {
@@ -83,7 +83,7 @@ func Resume(in Inputs, from Handover) *Controller {
 	const resumeWeight = 500
 	scale := min(1, resumeWeight/max(in.due(), 1))
 	c.showUp.add(scale*float64(in.ArrivedTotal), scale*in.due(), 0)
-	c.buy.add(scale*float64(in.SoldTotal), scale*in.ended(), 0)
+	c.pay.add(scale*float64(in.PaymentsTotal), scale*in.ended(), 0)
 	return c
 }
 
@@ -109,7 +109,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 		c.throughput += (served - c.throughput) * (1 - math.Exp(-dt/throughputSeconds))
 	}
 	c.showUp.add(float64(in.ArrivedTotal)-float64(c.last.ArrivedTotal), in.due()-c.last.due(), dt)
-	c.buy.add(float64(in.SoldTotal)-float64(c.last.SoldTotal), in.ended()-c.last.ended(), dt)
+	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(), dt)
 	c.last, c.HoldLatency = in, c.holds.median(in.HoldLatency)
 
 	g := gain(c.HoldLatency, c.checkouts.median(in.CheckoutLatency), in.FastestHold)
@@ -125,7 +125,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	if g > rampUpGain {
 		limitedBy = holdfast.LimitedByRampUp
 	}
-	if allowed := in.OrdersPerSecondMax / c.buy.value(); allowed > 0 && allowed < rate {
+	if allowed := in.OrdersPerSecondMax / c.pay.value(); allowed > 0 && allowed < rate {
 		rate, limitedBy = allowed, holdfast.LimitedByProvider
 	}
 	whole, rest := math.Modf(c.carry + rate/c.showUp.value())
@@ -163,14 +163,14 @@ func (r *recentLatencies) median(report time.Duration) time.Duration {
 
 // A share estimates part/whole from observations that lose weight with age. The prior counts as priorWeight
 // observations, so that the first few visitors do not distort it.
-type share struct{ part, whole, prior, priorWeight float64 }
+type share struct{ part, whole, prior, priorWeight, max float64 }
 
 func (s *share) add(part, whole, seconds float64) {
 	keep := math.Exp(-seconds / estimateSeconds)
 	s.part, s.whole = s.part*keep+part, s.whole*keep+whole
 }
 
-// value is between 1/16 and 1.
+// value is between 1/16 and s.max.
 func (s *share) value() float64 {
-	return min(max((s.part+s.prior*s.priorWeight)/(max(s.whole, 0)+s.priorWeight), 1./16), 1)
+	return min(max((s.part+s.prior*s.priorWeight)/(max(s.whole, 0)+s.priorWeight), 1./16), s.max)
 }

@@ -25,7 +25,7 @@ func (s *shop) run(seconds int) (called int) {
 		called, s.limitedBy = s.Step(s.in, time.Second)
 		s.in.CalledTotal += uint64(called)
 		s.in.ArrivedTotal += uint64(called)
-		s.in.SoldTotal += uint64(called)
+		s.in.PaymentsTotal += uint64(called)
 	}
 	return called
 }
@@ -48,6 +48,21 @@ func TestRateFollowsLatency(t *testing.T) {
 		s := newShop(c.report)
 		if called := s.run(12); called < c.low || called > c.high || s.limitedBy != c.limitedBy {
 			t.Errorf("%s: %d calls, limited by %s; want %+v", name, called, s.limitedBy, c)
+		}
+	}
+}
+
+// Visitors who give up while they pay, or pay twice, use the provider's limit too.
+func TestProviderLimitsPaymentsBegun(t *testing.T) {
+	for _, perSession := range []float64{0.5, 1.25} {
+		c, in, called := Resume(Inputs{}, Handover{}), Inputs{Report: Report{OrdersPerSecondMax: 25}}, 0
+		for range 120 {
+			called, _ = c.Step(in, time.Second)
+			in.CalledTotal += uint64(called)
+			in.ArrivedTotal, in.PaymentsTotal = in.CalledTotal, uint64(perSession*float64(in.CalledTotal))
+		}
+		if begun := perSession * float64(called); math.Abs(begun-25) > 1.5 {
+			t.Errorf("with %v payments for each session, %v begin in a second", perSession, begun)
 		}
 	}
 }
@@ -90,7 +105,7 @@ func FuzzStep(f *testing.F) {
 	f.Add(uint16(10), uint16(3), uint16(100), uint16(50), uint16(2000), int64(time.Second), int64(time.Second))
 	f.Fuzz(func(t *testing.T, called, browsing, sessions, arrived, sold uint16, latency, elapsed int64) {
 		c := Resume(Inputs{CalledRecently: int(sold), Sessions: int(browsing)}, Handover{})
-		in := Inputs{CalledTotal: uint64(called), ArrivedTotal: uint64(arrived), SoldTotal: uint64(sold),
+		in := Inputs{CalledTotal: uint64(called), ArrivedTotal: uint64(arrived), PaymentsTotal: uint64(sold),
 			Sessions: int(sessions), Browsing: int(browsing), Report: Report{HoldLatency: time.Duration(latency)}}
 		for range 5 {
 			count, _ := c.Step(in, time.Duration(elapsed))

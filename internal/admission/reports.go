@@ -12,7 +12,7 @@ type Report struct {
 	HoldCount, CheckoutCount     int           // number of answered requests of each kind
 	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
 	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
-	OrdersPerSecondMax           float64       // orders per second allowed by the provider's rate limit; 0: unknown
+	OrdersPerSecondMax           float64       // payments that may begin per second at the provider; 0: unknown
 }
 
 // Reports stores the latest latency report from each frontend for each event. The zero value is ready to use. It is not

@@ -213,7 +213,7 @@ func (r *run) inputs() admission.Inputs {
 		CalledTotal:    r.calledTotal,
 		CalledRecently: r.calledRecently(),
 		ArrivedTotal:   r.arrivedTotal,
-		SoldTotal:      r.soldTotal,
+		PaymentsTotal:  r.soldTotal,
 		Sessions:       r.active,
 		Browsing:       r.browsing,
 		Report: admission.Report{

@@ -114,14 +114,20 @@ func (q *PriorityQueue) join(before, after uint32) uint32 {
 }
 
 // All yields the slots in order until yield returns false.
-func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, yield) }
+func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, 0, yield) }
 
-func (q *PriorityQueue) walk(tree uint32, yield func(uint32) bool) bool {
+// From is like All, but skips the items whose class is below the given one, without visiting them.
+func (q *PriorityQueue) From(class uint8, yield func(slot uint32) bool) { q.walk(q.root, class, yield) }
+
+func (q *PriorityQueue) walk(tree uint32, from uint8, yield func(uint32) bool) bool {
 	if tree == 0 {
 		return true
 	}
 	n := q.nodes.At(tree)
-	return q.walk(n.left, yield) && yield(tree) && q.walk(n.right, yield)
+	if n.priority.Class < from {
+		return q.walk(n.right, from, yield)
+	}
+	return q.walk(n.left, from, yield) && yield(tree) && q.walk(n.right, from, yield)
 }
 
 // Len returns the number of items in the queue.

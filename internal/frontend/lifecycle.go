@@ -154,11 +154,13 @@ func (s *Server) Open(ctx context.Context) error {
 	s.wg.Go(func() { s.signingKeys.Run(s.ctx) })
 	s.wg.Go(func() { s.beaconFetcher.Run(s.ctx) })
 	s.wg.Go(s.events.EvictIdle)
-	ordersPerSecond := 0.0
-	if s.cfg.Payments != nil {
-		ordersPerSecond = s.cfg.Payments.ProviderInfo().OrdersPerSecond
+	paymentsPerSecond := func() float64 {
+		if s.cfg.Payments == nil {
+			return 0
+		}
+		return s.cfg.Payments.ProviderInfo().PaymentsPerSecond
 	}
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, ordersPerSecond, s.gate.Observe) })
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.gate.Observe) })
 	s.wg.Go(s.runOrderSearches)
 	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {

@@ -3,6 +3,7 @@ package frontend
 import (
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -10,7 +11,7 @@ import (
 )
 
 var pageOrderStates = map[holdfast.OrderState]page.OrderState{
-	holdfast.OrderCapturing: page.OrderCapturing,
+	holdfast.OrderCapturing: page.OrderPaid, // tickets do not wait for the capture
 	holdfast.OrderPaid:      page.OrderPaid,
 	holdfast.OrderUnpaid:    page.OrderUnpaid,
 	holdfast.OrderRefunded:  page.OrderRefunded,
@@ -40,14 +41,15 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
 		}
 	}
+	if order.State == holdfast.OrderCapturing &&
+		!slices.ContainsFunc(order.Tickets, func(t holdfast.Ticket) bool { return !t.Refunded }) {
+		v.State = page.OrderRefunded // the refund follows the capture
+	}
 	if v.State == page.OrderRefunded && order.Amount.AmountMinor == 0 { // a free order has no money to refund
 		v.State = page.OrderCancelled
 	}
 	if order.Disputed {
 		v.State = page.OrderDisputed
-	}
-	if v.State == page.OrderCapturing {
-		v.Refresh = 3
 	}
 	if h, err := s.checkout.HoldOfUnpaidOrder(r.Context(), r.event, order); err == nil {
 		v.PayAgain, v.PayAgainRemainingMs = &page.Link{

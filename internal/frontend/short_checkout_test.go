@@ -117,6 +117,6 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)
 		return r.CheckoutCount == 1 && r.CheckoutLatency > 0 &&
-			math.Abs(r.OrdersPerSecondMax-80/payment.WritesPerOrder) < 0.1
+			math.Abs(r.OrdersPerSecondMax-payment.RateLimits{}.PaymentsPerSecond()) < 1
 	})
 }

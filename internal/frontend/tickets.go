@@ -143,9 +143,6 @@ func (s *Server) ticketsOf(ctx context.Context, event *view.Event, o holdfast.Or
 		t := ticketResponse{ID: o.TicketID(sold).String(), Name: ordersummary.TicketName(o.Code, sold.Number),
 			Version: sold.Version, Seat: describeSeat(event, sold), Valid: sold.Valid(),
 			Reason: invalidReasons[sold.Status], Code: codes[i]}
-		if sold.Status == holdfast.TicketUnpaid && o.State == holdfast.OrderCapturing {
-			t.Reason = locale.Message("the payment is being completed; valid in a moment")
-		}
 		if t.Valid {
 			var svg strings.Builder
 			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {

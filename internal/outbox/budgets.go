@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"cmp"
 	"maps"
 	"time"
 
@@ -26,8 +25,6 @@ const (
 	// limitsValidFor is how long a provider account's rate limits are remembered after a request last stated them. If
 	// requests state different limits, the lowest apply. An account that is idle for this long may be removed.
 	limitsValidFor = 30 * time.Second
-	// callsPerSecondDefault is the default limit on calls to the payment provider, the same as in payment.RateLimits.
-	callsPerSecondDefault = 80
 )
 
 type account struct {
@@ -39,18 +36,19 @@ type account struct {
 
 // A PermitRequest asks for permits to call a payment provider within its rate limit.
 type PermitRequest struct {
-	Account     string             // account at the provider
-	Limits      payment.RateLimits // rate limits of the account
-	Want        payment.Permits    // number of permits wanted, by class of call
-	Unused      payment.Permits    // permits from earlier grants that the caller gives back
-	RateLimited bool               // the provider has refused a call because of its rate limit
+	Account  string             // account at the provider
+	Limits   payment.RateLimits // rate limits of the account
+	Want     payment.Permits    // number of permits wanted, by class of call
+	Unused   payment.Permits    // permits from earlier grants that the caller gives back
+	Exceeded payment.Exceeded   // the limits for which the provider has refused calls
 }
 
 // PermitGrant is the answer to a PermitRequest: the calls to the payment provider that the caller may make.
 type PermitGrant struct {
-	Permits    payment.Permits
-	ValidFor   time.Duration // how long the permits are valid
-	RetryAfter time.Duration // retry delay if no permits were granted
+	Permits           payment.Permits
+	ValidFor          time.Duration // how long the permits are valid
+	RetryAfter        time.Duration // retry delay if no permits were granted
+	PaymentsPerSecond float64       // how many payments the cluster can begin per second
 }
 
 // Grant hands out permits to call the payment provider, as many of the requested ones as its rate limit allows. The
@@ -63,10 +61,9 @@ func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 	a.budget.Refill(now - a.refilledAt)
 	a.refilledAt = now
 	a.budget.GiveBack(request.Unused)
-	if request.RateLimited {
-		a.budget.ReportRateLimited()
-	}
+	a.budget.ReportRateLimited(request.Exceeded)
 	g := PermitGrant{Permits: a.budget.Grant(request.Want), ValidFor: PermitTTL}
+	g.PaymentsPerSecond = a.budget.PaymentsPerSecond()
 	if g.Permits == (payment.Permits{}) && request.Want != (payment.Permits{}) {
 		g.ValidFor, g.RetryAfter = 0, grantRetryDelay
 	}
@@ -76,13 +73,7 @@ func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 // account returns the named account's budget, creating it if necessary. It returns nil if that would exceed
 // AccountsMax.
 func (b *Budgets) account(now time.Duration, name string, limits payment.RateLimits) *account {
-	limits.ReadsPerSecond, limits.WritesPerSecond = cmp.Or(
-		limits.ReadsPerSecond,
-		callsPerSecondDefault,
-	), cmp.Or(
-		limits.WritesPerSecond,
-		callsPerSecondDefault,
-	)
+	limits = limits.WithDefaults()
 	a := b.accounts[name]
 	if a == nil && len(b.accounts) >= AccountsMax {
 		maps.DeleteFunc(b.accounts, func(_ string, old *account) bool { return now-old.refilledAt > limitsValidFor })
@@ -90,18 +81,13 @@ func (b *Budgets) account(now time.Duration, name string, limits payment.RateLim
 			return nil
 		}
 	}
-	limitsLowered := a != nil &&
-		(limits.ReadsPerSecond < a.limits.ReadsPerSecond || limits.WritesPerSecond < a.limits.WritesPerSecond)
+	limitsLowered := a != nil && limits.Lower(a.limits) != a.limits
 	switch {
 	case a == nil || limitsLowered || limits != a.limits && now-a.limitsReportedAt > limitsValidFor:
 		if limitsLowered && now-a.limitsReportedAt <= limitsValidFor {
-			limits.ReadsPerSecond = min(limits.ReadsPerSecond, a.limits.ReadsPerSecond)
-			limits.WritesPerSecond = min(limits.WritesPerSecond, a.limits.WritesPerSecond)
+			limits = limits.Lower(a.limits)
 		}
 		a = &account{budget: payment.NewRateBudget(limits), limits: limits, refilledAt: now, limitsReportedAt: now}
-		// No rate limit was hit. ReportRateLimited is only used to empty the new budget, so that it cannot start with a
-		// burst of calls to the provider.
-		a.budget.ReportRateLimited()
 		if b.accounts == nil {
 			b.accounts = map[string]*account{}
 		}

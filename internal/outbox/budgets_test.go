@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-var all = payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100, Burst: time.Second}
+var all = payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100}
 
 // The draw helper requests 1,000 permits for payment captures every 10 ms for the given duration, far more than the
 // rate limit allows. It returns how many were granted.
@@ -28,7 +28,7 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 	if got := draw(&b, 0, 10*time.Second, all); got > 1000 || got < 800 {
 		t.Errorf("%d captures were granted in ten seconds", got)
 	}
-	if got := draw(&b, time.Minute, time.Second, all); got > 210 || got < 190 {
+	if got := draw(&b, time.Minute, time.Second, all); got > 130 || got < 115 {
 		t.Errorf("%d captures were granted in the second after an idle time, want the rate and the burst", got)
 	}
 	b.Clear()
@@ -41,7 +41,7 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 }
 
 func TestLowestReportedLimitsApply(t *testing.T) {
-	low := payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10, Burst: time.Second}
+	low := payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10}
 	var b Budgets
 	got := uint32(0)
 	for at := time.Duration(0); at < 10*time.Second; at += 100 * time.Millisecond {
@@ -62,13 +62,13 @@ func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 		return b.Grant(at, q).Permits[payment.PriorityCapture]
 	}
 	ask(0, PermitRequest{})
-	if got := ask(time.Second, PermitRequest{}); got < 80 {
+	if got := ask(time.Second, PermitRequest{}); got < 20 {
 		t.Fatalf("%d captures were granted in a second", got)
 	}
-	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.PriorityCapture: 40}}); got != 40 {
-		t.Errorf("of 40 returned permits %d were granted again", got)
+	if got := ask(time.Second, PermitRequest{Unused: payment.Permits{payment.PriorityCapture: 20}}); got != 20 {
+		t.Errorf("of 20 returned permits %d were granted again", got)
 	}
-	if got := ask(2*time.Second, PermitRequest{RateLimited: true}); got != 0 {
+	if got := ask(2*time.Second, PermitRequest{Exceeded: payment.ExceededTotal}); got > 1 {
 		t.Errorf("%d captures were granted after the provider had refused", got)
 	}
 }

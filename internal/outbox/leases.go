@@ -138,7 +138,7 @@ func (l *Leases) LeaseDueEffects(
 	if room == 0 {
 		return nil
 	}
-	m.DueEffects(searchMax, func(e holdfast.Effect) bool {
+	visit := func(e holdfast.Effect) bool {
 		// The only effects without a payment mode (test or live) are mails for events that take no payments. Any worker
 		// may send those, whatever its payment account.
 		accountMatches := e.Account == request.Account && e.Mode == request.Mode || e.Mode == 0
@@ -149,6 +149,12 @@ func (l *Leases) LeaseDueEffects(
 			leased = append(leased, e)
 		}
 		return len(leased) < room
-	})
+	}
+	if kinds := request.Kinds; len(kinds) == 1 &&
+		(kinds[0] == holdfast.EffectReceipt || kinds[0] == holdfast.EffectNotify) {
+		m.DueMessages(kinds[0], searchMax, visit) // tickets are mailed however many captures are waiting
+	} else {
+		m.DueEffects(searchMax, visit)
+	}
 	return leased
 }

@@ -2,158 +2,202 @@ package payment
 
 import (
 	"cmp"
+	"math"
 	"time"
 )
 
-// PriorityClass is the priority of a call to the payment provider. When the rate limit is reached, lower numbers are
+// PriorityClass is the priority of a call to the payment provider. When a rate limit is reached, lower numbers are
 // served first, but every class is guaranteed a small share.
 type PriorityClass uint8
 
-// The priority classes.
+// The priority classes. No buyer waits for those from PriorityCapture on, so they get only what the others leave.
 const (
-	PriorityCreate     PriorityClass = 0 // create a payment: a buyer is waiting to pay
-	PriorityFetch      PriorityClass = 1 // read a payment's state: seats stay held until it is known
-	PriorityUrgentVoid PriorityClass = 2 // cancel a payment whose seats stay held until it is cancelled
-	PriorityCapture    PriorityClass = 3 // capture an authorised payment before it expires
-	PriorityVoid       PriorityClass = 4 // cancel any other payment
-	PriorityRefund     PriorityClass = 5
-	PriorityReconcile  PriorityClass = 6 // list payments for reconciliation
+	PriorityFetch         PriorityClass = 0 // read a payment's state: seats stay held until it is known
+	PriorityUrgentVoid    PriorityClass = 1 // cancel a payment whose seats stay taken until it is cancelled
+	PriorityUrgentCapture PriorityClass = 2 // capture a payment whose authorisation expires soon
+	PriorityCreate        PriorityClass = 3 // create a payment: a buyer is waiting to pay
+	PriorityCapture       PriorityClass = 4 // capture any other payment
+	PriorityVoid          PriorityClass = 5 // cancel any other payment
+	PriorityRefund        PriorityClass = 6 // list a payment's refunds, or make one
+	PriorityReconcile     PriorityClass = 7 // list payments for reconciliation
 )
 
 // NumPriorityClasses is the number of PriorityClass values.
-const NumPriorityClasses = 7
+const NumPriorityClasses = 8
 
-// classNames are used as metric labels.
-var classNames = [NumPriorityClasses]string{"create", "fetch", "cancel", "capture", "void", "refund", "reconcile"}
-
-func (c PriorityClass) String() string { return classNames[c] }
-
-// requestsPerCall is the number of HTTP reads and writes that one successful operation of each class needs. A refund
-// counts a read too, because it may first have to list the payment's earlier refunds.
-var requestsPerCall = [NumPriorityClasses]struct{ reads, writes uint64 }{
-	PriorityCreate: {
-		0,
-		1,
-	},
-	PriorityFetch:      {1, 0},
-	PriorityUrgentVoid: {0, 1},
-	PriorityCapture:    {0, 1},
-	PriorityVoid:       {0, 1},
-	PriorityRefund:     {1, 1},
-	PriorityReconcile:  {1, 0},
-}
-
-// RateLimits is the request rate that a provider account allows. Zero fields take their default.
-type RateLimits struct {
-	// ReadsPerSecond and WritesPerSecond limit requests to the provider, by default to 80 each. Stripe allows 100; the
-	// remaining 20 are left for requests caused by retries, webhooks and the dashboard.
-	ReadsPerSecond, WritesPerSecond uint32
-	Burst                           time.Duration // how long unused capacity accumulates; default 1 s
-}
-
-// The average number of requests to the provider per completed order. An order needs three writes: create, confirm (by
-// the browser) and capture. The averages also include the requests of buyers who give up or whose card is declined.
+// The token buckets of a RateBudget: one for each endpoint of the provider, and one for the whole account.
 const (
-	WritesPerOrder = 3.5
-	ReadsPerOrder  = 2.5
+	bucketFetch = iota
+	bucketList
+	bucketCreate
+	bucketCapture
+	bucketCancel
+	bucketRefund
+	bucketTotal
+	numBuckets
 )
 
-// OrdersPerSecond returns how many orders per second the limits allow. Zero fields count as zero, not as their
-// defaults.
-func (l RateLimits) OrdersPerSecond() float64 {
-	return min(float64(l.WritesPerSecond)/WritesPerOrder, float64(l.ReadsPerSecond)/ReadsPerOrder)
+var classes = [NumPriorityClasses]struct {
+	name     string // the label in metrics
+	endpoint int
+	// leave is the share of a bucket that the class may not spend. That keeps tokens for the more urgent calls of other
+	// processes, which ask a moment later.
+	leave float64
+}{
+	PriorityFetch:         {"fetch", bucketFetch, 0},
+	PriorityUrgentVoid:    {"cancel", bucketCancel, 0},
+	PriorityUrgentCapture: {"urgent_capture", bucketCapture, 0},
+	PriorityCreate:        {"create", bucketCreate, 0.1},
+	PriorityCapture:       {"capture", bucketCapture, 0.5},
+	PriorityVoid:          {"void", bucketCancel, 0.5},
+	PriorityRefund:        {"refund", bucketRefund, 0.5},
+	PriorityReconcile:     {"reconcile", bucketList, 0.5},
 }
+
+func (c PriorityClass) String() string { return classes[c].name }
+
+// Stripe's documented rate limits, in requests per second.
+const (
+	EndpointLimitDefault = 25  // for each endpoint, such as "create a payment"
+	TotalLimitDefault    = 100 // for all requests of a live account
+	TotalLimitTestMode   = 25  // for all requests with a test key
+)
+
+// RateLimits are the rate limits of an account, as the provider states them. The zero value means those of an ordinary
+// live account at Stripe.
+type RateLimits struct {
+	// ReadsPerSecond limits each endpoint that reads, and WritesPerSecond each that writes.
+	ReadsPerSecond, WritesPerSecond uint32
+	// TotalPerSecond limits all requests together. Zero means twice the sum of the other two, as at Stripe.
+	TotalPerSecond uint32
+}
+
+// ScaledLimits returns the limits of an account that allows total requests per second, and a quarter of that for each
+// endpoint, as an ordinary account at Stripe does.
+func ScaledLimits(total uint32) RateLimits {
+	each := max(total/(TotalLimitDefault/EndpointLimitDefault), 1)
+	return RateLimits{ReadsPerSecond: each, WritesPerSecond: each, TotalPerSecond: total}
+}
+
+// requestsPerSecondMax is far above real limits. Higher limits count as this one.
+const requestsPerSecondMax = 1_000_000
+
+// WithDefaults returns the limits with their zero fields filled in.
+func (l RateLimits) WithDefaults() RateLimits {
+	l.ReadsPerSecond = min(cmp.Or(l.ReadsPerSecond, EndpointLimitDefault), requestsPerSecondMax)
+	l.WritesPerSecond = min(cmp.Or(l.WritesPerSecond, EndpointLimitDefault), requestsPerSecondMax)
+	l.TotalPerSecond = min(cmp.Or(l.TotalPerSecond, 2*(l.ReadsPerSecond+l.WritesPerSecond)), requestsPerSecondMax)
+	return l
+}
+
+// Lower returns the lower of each limit.
+func (l RateLimits) Lower(other RateLimits) RateLimits {
+	l, other = l.WithDefaults(), other.WithDefaults()
+	return RateLimits{min(l.ReadsPerSecond, other.ReadsPerSecond), min(l.WritesPerSecond, other.WritesPerSecond),
+		min(l.TotalPerSecond, other.TotalPerSecond)}
+}
+
+// PaymentsPerSecond returns how many payments can begin per second within the limits, before anything is measured.
+func (l RateLimits) PaymentsPerSecond() float64 { return NewRateBudget(l).PaymentsPerSecond() }
 
 // Permits counts provider calls for each PriorityClass. It says how many calls are requested from a RateBudget, or how
 // many were granted.
 type Permits [NumPriorityClasses]uint32
 
+// Exceeded is a set of rate limits that the provider has said were exceeded. Combine sets with |.
+type Exceeded uint8
+
+// ExceededTotal is the limit on all requests of the account.
+const ExceededTotal Exceeded = 1 << bucketTotal
+
+// ExceededEndpoint returns the limit of the endpoint that the class calls.
+func ExceededEndpoint(c PriorityClass) Exceeded { return 1 << classes[c].endpoint }
+
 const (
-	tokensPerRequest     = 1_000_000                 // balances count in fractions of a request
-	unlimitedCalls       = requestsPerSecondMax * 60 // more calls than any budget can hold
-	refillMax            = time.Minute               // cap on Burst, and on the time that one Refill credits
-	requestsPerSecondMax = 100_000                   // far above real limits; prevents overflow
-	reservedDivisor      = 50                        // 1/50 of the rate is reserved for each class, so that none starves
+	usedShare     = 0.98 // of each limit; the rest is for requests that have no permit, such as the dashboard's
+	admittedShare = 0.97 // of the budget, for new payments; with all of it, a queue for permits would never shrink
+	reservedShare = 0.02 // of a bucket's rate is reserved for each class, so that none starves
+	burstSeconds  = 0.5  // how long unused capacity accumulates
+	burstMin      = 2    // requests; with fewer, a class that leaves half could never spend one
+
+	// After a 429 a bucket's rate falls by slowDown, at most once a second. It then grows by speedUp each second.
+	slowDown, speedUp, speedMin = 0.8, 1.06, 1. / 16
+
+	// The reads for each payment are averaged over readsSeconds. The guess counts as readsGuessWeight payments.
+	readsSeconds, readsGuess, readsGuessWeight, readsMax = 120, 1.05, 100, 3
 )
 
-// RateBudget is a token bucket that divides the payment provider's rate limit among the priority classes. The limit
-// applies per provider account, so the whole cluster shares one budget.
-//
-// Unused capacity accumulates first in a small reserve for each class, and then in a balance that all classes share. A
-// reserve holds one second of the class's guaranteed share, but at least one request. RateLimits.Burst caps the shared
-// balance.
+// RateBudget divides the payment provider's rate limits among the priority classes, with token buckets. A call needs a
+// token of its endpoint and one of the account. The limits apply per provider account, so the whole cluster shares one
+// budget.
 //
 // RateBudget has no clock: call Refill as time passes. It is not safe for concurrent use.
 type RateBudget struct {
-	reads, writes bucket
+	buckets          [numBuckets]bucket
+	creates, fetches float64 // calls granted; older ones count less
 }
 
-// bucket is the token bucket for either reads or writes. One request costs tokensPerRequest tokens.
+// bucket counts in requests. Unused capacity accumulates first in a small reserve for each class that uses the bucket,
+// and then in a balance that these classes share.
 type bucket struct {
-	requestsPerSecond uint64
-	sharedMax         uint64                     // cap on the shared balance
-	reservedMax       uint64                     // cap on each class's reserved balance
-	shared            uint64                     // balance shared by all classes
-	reserved          [NumPriorityClasses]uint64 // reserved for each class
-	hasReserve        [NumPriorityClasses]bool   // false for classes that never use this bucket
+	limit    float64 // requests per second
+	speed    float64 // the share of limit that is handed out; below 1 after a 429
+	slowFor  float64 // seconds until speed changes again
+	shared   float64
+	reserved [NumPriorityClasses]float64 // at most one request each
 }
 
-// NewRateBudget returns a budget that starts with as many requests as the limits allow within the duration l.Burst.
+// NewRateBudget returns an empty budget.
 func NewRateBudget(l RateLimits) *RateBudget {
-	if l.Burst <= 0 {
-		l.Burst = time.Second
-	}
-	l.Burst = min(l.Burst, refillMax)
-	b := &RateBudget{reads: newBucket(l.ReadsPerSecond, l.Burst), writes: newBucket(l.WritesPerSecond, l.Burst)}
-	for c := range PriorityClass(NumPriorityClasses) {
-		b.reads.hasReserve[c], b.writes.hasReserve[c] = requestsPerCall[c].reads > 0, requestsPerCall[c].writes > 0
+	l = l.WithDefaults()
+	b := &RateBudget{}
+	for i := range b.buckets {
+		limit := l.WritesPerSecond
+		switch i {
+		case bucketFetch, bucketList:
+			limit = l.ReadsPerSecond
+		case bucketTotal:
+			limit = l.TotalPerSecond
+		}
+		b.buckets[i] = bucket{limit: usedShare * float64(limit), speed: 1}
 	}
 	return b
 }
 
-func newBucket(perSecond uint32, burst time.Duration) bucket {
-	rate := min(uint64(cmp.Or(perSecond, 80)), requestsPerSecondMax)
-	full := max(rate*uint64(burst/time.Microsecond), tokensPerRequest)
-	return bucket{
-		requestsPerSecond: rate,
-		sharedMax:         full,
-		shared:            full,
-		reservedMax:       max(rate*tokensPerRequest/reservedDivisor, tokensPerRequest),
-	}
-}
+func (b *bucket) rate() float64     { return b.limit * b.speed }
+func (b *bucket) capacity() float64 { return max(b.rate()*burstSeconds, burstMin) }
 
-// Refill adds the tokens that the budget earns in the time d. At most one minute of d counts.
+// Refill adds the tokens that the budget earns in the time d.
 func (b *RateBudget) Refill(d time.Duration) {
-	elapsedUs := uint64(max(0, min(d, refillMax)) / time.Microsecond)
-	b.reads.refill(elapsedUs)
-	b.writes.refill(elapsedUs)
-}
-
-// refill adds the tokens that the bucket earns in the given number of microseconds. It fills each priority class's
-// reserve first; the rest goes to the shared balance.
-func (b *bucket) refill(elapsedUs uint64) {
-	tokens := b.requestsPerSecond * elapsedUs // one request per second is one token per microsecond
-	share := tokens / reservedDivisor
-	for c, hasReserve := range b.hasReserve {
-		if hasReserve {
-			added := min(share, b.reservedMax-b.reserved[c])
-			b.reserved[c] += added
-			tokens -= added
+	seconds := max(d.Seconds(), 0)
+	keep := math.Exp(-seconds / readsSeconds)
+	b.creates, b.fetches = b.creates*keep, b.fetches*keep
+	for i := range b.buckets {
+		k := &b.buckets[i]
+		if k.speed < 1 {
+			k.speed = min(k.speed*math.Pow(speedUp, max(seconds-k.slowFor, 0)), 1)
+			k.slowFor = max(k.slowFor-seconds, 0)
 		}
+		tokens := k.rate() * seconds
+		share := tokens * reservedShare
+		for c := range classes {
+			if i == bucketTotal || i == classes[c].endpoint {
+				added := min(share, 1-k.reserved[c])
+				k.reserved[c] += added
+				tokens -= added
+			}
+		}
+		k.shared = min(k.shared+tokens, k.capacity())
 	}
-	b.shared = min(b.shared+tokens, b.sharedMax)
 }
 
-// affordableCalls returns how many calls of class c the bucket can pay for, if each needs cost requests.
-func (b *bucket) affordableCalls(c PriorityClass, cost uint64) uint64 {
-	if cost == 0 {
-		return unlimitedCalls
-	}
-	return (b.reserved[c] + b.shared) / (cost * tokensPerRequest)
+// spendable returns how many tokens class c may take.
+func (b *bucket) spendable(c PriorityClass) float64 {
+	return b.reserved[c] + max(b.shared-classes[c].leave*b.capacity(), 0)
 }
 
-// take spends tokens: first those reserved for priority class c, then those that all classes share.
-func (b *bucket) take(c PriorityClass, tokens uint64) {
+// take spends tokens: first those reserved for class c, then the shared ones.
+func (b *bucket) take(c PriorityClass, tokens float64) {
 	fromReserve := min(tokens, b.reserved[c])
 	b.reserved[c] -= fromReserve
 	b.shared -= tokens - fromReserve
@@ -163,30 +207,48 @@ func (b *bucket) take(c PriorityClass, tokens uint64) {
 // priority order.
 func (b *RateBudget) Grant(want Permits) (granted Permits) {
 	for c := range PriorityClass(NumPriorityClasses) {
-		n := min(
-			uint64(want[c]),
-			b.reads.affordableCalls(c, requestsPerCall[c].reads),
-			b.writes.affordableCalls(c, requestsPerCall[c].writes),
-		)
-		b.reads.take(c, n*requestsPerCall[c].reads*tokensPerRequest)
-		b.writes.take(c, n*requestsPerCall[c].writes*tokensPerRequest)
+		endpoint, total := &b.buckets[classes[c].endpoint], &b.buckets[bucketTotal]
+		n := math.Floor(min(float64(want[c]), endpoint.spendable(c), total.spendable(c)) + 1e-9)
+		endpoint.take(c, n)
+		total.take(c, n)
 		granted[c] = uint32(n)
 	}
+	b.creates += float64(granted[PriorityCreate])
+	b.fetches += float64(granted[PriorityFetch])
 	return granted
 }
 
 // GiveBack puts permits that were granted but not used back into the budget.
 func (b *RateBudget) GiveBack(permits Permits) {
-	for c := range PriorityClass(NumPriorityClasses) {
-		n := uint64(min(permits[c], requestsPerSecondMax))
-		b.reads.shared = min(b.reads.shared+n*requestsPerCall[c].reads*tokensPerRequest, b.reads.sharedMax)
-		b.writes.shared = min(b.writes.shared+n*requestsPerCall[c].writes*tokensPerRequest, b.writes.sharedMax)
+	for c, n := range permits {
+		for _, k := range [...]*bucket{&b.buckets[classes[c].endpoint], &b.buckets[bucketTotal]} {
+			k.shared = min(k.shared+float64(n), k.capacity())
+		}
+	}
+	b.creates = max(b.creates-float64(permits[PriorityCreate]), 0)
+	b.fetches = max(b.fetches-float64(permits[PriorityFetch]), 0)
+}
+
+// ReportRateLimited records that the provider has refused requests because of these limits. Their buckets lose their
+// tokens and fill more slowly for a while, so that the budget finds limits that are lower than the configured ones.
+func (b *RateBudget) ReportRateLimited(exceeded Exceeded) {
+	for i := range b.buckets {
+		k := &b.buckets[i]
+		if exceeded&(1<<i) == 0 {
+			continue
+		}
+		k.shared = 0
+		if k.slowFor == 0 {
+			k.speed, k.slowFor = max(k.speed*slowDown, speedMin), 1
+		}
 	}
 }
 
-// ReportRateLimited records that the payment provider rejected a request because of its rate limit. It discards all of
-// the budget's tokens, so that all callers slow down.
-func (b *RateBudget) ReportRateLimited() {
-	b.reads.shared, b.writes.shared = 0, 0
-	b.reads.reserved, b.writes.reserved = [NumPriorityClasses]uint64{}, [NumPriorityClasses]uint64{}
+// PaymentsPerSecond returns how many payments can begin per second now. A payment needs one create and at least one
+// read; declined cards and slow banks need more reads, so their number is measured. Captures and voids can wait, and do
+// not count.
+func (b *RateBudget) PaymentsPerSecond() float64 {
+	reads := min(max((b.fetches+readsGuess*readsGuessWeight)/(b.creates+readsGuessWeight), 1), readsMax)
+	total := b.buckets[bucketTotal].rate() * (1 - 2*reservedShare) // captures and voids use their reserves
+	return admittedShare * min(b.buckets[bucketCreate].rate(), b.buckets[bucketFetch].rate()/reads, total/(1+reads))
 }

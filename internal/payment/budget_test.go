@@ -1,7 +1,6 @@
 package payment_test
 
 import (
-	"cmp"
 	"testing"
 	"time"
 
@@ -10,77 +9,105 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
-func TestUrgentClassesGetPermitsFirst(t *testing.T) {
-	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	b.ReportRateLimited() // empties the budget
-	var want, got payment.Permits
-	for c := range want {
-		want[c] = 1000
-	}
-	for range 100 {
-		b.Refill(100 * time.Millisecond)
-		for c, n := range b.Grant(want) {
-			got[c] += n
+const (
+	fetch   = payment.PriorityFetch
+	create  = payment.PriorityCreate
+	capture = payment.PriorityCapture
+)
+
+// drain lets processes ask one after the other, every 50 ms, and returns what they got together.
+func drain(b *payment.RateBudget, seconds int, processes ...payment.Permits) (got payment.Permits) {
+	for range seconds * 20 {
+		b.Refill(50 * time.Millisecond)
+		for _, want := range processes {
+			for c, n := range b.Grant(want) {
+				got[c] += n
+			}
 		}
 	}
-	// The ten simulated seconds allow 1,000 write calls to the provider. Each priority class is guaranteed 20 of them,
-	// and the most urgent class, PriorityCreate, gets all the rest.
-	if got[payment.PriorityCreate] < 880 {
-		t.Errorf("creates got %d of 1,000 writes", got[payment.PriorityCreate])
-	}
-	for _, c := range []payment.PriorityClass{payment.PriorityUrgentVoid, payment.PriorityCapture, payment.PriorityVoid, payment.PriorityRefund} {
-		// Each of these priority classes is guaranteed 20 write calls. It may get a few more, because the most urgent
-		// class takes only whole calls and leaves the fractions.
-		if got[c] < 15 || got[c] > 40 {
-			t.Errorf("%v got %d, want about its floor of 20", c, got[c])
-		}
-	}
-	if got[payment.PriorityFetch] < 900 || got[payment.PriorityReconcile] < 15 {
-		t.Errorf(
-			"reads got %d of 1,000 reads, reconciliation %d",
-			got[payment.PriorityFetch],
-			got[payment.PriorityReconcile],
-		)
+	return got
+}
+
+func wantBetween(t *testing.T, what string, got, low, high uint32) {
+	t.Helper()
+	if got < low || got > high {
+		t.Errorf("%s: %d calls, want %d to %d", what, got, low, high)
 	}
 }
 
-func TestUnusedShareGoesToOtherClasses(t *testing.T) {
-	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 100, WritesPerSecond: 100})
-	b.ReportRateLimited() // empties the budget
-	b.Refill(time.Minute) // fills the reserved shares and the burst
-	b.Grant(payment.Permits{payment.PriorityCapture: 1000})
-	var captured uint32
-	for range 100 {
-		b.Refill(100 * time.Millisecond)
-		captured += b.Grant(payment.Permits{payment.PriorityCapture: 1000})[payment.PriorityCapture]
+func TestEachEndpointHasItsOwnLimit(t *testing.T) {
+	got := drain(payment.NewRateBudget(payment.RateLimits{}), 100, payment.Permits{fetch: 99, create: 99, capture: 99})
+	for _, c := range []payment.PriorityClass{fetch, create, capture} {
+		wantBetween(t, c.String(), got[c], 2400, 2500)
 	}
-	if captured < 990 || captured > 1001 {
-		t.Errorf("captures alone got %d of 1,000", captured)
+}
+
+func TestCapturesGetOnlyWhatBuyersLeave(t *testing.T) {
+	b := payment.NewRateBudget(payment.RateLimits{TotalPerSecond: payment.TotalLimitTestMode})
+	captures := payment.Permits{capture: 99}
+	got := drain(b, 100, captures, payment.Permits{create: 99}) // the process with the captures always asks first
+	wantBetween(t, "creates in the rush", got[create], 2350, 2500)
+	wantBetween(t, "captures in the rush", got[capture], 40, 60)
+	got = drain(b, 100, payment.Permits{payment.PriorityUrgentCapture: 99}, payment.Permits{create: 99})
+	wantBetween(t, "urgent captures in the rush", got[payment.PriorityUrgentCapture], 2350, 2500)
+	wantBetween(t, "captures after the rush", drain(b, 100, captures)[capture], 2400, 2500)
+}
+
+func TestRefusalSlowsOnlyTheLimitThatItNames(t *testing.T) {
+	want := payment.Permits{fetch: 99, create: 99}
+	refuse := func(exceeded payment.Exceeded) (got payment.Permits) {
+		b := payment.NewRateBudget(payment.RateLimits{})
+		for range 10 {
+			b.ReportRateLimited(exceeded)
+			got = drain(b, 1, want)
+		}
+		if rate := b.PaymentsPerSecond(); rate > 6 {
+			t.Errorf("%b: %.1f payments a second are admitted", exceeded, rate)
+		}
+		drain(b, 60, want)
+		wantBetween(t, "creates a minute later", drain(b, 10, want)[create], 240, 250)
+		return got
+	}
+	got := refuse(payment.ExceededEndpoint(create))
+	wantBetween(t, "creates", got[create], 1, 6)
+	wantBetween(t, "reads", got[fetch], 24, 25)
+	got = refuse(payment.ExceededTotal)
+	wantBetween(t, "all", got[create]+got[fetch], 5, 16)
+}
+
+func TestMoreReadsAllowFewerPayments(t *testing.T) {
+	b := payment.NewRateBudget(payment.RateLimits{})
+	for range 600 {
+		b.Refill(time.Second)
+		b.Grant(payment.Permits{fetch: 10, create: 5})
+	}
+	if rate := b.PaymentsPerSecond(); rate < 11.5 || rate > 13.5 {
+		t.Errorf("%.1f payments a second, with two reads each", rate)
 	}
 }
 
 func TestReturnedPermitsAreGrantedAgain(t *testing.T) {
-	b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: 10, WritesPerSecond: 10})
-	first := b.Grant(payment.Permits{payment.PriorityRefund: 100})
-	if first[payment.PriorityRefund] == 0 ||
-		b.Grant(payment.Permits{payment.PriorityRefund: 100})[payment.PriorityRefund] != 0 {
+	b := payment.NewRateBudget(payment.RateLimits{})
+	b.Refill(time.Second)
+	want := payment.Permits{fetch: 100}
+	first := b.Grant(want)
+	if first[fetch] == 0 || b.Grant(want)[fetch] != 0 {
 		t.Fatalf("after %v were granted, more were available", first)
 	}
-	b.GiveBack(first)
-	if again := b.Grant(payment.Permits{payment.PriorityRefund: 100}); again != first {
-		t.Errorf("granted %v after the return of %v", first, again)
-	}
+	b.GiveBack(payment.Permits{fetch: 5})
+	wantBetween(t, "after five were returned", b.Grant(want)[fetch], 5, 5)
 }
 
 // However the requests are timed, the budget must never grant more than the rate limits allow.
 func TestLimitsHoldForAnySchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rate := rapid.Uint32Range(1, 2000).Draw(t, "rate")
-		burst := time.Duration(rapid.IntRange(0, 3000).Draw(t, "burstMs")) * time.Millisecond
-		b := payment.NewRateBudget(payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate, Burst: burst})
-		burst = cmp.Or(burst, time.Second)
+		rate := rapid.Uint32Range(1, 2000)
+		limits := payment.RateLimits{ReadsPerSecond: rate.Draw(t, "reads"), WritesPerSecond: rate.Draw(t, "writes"),
+			TotalPerSecond: rate.Draw(t, "total")}
+		b := payment.NewRateBudget(limits)
 		var passed time.Duration
-		var reads, writes uint64
+		var sum payment.Permits
+		var total uint32
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			d := time.Duration(rapid.IntRange(0, 2_000_000).Draw(t, "us")) * time.Microsecond
 			b.Refill(d)
@@ -89,20 +116,21 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 			for c := range want {
 				want[c] = rapid.Uint32Range(0, 400).Draw(t, "want")
 			}
-			got := b.Grant(want)
-			for c, n := range got {
-				if n > want[c] {
+			for c, n := range b.Grant(want) {
+				if sum[c], total = sum[c]+n, total+n; n > want[c] {
 					t.Fatalf("%v got %d permits, but requested %d", payment.PriorityClass(c), n, want[c])
 				}
 			}
-			writes += uint64(
-				got[payment.PriorityCreate] + got[payment.PriorityUrgentVoid] + got[payment.PriorityCapture] + got[payment.PriorityVoid] + got[payment.PriorityRefund],
-			)
-			reads += uint64(got[payment.PriorityFetch] + got[payment.PriorityRefund] + got[payment.PriorityReconcile])
-			floors := uint64(payment.NumPriorityClasses) * max(uint64(rate)/50+1, 1)
-			most := uint64(passed.Seconds()*float64(rate)) + max(uint64(burst.Seconds()*float64(rate)), 1) + floors + 1
-			if reads > most || writes > most {
-				t.Fatalf("%d reads and %d writes in %v, the limit is %d", reads, writes, passed, most)
+			for _, c := range []struct{ calls, limit uint32 }{
+				{total, limits.TotalPerSecond},
+				{sum[fetch], limits.ReadsPerSecond},
+				{sum[create], limits.WritesPerSecond},
+				{sum[capture] + sum[payment.PriorityUrgentCapture], limits.WritesPerSecond},
+				{sum[payment.PriorityVoid] + sum[payment.PriorityUrgentVoid], limits.WritesPerSecond},
+			} {
+				if float64(c.calls) > passed.Seconds()*float64(c.limit) {
+					t.Fatalf("%v in %v, with the limits %+v", sum, passed, limits)
+				}
 			}
 		}
 	})

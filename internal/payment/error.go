@@ -87,6 +87,7 @@ type Error struct {
 	DeclineCode string        // the issuer's reason for a decline
 	RequestID   string        // the provider's request id, for support cases
 	RetryAfter  time.Duration // for RateLimited: how long to wait
+	OfEndpoint  bool          // for RateLimited: only this endpoint's limit was exceeded, not the account's
 	Payment     *Payment      // for WrongState: the payment's current state
 	Err         error         // the cause
 }

@@ -68,19 +68,16 @@ type Lease struct {
 // GrantRequest asks for permits to call a payment provider; one permit allows one call. Want and Unused have one
 // element for each priority class, most urgent first. Package payment defines the classes.
 type GrantRequest struct {
-	Account                         string // the provider account
-	ReadsPerSecond, WritesPerSecond uint32 // the account's rate limits at the provider
-	Burst                           time.Duration
-	Want, Unused                    []uint32 // per priority class: permits requested, and unused permits being returned
-	RateLimited                     bool     // the provider has rejected a request because of its rate limit
+	Account                                         string   // the provider account
+	ReadsPerSecond, WritesPerSecond, TotalPerSecond uint32   // the account's rate limits: see payment.RateLimits
+	Want, Unused                                    []uint32 // per priority class: permits requested, and unused permits being returned
+	Exceeded                                        uint8    // the limits for which the provider has refused calls: see payment.Exceeded
 }
 
-// Validate limits the account's name, and refuses a negative burst.
+// Validate limits the account's name.
 func (q *GrantRequest) Validate() error {
 	if len(q.Account) > holdfast.NameBytesMax {
 		return invalid("Account", "the account has %d bytes; the maximum is %d", len(q.Account), holdfast.NameBytesMax)
-	} else if q.Burst < 0 {
-		return invalid("Burst", "it is negative")
 	}
 	return nil
 }
@@ -88,9 +85,10 @@ func (q *GrantRequest) Validate() error {
 // Grant is the answer to a GrantRequest. Permits says how many calls to the provider the caller may make in each
 // priority class. They expire after ValidFor. If none were granted, RetryAfter says when to ask again.
 type Grant struct {
-	Permits    []uint32
-	ValidFor   time.Duration
-	RetryAfter time.Duration
+	Permits           []uint32
+	ValidFor          time.Duration
+	RetryAfter        time.Duration
+	PaymentsPerMinute uint32 // how many payments the cluster can begin within the limits
 }
 
 // LatencyReport is what one frontend measured for one event in the last second.

@@ -49,7 +49,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 		return holdfast.TicketEventCancelled
 	case o.payment.isDisputed(), o.payment != nil && o.payment.dispute == holdfast.DisputeLost:
 		return holdfast.TicketDisputed
-	case o.state == holdfast.OrderCapturing || o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
+	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
 		return holdfast.TicketUnpaid
 	}
 	return holdfast.TicketValid
@@ -81,11 +81,15 @@ func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	m.holdSold(h)
 }
 
-// orderPaid makes the tickets valid, unless all have been refunded meanwhile.
+// ticketsIssued tells the buyer and the organizer that the tickets are valid.
+func (m *model) ticketsIssued(h *modelHold) {
+	m.notify(h, modelEffect{reason: holdfast.NotificationPaid})
+}
+
+// orderPaid records that the money has arrived. All tickets may have been refunded meanwhile.
 func (m *model) orderPaid(h *modelHold) {
 	if h.order.state = holdfast.OrderRefunded; len(h.order.openTickets()) > 0 {
 		h.order.state = holdfast.OrderPaid
-		m.notify(h, modelEffect{reason: holdfast.NotificationPaid})
 	}
 }
 

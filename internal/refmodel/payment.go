@@ -346,7 +346,7 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		h.usesPromo = c.Promo
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash}, h.bill(c.Promo))
 	}
-	m.orderPaid(h)
+	m.ticketsIssued(h)
 	return holdfast.OK
 }
 
@@ -418,11 +418,13 @@ func (m *model) sellPaid(h *modelHold, p *modelPayment) {
 	if p.order, h.order.payment = h, p; p.capture == holdfast.CaptureAutomatic {
 		m.captured(p, p.total)
 		m.orderPaid(h)
+		m.ticketsIssued(h)
 		return
 	}
 	p.state, h.order.state = holdfast.PaymentCapturing, holdfast.OrderCapturing
 	capture := m.startEffect(p, holdfast.EffectCapture)
 	capture.amount, capture.deadlineMs = p.total, m.wallMs+6*dayMs
+	m.ticketsIssued(h)
 }
 
 // reportedPayment returns the payment that a report is about: the one with its id, or else the attempt that it names,

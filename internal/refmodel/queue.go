@@ -51,7 +51,7 @@ type modelQueue struct {
 }
 
 // modelTotals holds a waiting room's cumulative counters. It mirrors fsm.QueueTotals, which documents the fields.
-type modelTotals struct{ Arrived, Sold uint64 }
+type modelTotals struct{ Arrived, Payments uint64 }
 
 // modelJoinBatch is a group of visitors who joined with one JoinBatch command.
 type modelJoinBatch struct {

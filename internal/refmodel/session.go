@@ -182,6 +182,7 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 		return
 	}
 	v := e.queue.visitors[h.buyer]
+	e.queue.totals.Payments += uint64(h.attempt)
 	updateAverage(&e.queue.payRate, 0, 1)
 	noOtherHold := len(m.unsoldHolds(e, h.buyer)) == 0
 	switch {
@@ -204,7 +205,7 @@ func (m *model) holdSold(h *modelHold) {
 		return
 	}
 	v := e.queue.visitors[h.buyer]
-	e.queue.totals.Sold++
+	e.queue.totals.Payments += uint64(max(h.attempt, 1))
 	updateAverage(&e.queue.payRate, 1, 1)
 	updateAverage(&e.queue.unitsPerOrder, int64(len(e.withoutExtras(h.units))), 1)
 	if v.state == holdfast.EntryAdmitted {

@@ -35,7 +35,7 @@ type Sale struct {
 	SellWithin      time.Duration // the organizer's target time to sell out
 	ShoppingTime    time.Duration // time from a visitor's admission to the order
 	Queue           eventspec.QueueRules
-	ProviderLimit   int // the payment account's current limit, in requests per second
+	ProviderLimit   int // the payment account's current limit on all requests per second; an endpoint has a quarter
 	Cores           int // CPU cores per machine
 	CDN             bool
 }
@@ -56,8 +56,8 @@ type Plan struct {
 	Ceiling         int `json:"ceiling"`
 	CDNRequestsPerS int `json:"cdn_requests_per_s"`
 
-	ProviderLimit           int   `json:"provider_limit"`  // the rate limit to ask the provider for, per second
-	PaymentWrites           int   `json:"payments_writes"` // write requests to the provider per second
+	ProviderLimit           int   `json:"provider_limit"`          // the rate limit to ask the provider for, per second
+	EndpointLimit           int   `json:"provider_endpoint_limit"` // the same for each endpoint
 	SaleWithCurrentLimitsMs int64 `json:"sale_with_current_limits_ms"`
 
 	Warnings []string `json:"warnings"`
@@ -65,12 +65,13 @@ type Plan struct {
 
 const (
 	cpuShare          = 0.5 // planned CPU utilization per machine; the rest is for bursts and TLS
-	providerShare     = 0.8 // share of the provider's rate limit given to the frontends
+	paidShare         = 0.9 // share of the payments begun that become orders
 	orderShare        = 0.8 // share of admitted visitors who buy
 	leaderShare       = 0.5 // the leader's share of the nodes' CPU time per order
 	filesPerVisit     = 10  // shared pages, scripts and pictures that a new visitor loads
 	inFlightMin       = 2048
 	inFlightJoinShare = 0.5 // share of in-flight requests that may be requests to join the queue
+	endpointsPerTotal = payment.TotalLimitDefault / payment.EndpointLimitDefault
 	nodesMin          = 3
 )
 
@@ -138,8 +139,9 @@ func (p *Plan) planJoins(s *Sale) {
 // planAdmission computes the payment and queue limits needed to sell out within s.SellWithin. It also estimates how
 // long the sale would take with the limits that are configured now.
 func (p *Plan) planAdmission(s *Sale, orders float64) {
-	p.PaymentWrites = ceil(p.OrdersPerS * payment.WritesPerOrder)
-	p.ProviderLimit = ceil(float64(p.PaymentWrites) / providerShare)
+	ordersPerRequest := paidShare * payment.RateLimits{}.PaymentsPerSecond() / payment.TotalLimitDefault
+	p.EndpointLimit = ceil(p.OrdersPerS / ordersPerRequest / endpointsPerTotal)
+	p.ProviderLimit = p.EndpointLimit * endpointsPerTotal
 	admitsPerS := p.OrdersPerS / orderShare / float64(s.Dates)
 	p.Ceiling = ceil(admitsPerS * s.ShoppingTime.Seconds()) // Little's law: sessions = admission rate × session length
 	speed := math.Inf(1)
@@ -147,7 +149,7 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 		name       string
 		have, need float64
 	}{
-		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS * payment.WritesPerOrder / providerShare},
+		{"the provider's rate limit", float64(s.ProviderLimit), p.OrdersPerS / ordersPerRequest},
 		{"queue.ceiling", float64(s.Queue.Ceiling), admitsPerS * s.ShoppingTime.Seconds()},
 		{"queue.rate", float64(s.Queue.RatePerSecond), admitsPerS},
 	} {
@@ -187,9 +189,9 @@ func (p Plan) Table(w io.Writer) {
 	}
 	row(
 		"provider",
-		"at least %d requests per second; --payments-writes and --payments-reads at least %d",
+		"at least %d requests per second in all (--payments-total), and %d for each endpoint (--payments-reads, --payments-writes)",
 		p.ProviderLimit,
-		p.PaymentWrites,
+		p.EndpointLimit,
 	)
 	row("queue", "a ceiling of at least %d", p.Ceiling)
 	row(

@@ -35,9 +35,9 @@ func TestPlanOfATour(t *testing.T) {
 		InFlight:                10_000,
 		Ceiling:                 240,
 		CDNRequestsPerS:         550_000,
-		ProviderLimit:           175,
-		PaymentWrites:           140,
-		SaleWithCurrentLimitsMs: 42_000_000,
+		ProviderLimit:           200,
+		EndpointLimit:           50,
+		SaleWithCurrentLimitsMs: 47_128_130,
 		Warnings:                []string{"the provider's rate limit is 100, too low to sell within 6h40m0s"},
 	}
 	s, c := tour()

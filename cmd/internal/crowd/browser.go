@@ -1,7 +1,6 @@
 package crowd
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"regexp"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
-	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
 // This file simulates the buyers' browsers and the CDN in front of the frontends.
@@ -132,10 +130,6 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	return b.FollowSeats(ctx), nil
 }
 
-// orderReloadDelay is how long the order page waits before it reloads. The reload shows the tickets if the payment has
-// been captured by then.
-const orderReloadDelay = 2 * time.Second
-
 // openOrder loads the order page with the tickets. The sale has already been recorded, so errors are ignored.
 func (b *buyer) openOrder(ctx context.Context, order string) {
 	page, err := b.fetch(ctx, "/o/"+order)
@@ -143,7 +137,4 @@ func (b *buyer) openOrder(ctx context.Context, order string) {
 		return
 	}
 	b.loadFiles(ctx, "order", page, scripts)
-	if bytes.Contains(page.Body, []byte(`id="capturing"`)) && timing.Sleep(ctx, orderReloadDelay) {
-		_, _ = b.fetch(ctx, "/o/"+order)
-	}
 }

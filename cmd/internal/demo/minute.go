@@ -86,7 +86,7 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 		&f.providerLimit,
 		"provider-limit",
 		localcluster.ProviderLimitDefault,
-		"reads and writes per second that the payment provider allows; an ordinary Stripe account has 100",
+		"requests per second that the payment provider allows in all, a quarter of them for each endpoint; an ordinary Stripe account has 100",
 	)
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")

@@ -37,9 +37,7 @@ type Shop struct {
 	stop    context.CancelFunc
 	served  chan error // receives the error with which the sandbox ended
 	client  *stripe.Client
-	// limits are the rate limits for calls to the payment sandbox. They are 80% of what the sandbox allows, which is
-	// the same safety margin as for Stripe.
-	limits payment.RateLimits
+	limits  payment.RateLimits // of the payment sandbox
 }
 
 const (
@@ -57,15 +55,16 @@ limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 6
 `
 
 // SandboxConfig makes the sandbox behave like a busy payment provider: some responses are slow, and webhooks can be
-// late, duplicated, reordered or lost. limit is the number of reads, and also of writes, allowed per second; 0 means
-// ProviderLimitDefault.
+// late, duplicated, reordered or lost. limit is the number of requests per second in all, of which each endpoint may have
+// a quarter; 0 means ProviderLimitDefault.
 func SandboxConfig(seed uint64, limit uint32) sandbox.Config {
-	limit = cmp.Or(limit, ProviderLimitDefault)
+	limits := payment.ScaledLimits(cmp.Or(limit, ProviderLimitDefault))
 	return sandbox.Config{
 		Seed:            seed,
 		Account:         ShopAccount,
-		ReadsPerSecond:  limit,
-		WritesPerSecond: limit,
+		ReadsPerSecond:  limits.ReadsPerSecond,
+		WritesPerSecond: limits.WritesPerSecond,
+		TotalPerSecond:  limits.TotalPerSecond,
 		Latency: sandbox.Latency{
 			Base: 5 * time.Millisecond,
 			Mean: 20 * time.Millisecond,
@@ -93,11 +92,8 @@ func StartShop(
 	}
 	addresses, adminAddresses := addresses[:shopFrontends], addresses[shopFrontends:]
 	s = &Shop{
-		stop: func() {},
-		limits: payment.RateLimits{
-			ReadsPerSecond:  bank.ReadsPerSecond * 4 / 5,
-			WritesPerSecond: bank.WritesPerSecond * 4 / 5,
-		},
+		stop:   func() {},
+		limits: bank.RateLimits(),
 	}
 	defer func() {
 		if err != nil {
@@ -150,6 +146,8 @@ func StartShop(
 				fmt.Sprint(s.limits.ReadsPerSecond),
 				"--payments-writes",
 				fmt.Sprint(s.limits.WritesPerSecond),
+				"--payments-total",
+				fmt.Sprint(s.limits.TotalPerSecond),
 				"--listen-admin",
 				adminAddresses[i],
 				"--trusted-proxies",

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/reload"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -23,15 +24,14 @@ import (
 // ProviderFlags select the payment provider. Secret keys come from files or the environment, because other users of the
 // machine could see a flag's value in the process list.
 type ProviderFlags struct {
-	Name            string
-	SandboxURL      string
-	keyFile         string
-	webhookFile     string
-	allowSlow       bool
-	methodNames     []string
-	Methods         payment.Methods // ParseMethods sets this from methodNames
-	readsPerSecond  uint32
-	writesPerSecond uint32
+	Name        string
+	SandboxURL  string
+	keyFile     string
+	webhookFile string
+	allowSlow   bool
+	methodNames []string
+	Methods     payment.Methods // ParseMethods sets this from methodNames
+	limits      payment.RateLimits
 }
 
 // Names of the payment providers, and of the environment variables that hold Stripe's secrets.
@@ -51,10 +51,12 @@ func (f *ProviderFlags) Add(c *cobra.Command) {
 		StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
 	c.Flags().
 		StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
-	c.Flags().
-		Uint32Var(&f.readsPerSecond, "payments-reads", 80, "the provider's rate limit for reads per second, for the whole cluster")
-	c.Flags().
-		Uint32Var(&f.writesPerSecond, "payments-writes", 80, "the provider's rate limit for writes per second, for the whole cluster")
+	c.Flags().Uint32Var(&f.limits.ReadsPerSecond, "payments-reads", payment.EndpointLimitDefault,
+		"requests per second that the provider allows the account for each endpoint that reads")
+	c.Flags().Uint32Var(&f.limits.WritesPerSecond, "payments-writes", payment.EndpointLimitDefault,
+		"requests per second that the provider allows the account for each endpoint that writes")
+	c.Flags().Uint32Var(&f.limits.TotalPerSecond, "payments-total", 0,
+		"requests per second that the provider allows the account in all; 0: twice the sum of --payments-reads and --payments-writes, or 25 with a test key of Stripe")
 }
 
 // AddMethods adds the --payment-methods flag, for commands that create payments.
@@ -82,8 +84,12 @@ func (f *ProviderFlags) ParseMethods(cmd *cobra.Command) (err error) {
 }
 
 // Limits returns the rate limits for calls to the payment provider. They apply to all frontends together.
-func (f *ProviderFlags) Limits() payment.RateLimits {
-	return payment.RateLimits{ReadsPerSecond: f.readsPerSecond, WritesPerSecond: f.writesPerSecond}
+func (f *ProviderFlags) Limits(p payment.Provider) payment.RateLimits {
+	limits := f.limits
+	if f.Name == ProviderStripe && p != nil && p.Mode() == holdfast.ModeTest {
+		limits.TotalPerSecond = cmp.Or(limits.TotalPerSecond, payment.TotalLimitTestMode)
+	}
+	return limits.WithDefaults()
 }
 
 // CheckNoSecretKey validates the flags of a frontend that forwards payments to other frontends. It returns an error if
@@ -164,7 +170,7 @@ func (a *app) paymentsSandbox() *cobra.Command {
 	var webhooks []string
 	var seed uint64
 	var latency, spread time.Duration
-	var duplicates, lost uint32
+	var duplicates, lost, rateLimit uint32
 	c := &cobra.Command{
 		Use:   "sandbox",
 		Short: "Run a test payment provider with Stripe's API",
@@ -182,6 +188,7 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 				Latency:  sandbox.Latency{Mean: latency, Max: 20 * latency},
 				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost},
 			}
+			cfg.ReadsPerSecond, cfg.WritesPerSecond, cfg.TotalPerSecond = rateLimit, rateLimit, rateLimit
 			var err error
 			if cfg.SecretKey, err = payment.ReadSecret(keyFile, StripeKeyEnv); err != nil {
 				return console.Usage(cmd, "the secret key: %v", err)
@@ -210,6 +217,8 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
 	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
 	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")
+	c.Flags().Uint32Var(&rateLimit, "rate-limit", 0,
+		"requests per second for every endpoint and in all; 0: as an ordinary Stripe account, 25 for each endpoint and 100 in all")
 	c.Flags().DurationVar(&latency, "latency", 0, "mean response time")
 	c.Flags().
 		DurationVar(&spread, "webhook-spread", 0, "delay webhooks randomly by up to this time, which also changes their order")

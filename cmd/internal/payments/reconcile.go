@@ -68,7 +68,7 @@ func (a *app) newWorker(cmd *cobra.Command, provider *ProviderFlags) (*settlemen
 	return settlement.New(cmd.Context(), settlement.Config{
 		Client:     c,
 		Provider:   p,
-		RateLimits: provider.Limits(),
+		RateLimits: provider.Limits(p),
 		Name:       "reconcile/" + host + "/" + strconv.Itoa(os.Getpid()),
 	})
 }

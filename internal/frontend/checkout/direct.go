@@ -33,7 +33,6 @@ type DirectPayments struct {
 // NewDirectPayments returns a DirectPayments. info holds the provider settings that are sent to browsers.
 func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, info ProviderInfo) *DirectPayments {
 	info.TestMode = p.Mode() != holdfast.ModeLive
-	info.OrdersPerSecond = w.RateLimits().OrdersPerSecond()
 	return &DirectPayments{client: c, provider: p, worker: w, info: info, log: w.Logger()}
 }
 
@@ -41,13 +40,17 @@ func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worke
 func (s *DirectPayments) Collectors() []prometheus.Collector { return s.worker.Collectors() }
 
 // ProviderInfo returns what browsers need to know about the provider.
-func (s *DirectPayments) ProviderInfo() ProviderInfo { return s.info }
+func (s *DirectPayments) ProviderInfo() ProviderInfo {
+	info := s.info
+	info.PaymentsPerSecond = s.worker.PaymentsPerSecond()
+	return info
+}
 
 // GetOrCreate creates the provider's payment for an attempt, or finds the existing one.
 //
-// If this process has just started the attempt, GetOrCreate does not store the payment's id in the shard yet, which
-// saves a write. The id cannot get lost, because the provider returns the same payment if it is asked to create it
-// again.
+// If this process has just started the attempt, GetOrCreate stores the payment's id in the shard only under low rate
+// limits, where that saves other frontends two calls to the provider. The id cannot get lost, because the provider
+// returns the same payment if it is asked to create it again.
 func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	p, _, err := s.createAtProvider(ctx, a)
 	if err != nil {
@@ -66,10 +69,17 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecr
 		if err := s.client.AttachPayment(ctx, ref); err != nil {
 			return "", err
 		}
+	} else if s.worker.CallsAreScarce() {
+		ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
+		defer cancel()
+		_ = s.client.AttachPayment(ctx, ref)
 	}
 	s.refs.put(refCacheKey{a.Hold, a.Number}, p.Ref)
 	return p.ClientSecret.Reveal(), nil
 }
+
+// optionalTimeout limits a request to the shard that only saves calls to the provider.
+const optionalTimeout = time.Second
 
 // createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a
 // repeated call returns the same payment.
@@ -142,11 +152,18 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote
 	return q, err
 }
 
-// findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is not
-// cached, it asks the provider to create the payment again, which returns the existing one.
+// findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is neither
+// cached nor in the shard, it asks the provider to create the payment again, which returns the existing one.
 func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, holdfast.ClusterIdentity, error) {
 	key := refCacheKey{a.Hold, a.Number}
-	if ref, ok := s.refs.get(key); ok {
+	ref, ok := s.refs.get(key)
+	if !ok && s.worker.CallsAreScarce() {
+		readCtx, cancel := context.WithTimeout(ctx, optionalTimeout)
+		h, err := s.client.GetHold(readCtx, a.Event, a.Hold)
+		cancel()
+		ref, ok = payment.Ref(h.Payment), err == nil && h.Attempt == a.Number && h.Payment != ""
+	}
+	if ok {
 		event, err := s.client.Locate(ctx, a.Event)
 		if err != nil {
 			return "", holdfast.ClusterIdentity{}, err

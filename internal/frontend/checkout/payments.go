@@ -41,13 +41,13 @@ type Payments interface {
 
 // ProviderInfo is what browsers need to know about the payment provider.
 type ProviderInfo struct {
-	Name            string // "stripe", or "sandbox" for our fake provider
-	PublishableKey  string // the provider's public API key, for the payment form
-	TestMode        bool   // true if no real money moves
-	SandboxURL      string
-	TestCards       []TestCard      // only for the sandbox
-	Methods         payment.Methods // what buyers can pay with; empty means cards
-	OrdersPerSecond float64         // order rate that the account's rate limits allow; 0 if unknown
+	Name              string // "stripe", or "sandbox" for our fake provider
+	PublishableKey    string // the provider's public API key, for the payment form
+	TestMode          bool   // true if no real money moves
+	SandboxURL        string
+	TestCards         []TestCard      // only for the sandbox
+	Methods           payment.Methods // what buyers can pay with; empty means cards
+	PaymentsPerSecond float64         // payments that the account's rate limits allow to begin; 0 if unknown
 }
 
 // Mode returns the mode of the publishable key, live or test; 0 if there is no key.

@@ -58,16 +58,16 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 
 // ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
 //
-// ordersPerSecond is the payment provider's rate limit, or 0 if it is unknown. The reports divide this limit equally
+// paymentsPerSecond returns the payment provider's limit, or 0 if it is unknown. The reports divide this limit equally
 // among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
 // latency of hold requests for the slowest event.
-func (c *Cache) ReportLatencies(frontendName string, ordersPerSecond float64, observe func(time.Duration)) {
+func (c *Cache) ReportLatencies(frontendName string, paymentsPerSecond func() float64, observe func(time.Duration)) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
 		observe(slowestHold)
 		for _, r := range reports {
 			r.Frontend, r.OrdersPerMinute = frontendName, uint32(
-				math.Ceil(ordersPerSecond*60/float64(max(movingQueues, 1))),
+				math.Ceil(paymentsPerSecond()*60/float64(max(movingQueues, 1))),
 			)
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)

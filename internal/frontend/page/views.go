@@ -350,7 +350,6 @@ type OrderState uint8
 // The states of an order.
 const (
 	OrderPaid      OrderState = 0
-	OrderCapturing OrderState = 1 // sold; the payment is being captured
 	OrderUnpaid    OrderState = 2 // the payment could not be captured
 	OrderRefunded  OrderState = 3
 	OrderCancelled OrderState = 4

@@ -108,9 +108,8 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			}
 		}
 		for second, n := range bank.seconds {
-			// The rate limiter saves up unused capacity, so one second can have up to twice the rate of calls. Allow
-			// another rate/4 as tolerance.
-			if n > 2*rate+rate/4 {
+			// The rate limiter saves up unused capacity for half a second.
+			if n > rate+rate*3/4 {
 				t.Errorf("in second %d there were %d calls", second, n)
 			}
 		}

@@ -32,6 +32,7 @@
 //	reconcile.go    compares the provider's payment records with those of the shards
 //	restore.go      after a restore from a backup, gives buyers the seats that they have paid for
 //	differences.go  the mismatches that this comparison can find, and how to repair each
+//	call.go         makes one call to the provider: waits for a permit, and obeys a 429
 //	ratelimiter.go  keeps this process within its share of the provider's rate limits
 //
 // # Errors

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -95,11 +96,18 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, 
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: result.RefusalReason.String()})
 }
 
+// captureUrgentWithin is how long before its deadline a capture stops waiting for a rush to end.
+const captureUrgentWithin = 24 * time.Hour
+
 // capture executes EffectCapture: it charges the authorised payment of an order.
 func (x *Executor) capture(ctx context.Context, effect holdfast.Effect, attempt paymentAttempt) error {
 	x.Checks.rememberSold(attempt.Ref) // for the webhook that the capture causes
 	var p payment.Payment
-	err := x.CallProvider(ctx, payment.PriorityCapture, "capture", func(ctx context.Context) (err error) {
+	class := payment.PriorityCapture
+	if effect.Deadline.Sub(x.Now()) < captureUrgentWithin {
+		class = payment.PriorityUrgentCapture
+	}
+	err := x.CallProvider(ctx, class, "capture", func(ctx context.Context) (err error) {
 		p, err = x.Provider.Capture(ctx, attempt.operation(effect))
 		return err
 	})
@@ -122,7 +130,7 @@ func (x *Executor) voidAfterDecline(
 	attempt paymentAttempt,
 	code string,
 ) error {
-	err := x.CallProvider(ctx, payment.PriorityVoid, "void", func(ctx context.Context) error {
+	err := x.CallProvider(ctx, payment.PriorityUrgentVoid, "void", func(ctx context.Context) error {
 		_, err := x.Provider.Void(ctx, attempt.operation(effect))
 		return err
 	})
@@ -232,6 +240,8 @@ func isInvalidRequest(kind payment.ErrorKind) bool {
 	return kind == payment.Invalid || kind == payment.IdempotencyConflict
 }
 
+const stepFindRefund = "refunds"
+
 // findRefund checks whether an earlier try of this effect already made its refund at the provider. If so, ownRefund is
 // that refund; otherwise it is zero. refundedByOrganizer is true if the organizer has already refunded the amount
 // directly at the provider, so that no further refund is needed.
@@ -241,7 +251,7 @@ func (x *Executor) findRefund(
 	attempt paymentAttempt,
 ) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
 	var all []payment.Refund
-	err = x.CallProvider(ctx, payment.PriorityFetch, "refunds", func(ctx context.Context) (err error) {
+	err = x.CallProvider(ctx, payment.PriorityRefund, stepFindRefund, func(ctx context.Context) (err error) {
 		all, err = x.Provider.Refunds(ctx, attempt.Ref)
 		return err
 	})
@@ -299,6 +309,9 @@ func (x *Executor) ackFailed(ctx context.Context, effect holdfast.Effect, d ackD
 
 // ackRetry asks the shard to schedule a retry.
 func (x *Executor) ackRetry(ctx context.Context, effect holdfast.Effect, err error) error {
+	if errors.Is(err, errPostponed) {
+		return err
+	}
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: errorCode(err)})
 }
 

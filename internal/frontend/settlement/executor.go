@@ -35,6 +35,8 @@ type Executor struct {
 	FindPaidOrder func(context.Context, holdfast.EventRef, payment.Key, payment.Ref) *holdfast.Order
 	// Checks, which may be nil, saves work when a webhook and the buyer's browser report the same payment.
 	Checks *SharedChecks
+	// ReadsAreScarce, which may be nil, reports whether reads of payments are waiting for the rate limit.
+	ReadsAreScarce func() bool
 
 	Now   func() time.Time // wall clock
 	Stats *Stats

@@ -1,11 +1,11 @@
 package settlement
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -26,12 +26,15 @@ type RateLimiter struct {
 	cancel     context.CancelFunc
 	goroutines sync.WaitGroup
 
+	paymentsPerMinute atomic.Uint32 // as the central budget last said
+	readWaitedAtMs    atomic.Int64  // when a read last got no permit at its first request, in Unix time
+
 	mu                 sync.Mutex
 	waiting            [payment.NumPriorityClasses][]chan struct{} // each channel is closed when its call is permitted
 	prefetched         payment.Permits                             // permits received in advance, for future calls
 	prefetchedUntil    [payment.NumPriorityClasses]time.Time
 	running            bool                // true while a goroutine is executing run
-	throttled          bool                // the provider throttled a call; reported with the next request for permits
+	exceeded           payment.Exceeded    // what the provider has refused; reported with the next request for permits
 	fallback           *payment.RateBudget // local budget, used while the directory is unavailable
 	fallbackRefilledAt time.Time
 }
@@ -53,13 +56,13 @@ func newRateLimiter(c *client.Client, account func() string, limits payment.Rate
 		accountID: account,
 		limits:    limits,
 		fallback: payment.NewRateBudget(payment.RateLimits{
-			ReadsPerSecond: max(
-				limits.ReadsPerSecond/fallbackDivisor,
-				1,
-			),
+			ReadsPerSecond:  max(limits.ReadsPerSecond/fallbackDivisor, 1),
 			WritesPerSecond: max(limits.WritesPerSecond/fallbackDivisor, 1),
+			TotalPerSecond:  max(limits.TotalPerSecond/fallbackDivisor, 1),
 		}),
 	}
+	limiter.fallbackRefilledAt = time.Now()
+	limiter.paymentsPerMinute.Store(uint32(60 * limits.PaymentsPerSecond()))
 	limiter.ctx, limiter.cancel = context.WithCancel(context.Background())
 	return limiter
 }
@@ -72,15 +75,9 @@ func (limiter *RateLimiter) Close() {
 	limiter.goroutines.Wait()
 }
 
-// requestsPerSecondDefault is the default rate limit for calls to the provider, in requests per second. It applies to
-// reads and writes separately. Stripe allows 100 for a live account.
-const requestsPerSecondDefault = 80
-
-func withDefaults(l payment.RateLimits) payment.RateLimits {
-	l.ReadsPerSecond = cmp.Or(l.ReadsPerSecond, requestsPerSecondDefault)
-	l.WritesPerSecond = cmp.Or(l.WritesPerSecond, requestsPerSecondDefault)
-	l.Burst = cmp.Or(l.Burst, time.Second)
-	return l
+// readsAreScarce reports whether reads of payments have had to wait for the rate limit in the last seconds.
+func (limiter *RateLimiter) readsAreScarce() bool {
+	return time.Since(time.UnixMilli(limiter.readWaitedAtMs.Load())) < 10*time.Second
 }
 
 // Wait blocks until the rate limit permits one provider call of the given class.
@@ -104,7 +101,6 @@ func (limiter *RateLimiter) Wait(ctx context.Context, class payment.PriorityClas
 	limiter.waiting[class] = append(limiter.waiting[class], granted)
 	if !limiter.running && limiter.ctx.Err() == nil {
 		limiter.running = true
-		limiter.fallbackRefilledAt = time.Now()
 		limiter.goroutines.Go(limiter.run)
 	}
 	limiter.mu.Unlock()
@@ -132,18 +128,18 @@ func (limiter *RateLimiter) removeWaiter(class payment.PriorityClass, granted ch
 	}
 }
 
-// ReportRateLimited tells the limiter that the provider refused a request because of its rate limit. The whole cluster
-// then slows down its calls to the provider.
-func (limiter *RateLimiter) ReportRateLimited() {
+// ReportRateLimited tells the limiter that the provider refused a request because of these rate limits. The whole
+// cluster then slows down the calls that count against them.
+func (limiter *RateLimiter) ReportRateLimited(exceeded payment.Exceeded) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
-	limiter.throttled, limiter.prefetched = true, payment.Permits{}
+	limiter.exceeded, limiter.prefetched = limiter.exceeded|exceeded, payment.Permits{}
 }
 
 // run keeps requesting permits for the waiting callers, and returns when no caller is left waiting.
 func (limiter *RateLimiter) run() {
 	for {
-		waiting, throttled, ok := limiter.countWaiting()
+		waiting, exceeded, ok := limiter.countWaiting()
 		if !ok {
 			return
 		}
@@ -151,11 +147,16 @@ func (limiter *RateLimiter) run() {
 		for class, n := range waiting {
 			wanted[class] += min(n, 1) * limiter.prefetchMax()
 		}
-		grant, err := limiter.requestPermits(query.GrantRequest{Want: wanted[:], RateLimited: throttled})
+		grant, err := limiter.requestPermits(query.GrantRequest{Want: wanted[:], Exceeded: uint8(exceeded)})
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
-			permits, grant.RetryAfter = limiter.takeFromFallback(waiting, throttled), fallbackInterval
+			permits, grant.RetryAfter = limiter.takeFromFallback(waiting, exceeded), fallbackInterval
+		} else if grant.PaymentsPerMinute > 0 {
+			limiter.paymentsPerMinute.Store(grant.PaymentsPerMinute)
+		}
+		if permits[payment.PriorityFetch] < waiting[payment.PriorityFetch] {
+			limiter.readWaitedAtMs.Store(time.Now().UnixMilli())
 		}
 		if unused := limiter.distribute(permits, grant.ValidFor/2); unused != (payment.Permits{}) && err == nil {
 			limiter.returnPermits(unused)
@@ -170,7 +171,12 @@ func (limiter *RateLimiter) run() {
 // trips to the cluster. It returns 0 for rate limits below 200 per second, where permits are too scarce to risk leaving
 // some unused.
 func (limiter *RateLimiter) prefetchMax() uint32 {
-	return min(limiter.limits.ReadsPerSecond/200, limiter.limits.WritesPerSecond/200, 128)
+	return min(
+		limiter.limits.ReadsPerSecond/200,
+		limiter.limits.WritesPerSecond/200,
+		limiter.limits.TotalPerSecond/200,
+		128,
+	)
 }
 
 // fallbackInterval is how long to wait before asking the local fallback budget for permits again.
@@ -178,7 +184,7 @@ const fallbackInterval = 100 * time.Millisecond
 
 // countWaiting returns the number of callers that wait for a permit, per priority class. If there are none, ok is false
 // and the RateLimiter.run goroutine must exit.
-func (limiter *RateLimiter) countWaiting() (want payment.Permits, throttled, ok bool) {
+func (limiter *RateLimiter) countWaiting() (want payment.Permits, exceeded payment.Exceeded, ok bool) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
 	for class, callers := range limiter.waiting {
@@ -186,20 +192,18 @@ func (limiter *RateLimiter) countWaiting() (want payment.Permits, throttled, ok 
 	}
 	if want == (payment.Permits{}) {
 		limiter.running = false
-		return want, false, false
+		return want, 0, false
 	}
-	throttled, limiter.throttled = limiter.throttled, false
-	return want, throttled, true
+	exceeded, limiter.exceeded = limiter.exceeded, 0
+	return want, exceeded, true
 }
 
 // takeFromFallback takes permits from the small local budget that is used while the cluster cannot hand out any.
-func (limiter *RateLimiter) takeFromFallback(want payment.Permits, throttled bool) payment.Permits {
+func (limiter *RateLimiter) takeFromFallback(want payment.Permits, exceeded payment.Exceeded) payment.Permits {
 	now := time.Now()
 	limiter.fallback.Refill(now.Sub(limiter.fallbackRefilledAt))
 	limiter.fallbackRefilledAt = now
-	if throttled {
-		limiter.fallback.ReportRateLimited()
-	}
+	limiter.fallback.ReportRateLimited(exceeded)
 	return limiter.fallback.Grant(want)
 }
 
@@ -237,7 +241,8 @@ func (limiter *RateLimiter) requestPermits(request query.GrantRequest) (query.Gr
 	}
 	ctx, cancel := context.WithTimeout(limiter.ctx, grantTimeout)
 	defer cancel()
-	request.ReadsPerSecond, request.WritesPerSecond, request.Burst = limiter.limits.ReadsPerSecond, limiter.limits.WritesPerSecond, limiter.limits.Burst
+	request.ReadsPerSecond, request.WritesPerSecond = limiter.limits.ReadsPerSecond, limiter.limits.WritesPerSecond
+	request.TotalPerSecond = limiter.limits.TotalPerSecond
 	return plumbing.Of(limiter.client).RequestPermits(ctx, request)
 }
 

@@ -308,7 +308,8 @@ func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *holdf
 
 // browserHeadStart is how long the handling of a payment webhook is delayed. If the buyer's browser reports the payment
 // within this time, the webhook handler does not need to call the payment provider.
-const browserHeadStart = 250 * time.Millisecond
+// While reads are scarce the browser gets longer, because its own read may be waiting in another frontend.
+const browserHeadStart, browserHeadStartScarce = 250 * time.Millisecond, 2 * time.Second
 
 // hasOrder reports whether the attempt is known to have paid for its order.
 func (x *Executor) hasOrder(ctx context.Context, attempt paymentAttempt) bool {
@@ -400,6 +401,13 @@ func (x *Executor) HandleWebhook(ctx context.Context, webhook payment.WebhookEve
 		return nil
 	}
 	timing.Sleep(ctx, browserHeadStart)
+	for waited := browserHeadStart; waited < browserHeadStartScarce && x.ReadsAreScarce != nil && x.ReadsAreScarce(); {
+		if x.hasOrder(ctx, attempt) {
+			return nil
+		}
+		timing.Sleep(ctx, waited)
+		waited *= 2
+	}
 	_, err = x.Checks.run(ctx, webhook.Payment, func() (CheckResult, error) {
 		if x.hasOrder(ctx, attempt) {
 			return CheckResult{}, nil

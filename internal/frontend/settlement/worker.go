@@ -27,7 +27,7 @@ type Config struct {
 	Client     *client.Client
 	Provider   payment.Provider
 	Name       string             // process name, for logs; New appends a random suffix
-	RateLimits payment.RateLimits // the provider's limits for our account; default 80 reads and 80 writes per second
+	RateLimits payment.RateLimits // the provider's limits for our account; default: an ordinary account at Stripe
 
 	// ConcurrentEffectsMax limits how many effects run at once. The payment provider and each of the Handlers get this
 	// limit separately. Zero means ConcurrentEffectsMaxDefault.
@@ -112,7 +112,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 	}
 	cfg.ConcurrentEffectsMax = cmp.Or(cfg.ConcurrentEffectsMax, ConcurrentEffectsMaxDefault)
 	cfg.ReconcileEvery = cmp.Or(cfg.ReconcileEvery, ReconcileEveryDefault)
-	cfg.RateLimits = withDefaults(cfg.RateLimits)
+	cfg.RateLimits = cfg.RateLimits.WithDefaults()
 	if cfg.CrashPoint == nil {
 		cfg.CrashPoint = func(ctx context.Context, _ string) error { return ctx.Err() }
 	}
@@ -131,6 +131,7 @@ func New(ctx context.Context, cfg Config) (*Worker, error) {
 		ClusterIdentity:   w.ClusterIdentity,
 		FindPaidOrder:     w.findPaidOrder,
 		Checks:            &SharedChecks{},
+		ReadsAreScarce:    w.limiter.readsAreScarce,
 		Now:               time.Now,
 		Stats:             &w.stats,
 		Log:               w.log,
@@ -219,8 +220,11 @@ func (w *Worker) CheckStatus(ctx context.Context, ref payment.Ref, id holdfast.C
 // Logger returns the worker's logger.
 func (w *Worker) Logger() *slog.Logger { return w.log }
 
-// RateLimits returns the rate limits of the provider account.
-func (w *Worker) RateLimits() payment.RateLimits { return w.cfg.RateLimits }
+// PaymentsPerSecond returns how many payments the whole cluster can begin per second within the provider's rate limits.
+func (w *Worker) PaymentsPerSecond() float64 { return float64(w.limiter.paymentsPerMinute.Load()) / 60 }
+
+// CallsAreScarce reports whether the provider's rate limits are so low that a call to it is worth more than a command.
+func (w *Worker) CallsAreScarce() bool { return w.limiter.prefetchMax() == 0 }
 
 // Close releases the worker's resources. Call it after Run has returned.
 func (w *Worker) Close() { w.limiter.Close() }
@@ -442,7 +446,7 @@ func (w *Worker) runEffect(
 	lease query.Lease,
 ) {
 	defer inFlight.remove(e.ID)
-	if err := w.executeWithinLease(ctx, service, e, lease); err != nil {
+	if err := w.executeWithinLease(ctx, service, e, lease); err != nil && !errors.Is(err, errPostponed) {
 		w.log.Warn(
 			"an effect was not acknowledged; it is repeated",
 			"event",
@@ -484,7 +488,9 @@ func (w *Worker) executeWithinLease(
 	if err == nil {
 		err = w.executor.Execute(ctx, e, lease.ClusterIdentity)
 	}
-	w.stats.countEffect(e.Kind, err)
+	if !errors.Is(err, errPostponed) {
+		w.stats.countEffect(e.Kind, err)
+	}
 	return err
 }
 
@@ -504,35 +510,6 @@ func (w *Worker) logConfigurationError(err error) {
 			err,
 		)
 	}
-}
-
-// CallProvider makes one request to the payment provider through the given function. It waits for the rate limit,
-// applies a timeout, and records the result in the statistics. step names the request, so that a test can simulate a
-// crash there with Config.CrashPoint.
-func (w *Worker) CallProvider(
-	ctx context.Context,
-	class payment.PriorityClass,
-	step string,
-	call func(context.Context) error,
-) error {
-	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
-		return err
-	}
-	if err := w.limiter.Wait(ctx, class); err != nil {
-		return err
-	}
-	callCtx, cancel := context.WithTimeout(ctx, ProviderCallTimeout)
-	err := call(callCtx)
-	cancel()
-	w.stats.countCall(class, err)
-	w.logConfigurationError(err)
-	if payment.KindOf(err) == payment.RateLimited {
-		w.limiter.ReportRateLimited()
-	}
-	if stepErr := w.cfg.CrashPoint(ctx, "after "+step); stepErr != nil {
-		return stepErr
-	}
-	return err
 }
 
 // sendCommand runs the given function with a timeout. The function must send one command to a shard.

@@ -49,6 +49,7 @@ type world struct {
 	// could hide bugs.
 	handlers       map[holdfast.EffectKind]settlement.EffectHandler
 	reconcileEvery time.Duration
+	limits         payment.RateLimits
 }
 
 // inWorld runs a test in the virtual time of testing/synctest. The cluster's clocks follow that time.
@@ -199,6 +200,7 @@ func (w *world) start() {
 			Provider:             w.provider,
 			Name:                 "w" + time.Now().Format("150405.000000"),
 			ConcurrentEffectsMax: 16,
+			RateLimits:           w.limits,
 			Handlers:             w.handlers,
 			Logger:               testLog(),
 			ReconcileEvery:       w.reconcileEvery,

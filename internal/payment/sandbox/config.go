@@ -30,8 +30,9 @@ type Config struct {
 	// Journal is a file in which the sandbox stores its data across restarts. The file is not synced, so a crash of the
 	// machine can lose data. If Journal is set, SecretKey and PublishableKey must be set too.
 	Journal string
-	// ReadsPerSecond and WritesPerSecond are the account's rate limits. Default 100 each, as at Stripe.
-	ReadsPerSecond, WritesPerSecond uint32
+	// ReadsPerSecond, WritesPerSecond and TotalPerSecond are the account's rate limits, with the meanings and defaults
+	// of payment.RateLimits.
+	ReadsPerSecond, WritesPerSecond, TotalPerSecond uint32
 	// Latency is the random delay added to each answer.
 	Latency Latency
 	// FaultsPerMille injects random faults. For each kind of fault, it says how many of every thousand API requests get
@@ -87,14 +88,18 @@ const (
 	webhookRetryPeriod = 72 * time.Hour     // how long a webhook is retried
 )
 
+// RateLimits returns the account's rate limits.
+func (c *Config) RateLimits() payment.RateLimits {
+	return payment.RateLimits{ReadsPerSecond: c.ReadsPerSecond, WritesPerSecond: c.WritesPerSecond,
+		TotalPerSecond: c.TotalPerSecond}.WithDefaults()
+}
+
 func (c *Config) setDefaults() error {
 	c.LateAfter = cmp.Or(c.LateAfter, 20*time.Second)
 	c.RefundAfter = cmp.Or(c.RefundAfter, 30*time.Second)
 	c.DisputeAfter = cmp.Or(c.DisputeAfter, 30*time.Second)
 	c.HangFor = cmp.Or(c.HangFor, 90*time.Second)
 	c.Account = cmp.Or(c.Account, "acct_sandbox")
-	c.ReadsPerSecond = cmp.Or(c.ReadsPerSecond, 100)
-	c.WritesPerSecond = cmp.Or(c.WritesPerSecond, 100)
 	if c.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
 		own.MaxIdleConnsPerHost = sendersMax

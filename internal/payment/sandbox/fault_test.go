@@ -99,36 +99,41 @@ func TestIdempotencyKeyInUse(t *testing.T) {
 }
 
 func TestRateLimitsMatchStripe(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := open(t, sandbox.Config{})
-		p := b.create(b.intent(10_00))
-		passed, limited := 0, 0
-		for range 250 {
-			_, err := b.client.Fetch(t.Context(), p.Ref)
-			var e *payment.Error
-			switch {
-			case err == nil:
-				passed++
-			case errors.As(err, &e) && e.Kind == payment.RateLimited && e.RetryAfter == time.Second:
-				limited++
-			default:
-				t.Fatal(err)
+	for name, c := range map[string]struct {
+		total      uint32
+		ofEndpoint bool
+		creates    int
+	}{
+		"a live account": {0, true, 25},
+		"test mode":      {payment.TotalLimitTestMode, false, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := open(t, sandbox.Config{TotalPerSecond: c.total})
+			p := b.create(b.intent(10_00))
+			time.Sleep(time.Second)
+			passing := func(call func() (payment.Payment, error)) (passed int) {
+				for range 40 {
+					var e *payment.Error
+					if _, err := call(); err == nil {
+						passed++
+					} else if !errors.As(err, &e) || e.Kind != payment.RateLimited || e.OfEndpoint != c.ofEndpoint {
+						t.Fatalf("%s: %#v", name, err)
+					}
+				}
+				return passed
 			}
-		}
-		if passed != 100 || limited != 150 {
-			t.Errorf("%d reads passed at once, %d were refused", passed, limited)
-		}
-		if _, err := b.client.Create(t.Context(), b.intent(10_00)); err != nil {
-			t.Errorf("reads used up the limit of writes: %v", err)
-		}
-		time.Sleep(time.Second)
-		if _, err := b.client.Fetch(t.Context(), p.Ref); err != nil {
-			t.Errorf("a second later: %v", err)
-		}
-		if c := b.Counts(); c.Limited != 150 {
-			t.Errorf("counted %+v", c)
-		}
-	})
+			fetch := func() (payment.Payment, error) { return b.client.Fetch(t.Context(), p.Ref) }
+			reads := passing(fetch)
+			creates := passing(func() (payment.Payment, error) { return b.client.Create(t.Context(), b.intent(10_00)) })
+			if limited := b.Counts().Limited; reads != 25 || creates != c.creates || int(limited) != 80-reads-creates {
+				t.Errorf("%s: %d reads and %d creates passed at once, %d were refused", name, reads, creates, limited)
+			}
+			time.Sleep(time.Second)
+			if reads = passing(fetch); reads != 25 {
+				t.Errorf("%s: %d reads passed a second later", name, reads)
+			}
+		})
+	}
 }
 
 func TestRequestedFaults(t *testing.T) {

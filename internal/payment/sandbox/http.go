@@ -217,17 +217,20 @@ func (s *Server) admit(
 		w.Header().Set("Request-Id", s.data.newID("req"))
 		fault.kind, fault.slowDelay = s.pickFault(e.op)
 		fault.latency = s.latency()
-		limiter := &s.reads
-		if r.Method == http.MethodPost {
-			limiter = &s.writes
-		}
+		reason := ""
 		switch {
 		case fault.kind == Unavailable:
 			refused = errUnavailable
 		case fault.kind == Busy:
 			refused = errKeyInUse
-		case fault.kind == RateLimit, fault.kind != Down && !req.fromBrowser && !limiter.allow(time.Now()):
+		case fault.kind == RateLimit:
+			reason = reasonGlobalRate
+		case fault.kind != Down && !req.fromBrowser:
+			reason = s.countRequest(r)
+		}
+		if reason != "" {
 			s.counts.Limited++
+			w.Header().Set("Stripe-Rate-Limited-Reason", reason)
 			w.Header().Set("Retry-After", "1")
 			refused = errRateLimited
 		}

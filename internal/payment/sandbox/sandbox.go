@@ -24,8 +24,8 @@ type Server struct {
 	clockOffset      time.Duration // how far Advance has moved the clock ahead of real time
 	data             *data
 	idempotencyKeys  *keyStore
-	reads            rateLimiter
-	writes           rateLimiter
+	total            rateLimiter
+	byEndpoint       map[string]rateLimiter // by route pattern
 	faults           []*Fault
 	scheduled        queue[string]    // ids of objects with a scheduled change
 	deliveries       queue[*delivery] // webhooks to send
@@ -56,7 +56,7 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		data: newData(cfg.Seed), idempotencyKeys: newKeyStore(), endpoints: append([]Endpoint(nil), cfg.Endpoints...),
-		reads: rateLimiter{rate: int64(cfg.ReadsPerSecond)}, writes: rateLimiter{rate: int64(cfg.WritesPerSecond)},
+		byEndpoint: map[string]rateLimiter{},
 	}
 	if cfg.Journal != "" {
 		var err error
@@ -276,24 +276,4 @@ func (h *queueHeap[T]) Pop() any {
 	(*h)[len(*h)-1] = queued[T]{}
 	*h = (*h)[:len(*h)-1]
 	return last
-}
-
-// rateLimiter allows bursts of up to one second's worth of requests.
-type rateLimiter struct {
-	rate int64 // requests per second
-	// debtUs is the limiter's backlog in microseconds. It grows by 1/rate seconds with each allowed request, and
-	// shrinks as time passes. Requests are refused while it is one second or more.
-	debtUs int64
-	lastUs int64
-}
-
-func (b *rateLimiter) allow(now time.Time) bool {
-	us := now.UnixMicro()
-	b.debtUs = max(0, b.debtUs-max(0, us-b.lastUs))
-	b.lastUs = us
-	if b.debtUs >= int64(time.Second/time.Microsecond) {
-		return false
-	}
-	b.debtUs += int64(time.Second/time.Microsecond) / b.rate
-	return true
 }

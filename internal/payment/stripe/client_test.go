@@ -94,7 +94,9 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 	invalid := func(status int, code string) answers { return coded(status, "invalid_request_error", code, "") }
 	declined := func(code, decline string) answers { return coded(402, "card_error", code, decline) }
 	limited := invalid(429, "rate_limit")
-	limited.header = http.Header{"Retry-After": {"7"}}
+	limited.header = http.Header{"Retry-After": {"7"}, "Stripe-Rate-Limited-Reason": {"global-concurrency"}}
+	onePayment := invalid(429, "rate_limit")
+	onePayment.header = http.Header{"Stripe-Rate-Limited-Reason": {"resource-specific"}}
 	for name, c := range map[string]struct {
 		answers
 		want payment.ErrorKind
@@ -117,6 +119,8 @@ func TestStripeErrorsAreMappedToKinds(t *testing.T) {
 		"half an answer":             {answers{status: 200, body: `{"id":"pi_1_secret_x`}, payment.ResultUnknown},
 		"no network":                 {answers{err: errors.New("refused")}, payment.ResultUnknown},
 		"too many":                   {limited, payment.RateLimited},
+		"too many for one payment":   {onePayment, payment.Busy},
+		"429 without a reason":       {invalid(429, "rate_limit"), payment.Busy},
 		"locked":                     {invalid(429, "lock_timeout"), payment.Busy},
 		"key in use":                 {coded(409, "idempotency_error", "idempotency_key_in_use", ""), payment.Busy},
 		"key with other contents":    {coded(400, "idempotency_error", "", ""), payment.IdempotencyConflict},

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	api "github.com/stripe/stripe-go/v76"
@@ -56,11 +57,18 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 	classified := apiError{Error: e, replayed: isReplay(stripeErr.LastResponse)}
 	switch e.Kind {
 	case payment.RateLimited:
-		e.RetryAfter = time.Second
+		var header http.Header
 		if stripeErr.LastResponse != nil {
-			if s, err := strconv.Atoi(stripeErr.LastResponse.Header.Get("Retry-After")); err == nil && s > 0 {
-				e.RetryAfter = time.Duration(min(s, 600)) * time.Second
-			}
+			header = stripeErr.LastResponse.Header
+		}
+		// A 429 without a reason is no rate limit, and resource-specific concerns only this payment.
+		reason := header.Get("Stripe-Rate-Limited-Reason")
+		if reason == "" || reason == "resource-specific" {
+			e.Kind = payment.Busy
+		}
+		e.OfEndpoint, e.RetryAfter = strings.HasPrefix(reason, "endpoint-"), time.Second
+		if s, err := strconv.Atoi(header.Get("Retry-After")); err == nil && s > 0 {
+			e.RetryAfter = time.Duration(min(s, 600)) * time.Second
 		}
 	case payment.WrongAccount:
 		// Replace Stripe's message, which quotes part of the API key.

@@ -69,12 +69,6 @@ func orders() []State {
 	}
 	return []State{
 		order("paid", func(*page.OrderView) {}),
-		order("capturing", func(v *page.OrderView) {
-			v.State = page.OrderCapturing
-			for i := range v.Tickets {
-				v.Tickets[i].InvalidReason, v.Tickets[i].QR = "Valid in a moment", nil
-			}
-		}),
 		order("unpaid", func(v *page.OrderView) {
 			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{
 				Text: "Pay again",
