@@ -57,7 +57,6 @@ func TestPictures(t *testing.T) {
 		return v
 	}
 	s.until("the draw", func() bool { return strings.Contains(s.must("queue", "show", s.Event), "drawn") })
-	s.must("queue", "pause", s.Event)
 	const ahead, behind = 140, 180
 	var others sync.WaitGroup
 	t.Cleanup(others.Wait)
@@ -69,7 +68,6 @@ func TestPictures(t *testing.T) {
 		}
 		visitors = append(visitors, join(n))
 	}
-	s.must("queue", "resume", s.Event)
 	for n, v := range visitors[:ahead] {
 		others.Go(func() {
 			if err := s.buyAsCrowd(t.Context(), v, n); err != nil {
@@ -80,9 +78,9 @@ func TestPictures(t *testing.T) {
 
 	buyer.until("the queue moves", `document.querySelector('progress')?.position > 0.4 &&
 		!document.querySelector('[data-show=wait]').textContent.includes('unknown')`)
-	pages := []image.Image{buyer.picture("body")}
+	pages := []image.Image{buyer.picture(".crumb")}
 	others.Wait()
-	owner := visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 1260})
+	owner := visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 1320})
 	owner.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
 	owner.untilText("the page is live", "[data-stream]", "Live")
 	writePicture(t, "dashboard.png", owner.picture("body"))
@@ -91,15 +89,16 @@ func TestPictures(t *testing.T) {
 	buyer.until("the turn", `document.querySelector('#queue .turn .main')`)
 	buyer.do("go in", chromedp.Click(chromedp.CSS("#queue .turn .main")))
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
-	pages = append(pages, buyer.picture("body"))
+	buyer.openSection(0)
+	pages = append(pages, buyer.picture(".crumb"))
 	buyer.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")),
 		chromedp.WaitVisible(chromedp.CSS("#pay")),
 		chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"))
-	pages = append(pages, buyer.picture("body"))
+	pages = append(pages, buyer.picture(".crumb"))
 	buyer.payWith("pm_card_visa", "ada@example.org")
 	buyer.until("the ticket is valid", `document.querySelector('.ticket .stub img')?.complete`)
-	writePicture(t, "pages.png", sideBySide(append(pages, buyer.picture("h1"))))
+	writePicture(t, "pages.png", sideBySide(append(pages, buyer.picture(".tickets"))))
 }
 
 // buyAsCrowd waits for the visitor's turn, and buys two to six seats. Some buyers leave their hold unpaid.
