@@ -96,12 +96,15 @@ type DisputeRequest struct {
 	Payment   string
 	State     holdfast.DisputeState
 	Amount    holdfast.Money
+	// UnlessWon keeps a late report from opening a dispute that was won meanwhile: the error is then
+	// holdfast.DisputeAlreadyWon. Read the dispute again, and if it is still open, report it without UnlessWon.
+	UnlessWon bool
 }
 
 // ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
 func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
-	_, err := c.conn().
-		Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, State: req.State, Amount: req.Amount})
+	_, err := c.conn().Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID},
+		Payment: req.Payment, State: req.State, Amount: req.Amount, UnlessWon: req.UnlessWon})
 	return err
 }
 

@@ -28,6 +28,9 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	if p.Dispute == holdfast.DisputeLost || p.Dispute == c.State {
 		return holdfast.OK
 	}
+	if c.UnlessWon && p.Dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened {
+		return holdfast.DisputeAlreadyWon
+	}
 
 	m.state.payments.Edit(slot).Dispute = c.State
 	if effect := p.Effect; effect != 0 {

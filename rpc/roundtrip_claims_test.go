@@ -261,10 +261,11 @@ func testPayments(t *testing.T, w *wire) {
 	})
 	claims(t, w, plain((*client.Client).ReportDispute), func(q client.DisputeRequest) command.Command {
 		return &command.Dispute{
-			Header:  head(q.CommandID, q.Event),
-			State:   q.State,
-			Amount:  q.Amount,
-			Payment: q.Payment,
+			Header:    head(q.CommandID, q.Event),
+			State:     q.State,
+			UnlessWon: q.UnlessWon,
+			Amount:    q.Amount,
+			Payment:   q.Payment,
 		}
 	}, nothing)
 	claims(t, w, plain((*client.Client).ReportRefunds), func(q client.RefundReport) command.Command {

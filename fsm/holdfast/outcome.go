@@ -225,6 +225,8 @@ const (
 	OrderNotPaid Outcome = 101
 	// OrderDisputed: the buyer's bank disputes the payment; refunds are not possible until the dispute ends.
 	OrderDisputed Outcome = 102
+	// DisputeAlreadyWon: a report that a dispute is open may be older than the shard's record that it was won.
+	DisputeAlreadyWon Outcome = 113
 	// SeatNotInOrder: a seat does not belong to the order, or was refunded already.
 	SeatNotInOrder Outcome = 103
 	// EffectNotFound: the effect (a background task such as a capture or refund) was already completed or replaced.
@@ -337,6 +339,7 @@ func Outcomes() []Outcome {
 		OrderUnknown,
 		OrderNotPaid,
 		OrderDisputed,
+		DisputeAlreadyWon,
 		SeatNotInOrder,
 		EffectNotFound,
 		RestoreEpochStale,
@@ -558,6 +561,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	InvoiceRefused: {"invoice_refused", "the event does not allow sale by invoice; nothing was sold"},
 	OrderUnknown:   {"order_unknown", "the order does not exist"},
 	OrderNotPaid:   {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},
+	DisputeAlreadyWon: {
+		"dispute_already_won",
+		"the payment's dispute was won; nothing was changed: ask the provider again whether a new one is open",
+	},
 	OrderDisputed: {
 		"order_disputed",
 		"the buyer's bank disputes the payment; nothing is refunded until the dispute ends",

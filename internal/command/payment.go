@@ -86,6 +86,8 @@ type Dispute struct {
 	State   holdfast.DisputeState `cbor:"1,keyasint,omitzero"`
 	Amount  holdfast.Money        `cbor:"2,keyasint,omitzero"` // disputed or reversed amount
 	Payment string                `cbor:"3,keyasint,omitzero"`
+	// UnlessWon: refuse to open a dispute after one was won, because this report may be older than that one.
+	UnlessWon bool `cbor:"4,keyasint,omitzero"`
 }
 
 func (c *Dispute) Validate() error {

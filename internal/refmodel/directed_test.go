@@ -58,6 +58,8 @@ func directedRun(t *dice, reached reachedPairs) {
 
 	// A full ledger takes no more refunds without tickets.
 	send(1, ok, &command.Dispute{State: holdfast.DisputeWon, Amount: price, Payment: "pi_1"})
+	send(1, holdfast.DisputeAlreadyWon,
+		&command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1", UnlessWon: true})
 	paid, cent := d.model.paymentByRef("pi_1"), d.events[0].money(1)
 	oneMore := func() command.Command {
 		return &command.ReportRefunds{Header: d.header(1), Payment: "pi_1", RecordedMinor: paid.refundedByProvider(),

@@ -237,6 +237,9 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 	if outcome != holdfast.OK || p.dispute == holdfast.DisputeLost || p.dispute == c.State {
 		return outcome
 	}
+	if p.dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened && c.UnlessWon {
+		return holdfast.DisputeAlreadyWon
+	}
 	if p.dispute = c.State; p.current != nil && p.isDisputed() {
 		m.deadLetter(p.current)
 	} else if p.current != nil {

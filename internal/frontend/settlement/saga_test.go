@@ -280,20 +280,24 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 func TestWonDisputeIsNotReopened(t *testing.T) {
 	inWorld(t, sandbox.Config{DisputeAfter: time.Second}, func(t *testing.T, w *world) {
 		b := w.begin(1, 1, manual)
-		var first atomic.Bool
+		var first, won atomic.Bool
 		w.onStep(func(ctx context.Context, step string) error {
 			if step == "before dispute" && !first.Swap(true) {
 				if err := w.bank.Act(b.paying.Ref, sandbox.ActWinDispute, sandbox.ActArguments{}); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(3 * time.Second) // delay this stale report until the win has been reported
+			} else if step == "after dispute" && !w.order(b).Disputed {
+				won.Store(true)
+			} else if step == "after dispute" && won.Load() {
+				t.Error("the late report opened the dispute again; if the next read failed, it would stay open")
 			}
 			return ctx.Err()
 		})
 		w.pay(b, "pm_card_createDispute")
 		w.await("the dispute is reported", time.Minute, first.Load)
 		time.Sleep(10 * time.Minute)
-		if o := w.order(b); o.Disputed {
+		if o := w.order(b); o.Disputed || !won.Load() {
 			t.Error("the ticket is still suspended after the dispute was won")
 		}
 	})

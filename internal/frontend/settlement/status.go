@@ -346,20 +346,25 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 
 // reportDispute reports the state of a dispute to the shard. Two workers' reports may arrive out of order, and the
 // shard cannot tell which is newer. So after each report, reportDispute reads the dispute from the provider again, and
-// sends another report if it has changed.
+// sends another report if it has changed. That read may fail, so a won dispute is opened again only if the provider
+// still shows an open one after the shard has said that it was won.
 //
 // If the shard has not recorded the capture yet, reportDispute returns an error, and the caller must retry.
 func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
-	for {
+	for knownWon := false; ; {
 		err := x.SendCommand(ctx, "dispute", func(ctx context.Context) error {
 			return x.Cluster.ReportDispute(
 				ctx,
 				client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
-					Amount: holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency}},
+					Amount:    holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency},
+					UnlessWon: !knownWon},
 			)
 		})
 		var refused *holdfast.Refusal
-		switch {
+		reported := p.Dispute
+		switch knownWon = errors.Is(err, holdfast.DisputeAlreadyWon); {
+		case knownWon:
+			reported = payment.Dispute{}
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
 			x.Log.Warn(
 				"the shard refused the state of a dispute",
@@ -372,7 +377,6 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
 			return err
 		}
-		reported := p.Dispute
 		if p, err = x.fetchOrCreatePayment(ctx, attempt); err != nil || p.Dispute == reported || p.Dispute.State == 0 {
 			return err
 		}
