@@ -56,8 +56,8 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			}
 			b.form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).want(303)
 			b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
-			// The link's token is accepted; the 404 is only because the order does not exist.
-			newBrowser(t).get(s, path).want(404)
+			// The link's token is accepted; only the order does not exist.
+			newBrowser(t).get(s, path).want(410).wantText("order_lost")
 		}
 		if signs := one.cfg.Secret.OrderPath(
 			g.event.ID,

@@ -36,6 +36,8 @@ func TestCheckoutIsShort(t *testing.T) {
 	)))
 	money := newBank(g)
 	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
+		// Under low limits a fourth command stores the payment's id, to save calls to the provider.
+		RateLimits: payment.RateLimits{ReadsPerSecond: 4000, WritesPerSecond: 4000, TotalPerSecond: 4000},
 		CrashPoint: func(_ context.Context, step string) error { count(step); return nil }})
 	must(t, err)
 	defer worker.Close()

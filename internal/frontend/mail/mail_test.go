@@ -319,8 +319,8 @@ func TestConfigErrorsNameField(t *testing.T) {
 	if c, err := mail.ReadConfig(file); err != nil || c.Port != 2525 || c.Timeout != 3*time.Second {
 		t.Errorf("the file reads %+v, %v", c, err)
 	}
-	write("host: mail.example.org\npassword: secret\n")
-	if _, err := mail.ReadConfig(file); err == nil || strings.Contains(err.Error(), "secret") {
+	write("host: mail.example.org\npassword: sesame\n")
+	if _, err := mail.ReadConfig(file); err == nil || strings.Contains(err.Error(), "sesame") {
 		t.Errorf("a password in the file gave %v", err)
 	}
 	server := &mail.Config{Host: "mail.example.org", From: "Tickets <tickets@example.org>"}

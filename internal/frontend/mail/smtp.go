@@ -58,11 +58,10 @@ const (
 func ReadConfig(path string) (c Config, err error) {
 	if err := yamlfile.Read(path, configBytesMax, &c); err != nil {
 		return Config{}, &holdfast.Error{
-			Kind:    holdfast.Invalid,
-			Op:      "read mail config",
-			Field:   "mail-config",
-			Message: path,
-			Err:     err,
+			Kind:  holdfast.Invalid,
+			Op:    "read mail config",
+			Field: "mail-config",
+			Err:   err,
 		}
 	}
 	return c, nil
