@@ -201,8 +201,10 @@ func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 		wiped := (leader + 1) % 3
 		c.wipe(wiped)
 		resume, id := c.nodes[wiped].HoldColdFiles(one.shard), c.nodes[wiped].Status().ID
-		c.await("the new member has the snapshot", func() bool { return two.coldOn(wiped) != nil })
-		time.Sleep(10 * time.Second)
+		time.Sleep(20 * time.Second)
+		if two.coldOn(wiped) == nil {
+			t.Fatal("the new member lacks the snapshot")
+		}
 		one.checkOrders() // it reads from its peers meanwhile
 		err := c.nodes[c.awaitLeader(one.shard)].ChangeMember(t.Context(), one.shard, node.Promote, id)
 		if !strings.Contains(fmt.Sprint(err), "files of offloaded events") {

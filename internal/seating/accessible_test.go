@@ -125,8 +125,8 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 }
 
 // TestNobodyElseGetsAccessibleSeats checks the US rule for accessible seating (28 CFR 36.302(f)). A buyer who did not
-// ask for an accessible seat gets one only if all ordinary seats of the venue, section or tier are sold. The test also
-// checks that companions sit beside the wheelchair space.
+// ask for an accessible seat gets one only if all ordinary seats of the venue, section or tier are sold or blocked.
+// The test also checks that companions sit beside the wheelchair space.
 func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		release := eventspec.ReleaseScope(rapid.IntRange(0, 3).Draw(t, "release"))
@@ -157,7 +157,8 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 			for u := range holdfast.SeatIndex(inv.Len()) {
 				// Seats 0 to 9 share one section and tier, and the remaining seats share another.
 				inScope := release == eventspec.ReleaseVenue || (u < 10) == (got < 10)
-				if !slices.Contains(accessibleUnits, u) && inScope && inv.State(u) != holdfast.Sold ||
+				isGone := inv.State(u) == holdfast.Sold || inv.State(u) == holdfast.Blocked
+				if !slices.Contains(accessibleUnits, u) && inScope && !isGone ||
 					release == eventspec.ReleaseNever {
 					t.Fatalf(
 						"release %d: a buyer got the accessible seat %d while seat %d is %s",

@@ -3,6 +3,7 @@ package storage_test
 import (
 	"errors"
 	"log/slog"
+	"path/filepath"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -97,17 +98,16 @@ func TestExistingBallastIsFoundAtStart(t *testing.T) {
 }
 
 func TestBallastFileUsesSpace(t *testing.T) {
-	disk, err := disk.OpenFolder(t.TempDir())
-	must(t, err)
-	before, err := disk.Free()
+	dir := t.TempDir()
+	disk, err := disk.OpenFolder(dir)
 	must(t, err)
 	must(t, disk.Reserve(64<<20))
 	must(t, disk.Reserve(64<<20)) // reserving again must succeed when the ballast file already exists
-	after, err := disk.Free()
-	must(t, err)
-	// Require free space to drop by only half of the reserved 64 MiB, because other processes use the disk too.
-	if taken := int64(before) - int64(after); taken < 32<<20 {
-		t.Errorf("the ballast file takes %d bytes", taken)
+	// The disk's free space would not show it reliably, because other processes use the disk too.
+	var ballast syscall.Stat_t
+	must(t, syscall.Stat(filepath.Join(dir, "ballast"), &ballast))
+	if free, err := disk.Free(); ballast.Blocks*512 < 64<<20 || free == 0 || err != nil {
+		t.Errorf("the ballast file takes %d blocks, and %d bytes are free: %v", ballast.Blocks, free, err)
 	}
 	must(t, disk.Reserve(0))
 	must(t, disk.Reserve(0))

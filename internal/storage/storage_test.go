@@ -248,6 +248,7 @@ func TestFileNamesAreStable(t *testing.T) {
 		"node.json",
 		"shard-0",
 		"shard-0/archive",
+		"shard-0/cold",
 		"shard-0/snapshots",
 		"shard-0/votes.db",
 		"shard-0/wal",

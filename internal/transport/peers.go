@@ -151,8 +151,10 @@ func looksLikeTLSFailure(err error) bool {
 	if !ok || failed.Timeout() {
 		return false
 	}
-	return failed.Op == "tls" || failed.Op == "greet" &&
-		(errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || strings.Contains(err.Error(), "tls:"))
+	cause, ok := errors.AsType[*net.OpError](failed.Err)
+	gotAlert := ok && cause.Op == "remote error" // as package crypto/tls reports the peer's alerts
+	return failed.Op == "tls" ||
+		failed.Op == "greet" && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || gotAlert)
 }
 
 // evict removes the peer at address if it was discovered at run time and has not answered for evictAfter. It reports

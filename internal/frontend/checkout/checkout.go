@@ -124,8 +124,9 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		if err := p.prepareNewAttempt(ctx); err != nil {
 			return err
 		}
-	} else if hold := p.result.Hold; hold.State == holdfast.HoldPaying && hold.Amount != p.newQuote.Total {
-		p.result.Quote = AmountDue(p.event, hold) // no promotion code was entered, so the attempt keeps its amount
+	} else if hold := p.result.Hold; hold.Amount != p.newQuote.Total {
+		// The attempt in progress keeps its amount: no promotion code was entered, or it is too late for a new attempt.
+		p.result.Quote = AmountDue(p.event, hold)
 	}
 	if p.result.Quote.Total.AmountMinor == 0 {
 		return p.sellWithoutCharge(ctx)
