@@ -243,6 +243,8 @@ func TestEventOfAnotherPaymentModeIsNotPaid(t *testing.T) {
 		if n := len(money.Payments()); n != 0 {
 			t.Errorf("%s: %d payments were created", what, n)
 		}
+		// An open attempt would keep the organizer from correcting the event.
+		b.confirm(s, h).wantError(409, "payment_not_begun")
 	}
 }
 

@@ -121,6 +121,9 @@ func (p *purchase) begin(ctx context.Context) (err error) {
 		p.details.OnPromoAccepted()
 	}
 	if p.needsNewAttempt() {
+		if err := p.checkAccount(); err != nil {
+			return err
+		}
 		if err := p.prepareNewAttempt(ctx); err != nil {
 			return err
 		}
@@ -140,6 +143,16 @@ func (p *purchase) needsNewAttempt() bool {
 	hold := p.result.Hold
 	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.newQuote.Total != hold.Amount
 	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
+}
+
+// checkAccount refuses an attempt that this frontend's key cannot serve, before it begins: the organizer cannot correct
+// the event's account while an attempt is open. A frontend without the key does not know its account.
+func (p *purchase) checkAccount() error {
+	direct, ok := withoutLimits(p.Payments).(*DirectPayments)
+	if quote := p.result.Hold.Quote; ok && quote != nil && p.newQuote.Total.AmountMinor > 0 {
+		return direct.checkAccount(p.event.Ref, *quote)
+	}
+	return nil
 }
 
 // prepareNewAttempt cancels the payment attempt in progress, if there is one, and encrypts the buyer's details. The

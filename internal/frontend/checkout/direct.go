@@ -91,24 +91,8 @@ func (s *DirectPayments) createAtProvider(
 	if err != nil {
 		return payment.Payment{}, holdfast.ClusterIdentity{}, err
 	}
-	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 &&
-		(quote.Mode != mode || quote.Account != account) {
-		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
-		// the payment, so fail before the buyer is asked for a card.
-		s.log.Error(
-			"the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here",
-			"event",
-			a.Event.Name,
-			"event_mode",
-			quote.Mode.String(),
-			"event_account",
-			quote.Account,
-			"key_mode",
-			mode.String(),
-			"key_account",
-			account,
-		)
-		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
+	if err := s.checkAccount(a.Event, quote); err != nil {
+		return payment.Payment{}, quote.ClusterIdentity, err
 	}
 	if a.Mode != 0 && a.Mode != s.provider.Mode() {
 		s.log.Error(
@@ -138,6 +122,30 @@ func (s *DirectPayments) createAtProvider(
 		return err
 	})
 	return p, quote.ClusterIdentity, err
+}
+
+// checkAccount returns ErrUnavailable if the quote names another account or mode than that of the provider's key.
+func (s *DirectPayments) checkAccount(event holdfast.EventRef, quote holdfast.Quote) error {
+	if account, mode := s.worker.Account(); account != "" && quote.Mode != 0 &&
+		(quote.Mode != mode || quote.Account != account) {
+		// The event uses a different provider account or mode (live or test) than this frontend. The shard would reject
+		// the payment, so fail before the buyer is asked for a card.
+		s.log.Error(
+			"the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here",
+			"event",
+			event.Name,
+			"event_mode",
+			quote.Mode.String(),
+			"event_account",
+			quote.Account,
+			"key_mode",
+			mode.String(),
+			"key_account",
+			account,
+		)
+		return ErrUnavailable
+	}
+	return nil
 }
 
 // quoteOf returns the price that was fixed when the payment attempt began. It reads it from the shard if necessary.

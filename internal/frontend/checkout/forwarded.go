@@ -307,10 +307,7 @@ func HandleForwardedRequest(
 	if err != nil {
 		return response, err
 	}
-	unwrapped := payments
-	if limited, ok := payments.(*LimitedPayments); ok {
-		unwrapped = limited.Payments
-	}
+	unwrapped := withoutLimits(payments)
 	if _, forwards := unwrapped.(*ForwardedPayments); forwards || unwrapped == nil {
 		return response, ErrUnavailable
 	}

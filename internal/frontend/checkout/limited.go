@@ -45,6 +45,14 @@ func LimitConcurrency(p Payments, max int64) *LimitedPayments {
 	}
 }
 
+// withoutLimits returns what p wraps if it is a LimitedPayments, and otherwise p.
+func withoutLimits(p Payments) Payments {
+	if limited, ok := p.(*LimitedPayments); ok {
+		return limited.Payments
+	}
+	return p
+}
+
 // GetOrCreate creates the provider's payment for an attempt, or returns the existing one.
 func (b *LimitedPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecret string, err error) {
 	err = b.Buyers.Do(ctx, func(ctx context.Context) (err error) {
