@@ -123,7 +123,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 			return err
 		}
 	}
-	if err := f.chooseAddresses(cmd, s); err != nil {
+	if err := f.chooseAddresses(s); err != nil {
 		return err
 	}
 	if front.Listener != nil {

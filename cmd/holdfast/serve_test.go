@@ -328,7 +328,7 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	s.frontend.Listener, err = net.Listen("tcp", "127.0.0.1:0") // the test itself stays on loopback
 	must(t, err)
 	defer s.frontend.Listener.Close()
-	must(t, s.chooseAddresses(s.cmd, s.settings))
+	must(t, s.chooseAddresses(s.settings))
 	must(t, s.frontend.setUpTLS(s.cmd))
 	if got := s.state(
 		s.cmd,

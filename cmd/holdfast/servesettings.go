@@ -140,7 +140,7 @@ func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
 }
 
 // chooseAddresses listens for browsers, and picks the addresses that no setting and no earlier start has fixed.
-func (f *serveFlags) chooseAddresses(cmd *cobra.Command, s *settings.Settings) error {
+func (f *serveFlags) chooseAddresses(s *settings.Settings) error {
 	front := &f.frontend
 	if f.node.RaftAddress == "" || f.node.listenClient == "" {
 		free, err := loopback.Reserve(2)
@@ -163,10 +163,7 @@ func (f *serveFlags) chooseAddresses(cmd *cobra.Command, s *settings.Settings) e
 			front.listen = "127.0.0.1:0"
 		}
 	}
-	host, port, err := net.SplitHostPort(front.listen)
-	if err != nil {
-		return console.Usage(cmd, "--listen: %q is not an address like 127.0.0.1:8080", front.listen)
-	}
+	host, port, _ := net.SplitHostPort(front.listen) // loadSettings has checked it
 	if port == "0" && f.last.Port != "" {
 		front.listen = net.JoinHostPort(host, f.last.Port)
 	}

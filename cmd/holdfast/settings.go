@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"net"
+	netmail "net/mail"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -40,6 +43,32 @@ var choices = map[string][]string{
 	"log-level":  {"debug", "info", "warn", "error"},
 	"log-store":  {string(disk.WAL), string(disk.Bolt)},
 }
+
+// formats does the same for texts of a certain form.
+var formats = map[string]settings.Format{
+	"listen": listenFormat, "listen_raft": listenFormat, "listen_client": listenFormat,
+	"listen_admin": listenFormat, "listen_http": listenFormat, "listen_join": listenFormat,
+	"smtp.from": mailFormat, "smtp.reply_to": mailFormat,
+	"backup_to": {Description: "a folder, s3://BUCKET/PREFIX or none", Matches: func(value string) bool {
+		if rest, isS3 := strings.CutPrefix(value, "s3://"); isS3 {
+			return rest != "" && rest[0] != '/'
+		}
+		return !strings.HasPrefix(strings.ToLower(value), "s3:") && !strings.Contains(value, "://")
+	}},
+}
+
+var listenFormat = settings.Format{Description: "an address like 127.0.0.1:8080", Matches: func(value string) bool {
+	_, port, err := net.SplitHostPort(value)
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	return err == nil
+}}
+
+var mailFormat = settings.Format{Description: "an address like Tickets <tickets@example.org>", Matches: func(value string) bool {
+	_, err := netmail.ParseAddress(value)
+	return err == nil
+}}
 
 // settingsFlag names the settings file. A command that has it is a server.
 const settingsFlag = "settings"
@@ -76,11 +105,11 @@ func spareCommand(server string) *cobra.Command {
 // loadSettings completes a server's flags from the environment and the settings file. to receives the file's sections,
 // and is nil for a node. defaultFile, which may be nil, returns the file to read if none is named, or "".
 func (a *app) loadSettings(cmd *cobra.Command, to *sections, defaultFile func() string) (*settings.Settings, error) {
-	s := &settings.Settings{Flags: settingsOf(cmd), Sections: to, Choices: choices}
+	s := &settings.Settings{Flags: settingsOf(cmd), Sections: to, Choices: choices, Formats: formats}
 	if to == nil {
 		s.Sections, s.IgnoresSections = &sections{}, true
 	}
-	if err := s.ReadEnvironment(); err != nil {
+	if err := cmp.Or(s.ReadEnvironment(), s.CheckFlags()); err != nil {
 		return nil, err
 	}
 	a.ConnectDirectly = true // a server never acts as the person who has signed in on its machine

@@ -139,6 +139,19 @@ shards: 2
 	mustContain(t, errs, "HOLDFAST_SHARDS: must be a whole number")
 }
 
+func TestSettingsCheckListsMalformedAddresses(t *testing.T) {
+	file := tempFile(t, "listen: 8080\nbackup_to: s3:/x\nshards: many\nsmtp: {host: a, from: nobody}\nlisten_raft: a:99999\n")
+	code, _, errs := execute(t, "settings", "check", "--settings", file)
+	mustContain(t, errs, ":1: listen: must be an address", ":2: backup_to: must be a folder", ":3: shards: must be",
+		":4: smtp.from: must be an address", ":5: listen_raft: must be an address")
+	if code != exitUsage {
+		t.Errorf("exit code %d", code)
+	}
+	_, _, errs = execute(t, "settings", "check", "--backup-to", "s3:/x")
+	mustContain(t, errs, "--backup-to: must be a folder")
+	showSettings(t, "--settings", tempFile(t, "listen: ':443'\nbackup_to: s3://x/y\nlisten_http: ''\n"))
+}
+
 // A flag with the name of a section could not be set in the file. A flag that both a node and a frontend have gets only
 // the frontend's value in serve, which must then pass it on.
 func TestFlagsOfTheServersFitTogether(t *testing.T) {

@@ -38,9 +38,40 @@ type Settings struct {
 	IgnoresSections bool
 	// Choices lists the valid values of flags that have few, by the flag's name.
 	Choices map[string][]string
+	// Formats has the form that a text must have unless it is empty, by its key, such as listen or smtp.from.
+	Formats map[string]Format
 
 	sources  map[string]string // where each value came from, by key; flags and defaults are not listed
 	sections []yamlfile.Entry
+}
+
+// Format is the form of a text.
+type Format struct {
+	Description string // completes "must be"
+	Matches     func(value string) bool
+}
+
+// CheckFlags returns an error for the first flag whose value lacks its format.
+func (s *Settings) CheckFlags() (err error) {
+	s.Flags.VisitAll(func(f *pflag.Flag) {
+		format, ok := s.Formats[keyOf(f.Name)]
+		if value := f.Value.String(); err == nil && ok && value != "" && !format.Matches(value) {
+			err = fmt.Errorf("%s: must be %s", cmp.Or(s.sources[keyOf(f.Name)], "--"+f.Name), format.Description)
+		}
+	})
+	return invalid(err)
+}
+
+// checkFormats reports the values in an entry that lack their format.
+func (s *Settings) checkFormats(file *yamlfile.File, path string, n *yaml.Node) {
+	switch format, ok := s.Formats[path]; {
+	case n.Kind == yaml.MappingNode:
+		for pair := range slices.Chunk(n.Content, 2) {
+			s.checkFormats(file, path+"."+pair[0].Value, pair[1])
+		}
+	case ok && n.Kind == yaml.ScalarNode && !yamlfile.IsNull(n) && n.Value != "" && !format.Matches(n.Value):
+		file.Report(n, path, "must be %s", format.Description)
+	}
 }
 
 func keyOf(flag string) string { return strings.ReplaceAll(flag, "-", "_") }
@@ -112,6 +143,7 @@ func (s *Settings) ReadFile(path string) error {
 		name := strings.ReplaceAll(e.Key, "_", "-")
 		f := s.Flags.Lookup(name)
 		used := isSection && !s.IgnoresSections || f != nil && !f.Changed
+		s.checkFormats(file, e.Path, e.Value)
 		resolvePaths(file, filepath.Dir(path), e, used)
 		switch {
 		case yamlfile.IsNull(e.Value):
