@@ -197,6 +197,10 @@ func TestGrowingGuide(t *testing.T) {
 	if members := onFolder(t, string(m1.dir), "cluster members list"); strings.Count(members, "learner") != 1 {
 		t.Errorf("with two machines:\n%s", members)
 	}
+	await(t, "health with a learner", time.Minute, func() bool {
+		out, err := m1.command(t, "holdfast cluster health", "").Output()
+		return err == nil && strings.Contains(string(out), "one voter, no redundancy") || sleep(500*time.Millisecond)
+	})
 	token3 := m1.output(t, next("holdfast cluster token --node-only"))
 	s3 := watchServe(t, m3.command(t, next("holdfast serve"), token3))
 	health, report := next("holdfast cluster health"), ""

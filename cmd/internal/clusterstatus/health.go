@@ -24,7 +24,8 @@ const appendDurationMax = 600 * time.Millisecond
 type Health struct {
 	Healthy bool `json:"healthy"`
 	Serving bool `json:"serving"` // every shard has a leader
-	// Standalone is true if the cluster has one node by the operator's choice. Then that is not a problem.
+	// Standalone is true if the cluster has one voter by the operator's choice. Then that is not a problem. A second
+	// node may wait as a learner for the third.
 	Standalone bool `json:"standalone,omitempty"`
 	// Suspended is true if some shard sells nothing, because it waits for "payments resume" after a restore.
 	Suspended bool `json:"suspended,omitempty"`
@@ -118,7 +119,8 @@ func NewHealth(s Status) Health {
 		}
 		out.Shards = append(out.Shards, one)
 	}
-	out.Standalone = len(s.Members) == 1 && s.Members[0].Standalone &&
+	out.Standalone = len(s.Members) <= 2 &&
+		slices.ContainsFunc(s.Members, func(m memberOutput) bool { return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID)) }) &&
 		!slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return shard.Voters > 1 })
 	if atLimit > 0 && !out.Standalone {
 		problem("one more failure stops the sales of %d of %d shards", atLimit, len(s.Shards))
@@ -169,12 +171,13 @@ func advice(s Status) (steps []string) {
 			case returned:
 				add("%s came back without its data; let it vote again: holdfast cluster members replace %s", name, name)
 			default:
-				add("start %s again, or replace it: holdfast cluster members replace %s NEW", name, name)
+				add("start %[1]s again; if it is lost: holdfast cluster members remove %[1]s, and let a new machine join; "+
+					"or, with a spare node NEW running: holdfast cluster members replace %[1]s NEW", name)
 			}
 		}
 	}
 	if most == 1 && slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return len(shard.learnerIDs) == 1 }) {
-		add("a cluster needs three voters to survive a failure, and two are worse than one: start a third node")
+		add("a cluster needs three voters to survive a failure: start a third node before the learner gets its vote")
 	} else if most < 3 {
 		add("a cluster needs three voters to survive a failure: holdfast cluster members add NAME")
 	}
@@ -203,7 +206,9 @@ func (o Health) ToError() error {
 
 func (o Health) Table(w io.Writer) {
 	console.Row(w, "Healthy:", console.YesNo(o.Healthy))
-	if o.Standalone {
+	if o.Standalone && o.Members > 1 {
+		console.Row(w, "Failure tolerance:", "one voter, no redundancy; the learner waits for a third node")
+	} else if o.Standalone {
 		console.Row(w, "Failure tolerance:", "one node, no redundancy")
 	} else {
 		console.Row(w, "Failure tolerance:", fmt.Sprintf("%d of %d members", o.FailureTolerance, o.Members))

@@ -166,3 +166,27 @@ func TestAddressesWithoutAnAnswerAreNoMembers(t *testing.T) {
 		t.Errorf("%+v", health)
 	}
 }
+
+func TestOnlyVoterStaysHealthyWhileItsLearnerWaits(t *testing.T) {
+	for _, c := range []struct {
+		standalone, learnerAnswers bool
+		voters                     []string
+		healthy                    bool
+	}{
+		{true, true, []string{"a"}, true},
+		{true, false, []string{"a"}, false},
+		{false, true, []string{"a"}, false},
+		{true, true, []string{"a", "b"}, false},
+	} {
+		health := NewHealth(Status{
+			Members: []memberOutput{
+				{ID: "a", Name: "a", Reachable: true, Ready: true, Standalone: c.standalone},
+				{ID: "b", Name: "b", Reachable: c.learnerAnswers, Ready: true},
+			},
+			Shards: []shardOutput{{Leader: "a", Voters: len(c.voters), HealthyVoters: c.voters, voterIDs: c.voters}},
+		})
+		if health.Healthy != c.healthy {
+			t.Errorf("%+v: %+v", c, health)
+		}
+	}
+}
