@@ -4,6 +4,7 @@ package login
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -18,11 +19,15 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/local"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/loopback"
 )
 
 // Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. It
@@ -30,6 +35,21 @@ import (
 type Site struct {
 	URL string
 	TLS *tls.Config // if nil, the system's certificate authorities are trusted
+}
+
+// Check returns an error unless the URL begins with https://, or with http:// and leads to this machine.
+func (s Site) Check() error {
+	_, err := s.parse()
+	return err
+}
+
+func (s Site) parse() (*url.URL, error) {
+	u, err := url.Parse(s.URL)
+	if err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
+		return nil, fmt.Errorf(
+			"%q is not an address like https://tickets.example.org; without TLS it must be on this machine", s.URL)
+	}
+	return u, nil
 }
 
 // Session is the login session of a signed-in user. It is valid for 12 hours.
@@ -181,22 +201,23 @@ func (s Site) session(ctx context.Context, path string, in fields) (Session, err
 // Options returns the arguments for client.New. The resulting client reaches the cluster through this frontend, and
 // acts as the session's user in the given organization. The organization may be empty if the user belongs to only one.
 func (s Site) Options(session Session, organization string) (endpoints []string, options []client.Option, err error) {
-	u, err := url.Parse(s.URL)
-	if err != nil || u.Scheme != "https" || u.Host == "" {
-		return nil, nil, fmt.Errorf("%q is not an address like https://tickets.example.org", s.URL)
-	}
-	address := u.Host
-	if u.Port() == "" {
-		address = net.JoinHostPort(u.Hostname(), "443")
+	u, err := s.parse()
+	if err != nil {
+		return nil, nil, err
 	}
 	cfg := &tls.Config{}
 	if s.TLS != nil {
 		cfg = s.TLS.Clone()
 	}
 	cfg.ServerName = u.Hostname()
+	transport, port := credentials.NewTLS(cfg), "443"
+	if u.Scheme == "http" {
+		transport, port = loopbackCredentials{local.NewCredentials()}, "80"
+	}
+	address := net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 	tokens := &tokens{site: s, session: session.Session, organization: organization}
-	return []string{anyMember}, []client.Option{
-		client.WithCredentials(credentials.NewTLS(cfg)),
+	return []string{AnyMember}, []client.Option{
+		client.WithCredentials(transport),
 		client.WithUserToken(tokens.get),
 		client.WithDialOptions(
 			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
@@ -217,14 +238,35 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 	}, nil
 }
 
-// anyMember is a placeholder address that lets the frontend choose a cluster member. The client uses it until it has
+// loopbackCredentials wraps gRPC's local credentials, which refuse every peer that is not on this machine. It declares
+// their connections private, because gRPC sends tokens on no others.
+type loopbackCredentials struct {
+	credentials.TransportCredentials
+}
+
+func (c loopbackCredentials) ClientHandshake(
+	ctx context.Context,
+	authority string,
+	raw net.Conn,
+) (net.Conn, credentials.AuthInfo, error) {
+	conn, _, err := c.TransportCredentials.ClientHandshake(ctx, authority, raw)
+	return conn, loopbackInfo{credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}}, err
+}
+
+func (c loopbackCredentials) Clone() credentials.TransportCredentials { return c }
+
+type loopbackInfo struct{ credentials.CommonAuthInfo }
+
+func (loopbackInfo) AuthType() string { return "local" }
+
+// AnyMember is a placeholder address that lets the frontend choose a cluster member. The client uses it until it has
 // learned the members' addresses.
-const anyMember = "any"
+const AnyMember = "any"
 
 // toMember adds gRPC metadata that tells the frontend which cluster member to forward the call to.
 func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
 	member := strings.TrimPrefix(conn.Target(), "passthrough:///")
-	if member == anyMember {
+	if member == AnyMember {
 		return ctx
 	}
 	return metadata.AppendToOutgoingContext(ctx, "holdfast-member", member)
@@ -256,6 +298,12 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 		ExpiresMs int64  `json:"expires_ms"`
 	}
 	err := t.site.call(ctx, "/token", fields{"session": t.session, "organization": t.organization}, &out)
+	if refused, ok := errors.AsType[*Error](
+		err,
+	); ok &&
+		(refused.Code == "no_role" || refused.Code == "session_expired") {
+		return "", status.Error(codes.Unauthenticated, refused.Message) // gRPC adds its own words to any other error
+	}
 	if err != nil {
 		return "", err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -162,6 +163,9 @@ func (a *app) describeError(err error) errorOutput {
 	case errors.As(err, &failure):
 		e.Code, e.Field, e.Shard, e.Leader = failure.Kind.String(), failure.Field, failure.Shard, failure.Leader
 		e.RetryAfter = failure.RetryAfter.Milliseconds()
+		if text, ok := strings.CutPrefix(failure.Message, login.AnyMember+": "); ok { // no address that users know
+			e.Message = strings.Replace(e.Message, failure.Message, text, 1)
+		}
 		switch failure.Kind {
 		case holdfast.Unknown:
 			e.Command = failure.Command.String()

@@ -28,6 +28,9 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			site := login.Site{URL: strings.TrimSuffix(args[0], "/")}
+			if err := site.Check(); err != nil {
+				return console.Usage(cmd, "%v", err)
+			}
 			session, err := a.signIn(cmd, site, mail)
 			if err != nil {
 				return signInError(err)

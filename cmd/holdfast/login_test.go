@@ -234,6 +234,14 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, "")
 	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
 	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
+	s.write("hall.yaml", strings.Replace(readFile(t, s.file("event.yaml")), "organization: acme\n", "", 1))
+	s.prints("anna", "event apply -f "+s.file("hall.yaml"), exitOK, "hall")
+	s.write("other.yaml", strings.Replace(readFile(t, s.file("hall.yaml")), "name: hall", "name: yard", 1))
+	s.prints("eve", "event apply -f "+s.file("other.yaml"), exitOK, "yard")
+	s.prints("eve", "event show yard", exitOK, "yard")
+	s.prints("anna", "event show yard", exitNotFound, "")
+	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
+	s.prints("vic", "event list", exitDenied, `^holdfast: [a-z ]+: denied: this address works for no organization here`)
 	s.prints("anna", "logout", exitOK, "")
 
 	// The frontend must refuse to forward a gRPC call that has no user token. Such a call would run with the frontend's
@@ -247,4 +255,19 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	if r.StatusCode != http.StatusUnauthorized {
 		t.Errorf("a call without a token: %s", r.Status)
 	}
+}
+
+func TestLoginWithoutTLSWorksOnlyOnThisMachine(t *testing.T) {
+	startsProcesses(t)
+	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
+	s.write("holdfast.yaml", fmt.Sprintf("smtp: {host: %s, port: %d, ca_file: %s, from: tickets@example.org}\n",
+		s.mails.Host, s.mails.Port, s.mails.CAFile))
+	shop := startServe(t, s.file("data"), "--listen", "127.0.0.1:0", "--settings", s.file("holdfast.yaml"))
+	s.address = shop.shop
+	newSurfer(t).open(http.StatusOK, shop.setup, "organization", "Acme", "mail", "anna@example.org")
+	must(t, s.login("anna", "anna@example.org"))
+	s.write("hamlet.yaml", find(t, "(?s)```yaml\n(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
+	s.prints("anna", "event apply -f "+s.file("hamlet.yaml"), exitOK, "hamlet")
+	s.prints("anna", "event list", exitOK, "hamlet")
+	s.prints("anna", "login http://192.0.2.7:8080 --mail anna@example.org", exitUsage, "must be on this machine")
 }

@@ -65,10 +65,13 @@ var listenFormat = settings.Format{Description: "an address like 127.0.0.1:8080"
 	return err == nil
 }}
 
-var mailFormat = settings.Format{Description: "an address like Tickets <tickets@example.org>", Matches: func(value string) bool {
-	_, err := netmail.ParseAddress(value)
-	return err == nil
-}}
+var mailFormat = settings.Format{
+	Description: "an address like Tickets <tickets@example.org>",
+	Matches: func(value string) bool {
+		_, err := netmail.ParseAddress(value)
+		return err == nil
+	},
+}
 
 // settingsFlag names the settings file. A command that has it is a server.
 const settingsFlag = "settings"

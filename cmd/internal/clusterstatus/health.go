@@ -120,7 +120,10 @@ func NewHealth(s Status) Health {
 		out.Shards = append(out.Shards, one)
 	}
 	out.Standalone = len(s.Members) <= 2 &&
-		slices.ContainsFunc(s.Members, func(m memberOutput) bool { return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID)) }) &&
+		slices.ContainsFunc(
+			s.Members,
+			func(m memberOutput) bool { return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID)) },
+		) &&
 		!slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return shard.Voters > 1 })
 	if atLimit > 0 && !out.Standalone {
 		problem("one more failure stops the sales of %d of %d shards", atLimit, len(s.Shards))
@@ -171,8 +174,11 @@ func advice(s Status) (steps []string) {
 			case returned:
 				add("%s came back without its data; let it vote again: holdfast cluster members replace %s", name, name)
 			default:
-				add("start %[1]s again; if it is lost: holdfast cluster members remove %[1]s, and let a new machine join; "+
-					"or, with a spare node NEW running: holdfast cluster members replace %[1]s NEW", name)
+				add(
+					"start %[1]s again; if it is lost: holdfast cluster members remove %[1]s, and let a new machine join; "+
+						"or, with a spare node NEW running: holdfast cluster members replace %[1]s NEW",
+					name,
+				)
 			}
 		}
 	}

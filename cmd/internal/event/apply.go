@@ -104,11 +104,19 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	return files, plans, nil
 }
 
-// defaultOrganization completes a file that names no organization, in a shop of "holdfast serve". An existing event
-// keeps its organization. A new one gets the shop's, if there is exactly one: otherwise no dashboard would show it.
+// defaultOrganization completes a file that names no organization. A signed-in user means their own. In a shop of
+// "holdfast serve", an existing event keeps its organization, and a new one gets the shop's, if there is exactly one:
+// otherwise no dashboard would show it.
 func (a *app) defaultOrganization(ctx context.Context, c *client.Client, spec *eventspec.Spec) error {
-	if a.Served == nil || spec.Organization != "" {
+	if spec.Organization != "" {
 		return nil
+	}
+	if a.Served == nil {
+		session, err := a.Session()
+		if session != nil {
+			spec.Organization = session.Organization
+		}
+		return err
 	}
 	if existing, err := c.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
 		spec.Organization = existing.Spec.Organization
