@@ -70,10 +70,18 @@ func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 // DueMessages is like DueEffects for one kind of message, EffectReceipt or EffectNotify. Its cost does not depend on
 // how many captures or other effects are waiting.
 func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
-	m.dueEffects.From(effectPriority(&effectRecord{Kind: kind}).Class, func(slot uint32) bool {
-		max--
-		return max >= 0 && m.state.effects.At(slot).Kind == kind && visit(m.state.effectView(slot))
-	})
+	more := true
+	for _, urgent := range []bool{true, false} { // an offer to the waitlist is urgent, because it keeps seats
+		class, left := effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent}).Class, max
+		m.dueEffects.From(class, func(slot uint32) bool {
+			effect := m.state.effects.At(slot)
+			if left--; !more || left < 0 || effectPriority(effect).Class != class {
+				return false
+			}
+			more = effect.Kind != kind || visit(m.state.effectView(slot))
+			return more
+		})
+	}
 }
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.

@@ -128,8 +128,8 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) { n = len(m.Effects(1, 100)) })
 		return n
 	}
-	if owed() != 1 {
-		t.Fatal("a capture is pending")
+	if owed() != 3 {
+		t.Fatal("a capture, a receipt and a notification must be pending")
 	}
 	var up atomic.Bool
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -161,7 +161,7 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 		t.Error("the frontend does not serve without the payment provider")
 	}
 	mustContain(t, f.said.String(), "payment provider does not", "no mails are sent")
-	if owed() != 1 {
+	if owed() != 3 {
 		t.Error("payment work was done without the provider")
 	}
 	up.Store(true)

@@ -98,6 +98,7 @@ const pinnedOutcomes = `
 100 order_unknown
 101 order_not_paid
 102 order_disputed
+113 dispute_already_won
 103 seat_not_in_order
 104 effect_unknown
 105 restore_epoch_stale
