@@ -76,7 +76,7 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if taken > 0 {
-		h.seatsByEvent[event].Release(addr, int64(taken))
+		h.usage(event).Release(addr, int64(taken))
 	}
 }
 
@@ -235,7 +235,7 @@ func (h *HoldLimiter) untrack(hold holdfast.HoldID) {
 	if tracked := h.open[hold]; tracked != nil {
 		delete(h.open, hold)
 		if tracked.seats > 0 {
-			h.seatsByEvent[tracked.event].Release(tracked.addr, tracked.seats)
+			h.usage(tracked.event).Release(tracked.addr, tracked.seats)
 		}
 	}
 }
@@ -254,7 +254,7 @@ func (h *HoldLimiter) sweepAt(now time.Time) {
 		case tracked.attempt == 0:
 			h.untrack(id)
 		case tracked.seats > 0:
-			h.seatsByEvent[tracked.event].Release(tracked.addr, tracked.seats)
+			h.usage(tracked.event).Release(tracked.addr, tracked.seats)
 			tracked.seats = 0
 		}
 	}
