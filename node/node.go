@@ -141,17 +141,29 @@ func (n *Node) snapshotDelayPercent() int {
 	return slices.Index(n.cfg.Peers, n.cfg.RaftAddress) * 100 / len(n.cfg.Peers)
 }
 
+// mayLackShard reports whether a shard that this node has not opened may exist all the same. A new member learns of
+// added shards from the directory, and until then must not tell clients that their shard is gone.
+func (n *Node) mayLackShard(id holdfast.ShardID) bool {
+	dir, lacks := n.shards()[holdfast.Directory].currentGroup(), true
+	if dir != nil && dir.checkFilled() == nil {
+		// withMachine fails only if the directory has halted on this node, which then cannot tell.
+		_, _ = dir.applier.withMachine(func(m machine) { lacks = int(id) <= int(m.(directoryMachine).Shards()) })
+	}
+	return lacks
+}
+
 // group returns the Raft group of a shard.
 func (n *Node) group(id holdfast.ShardID) (*group, error) {
-	if int(id) >= len(n.shards()) {
+	if int(id) < len(n.shards()) {
+		if g := n.shards()[id].currentGroup(); g != nil {
+			return g, nil
+		}
+	} else if !n.mayLackShard(id) {
 		return nil, &holdfast.Error{
 			Kind:    holdfast.NotFound,
 			Shard:   id,
 			Message: fmt.Sprintf("there is no shard %d", id),
 		}
-	}
-	if g := n.shards()[id].currentGroup(); g != nil {
-		return g, nil
 	}
 	return nil, &holdfast.Error{
 		Kind:       holdfast.Unavailable,
