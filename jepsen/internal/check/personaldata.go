@@ -115,7 +115,9 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 		if f.Return != 0 && f.Return < p.Call {
 			erased = erased || len(f.Confirmed) == f.Members ||
 				2*len(f.Confirmed) > f.Members && p.Return < ps.firstDataLoss
-			erasedOnMember = erasedOnMember || slices.Contains(f.Confirmed, p.Member)
+			// A member that loses its disk loses the erasure too, and may copy the key from one that had not confirmed it.
+			erasedOnMember = erasedOnMember ||
+				slices.Contains(f.Confirmed, p.Member) && (len(f.Confirmed) == f.Members || p.Return < ps.firstDataLoss)
 		}
 	}
 	put, acknowledged := false, false
