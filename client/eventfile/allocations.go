@@ -39,12 +39,17 @@ type AllocationSeats struct {
 }
 
 func (f *reader) readAllocations(in []Allocation) {
+	spans := 0
 	for i := range in {
 		var a eventspec.Allocation
 		f.readTagged(&in[i], &a, fmt.Sprintf("allocations[%d]", i))
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
+				if spans++; spans > eventspec.SpansMax {
+					f.addError(field, "more than %d ranges of seats in all", eventspec.SpansMax)
+					return
+				}
 				f.fileFields[fmt.Sprintf("allocations[%d].seats[%d]", i, len(a.Spans))] = field
 				a.Spans = append(a.Spans, span)
 			}
@@ -132,6 +137,9 @@ func (sel *allocationSeats) spansIn(
 		return nil, err
 	}
 	for _, r := range rows {
+		if len(spans) > eventspec.SpansMax {
+			break // readSpans reports it
+		}
 		row := &sec.Rows[r]
 		if sel.seats == nil {
 			spans = append(spans, eventspec.Span{Section: index, Row: uint16(r), Last: uint32(row.Seats) - 1})

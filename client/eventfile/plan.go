@@ -142,7 +142,7 @@ const (
 func arrange(rows []eventspec.Row, at eventspec.Point, turn float64) {
 	sin, cos := math.Sincos(turn * math.Pi / 180)
 	for i := range rows {
-		if len(rows[i].Points) > 0 {
+		if len(rows[i].Points) > 0 || rows[i].Seats == 0 { // a row with an error has no seats
 			continue
 		}
 		var x []float64

@@ -41,6 +41,9 @@ type PriceStep struct {
 // The tier's base price has already been read by readTier.
 func (f *reader) readPrices(tiers []Tier) {
 	p := &f.spec.Prices
+	if len(p.Types) > eventspec.PriceTypesMax {
+		return // each tier and step would get a price for each type; the spec's validation reports it
+	}
 	for i, t := range tiers {
 		field := fmt.Sprintf("tiers[%d]", i)
 		for kind, minor := range f.typePrices(f.spec.Tiers[i].PriceMinor, t.Prices, field+".prices") {

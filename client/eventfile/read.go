@@ -28,21 +28,39 @@ const (
 	nestingMax = 32
 	// errorsMax is how many errors of one file are reported.
 	errorsMax = 20
+	// errorsKeptMax limits the errors in memory: one range of names can cause thousands.
+	errorsKeptMax = 1000
 )
 
-// fieldError is one error in a file.
-type fieldError struct {
+// FieldError is one mistake in a description. See Errors.
+type FieldError struct {
 	File    string
-	Line    int
+	Line    int    // 0 if the description comes from no file
 	Field   string // such as sections[3].tier, numbered as in the file
 	Message string
 }
 
-func (f *fieldError) Error() string {
+func (f *FieldError) Error() string {
 	if f.Line == 0 {
 		return f.Field + ": " + f.Message
 	}
 	return fmt.Sprintf("%s:%d: %s: %s", f.File, f.Line, f.Field, f.Message)
+}
+
+// Errors returns the mistakes that an error of this package reports. It returns nil for an error that concerns no
+// field, such as a text that is not YAML.
+func Errors(err error) (all []*FieldError) {
+	switch e := err.(type) {
+	case *FieldError:
+		return []*FieldError{e}
+	case interface{ Unwrap() error }:
+		return Errors(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, one := range e.Unwrap() {
+			all = append(all, Errors(one)...)
+		}
+	}
+	return all
 }
 
 // A reader holds the state of parsing one event file.
@@ -54,7 +72,7 @@ type reader struct {
 	folder     fs.FS // where referenced files are read from; nil if there is no such folder
 	spec       eventspec.Spec
 	picture    []byte
-	errs       []*fieldError
+	errs       []*FieldError
 	// fileFields maps the spec's field paths to paths in the file, so that errors point to the right line. The paths can
 	// differ: for example, one entry with "names: 101-116" becomes 16 sections.
 	fileFields map[string]string
@@ -146,7 +164,7 @@ func invalidFile(err error) error {
 func (f *reader) errors() error {
 	slices.SortStableFunc(
 		f.errs,
-		func(a, b *fieldError) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field)) },
+		func(a, b *FieldError) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field)) },
 	)
 	var errs []error
 	for _, err := range f.errs[:min(len(f.errs), errorsMax)] {
@@ -173,10 +191,13 @@ func (f *reader) checkSpec() {
 // addError records an error for a field path such as sections[3].tier. If the field is missing from the file, the error
 // points to its closest existing parent.
 func (f *reader) addError(field, format string, args ...any) {
+	if len(f.errs) >= errorsKeptMax {
+		return
+	}
 	_, line, found := f.find(strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) }))
 	f.errs = append(
 		f.errs,
-		&fieldError{
+		&FieldError{
 			File:    f.name,
 			Line:    line,
 			Field:   cmp.Or(found, field, "event"),

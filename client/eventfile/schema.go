@@ -91,7 +91,7 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 				_, _, field := f.find(path)
 				f.errs = append(
 					f.errs,
-					&fieldError{
+					&FieldError{
 						f.name,
 						key.Line,
 						join(field, key.Value),
@@ -128,7 +128,7 @@ var number = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?$`)
 func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 	n, line, field := f.find(e.InstanceLocation)
 	add := func(field, format string, args ...any) {
-		f.errs = append(f.errs, &fieldError{f.name, line, field, fmt.Sprintf(format, args...)})
+		f.errs = append(f.errs, &FieldError{f.name, line, field, fmt.Sprintf(format, args...)})
 	}
 	at := cmp.Or(field, "event")
 	switch k := e.ErrorKind.(type) {

@@ -89,32 +89,44 @@ func (r Row) MarshalYAML() (any, error) {
 }
 
 func (f *reader) readSections(in []Section) {
-	rows := 0
+	// A short range can expand to a huge number of rows and seats, so the limits are checked before they are copied.
+	rows, seats := 0, 0
+	tooLarge := func(field string, sections, rows, seats int) bool {
+		switch {
+		case len(f.spec.Sections)+sections > eventspec.SectionsMax || rows > eventspec.RowsMax:
+			f.addError(field, "more than %d sections, or %d rows in total", eventspec.SectionsMax, eventspec.RowsMax)
+		case seats > holdfast.UnitsPerEventMax:
+			f.addError(field, "more than %d seats in total", holdfast.UnitsPerEventMax)
+		default:
+			return false
+		}
+		return true
+	}
 	for i := range in {
 		field := fmt.Sprintf("sections[%d]", i)
 		sec := eventspec.Section{
 			Tier:     eventspec.TierOf(f.tierNamed(in[i].Tier, field+".tier")),
 			Capacity: in[i].Capacity,
 		}
+		names := []string{in[i].Name}
+		if in[i].Names != "" {
+			names = f.labels(in[i].Names, field+".names")
+		}
+		own := 0 // seats of this entry
 		for j := range in[i].Rows {
 			more := f.readRows(&in[i].Rows[j], fmt.Sprintf("%s.rows[%d]", field, j))
 			if len(more) != 1 || len(sec.Rows) == 0 || !mergeRows(&sec.Rows[len(sec.Rows)-1], &more[0]) {
 				sec.Rows = append(sec.Rows, more...)
 			}
+			for _, row := range more {
+				own += int(row.Seats)
+			}
+			if tooLarge(field, len(names), rows+len(names)*len(sec.Rows), seats+len(names)*own) {
+				return
+			}
 		}
-		names := []string{in[i].Name}
-		if in[i].Names != "" {
-			names = f.labels(in[i].Names, field+".names")
-		}
-		// One entry can name a range of sections, each of which gets a copy of its rows. Check the limits before
-		// copying, because a short range can expand to a huge number of rows.
-		if rows += len(
-			names,
-		) * len(
-			sec.Rows,
-		); len(f.spec.Sections)+len(names) > eventspec.SectionsMax ||
-			rows > eventspec.RowsMax {
-			f.addError(field, "more than %d sections, or %d rows in total", eventspec.SectionsMax, eventspec.RowsMax)
+		rows, seats = rows+len(names)*len(sec.Rows), seats+len(names)*own
+		if tooLarge(field, len(names), rows, seats) {
 			return
 		}
 		for _, name := range names {
@@ -160,6 +172,9 @@ func (f *reader) readRows(in *Row, field string) []eventspec.Row {
 // contain several such groups, separated by commas.
 func (f *reader) shorthandRows(text, field string) (rows []eventspec.Row) {
 	for part := range strings.SplitSeq(text, ",") {
+		if len(rows) > eventspec.RowsMax {
+			break // readSections reports it
+		}
 		run, seats, ok := strings.Cut(part, " x ")
 		if !ok {
 			f.addError(field, "%q is not rows and seats like A-Z x 24", strings.TrimSpace(part))

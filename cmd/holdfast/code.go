@@ -2,26 +2,22 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/spreadsheet"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
 )
 
@@ -67,11 +63,7 @@ func (a *app) codeCreate() *cobra.Command {
 			if count < 1 || count > holdfast.CodesPerEventMax {
 				return console.Usage(cmd, "--count: 1 to %d", holdfast.CodesPerEventMax)
 			}
-			codes := make([]string, count)
-			for i := range codes {
-				text := rand.Text() // base32, so the 12 characters used below have 60 random bits
-				codes[i] = text[:4] + "-" + text[4:8] + "-" + text[8:12]
-			}
+			codes := accesscode.Random(count)
 			// Write the file first. The cluster stores only hashes, so codes that were created but not saved would be
 			// lost.
 			if file != "" {
@@ -130,32 +122,19 @@ func (o codeCountOutput) Table(w io.Writer) {
 	console.Row(w, o.Event, o.Codes)
 }
 
-// putCodes creates access codes with the settings given by the flags, and returns how many it stored. It skips revoked
-// codes, so that importing an updated list does not make a stolen code valid again.
+// putCodes creates access codes with the settings given by the flags, and returns how many it stored.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
 	c, e, err := a.ConnectEvent(cmd.Context(), event)
 	if err != nil {
 		return 0, err
 	}
-	revoked := map[holdfast.AccessCode]bool{}
-	for code, err := range c.Codes(cmd.Context(), e.EventRef) {
-		if err != nil {
-			return 0, err
-		}
-		revoked[code.Code] = code.Revoked
-	}
-	var hashes []holdfast.AccessCode
-	for _, code := range codes {
-		if hash := eventspec.AccessCodeOf(code); !revoked[hash] {
-			hashes = append(hashes, hash)
-		}
-	}
-	if skipped := len(codes) - len(hashes); skipped > 0 {
-		fmt.Fprintln(a.Err, "! codes that stay revoked:", skipped)
-	}
 	scope := eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation, PriceType: f.priceType,
 		Seats: f.seats}
-	return len(hashes), c.PutCodes(cmd.Context(), e.EventRef, scope, hashes...)
+	stored, err := accesscode.Put(cmd.Context(), c, e.EventRef, scope, codes)
+	if skipped := len(codes) - stored; err == nil && skipped > 0 {
+		fmt.Fprintln(a.Err, "! codes that stay revoked:", skipped)
+	}
+	return stored, err
 }
 
 func (a *app) codeImport() *cobra.Command {
@@ -187,18 +166,6 @@ The file is in UTF-8 or UTF-16: in a spreadsheet, save it as "CSV UTF-8" or "Uni
 	return c
 }
 
-const (
-	codeCharsMin = 6
-	codeBytesMax = 128
-)
-
-// codeHeading matches the column heading in a file of access codes, such as "Code", "Voucher code" or "Zugangscode".
-// Text with a digit never matches, so that a real code is not taken for a heading.
-var codeHeading = regexp.MustCompile(`^[\pL _]*[Cc]odes?$|^CODES?$`)
-
-// roundedNumber matches what a spreadsheet leaves of a long code that consists of digits, such as 1.23457E+11.
-var roundedNumber = regexp.MustCompile(`^\d[.,]\d+E\+\d+$`)
-
 // readCodes reads access codes from the first column of a file. Errors include the line number.
 func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 	in := cmd.InOrStdin()
@@ -220,44 +187,14 @@ func readCodes(cmd *cobra.Command, file string) (codes []string, err error) {
 		defer opened.Close()
 		in = opened
 	}
-	lines, err := spreadsheet.NewReader(in)
-	seen := map[holdfast.AccessCode]int{}
-	for first := true; err == nil; first = false {
-		var row []string
-		if row, err = lines.Read(); err != nil {
-			break
-		}
-		code, n := row[0], lines.Line()
-		hash := eventspec.AccessCodeOf(code)
-		switch {
-		case first && codeHeading.MatchString(code):
-			fmt.Fprintf(cmd.ErrOrStderr(), "! line %d is a heading, and is skipped\n", n)
-			continue
-		case utf8.RuneCountInString(eventspec.PlainCode(code)) < codeCharsMin || len(code) > codeBytesMax:
-			return nil, badCode(
-				file,
-				n,
-				fmt.Sprintf(
-					"a code has %d to %d characters, not counting spaces and dashes",
-					codeCharsMin,
-					codeBytesMax,
-				),
-			)
-		case roundedNumber.MatchString(code):
-			return nil, badCode(
-				file,
-				n,
-				"the spreadsheet has rounded this code like a number: format its column as text",
-			)
-		case seen[hash] != 0:
-			return nil, badCode(file, n, fmt.Sprintf("the same code is in line %d", seen[hash]))
-		case len(codes) == holdfast.CodesPerEventMax:
-			return nil, badCode(file, n, fmt.Sprintf("more than %d codes", holdfast.CodesPerEventMax))
-		}
-		seen[hash], codes = n, append(codes, strings.Clone(code))
+	codes, heading, err := accesscode.Read(in)
+	if heading > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "! line %d is a heading, and is skipped\n", heading)
 	}
-	switch {
-	case !errors.Is(err, io.EOF):
+	switch bad, inLine := errors.AsType[*accesscode.LineError](err); {
+	case inLine:
+		return nil, badCode(file, bad.Line, bad.Problem)
+	case err != nil:
 		return nil, &holdfast.Error{
 			Kind:    holdfast.Invalid,
 			Op:      "read codes",
@@ -331,15 +268,12 @@ func (a *app) codeRevoke() *cobra.Command {
 }
 
 type codeOutput struct {
-	ID         string `json:"id"` // the code's hash
-	Code       string `json:"code,omitempty"`
-	State      string `json:"state"`
-	Uses       uint32 `json:"uses"`
-	UsesMax    uint32 `json:"uses_max"` // 0 means no limit
-	Phase      string `json:"phase,omitempty"`
-	Allocation string `json:"allocation,omitempty"`
-	PriceType  string `json:"price_type,omitempty"`
-	Seats      string `json:"seats,omitempty"`
+	ID    string `json:"id"` // the code's hash
+	Code  string `json:"code,omitempty"`
+	State string `json:"state"`
+	Uses  uint32 `json:"uses"`
+	accesscode.Terms
+	Seats string `json:"seats,omitempty"`
 }
 
 // codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
@@ -350,18 +284,10 @@ var codeStates = map[holdfast.Outcome]string{
 }
 
 func describeCode(e *view.Event, code holdfast.Code) codeOutput {
-	o := codeOutput{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses, UsesMax: code.UsesMax}
+	o := codeOutput{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses,
+		Terms: accesscode.TermsOf(e, code)}
 	if code.Revoked {
 		o.State = "revoked"
-	}
-	if i := int(code.Phase); i > 0 && i <= len(e.Spec.Phases) {
-		o.Phase = e.Spec.Phases[i-1].Name
-	}
-	if i := int(code.Allocation); i > 0 && i <= len(e.Spec.Allocations) {
-		o.Allocation = e.Spec.Allocations[i-1].Name
-	}
-	if code.PriceType != 0 {
-		o.PriceType = e.Layout.PriceType(code.PriceType)
 	}
 	var seats []string
 	for _, s := range code.Seats {
@@ -388,20 +314,8 @@ func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) err
 	return nil
 }
 
-// codeGroup summarizes access codes that have the same settings, such as phase and allocation.
-type codeGroup struct {
-	Phase      string `json:"phase,omitempty"`
-	Allocation string `json:"allocation,omitempty"`
-	PriceType  string `json:"price_type,omitempty"`
-	UsesMax    uint32 `json:"uses_max"`
-	Codes      int    `json:"codes"`
-	Revoked    int    `json:"revoked"`
-	Used       int    `json:"used"` // codes with at least one use
-	Uses       int    `json:"uses"`
-}
-
 type codeListOutput struct {
-	Items []codeGroup `json:"items"`
+	Items []accesscode.Group `json:"items"`
 }
 
 func (o codeListOutput) Table(w io.Writer) {
@@ -422,35 +336,15 @@ func (a *app) codeList() *cobra.Command {
 		Example: `  holdfast code list hamlet-2027-03-12`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			out := codeListOutput{Items: []codeGroup{}}
-			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
-				i := slices.IndexFunc(out.Items, func(g codeGroup) bool {
-					return g.Phase == o.Phase && g.Allocation == o.Allocation && g.PriceType == o.PriceType &&
-						g.UsesMax == o.UsesMax
-				})
-				if i < 0 {
-					i, out.Items = len(
-						out.Items,
-					), append(
-						out.Items,
-						codeGroup{Phase: o.Phase, Allocation: o.Allocation, PriceType: o.PriceType, UsesMax: o.UsesMax},
-					)
-				}
-				g := &out.Items[i]
-				g.Codes++
-				g.Uses += int(o.Uses)
-				if o.Uses > 0 {
-					g.Used++
-				}
-				if o.State == "revoked" {
-					g.Revoked++
-				}
-				return nil
-			})
+			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			return a.Print(out)
+			groups, err := accesscode.Groups(cmd.Context(), c, &e)
+			if err != nil {
+				return err
+			}
+			return a.Print(codeListOutput{groups})
 		},
 	}
 }

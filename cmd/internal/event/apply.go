@@ -19,9 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
-	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // This file implements the commands "event plan", "event apply", "event publish" and "event delete".
@@ -77,27 +77,12 @@ func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, 
 	}
 	var plans []view.Plan
 	for i := range files {
-		files[i].Spec.Status = eventspec.StatusDraft // new events start as drafts; existing ones keep their status
 		if err := a.defaultOrganization(cmd.Context(), c, &files[i].Spec); err != nil {
 			return nil, nil, err
 		}
-		plan, err := c.PlanEvent(cmd.Context(), files[i].Spec)
+		plan, err := eventplan.Make(cmd.Context(), c, files[i].Spec)
 		if err != nil {
 			return nil, nil, err
-		}
-		if have := plan.Current.Spec.TimeZone.Release; plan.Changes() && have != "" && !timezone.IsNewerThan(have) &&
-			have != timezone.Release() {
-			return nil, nil, &holdfast.Error{
-				Kind:  holdfast.Invalid,
-				Op:    "event",
-				Field: "venue.time_zone",
-				Message: fmt.Sprintf(
-					"%s was described with the time zone rules of release %s, and this program has the older %s: update the program or the package tzdata; nothing was changed",
-					plan.Next.Name,
-					have,
-					timezone.Release(),
-				),
-			}
 		}
 		plans = append(plans, plan)
 	}
@@ -135,19 +120,19 @@ type planOutput struct {
 }
 
 type plannedEvent struct {
-	Name        string         `json:"name"`
-	Action      string         `json:"action"` // "create", "change", "none" or "refuse"
-	Changes     []difference   `json:"changes"`
-	Orders      int            `json:"orders"` // number of existing orders that the change may affect
-	Holds       int            `json:"holds"`
-	Waiting     int            `json:"waiting"` // visitors in the waiting room
-	Field       string         `json:"refused_field,omitempty"`
-	Refusal     string         `json:"refusal,omitempty"`
-	Seats       []console.Seat `json:"seats_in_the_way,omitempty"`
-	Reallocated []console.Seat `json:"seats_of_buyers_that_change_allocation,omitempty"`
-	Impacts     []impactOutput `json:"needs_confirmation,omitempty"`
-	Warnings    []string       `json:"warnings,omitempty"`
-	Capacity    int            `json:"capacity"`
+	Name        string                 `json:"name"`
+	Action      string                 `json:"action"` // "create", "change", "none" or "refuse"
+	Changes     []eventplan.Difference `json:"changes"`
+	Orders      int                    `json:"orders"` // number of existing orders that the change may affect
+	Holds       int                    `json:"holds"`
+	Waiting     int                    `json:"waiting"` // visitors in the waiting room
+	Field       string                 `json:"refused_field,omitempty"`
+	Refusal     string                 `json:"refusal,omitempty"`
+	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
+	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Impacts     []impactOutput         `json:"needs_confirmation,omitempty"`
+	Warnings    []string               `json:"warnings,omitempty"`
+	Capacity    int                    `json:"capacity"`
 }
 
 // impactOutput is something that changes for people who have tickets.
@@ -176,7 +161,12 @@ func (o impactOutput) String() string {
 }
 
 func newPlannedEvent(p *view.Plan) (plannedEvent, error) {
-	out := plannedEvent{Name: p.Next.Name, Action: "none", Changes: []difference{}, Capacity: p.Next.Capacity()}
+	out := plannedEvent{
+		Name:     p.Next.Name,
+		Action:   "none",
+		Changes:  []eventplan.Difference{},
+		Capacity: p.Next.Capacity(),
+	}
 	if p.IsNew() {
 		out.Action = "create"
 		return out, nil
@@ -191,22 +181,14 @@ func newPlannedEvent(p *view.Plan) (plannedEvent, error) {
 	if p.Refusal != nil {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
 		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
-	} else if problem, ok := errors.AsType[*holdfast.Error](checkPayable(p)); ok {
+	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
 		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
 	}
-	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), planWarnings(p)
+	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), eventplan.Warnings(p)
 	out.Impacts = impactsOf(p)
-	changes, err := diff(&p.Current.Spec, &p.Next)
+	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
-}
-
-// checkPayable returns an error if the sale is open and buyers could not pay after the planned change.
-func checkPayable(p *view.Plan) error {
-	if p.Current.Sale != holdfast.SaleOpen || !p.Changes() {
-		return nil
-	}
-	return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
 }
 
 func (o planOutput) Table(w io.Writer) {
@@ -246,37 +228,6 @@ func (o planOutput) Table(w io.Writer) {
 	}
 }
 
-// planWarnings returns warnings about the side effects of the planned change to an event.
-func planWarnings(p *view.Plan) (warnings []string) {
-	add := func(text string, seats []holdfast.SeatIndex) {
-		const shown = 20
-		text += console.SeatList(console.SeatsOf(p.Current.Layout, seats[:min(len(seats), shown)]))
-		if len(seats) > shown {
-			text += fmt.Sprintf("; and %d more", len(seats)-shown)
-		}
-		if len(seats) > 0 {
-			warnings = append(warnings, text)
-		}
-	}
-	add("held or sold seats change their allocation; their buyers keep them: ", p.Reallocated)
-	add("blocked seats are no longer in the plan, and are blocked again if they return: ", p.LostBlocks)
-	if p.StayAllocated > 0 {
-		warnings = append(warnings, fmt.Sprintf(
-			`seats stay where "event allocate" has put them, until "event allocate --to public": %d`, p.StayAllocated))
-	}
-	if p.Unallocated > 0 {
-		warnings = append(warnings, fmt.Sprintf(
-			`seats from "event allocate" lose their allocation, and are blocked if they are free: %d`, p.Unallocated))
-	}
-	if p.RevokedCodes > 0 {
-		warnings = append(warnings, fmt.Sprintf(
-			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d",
-			p.RevokedCodes,
-		))
-	}
-	return warnings
-}
-
 func (a *app) eventApply() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "apply -f FILE",
@@ -309,9 +260,8 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 			if p.Refusal != nil && p.Changes() {
 				a.Layout = p.Current.Layout
 				p.Refusal.Op = "apply " + p.Next.Name
-				return p.Refusal
 			}
-			if err := checkPayable(&p); err != nil {
+			if err := eventplan.Refusal(&p); err != nil {
 				return err
 			}
 		}
@@ -326,7 +276,7 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 				return err
 			}
 			out = append(out, one)
-			for _, warning := range planWarnings(&plans[i]) {
+			for _, warning := range eventplan.Warnings(&plans[i]) {
 				fmt.Fprintln(a.Err, "!", one.Name+":", warning)
 			}
 		}
@@ -369,11 +319,8 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File, opts []client.Cha
 	if err != nil {
 		return appliedEvent{}, err
 	}
-	applied, err := c.ApplyEvent(ctx, f.Spec, opts...)
+	applied, err := eventplan.Apply(ctx, c, f, opts...)
 	if err != nil {
-		return appliedEvent{}, err
-	}
-	if err := storePicture(ctx, c, applied.EventRef, f.Picture); err != nil {
 		return appliedEvent{}, err
 	}
 	current, err := c.Event(ctx, applied.EventRef)
@@ -390,17 +337,6 @@ func (a *app) applyFile(ctx context.Context, f eventfile.File, opts []client.Cha
 		Version:  applied.Version,
 		Capacity: f.Spec.Capacity(),
 	}, nil
-}
-
-// storePicture uploads the event's picture, unless the cluster already has it.
-func storePicture(ctx context.Context, c *client.Client, event holdfast.EventRef, picture []byte) error {
-	if picture == nil {
-		return nil
-	}
-	if _, err := c.Picture(ctx, event); !errors.Is(err, holdfast.NotFound) {
-		return err
-	}
-	return c.PutPicture(ctx, event, picture)
 }
 
 type appliedOutput []appliedEvent
@@ -431,17 +367,7 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 		Example: "  holdfast event publish hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			ref := cli.ParseEventRef(args[0])
-			e, err := c.Event(cmd.Context(), ref)
-			if err == nil {
-				err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
-			}
-			if err == nil {
-				err = c.PublishEvent(cmd.Context(), ref)
-			}
-			if err == nil {
-				e, err = c.Event(cmd.Context(), ref) // read it again, because publishing may have opened the sale
-			}
+			e, err := eventplan.Publish(cmd.Context(), c, cli.ParseEventRef(args[0]))
 			if err != nil {
 				return err
 			}

@@ -1,3 +1,4 @@
+// Package venue has the commands of "holdfast venue", which convert seating plans.
 package venue
 
 import (
@@ -11,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/venue"
 )
 
 // Command returns the "venue" command.
@@ -63,9 +65,9 @@ Without a column aisle, seats are not sold as neighbours if their positions are 
 				for _, name := range companion {
 					access[name] = eventspec.CompanionSeat
 				}
-				err = ImportPretix(in, access, out)
+				err = venue.ImportPretix(in, access, out)
 			case "csv":
-				err = ImportCSV(in, out)
+				err = venue.ImportCSV(in, out)
 			default:
 				return console.Usage(cmd, "--format is pretix or csv, not %q", format)
 			}
@@ -117,9 +119,9 @@ func exportCommand(a *console.Console) *cobra.Command {
 				return err
 			}
 			if format == "csv" {
-				return ExportCSV(plan, a.Out)
+				return venue.ExportCSV(plan, a.Out)
 			}
-			general, err := ExportPretix(plan, a.Out)
+			general, err := venue.ExportPretix(plan, a.Out)
 			for _, name := range general {
 				a.Progress("! section %q has no numbered seats: sell it in pretix as a product without seats", name)
 			}

@@ -104,16 +104,20 @@ func renderHall(s *view.Sales) (h hall) {
 	if plan.Box.Empty() {
 		return h
 	}
-	for _, shape := range e.Spec.Shapes {
+	plan.addShapes(e.Spec.Shapes)
+	h.Plan = plan
+	return h
+}
+
+func (d *drawing) addShapes(shapes []eventspec.Shape) {
+	for _, shape := range shapes {
 		outline, box := "M", image.Rectangle{}
 		for _, p := range shape.Points {
 			outline, box = fmt.Sprintf("%s %d %d", outline, pointOf(p).X, pointOf(p).Y), box.Union(seatBox(pointOf(p)))
 		}
-		plan.Outlines = append(plan.Outlines, outline+"z")
-		plan.addLabel(shape.Text, box)
+		d.Outlines = append(d.Outlines, outline+"z")
+		d.addLabel(shape.Text, box)
 	}
-	h.Plan = plan
-	return h
 }
 
 // isStrip reports whether a section would be drawn as a thin strip: it has no seat coordinates, and is more than twice

@@ -56,13 +56,17 @@ func capitalize(text string) string {
 	return string(unicode.ToUpper(first)) + text[size:]
 }
 
-// parsePages parses each page template together with frame.html. The map is keyed by file name without the extension.
+// parsePages parses each page template together with frame.html and the parts that pages share. The map is keyed by file
+// name without the extension.
 var parsePages = sync.OnceValue(func() map[string]*template.Template {
 	pages := map[string]*template.Template{}
 	entries, _ := files.ReadDir("templates") // embedded files, so this cannot fail
 	for _, file := range entries {
+		if file.IsDir() {
+			continue
+		}
 		page, err := template.New("frame.html").Funcs(functions).
-			ParseFS(files, "templates/frame.html", "templates/"+file.Name())
+			ParseFS(files, "templates/frame.html", "templates/parts/*.html", "templates/"+file.Name())
 		pages[strings.TrimSuffix(file.Name(), ".html")] = template.Must(page, err)
 	}
 	return pages

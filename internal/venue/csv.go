@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
-	"github.com/holdfast-db/holdfast/cmd/internal/spreadsheet"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/spreadsheet"
 )
 
 // columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one

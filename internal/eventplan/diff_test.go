@@ -1,4 +1,4 @@
-package event
+package eventplan
 
 import (
 	"reflect"
@@ -13,7 +13,7 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	text := "name: a\ncurrency: eur\ntiers:\n  - {name: one, price: 49}\nsections: [{name: Floor, tier: one, capacity: 10}]\n" +
 		"title: Old\nvenue: {time_zone: America/Vancouver}\nqueue: {sale: 2026-12-15 10:00}\n"
 	before := read(t, text)
-	if changes, err := diff(&before, &before); err != nil || len(changes) > 0 {
+	if changes, err := Diff(&before, &before); err != nil || len(changes) > 0 {
 		t.Errorf("no difference: %v, %v", changes, err)
 	}
 	after := read(
@@ -21,8 +21,8 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").
 			Replace(text),
 	)
-	changes, err := diff(&before, &after)
-	if want := []difference{
+	changes, err := Diff(&before, &after)
+	if want := []Difference{
 		{
 			"rules.hold_ttl",
 			"",
@@ -40,15 +40,15 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 		return read(t, text+"shapes: [{points: [[0, 0], ["+x+", 9]]}]\n")
 	}
 	narrow, wide := stage("5"), stage("7")
-	if changes, err := diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
+	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
 		t.Errorf("other points: %v, %v", changes, err)
 	}
 
 	// Simulate an event that was saved with outdated time zone rules, which put the start of the sale an hour later.
 	stale := read(t, text)
 	stale.Queue.SaleMs += 3_600_000
-	changes, err = diff(&stale, &before)
-	if want := []difference{
+	changes, err = Diff(&stale, &before)
+	if want := []Difference{
 		{
 			"queue.sale",
 			"2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z",

@@ -1,4 +1,4 @@
-package event
+package eventplan
 
 import (
 	"fmt"
@@ -13,15 +13,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
-// difference is a field whose value differs between two versions of an event.
-type difference struct {
+// Difference is a field whose value differs between two versions of an event.
+type Difference struct {
 	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
 
-// diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
-func diff(before, after *eventspec.Spec) (changes []difference, err error) {
+// Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
+func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
 	olds, err := fieldValues(before)
 	if err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func diff(before, after *eventspec.Spec) (changes []difference, err error) {
 	}
 	for _, f := range news {
 		if old := values[f.Field]; old != f.Before {
-			changes = append(changes, difference{Field: f.Field, Before: old, After: f.Before})
+			changes = append(changes, Difference{Field: f.Field, Before: old, After: f.Before})
 		}
 		delete(values, f.Field)
 	}
@@ -50,7 +50,7 @@ func diff(before, after *eventspec.Spec) (changes []difference, err error) {
 
 // movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
 // the time zone's rules changed.
-func movedTimes(before, after *eventspec.Spec) (changes []difference) {
+func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	text := func(f eventspec.TimeField, zone string) string {
 		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
 	}
@@ -62,7 +62,7 @@ func movedTimes(before, after *eventspec.Spec) (changes []difference) {
 		if old, ok := olds[f.Field]; ok && *f.Local != "" && *old.Local == *f.Local && *old.UnixMs != *f.UnixMs {
 			changes = append(
 				changes,
-				difference{
+				Difference{
 					Field:  f.Field,
 					Before: text(old, before.TimeZone.Name),
 					After:  text(f, after.TimeZone.Name),
@@ -73,9 +73,9 @@ func movedTimes(before, after *eventspec.Spec) (changes []difference) {
 	return changes
 }
 
-// fieldValues lists the path and value of every field of s. It reuses the difference type, and stores each value in
+// fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
 // Before.
-func fieldValues(s *eventspec.Spec) (all []difference, err error) {
+func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
 	var doc yaml.Node
 	if err := doc.Encode(eventfile.Describe(s)); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
@@ -99,15 +99,15 @@ func fieldValues(s *eventspec.Spec) (all []difference, err error) {
 				}
 			}
 			text := fmt.Sprintf("%d points (checksum %08x)", len(n.Content), sum.Sum32())
-			all = append(all, difference{Field: field, Before: text})
+			all = append(all, Difference{Field: field, Before: text})
 		case n.Kind == yaml.SequenceNode:
 			var values []string
 			for _, e := range n.Content {
 				values = append(values, e.Value)
 			}
-			all = append(all, difference{Field: field, Before: strings.Join(values, ", ")})
+			all = append(all, Difference{Field: field, Before: strings.Join(values, ", ")})
 		default:
-			all = append(all, difference{Field: field, Before: n.Value})
+			all = append(all, Difference{Field: field, Before: n.Value})
 		}
 	}
 	walk("", &doc)
