@@ -141,19 +141,6 @@ func (s Site) do(op string, q *http.Request) (io.ReadCloser, error) {
 	return nil, refusal.Error
 }
 
-// Report downloads a report for the named event. The file name, such as tickets.csv or orders.xlsx, selects the report
-// and its format. The report includes the buyers' names, which the frontend decrypts. If the frontend rejects the
-// request, the error is an *Error. The caller must close the returned reader, which fails if the download is cut short.
-func (s Site) Report(ctx context.Context, session Session, event, file string) (io.ReadCloser, error) {
-	path := "/dashboard/events/" + url.PathEscape(event) + "/reports/" + url.PathEscape(file)
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(s.URL, "/")+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	q.Header.Set("Authorization", "Bearer "+session.Session)
-	return s.do("report", q)
-}
-
 // Device is a pending sign-in with the OAuth device flow. To confirm it, the user either opens DirectURL in a browser,
 // or opens URL and enters Code.
 type Device struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 )
 
 func (a *app) holdCommand() *cobra.Command {
@@ -280,7 +281,7 @@ type holdOutput struct {
 func newHoldOutput(h holdfast.Hold, layout *eventspec.Layout) holdOutput {
 	seats := console.SeatsOf(layout, h.Seats)
 	if len(h.Tickets) > 0 { // only GetHold knows the price types
-		seats = console.TicketSeatsOf(layout, h.Tickets)
+		seats = operation.TicketSeats(layout, h.Tickets)
 	}
 	return holdOutput{
 		Hold:           h.ID.String(),

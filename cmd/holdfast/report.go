@@ -1,12 +1,11 @@
 package main
 
 import (
-	"io"
 	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -51,7 +50,7 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 		return err
 	case !kind.Personal:
 	case session != nil && a.Format != console.FormatTable:
-		return a.downloadReport(cmd, session, e.Name, kind.Name)
+		return a.downloadReport(cmd, e.Name, kind.Name)
 	case keys == "":
 		a.Progress("Names are left out: give --master-keys-file, or use holdfast login and -o csv, xlsx or json.")
 	default:
@@ -68,15 +67,18 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 	return a.PrintSheet(cmd, table)
 }
 
-func (a *app) downloadReport(cmd *cobra.Command, s *cli.SavedSession, event, kind string) error {
+func (a *app) downloadReport(cmd *cobra.Command, event, kind string) error {
 	if err := a.CheckBinaryOutput(cmd); err != nil {
 		return err
 	}
-	file, err := login.Site{URL: s.Site}.Report(cmd.Context(), s.Session, event, kind+"."+a.Format)
+	file, err := cli.Call(
+		a.App,
+		cmd,
+		organizer.GetReport,
+		organizer.ReportRequest{Event: event, Report: kind, Format: a.Format},
+	)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	_, err = io.Copy(a.Out, file)
-	return err
+	return file.Write(a.Out)
 }

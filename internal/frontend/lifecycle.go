@@ -58,6 +58,7 @@ func New(cfg Config) (*Server, error) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.discoveryLock, s.orderSearches = make(chan struct{}, 1), make(chan orderSearch, orderSearchesMax)
 	s.staff = s.newStaff()
+	s.operations = s.newOperations()
 	s.dashboard = s.newDashboard()
 	s.events = eventcache.New(
 		s.ctx,
@@ -116,6 +117,7 @@ func (s *Server) initLimiters() {
 		max(int(l.AddressFailedPaymentsPerHour/share), 1),
 	)
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
+	s.perStaff = overload.NewBuckets[[2]string](staffPerSecond, staffBurst)
 	s.recentCredits = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
 	s.perMailbox = overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3)
 	s.linksPerNetwork = overload.NewBuckets[mailKey](3/mailInterval.Seconds(), linksPerNetworkBurst)
@@ -222,6 +224,7 @@ func (s *Server) Close() error {
 		return errors.Join(err, waitErr)
 	}
 	s.wg.Wait()
+	s.operations.Close()
 	return err
 }
 
@@ -279,6 +282,7 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 	}
 	return dashboard.New(dashboard.Config{
 		Client:       s.cfg.Client,
+		Operations:   s.operations,
 		Staff:        s.staff,
 		Persons:      s.cfg.Persons,
 		Log:          s.log,

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -277,6 +278,10 @@ func (r *request) readJSON(v any) error {
 				Message: fmt.Sprintf("the body is longer than %d bytes", large.Limit),
 				Field:   "body",
 			}
+		}
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" &&
+			strings.HasPrefix(r.URL.Path, organizer.Path) {
+			return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)
 	}

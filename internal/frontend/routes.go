@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
@@ -36,10 +37,13 @@ func (s *Server) routes() []route {
 	})
 }
 
-// Patterns returns the http.ServeMux patterns of all routes, those of the dashboard included.
+// Patterns returns the http.ServeMux patterns of all routes, those of the dashboard and the organizers' operations included.
 func (s *Server) Patterns() (all []string) {
 	for _, r := range s.routes() {
 		all = append(all, r.pattern)
+	}
+	for _, row := range organizer.All() {
+		all = append(all, row.Pattern())
 	}
 	for _, pattern := range dashboard.Patterns() {
 		all = append(all, strings.Replace(pattern, " ", " "+dashboard.Path, 1))
@@ -139,6 +143,11 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc(r.pattern, handler)
 		routesOnly.HandleFunc(r.pattern, handler)
 	}
+	for _, row := range organizer.All() {
+		handler := s.serveOperation(row)
+		mux.HandleFunc(row.Pattern(), handler)
+		routesOnly.HandleFunc(row.Pattern(), handler)
+	}
 	mux.Handle("GET /static/", s.pages.Static(func(r *http.Request) *locale.Locale {
 		return s.locale(&request{Request: r})
 	}))
@@ -174,7 +183,9 @@ func (s *Server) handler() http.Handler {
 			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
 			limit = max(limit, checkout.MessageBytesMax)
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, limit)
+		if r = fromDashboardScript(r); !strings.HasPrefix(r.URL.Path, organizer.Path+"/") { // each has its own limit
+			r.Body = http.MaxBytesReader(w, r.Body, limit)
+		}
 		s.setHeaders(w, r)
 		mux.ServeHTTP(w, r)
 	})
@@ -208,7 +219,7 @@ var errMethod = apierror.New(
 // allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
 func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {
 	var allowed []string
-	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPatch, http.MethodDelete} {
+	for _, method := range []string{http.MethodGet, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete} {
 		other := http.Request{Method: method, URL: r.URL, Host: r.Host}
 		if _, pattern := routesOnly.Handler(&other); pattern != "" {
 			allowed = append(allowed, method)

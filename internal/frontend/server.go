@@ -50,6 +50,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
@@ -78,7 +79,8 @@ type Server struct {
 	oidc          atomic.Pointer[oidcProvider] // nil until first used
 	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
 
-	dashboard *dashboard.Dashboard // nil on edge frontends
+	operations *operation.Service
+	dashboard  *dashboard.Dashboard // nil on edge frontends
 
 	http          *http.Server
 	listener      *overload.Listener
@@ -103,6 +105,7 @@ type Server struct {
 
 	// Rate limits that are not per network address.
 	perBuyer        *overload.Buckets[holdfast.BuyerID] // requests of one buyer
+	perStaff        *overload.Buckets[[2]string]        // operations of one user or API key
 	perMailbox      *overload.Buckets[mailKey]          // mails to one address
 	linksPerNetwork *overload.Buckets[mailKey]          // see limitLinks
 	allJoins        *overload.Buckets[struct{}]         // joins of all visitors together

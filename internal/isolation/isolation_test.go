@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
@@ -326,6 +327,10 @@ func (tr *trial) tryHashes(staff map[holdfast.UserRole]caller) {
 
 var wildcard = regexp.MustCompile(`\{[^}]*\}`)
 
+func isForStaff(pattern string) bool {
+	return strings.Contains(pattern, " /dashboard/") || strings.Contains(pattern, " "+organizer.Path)
+}
+
 func (tr *trial) tryRoutes(own *tenant) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	tr.must(err)
@@ -358,6 +363,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"hold":   {objectsOf.hold.String()},
 			"effect": {objectsOf.effect.String()},
 			"file":   {"tickets.csv"},
+			"report": {"tickets"},
 			"link":   {"none"},
 			"action": {"look"},
 			"$":      {""},
@@ -371,11 +377,15 @@ func (tr *trial) tryRoutes(own *tenant) {
 		})
 		ctx, cancel := context.WithCancel(tr.Context())
 		defer cancel()
-		request, err := http.NewRequestWithContext(ctx, method, site+path, strings.NewReader(values.Encode()))
+		content, contentType := values.Encode(), "application/x-www-form-urlencoded"
+		if strings.HasPrefix(path, organizer.Path) {
+			content, contentType = "{}", "application/json"
+		}
+		request, err := http.NewRequestWithContext(ctx, method, site+path, strings.NewReader(content))
 		tr.must(err)
-		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		request.Header.Set("Content-Type", contentType)
 		request.AddCookie(&http.Cookie{Name: "hf_staff", Value: session})
-		if strings.HasPrefix(path, "/dashboard/") {
+		if isForStaff(pattern) {
 			request.Header.Set("Authorization", "Bearer "+session) // which needs no CSRF token
 		}
 		response, err := browser.Do(request)
@@ -403,13 +413,30 @@ func (tr *trial) tryRoutes(own *tenant) {
 	if _, body := try(eve, "GET /e/{event}", own, own); bytes.Contains(body, []byte(v.spec.Name)) {
 		tr.Error("a show has the dates of another organization's show of the same name")
 	}
+	if _, body := try(max, organizer.GetOrder.Pattern(), own, own); !bytes.Contains(body, []byte(own.person.Name)) {
+		tr.Fatalf("an owner cannot read an order, so this test shows nothing: %s", body)
+	}
+	for r := holdfast.NoRole; r <= holdfast.RoleAuditor; r++ {
+		session, want := "none", http.StatusUnauthorized
+		if r != holdfast.NoRole {
+			session, want = signIn("staff-"+r.String()), http.StatusForbidden
+		}
+		for _, row := range organizer.All() {
+			if slices.Contains(row.Roles, r) {
+				continue
+			}
+			if status, _ := try(session, row.Pattern(), v, v); status != want {
+				tr.Errorf("%s answers the role %q with %d", row.Name, r, status)
+			}
+		}
+	}
 	// A page may repeat the ids in its address.
 	hidden := slices.DeleteFunc(
 		v.secrets(),
 		func(s string) bool { return s == v.order.String() || s == v.hold.String() },
 	)
 	for _, pattern := range server.Patterns() {
-		forStaff, ofEvent := strings.Contains(pattern, " /dashboard/"), strings.Contains(pattern, "{event}")
+		forStaff, ofEvent := isForStaff(pattern), strings.Contains(pattern, "{event}")
 		ofObject := strings.Contains(pattern, "{order}") || strings.Contains(pattern, "{hold}")
 		status, body := try(eve, pattern, v, v)
 		tr.lacks(pattern, body, hidden...)

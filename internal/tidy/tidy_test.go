@@ -40,8 +40,11 @@ var importRules = []struct{ pkg, banned, reason string }{
 	{`internal/refmodel`, `fsm|fsm/internal/.*|internal/seating`, "the model must not repeat the machine's bugs"},
 	{`internal/frontend(/.*)?`, `node|rpc|fsm|internal/directory`, "a frontend sees the cluster through the client"},
 	{`node|rpc`, `client(/.*)?|internal/frontend(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
-	{`client|client/admin`, `node|rpc|fsm|internal/frontend(/.*)?|github.com/(hashicorp|prometheus)/.*|go\.[^/]*/.*`,
-		"the client is light to import"},
+	{
+		`client|client/admin|client/organizer`,
+		`node|rpc|fsm|internal/frontend(/.*)?|github.com/(hashicorp|prometheus)/.*|go\.[^/]*/.*`,
+		"the client is light to import",
+	},
 }
 
 // machines matches the packages whose code runs in a state machine.

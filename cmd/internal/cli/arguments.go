@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 )
 
 // MasterKeysEnv names the environment variable that supplies the default for --master-keys-file.
@@ -29,12 +29,7 @@ func ReadLine(in io.Reader) (string, error) {
 }
 
 // ParseEventRef parses an event's name, or its id in the form evt_7, in any letter case.
-func ParseEventRef(text string) holdfast.EventRef {
-	if id, err := holdfast.ParseEventID(strings.ToLower(text)); err == nil {
-		return holdfast.EventRef{ID: id}
-	}
-	return client.Named(strings.ToLower(text))
-}
+func ParseEventRef(text string) holdfast.EventRef { return operation.ParseEventRef(text) }
 
 // ParseSeats converts command-line arguments to seat indexes. See Layout.FindSeats for the forms.
 func ParseSeats(cmd *cobra.Command, e *view.Event, texts []string) (seats []holdfast.SeatIndex, err error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -130,12 +131,8 @@ func CountsOf(c holdfast.Counts) Counts {
 	}
 }
 
-// Seat is a seat's number and its name, such as "101, row A, seat 12".
-type Seat struct {
-	Seat      holdfast.SeatIndex `json:"seat"`
-	Label     string             `json:"label,omitempty"`
-	PriceType string             `json:"price_type,omitempty"`
-}
+// Seat is a seat with its name.
+type Seat = organizer.Seat
 
 // SeatsOf looks up the label of each seat. If layout is nil, the labels stay empty.
 func SeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) []Seat {
@@ -147,34 +144,6 @@ func SeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) []Seat {
 		}
 	}
 	return out
-}
-
-// TicketSeatsOf returns the seat of each ticket with its label and its price type, such as adult or child. It leaves
-// out seats that went back on sale.
-func TicketSeatsOf(layout *eventspec.Layout, tickets []holdfast.Ticket) []Seat {
-	out := []Seat{}
-	for _, t := range tickets {
-		if t.SeatReturned {
-			continue
-		}
-		seat := SeatsOf(layout, []holdfast.SeatIndex{t.Seat})[0]
-		if layout != nil && !t.Extra {
-			seat.PriceType = layout.PriceType(t.Type)
-		}
-		out = append(out, seat)
-	}
-	return out
-}
-
-func (s Seat) String() string {
-	text := s.Label
-	if text == "" {
-		text = fmt.Sprintf("unit %d", s.Seat)
-	}
-	if s.PriceType != "" {
-		text += " (" + s.PriceType + ")"
-	}
-	return text
 }
 
 func YesNo(v bool) string {

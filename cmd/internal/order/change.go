@@ -19,7 +19,7 @@ func (r *orderRun) printChanged(err error) error {
 	if err != nil {
 		return err
 	}
-	if err := r.printOrder(""); err != nil {
+	if err := r.printOrder(); err != nil {
 		return fmt.Errorf("the change is recorded, but the order cannot be read: %w", err)
 	}
 	return nil

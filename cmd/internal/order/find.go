@@ -130,7 +130,7 @@ func (r *orderRun) printOrders(text, state string) (err error) {
 			return err
 		}
 		item := newOrderOutput(o.Order, r.Event)
-		if item.Name = cmp.Or(o.Person.Name, names[item.Order]); r.a.Format != console.FormatJSON {
+		if item.Name = cmp.Or(o.Person.Name, names[item.Order.Order]); r.a.Format != console.FormatJSON {
 			out.items = append(out.items, item)
 		} else if err := console.PrintLine(r.a.Out, item); err != nil {
 			return err
@@ -227,10 +227,10 @@ func (o orderListOutput) Table(w io.Writer) {
 		}
 		console.Row(
 			w,
-			item.Order,
+			item.Order.Order,
 			state,
 			console.Money(item.Amount),
-			item.unrefunded,
+			item.unrefunded(),
 			item.SoldAt,
 			item.Code,
 			item.Payment,

@@ -269,21 +269,18 @@ the order in the dashboard. Everyone who has the link has the tickets.`,
 }
 
 // linkFlags holds the flags needed to build the link to an order's page.
-type linkFlags struct{ secretFile, publicURL string }
+type linkFlags struct{ secretFile, publicURL *string }
 
 func newLinkFlags(c *cobra.Command) *linkFlags {
 	f := &linkFlags{}
-	c.Flags().
-		StringVar(&f.secretFile, "secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
-	c.Flags().
-		StringVar(&f.publicURL, "public-url", "", "address of the frontends, for the link; without it only the path is printed")
+	f.secretFile, f.publicURL = cli.AddSecretFlags(c)
 	return f
 }
 
-func (f *linkFlags) given() bool { return f.secretFile != "" || os.Getenv(frontend.SecretEnv) != "" }
+func (f *linkFlags) given() bool { return *f.secretFile != "" || os.Getenv(frontend.SecretEnv) != "" }
 
 func (f *linkFlags) secrets() (*frontend.Secrets, error) {
-	return frontend.ReadSecrets(f.secretFile, slog.New(slog.DiscardHandler))
+	return frontend.ReadSecrets(*f.secretFile, slog.New(slog.DiscardHandler))
 }
 
 func (f *linkFlags) page(
@@ -292,7 +289,7 @@ func (f *linkFlags) page(
 	id holdfast.OrderID,
 	ticketVersion uint16,
 ) string {
-	return strings.TrimSuffix(f.publicURL, "/") + secrets.OrderPath(event, id, ticketVersion)
+	return strings.TrimSuffix(*f.publicURL, "/") + secrets.OrderPath(event, id, ticketVersion)
 }
 
 type ticketsOutput struct {

@@ -6,20 +6,21 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
@@ -61,8 +62,7 @@ type orderRun struct {
 // orderDesk turns c into a subcommand of "holdfast order". When the subcommand is executed, it connects to the cluster,
 // loads the event named by the first argument, and calls run.
 func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) error) *cobra.Command {
-	keys := c.Flags().String("master-keys-file", os.Getenv(cli.MasterKeysEnv),
-		"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv+"; not needed after holdfast login")
+	keys := cli.AddMasterKeysFlag(c)
 	c.Annotations = map[string]string{console.SupportsSheets: "yes"}
 	c.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		r := &orderRun{a: a, cmd: cmd}
@@ -126,31 +126,21 @@ func (r *orderRun) postToDashboard(out io.Writer, path string, form url.Values) 
 
 func (r *orderRun) wantsSheet() bool { return r.a.Format == sheet.CSV || r.a.Format == sheet.XLSX }
 
-// printOrder fetches the order and prints it. page is the URL of the buyer's order page, or "" to omit it.
-func (r *orderRun) printOrder(page string) error {
+// printOrder fetches the order and prints it.
+func (r *orderRun) printOrder() error {
 	if r.wantsSheet() {
 		return r.printOrders(r.id.String(), "")
 	}
-	o, err := r.Order(r.cmd.Context(), r.id)
+	o, err := cli.Call(
+		r.a.App,
+		r.cmd,
+		organizer.GetOrder,
+		organizer.OrderRef{Event: r.Event.Name, Order: r.id.String()},
+	)
 	if err != nil {
 		return err
 	}
-	if r.session != nil {
-		// Ask the frontend for the buyer's details. If that fails, print the order without them.
-		for found := range r.findViaDashboard(r.id.String()) {
-			o.Person = found.Person
-		}
-	}
-	out := newOrderOutput(o.Order, r.Event)
-	out.Name, out.Mail, out.Page = o.Person.Name, o.Person.Mail, page
-	for _, a := range o.Person.Answers.List(o.Seats) {
-		answer := answerOutput{Question: a.Question, Answer: a.Value}
-		if a.Seat != person.WholeOrder {
-			answer.Seat = r.Event.Layout.Label(a.Seat)
-		}
-		out.Answers = append(out.Answers, answer)
-	}
-	return r.a.Print(out)
+	return r.a.Print(orderOutput{o})
 }
 
 func (a *app) orderShow() *cobra.Command {
@@ -161,137 +151,24 @@ func (a *app) orderShow() *cobra.Command {
   holdfast order show concert K7M3QXA`,
 		Args: cobra.ExactArgs(2),
 	}
-	link := newLinkFlags(c)
-	return a.orderDesk(c, func(r *orderRun, _ []string) error {
-		if !link.given() {
-			return r.printOrder("")
-		}
-		secrets, err := link.secrets()
-		if err != nil {
-			return err
-		}
-		o, err := r.StaffClient.GetOrder(c.Context(), r.Event.EventRef, r.id)
-		if err != nil {
-			return err
-		}
-		return r.printOrder(link.page(secrets, r.Event.ID, r.id, o.TicketVersion))
-	})
+	cli.AddSecretFlags(c)
+	return a.orderDesk(c, func(r *orderRun, _ []string) error { return r.printOrder() })
 }
 
-type orderOutput struct {
-	Order   string           `json:"order"`
-	Code    string           `json:"code"`
-	Event   string           `json:"event"`
-	Buyer   string           `json:"buyer"`
-	Name    string           `json:"name,omitempty"`
-	Mail    string           `json:"mail,omitempty"`
-	Page    string           `json:"page,omitempty"`
-	Answers []answerOutput   `json:"answers,omitempty"`
-	Seats   []console.Seat   `json:"seats"`
-	Amount  holdfast.Money   `json:"amount"`
-	Kind    string           `json:"kind"`
-	Payment string           `json:"payment,omitempty"`
-	Attempt holdfast.Attempt `json:"attempt,omitempty"`
-	SoldAt  string           `json:"sold_at"`
-	Shard   holdfast.ShardID `json:"shard"`
-	Index   uint64           `json:"index"`
-
-	State            string           `json:"state"`
-	LineItems        []lineItemOutput `json:"lines,omitempty"`
-	CapturedMinor    int64            `json:"captured_minor"`
-	OwedMinor        int64            `json:"owed_minor"`
-	RefundedMinor    int64            `json:"refunded_minor"`
-	ChargedBackMinor int64            `json:"charged_back_minor"`
-	Disputed         bool             `json:"disputed"`
-	Contact          string           `json:"contact,omitempty"`
-
-	FailedRefunds []failedRefundOutput `json:"failed_refunds,omitempty"` // their amounts count towards OwedMinor
-	ManualRefunds []manualRefundOutput `json:"manual_refunds,omitempty"` // their amounts count towards RefundedMinor
-
-	Promo string `json:"promo,omitempty"`
-
-	ordersummary.RecordsJSON
-	unrefunded int // the number of tickets that are not refunded
-}
-
-type lineItemOutput struct {
-	Kind        string `json:"kind"`
-	AmountMinor int64  `json:"amount_minor"`
-}
-
-// answerOutput is the buyer's answer to a question of the checkout, which may have been removed since.
-type answerOutput struct {
-	Question string `json:"question"`
-	Seat     string `json:"seat,omitempty"` // if it was asked for each ticket
-	Answer   string `json:"answer"`
-}
-
-type failedRefundOutput struct {
-	Effect      string `json:"effect"`
-	AmountMinor int64  `json:"amount_minor"`
-	Code        string `json:"code,omitempty"`
-}
-
-// manualRefundOutput is a refund that the organizer paid outside the provider, for example by bank transfer.
-type manualRefundOutput struct {
-	At          string `json:"at"`
-	AmountMinor int64  `json:"amount_minor"`
-	Author      string `json:"author,omitempty"`
-	Reference   string `json:"reference"`
-}
-
-var saleKindNames = map[holdfast.SaleKind]string{
-	holdfast.SoldByPayment:     "paid",
-	holdfast.SoldWithoutCharge: "free",
-	holdfast.SoldByInvoice:     "invoiced",
-}
+type orderOutput struct{ organizer.Order }
 
 func newOrderOutput(o holdfast.Order, e *view.Event) orderOutput {
-	out := orderOutput{
-		Order:            o.ID.String(),
-		Event:            o.Event.ID.String(),
-		Buyer:            o.Buyer.String(),
-		Seats:            console.TicketSeatsOf(e.Layout, o.Tickets),
-		Amount:           o.Amount,
-		Kind:             saleKindNames[o.SaleKind],
-		Payment:          o.Payment,
-		Attempt:          o.Attempt,
-		SoldAt:           o.SoldAt.UTC().Format(console.TimeLayout),
-		Shard:            o.LogPosition.Shard,
-		Index:            o.LogPosition.Index,
-		State:            o.State.String(),
-		CapturedMinor:    o.Ledger.Captured,
-		OwedMinor:        o.Ledger.Owed,
-		RefundedMinor:    o.Ledger.Refunded,
-		ChargedBackMinor: o.Ledger.ChargedBack,
-		Disputed:         o.Disputed,
-		Code:             o.Code.String(),
-		RecordsJSON:      ordersummary.New(o, e.Spec, e.Layout).Records(),
-	}
-	for _, l := range o.Amounts.LineItems() {
-		out.LineItems = append(out.LineItems, lineItemOutput{l.Kind.String(), l.AmountMinor})
-	}
-	for _, r := range o.FailedRefunds {
-		out.FailedRefunds = append(out.FailedRefunds, failedRefundOutput{r.Effect.String(), r.AmountMinor, r.Code})
-	}
-	for _, r := range o.ManualRefunds {
-		out.ManualRefunds = append(
-			out.ManualRefunds,
-			manualRefundOutput{r.At.UTC().Format(console.TimeLayout), r.AmountMinor, r.Author, r.Reference},
-		)
-	}
+	return orderOutput{operation.NewOrder(report.Order{Order: o}, e)}
+}
+
+// unrefunded returns the number of tickets that are not refunded.
+func (o orderOutput) unrefunded() (n int) {
 	for _, t := range o.Tickets {
 		if !t.Refunded {
-			out.unrefunded++
+			n++
 		}
 	}
-	if o.MailHash != (holdfast.MailHash{}) {
-		out.Contact = o.MailHash.String()
-	}
-	if o.Promo != (holdfast.PromoCode{}) {
-		out.Promo = o.Promo.String()
-	}
-	return out
+	return n
 }
 
 func (o orderOutput) Table(w io.Writer) {
@@ -300,7 +177,7 @@ func (o orderOutput) Table(w io.Writer) {
 			console.Row(w, name, console.Minor(amount, o.Amount.Currency))
 		}
 	}
-	console.Row(w, "order", o.Order)
+	console.Row(w, "order", o.Order.Order)
 	console.Row(w, "code", o.Code)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)

@@ -10,13 +10,13 @@ import (
 	"html/template"
 	"log/slog"
 	"net/http"
-	"slices"
-	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/staff"
 )
@@ -28,12 +28,13 @@ const Path = "/dashboard"
 // zero.
 type Config struct {
 	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
-	Client    *client.Client
-	Staff     *staff.Service
-	Persons   *person.Vault
-	PublicURL string
-	Secure    bool // true if browsers reach the site over HTTPS
-	Log       *slog.Logger
+	Client     *client.Client
+	Operations *operation.Service
+	Staff      *staff.Service
+	Persons    *person.Vault
+	PublicURL  string
+	Secure     bool // true if browsers reach the site over HTTPS
+	Log        *slog.Logger
 
 	TestMode     bool          // marks every page: payments move no money
 	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
@@ -56,22 +57,20 @@ type Dashboard struct {
 
 	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
 	// sharedStreams those of people with a read-only link (links.go).
-	reports, searches, staffStreams, sharedStreams *semaphore
+	staffStreams, sharedStreams *operation.Semaphore
 }
 
 // roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
-type roles []holdfast.UserRole
-
-func (r roles) and(more ...holdfast.UserRole) roles { return slices.Concat(r, more) }
+type roles = organizer.Roles
 
 var (
-	owners        = roles{holdfast.RoleOwner}
-	seatManagers  = owners.and(holdfast.RoleBoxOffice)
-	orderEditors  = seatManagers.and(holdfast.RoleSupport)
-	orderReaders  = orderEditors.and(holdfast.RoleAuditor) // these roles see buyers' names and addresses
-	guestReaders  = orderReaders.and(holdfast.RoleCheckIn)
-	figureReaders = orderReaders.and(holdfast.RoleViewer)
-	allStaff      = figureReaders.and(holdfast.RoleCheckIn)
+	owners        = organizer.Owners
+	seatManagers  = organizer.SeatManagers
+	orderEditors  = organizer.OrderEditors
+	orderReaders  = organizer.OrderReaders
+	guestReaders  = organizer.GuestReaders
+	figureReaders = organizer.FigureReaders
+	allStaff      = organizer.AllStaff
 )
 
 // route maps an http.ServeMux pattern, relative to Path, to a handler. A handler that returns an error must not have
@@ -160,10 +159,8 @@ func New(c Config) *Dashboard {
 		Config:        c,
 		mux:           http.NewServeMux(),
 		pages:         parsePages(),
-		reports:       &semaphore{max: reportsMax},
-		searches:      &semaphore{max: searchesMax},
-		staffStreams:  &semaphore{max: streamsMax},
-		sharedStreams: &semaphore{max: streamsMax},
+		staffStreams:  &operation.Semaphore{Max: streamsMax},
+		sharedStreams: &operation.Semaphore{Max: streamsMax},
 	}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
@@ -176,35 +173,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
 }
 
-// semaphore limits how many long-running requests of one kind are handled at once: max for one organization, and twice as
-// many in all, so that one organization cannot keep the others out.
-type semaphore struct {
-	max int
-
-	mu      sync.Mutex
-	holders []string // the organization of each running request
-}
-
-// acquire takes one permit for the organization of the request's event, and returns the function that gives it back. If
-// none is left, it fails with status 503. what names the kind of request, for the error message.
-func (s *semaphore) acquire(req *request, what string) (free func(), err error) {
-	organization, own := req.Event.Spec.Organization, 0
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, holder := range s.holders {
-		if holder == organization {
-			own++
-		}
-	}
-	if own >= s.max || len(s.holders) >= 2*s.max {
-		return nil, apierror.New(http.StatusServiceUnavailable, "overloaded",
-			"this frontend is busy with other "+what+"; try again in a minute")
-	}
-	s.holders = append(s.holders, organization)
-	return func() {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		at := slices.Index(s.holders, organization)
-		s.holders = slices.Delete(s.holders, at, at+1)
-	}, nil
+// acquire takes one permit of s for the organization of the request's event: see operation.Semaphore.
+func (req *request) acquire(s *operation.Semaphore, what string) (free func(), err error) {
+	return s.Acquire(req.Event.Spec.Organization, what)
 }

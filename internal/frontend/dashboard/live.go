@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -131,8 +132,8 @@ const (
 // stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to
 // confirm that the viewer still has access, and ends at the first error. The browser then marks its figures as stale
 // until it reconnects.
-func (d *Dashboard) stream(req *request, limit *semaphore, page overview, checkAccess func() error) error {
-	release, err := limit.acquire(req, "live pages")
+func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overview, checkAccess func() error) error {
+	release, err := req.acquire(limit, "live pages")
 	if err != nil {
 		return err
 	}

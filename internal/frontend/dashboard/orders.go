@@ -8,9 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
@@ -21,7 +23,6 @@ import (
 // Customer support pages: order search, and order details with forms to change the order.
 
 const (
-	searchesMax     = 8   // concurrent searches per frontend and organization
 	listedOrdersMax = 100 // orders shown on the page; downloads are not limited
 )
 
@@ -29,7 +30,7 @@ const (
 // variable so that tests can lower it.
 var searchTimeMax = 25 * time.Second
 
-var refundManagers = owners.and(holdfast.RoleSupport)
+var refundManagers = organizer.RefundManagers
 
 func (req *request) desk() orderdesk.Desk {
 	return orderdesk.Desk{Event: req.Event, StaffClient: req.Client, DataClient: req.d.Client, Vault: req.d.Persons}
@@ -72,12 +73,12 @@ func (d *Dashboard) ordersPage(req *request) error {
 	if page.State != "" && !slices.Contains(page.States, page.State) {
 		return apierror.Invalid("state", "it is one of %s", strings.Join(page.States, ", "))
 	}
-	free, err := d.searches.acquire(req, "searches")
+	free, err := req.acquire(&d.Operations.Searches, "searches")
 	if err != nil {
 		return err
 	}
 	defer free()
-	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
 		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list"

@@ -1,26 +1,18 @@
 package dashboard
 
 import (
-	"mime"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 )
-
-const (
-	reportsMax    = 4                // concurrent reports per frontend and organization
-	reportTimeMax = 30 * time.Minute // time limit for generating and sending a report
-)
-
-var reportReaders = map[string]roles{
-	"sales": figureReaders, "tickets": orderReaders, "orders": orderReaders, "guests": guestReaders,
-}
 
 func (d *Dashboard) reportsPage(req *request) error {
 	var page struct {
@@ -29,7 +21,7 @@ func (d *Dashboard) reportsPage(req *request) error {
 		Adjustments []report.Adjustment
 	}
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
-		func(k report.Kind) bool { return !req.hasRole(reportReaders[k.Name]) })
+		func(k report.Kind) bool { return !req.hasRole(organizer.ReportReaders[k.Name]) })
 	if req.hasRole(figureReaders) {
 		s, err := req.Client.Sales(req.Context(), req.Event.EventRef)
 		if err != nil {
@@ -43,15 +35,15 @@ func (d *Dashboard) reportsPage(req *request) error {
 // withReport opens a report and passes it to the callback. It reads from the cluster as the frontend, not as the
 // signed-in user, because nodes do not return personal data to users.
 func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) error) error {
-	if !req.hasRole(reportReaders[kind]) {
+	if !req.hasRole(organizer.ReportReaders[kind]) {
 		return errRole
 	}
-	free, err := d.reports.acquire(req, "reports")
+	free, err := req.acquire(&d.Operations.Reports, "reports")
 	if err != nil {
 		return err
 	}
 	defer free()
-	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(reportTimeMax))
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
 	table, err := report.Open(req.Context(), d.Client, d.Persons, req.Event, kind)
 	if err != nil {
 		return err
@@ -61,47 +53,20 @@ func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) 
 
 func (d *Dashboard) download(req *request) error {
 	kind, format, _ := strings.Cut(req.PathValue("file"), ".")
-	if reportReaders[kind] == nil || sheet.ContentTypes[format] == "" {
+	if sheet.ContentTypes[format] == "" {
 		return apierror.NotFound("report")
 	}
-	return d.withReport(req, kind, func(t sheet.Table) error { return d.sendTable(req, kind, format, t) })
+	file, err := organizer.GetReport.Call(req.Context(), req.caller(),
+		organizer.ReportRequest{Event: req.Event.Name, Report: kind, Format: format})
+	if err != nil {
+		return err
+	}
+	return operation.SendFile(req.w, file, d.Log)
 }
 
 // sendTable sends a table as a download.
 func (d *Dashboard) sendTable(req *request, kind, format string, t sheet.Table) error {
-	file := attachment{w: req.w, name: req.Event.Name + "-" + kind + "." + format,
-		contentType: sheet.ContentTypes[format]}
-	err := sheet.Write(&file, format, t)
-	switch {
-	case err == nil:
-		file.begin() // an empty JSON report writes nothing, but still needs its headers
-	case file.begun:
-		d.Log.Warn("a report broke off", "event", req.Event.ID, "report", kind, "err", err)
-		panic(http.ErrAbortHandler) // abort so that the browser does not treat the partial file as complete
-	}
-	return err
-}
-
-// An attachment writes a file download to the HTTP response. It sends the download headers only on the first write, so
-// that an error before then can still be shown as a page.
-type attachment struct {
-	w                 http.ResponseWriter
-	name, contentType string
-	begun             bool
-}
-
-func (a *attachment) begin() {
-	if !a.begun {
-		a.begun = true
-		a.w.Header().Set("Content-Type", a.contentType)
-		a.w.Header().
-			Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
-	}
-}
-
-func (a *attachment) Write(b []byte) (int, error) {
-	a.begin()
-	return a.w.Write(b)
+	return operation.SendFile(req.w, operation.TableFile(req.Event.Name+"-"+kind, format, t), d.Log)
 }
 
 // guestsPage serves the printable guest list.

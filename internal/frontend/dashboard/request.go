@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // request is an HTTP request with its signed-in user and its event. Templates get it as their data.
@@ -41,7 +41,8 @@ type notice struct {
 }
 
 const (
-	cookieSession = "hf_staff"
+	// SessionCookie has the session of the signed-in person.
+	SessionCookie = "hf_staff"
 	cookieNotice  = "hf_staff_notice"
 )
 
@@ -88,25 +89,22 @@ func (req *request) serve(route route) error {
 
 // withClientOf calls the function `use` with a client that acts as the given user.
 func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) error) error {
-	if d.Staff.Identity == nil {
-		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
-		return use(d.Client)
-	}
-	token, _, err := d.Staff.Identity.SignUser(user)
+	c, release, err := d.Operations.ClientOf(user)
 	if err != nil {
 		return err
 	}
-	c, err := plumbing.Of(d.Client).As(token)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+	defer release()
 	return use(c)
+}
+
+// caller executes operations as the signed-in person.
+func (req *request) caller() organizer.Caller {
+	return req.d.Operations.As(req.users, req.User.Organization)
 }
 
 // authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {
-	req.session = req.cookie(cookieSession)
+	req.session = req.cookie(SessionCookie)
 	if session, ok := req.bearer(); ok {
 		req.session = session
 	}

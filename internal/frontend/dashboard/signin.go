@@ -72,13 +72,13 @@ func (req *request) startSession(s staff.Session, err error) error {
 	if err != nil {
 		return req.signInFailed(err)
 	}
-	req.setCookie(cookieSession, s.Session, time.UnixMilli(s.ExpiresMs).Sub(req.d.Staff.Now()))
+	req.setCookie(SessionCookie, s.Session, time.UnixMilli(s.ExpiresMs).Sub(req.d.Staff.Now()))
 	http.Redirect(req.w, req.Request, Path+"/?start", http.StatusSeeOther)
 	return nil
 }
 
 func (d *Dashboard) signOut(req *request) error {
-	req.setCookie(cookieSession, "", -time.Second)
+	req.setCookie(SessionCookie, "", -time.Second)
 	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 	return nil
 }

@@ -37,7 +37,7 @@ func must(t testing.TB, err error) {
 }
 
 // organizer is a server that receives notifications.
-type organizer struct {
+type receiver struct {
 	*httptest.Server
 	mu     sync.Mutex
 	status int
@@ -51,8 +51,8 @@ type notification struct {
 	body   []byte
 }
 
-func newOrganizer(t *testing.T) *organizer {
-	o := &organizer{status: http.StatusNoContent}
+func newOrganizer(t *testing.T) *receiver {
+	o := &receiver{status: http.StatusNoContent}
 	o.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		o.mu.Lock()
@@ -66,7 +66,7 @@ func newOrganizer(t *testing.T) *organizer {
 	return o
 }
 
-func (o *organizer) last(t *testing.T) notification {
+func (o *receiver) last(t *testing.T) notification {
 	t.Helper()
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -48,7 +49,7 @@ type orderPayload struct {
 	OwedMinor     int64             `json:"owed_minor"`
 	RefundedMinor int64             `json:"refunded_minor"`
 	LineItems     []lineItemPayload `json:"line_items"`
-	ordersummary.RecordsJSON
+	organizer.Records
 }
 
 type lineItemPayload struct {
@@ -97,7 +98,7 @@ func newPayload(notification ordersummary.Notification, s ordersummary.Summary) 
 		OwedMinor:     s.RefundPending.AmountMinor,
 		RefundedMinor: s.Refunded.AmountMinor,
 		Code:          s.Code.String(),
-		RecordsJSON:   s.Records(),
+		Records:       s.Records(),
 	}
 	for _, l := range s.Amounts.LineItems() {
 		order.LineItems = append(order.LineItems, lineItemPayload{l.Kind.String(), l.AmountMinor})

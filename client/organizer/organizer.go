@@ -1,0 +1,135 @@
+// Package organizer is the table of everything that an organizer's staff and programs can do, and the Go client of the
+// HTTP API that serves it. The dashboard and the command line call the same operations.
+//
+//	site := &organizer.Client{URL: "https://tickets.example.org", Token: os.Getenv("HOLDFAST_API_KEY")}
+//	order, err := organizer.GetOrder.Call(ctx, site, organizer.OrderRef{Event: "concert", Order: "K7M3QXA"})
+//
+// Each operation is a variable, such as GetOrder, next to the types of its request and its response. Errors match
+// holdfast.Kind and holdfast.Outcome with errors.Is, as those of package client do.
+//
+// A field of a request is in the JSON body, unless its tag puts it into the path, the query or a header. Such a field
+// is a string, a bool or an integer.
+package organizer
+
+import (
+	"context"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Path is the prefix of the URL paths of all operations.
+const Path = "/api/v1/organizer"
+
+// OrganizationHeader names the organization that a call is for. Only a person who works for several needs it, and only
+// for operations without an event.
+const OrganizationHeader = "Holdfast-Organization"
+
+// Row describes an operation.
+type Row struct {
+	Name    string // in lower camel case; the operationId of the OpenAPI document
+	Route   string // the method, and the path below Path; the wildcard {event} names the event
+	Roles   Roles  // who may call it; the cluster checks each command again
+	Command string // the command line's way to do the same, such as "order show"
+	Summary string // one line, without a full stop
+
+	BodyBytesMax int64 // 0 means 64 KiB
+	Unlimited    bool  // exempt from the caller's rate limit
+
+	Request, Response reflect.Type
+}
+
+// Pattern returns the operation's method and whole path, in the form of http.ServeMux.
+func (r *Row) Pattern() string { return strings.Replace(r.Route, " ", " "+Path, 1) }
+
+// Roles is a set of staff roles.
+type Roles []holdfast.UserRole
+
+// And returns a new set with more roles.
+func (r Roles) And(more ...holdfast.UserRole) Roles { return slices.Concat(r, more) }
+
+// The sets of roles that several operations share. Do not modify them.
+var (
+	Owners         = Roles{holdfast.RoleOwner}
+	SeatManagers   = Owners.And(holdfast.RoleBoxOffice)
+	RefundManagers = Owners.And(holdfast.RoleSupport)
+	Auditors       = Owners.And(holdfast.RoleAuditor)
+	OrderEditors   = SeatManagers.And(holdfast.RoleSupport)
+	OrderReaders   = OrderEditors.And(holdfast.RoleAuditor) // these roles see buyers' names and addresses
+	GuestReaders   = OrderReaders.And(holdfast.RoleCheckIn)
+	FigureReaders  = OrderReaders.And(holdfast.RoleViewer)
+	AllStaff       = FigureReaders.And(holdfast.RoleCheckIn)
+)
+
+// Operation is a Row with the types of its request and its response.
+type Operation[In, Out any] struct{ *Row }
+
+var table []*Row
+
+func define[In, Out any](row Row) Operation[In, Out] {
+	row.Request, row.Response = reflect.TypeFor[In](), reflect.TypeFor[Out]()
+	table = append(table, &row)
+	return Operation[In, Out]{&row}
+}
+
+// All returns the rows of all operations, ordered by path. The caller must not modify them.
+func All() []*Row {
+	path := func(r *Row) string { return r.Route[strings.IndexByte(r.Route, ' '):] + " " + r.Route }
+	return slices.SortedFunc(slices.Values(table), func(a, b *Row) int { return strings.Compare(path(a), path(b)) })
+}
+
+// A Caller executes operations: a Client over HTTP, or holdfast's own programs in their process.
+type Caller interface {
+	// Do executes one operation. in and out point to values of row.Request and row.Response.
+	Do(ctx context.Context, row *Row, in, out any) error
+}
+
+// Call executes the operation.
+func (o Operation[In, Out]) Call(ctx context.Context, c Caller, in In) (out Out, err error) {
+	err = c.Do(ctx, o.Row, &in, &out)
+	return out, err
+}
+
+// None is the request or the response of an operation that has none.
+type None struct{}
+
+// EventRef names an event.
+type EventRef struct {
+	Event string `json:"-" path:"event"`
+}
+
+// File is a response that is not JSON, such as a spreadsheet.
+type File struct {
+	Name, ContentType string
+	// Write writes the content as it arrives. Call it once, before the context of the call ends. After an error the
+	// content is incomplete.
+	Write func(io.Writer) error
+}
+
+// Parameter is a field of a request that is not in the body.
+type Parameter struct {
+	In    string // path, query or header
+	Name  string
+	Field reflect.StructField
+}
+
+// Parameters returns the fields of the request that are not in the body.
+func (r *Row) Parameters() (all []Parameter) {
+	for _, field := range reflect.VisibleFields(r.Request) {
+		for _, in := range []string{"path", "query", "header"} {
+			if name := field.Tag.Get(in); name != "" {
+				all = append(all, Parameter{in, name, field})
+			}
+		}
+	}
+	return all
+}
+
+// HasBody reports whether the request has fields in its JSON body.
+func (r *Row) HasBody() bool {
+	return slices.ContainsFunc(reflect.VisibleFields(r.Request),
+		func(f reflect.StructField) bool { return !f.Anonymous && f.Tag.Get("json") != "-" })
+}

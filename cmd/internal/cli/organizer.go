@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
+)
+
+// AddMasterKeysFlag adds the flag with which an operator gives Organizer the keys to buyers' data.
+func AddMasterKeysFlag(c *cobra.Command) *string {
+	return c.Flags().String("master-keys-file", os.Getenv(MasterKeysEnv),
+		"file with the master keys, for names and addresses; also from "+MasterKeysEnv+"; not needed after holdfast login")
+}
+
+// AddSecretFlags adds the flags with which an operator gives Organizer what ticket codes and links need.
+func AddSecretFlags(c *cobra.Command) (secretFile, publicURL *string) {
+	secretFile = c.Flags().
+		String("secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
+	return secretFile, c.Flags().
+		String("public-url", "", "address of the frontends, for the link; without it only the path is printed")
+}
+
+// Organizer returns the caller of organizers' operations. After "holdfast login" it sends them to the site, which has
+// the secrets. An operator runs them in this process, with the secrets that the flags of AddMasterKeysFlag and
+// AddSecretFlags name, if cmd has them. For the shop of "holdfast serve", UseServeDir has set those flags.
+func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) {
+	flag := func(name string) string {
+		value, _ := cmd.Flags().GetString(name) // empty if there is no such flag
+		return value
+	}
+	if s, err := a.Session(); err != nil {
+		return nil, err
+	} else if s != nil {
+		return &organizer.Client{URL: s.Site, Token: s.Session.Session, Organization: s.Organization}, nil
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return nil, err
+	}
+	cfg := operation.Config{DataClient: c, PublicURL: strings.TrimSuffix(flag("public-url"), "/")}
+	if path := flag("master-keys-file"); path != "" {
+		masters, err := person.ReadMasterKeys(path)
+		if err != nil {
+			return nil, err
+		}
+		cfg.Vault = person.NewVault(masters, plumbing.Of(c))
+	}
+	if f := cmd.Flags().Lookup("secret-file"); f != nil && f.Value.String()+os.Getenv(frontend.SecretEnv) != "" {
+		secrets, err := frontend.ReadSecrets(f.Value.String(), slog.New(slog.DiscardHandler))
+		if err != nil {
+			return nil, err
+		}
+		cfg.OrderPath = secrets.OrderPath
+		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
+	}
+	return operation.New(cfg).AsOperator(flag("organization")), nil // it opens no clients, and so needs no Close
+}
+
+// Call executes one operation with the caller that Organizer returns.
+func Call[In, Out any](a *App, cmd *cobra.Command, op organizer.Operation[In, Out], in In) (out Out, err error) {
+	caller, err := a.Organizer(cmd)
+	if err != nil {
+		return out, err
+	}
+	return op.Call(cmd.Context(), caller, in)
+}

@@ -1,0 +1,33 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+)
+
+func init() { handle(organizer.GetReport, getReport) }
+
+// getReport reads as the frontend, because nodes do not return personal data to users.
+func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err error) {
+	format := cmp.Or(in.Format, sheet.JSON)
+	switch readers := organizer.ReportReaders[in.Report]; {
+	case readers == nil:
+		return file, apierror.NotFound("report")
+	case !c.May(readers):
+		return file, errRole
+	case sheet.ContentTypes[format] == "":
+		return file, apierror.Invalid("format", "use csv, xlsx or json")
+	}
+	free, err := c.Reports.Acquire(c.User.Organization, "reports")
+	if err != nil {
+		return file, err
+	}
+	context.AfterFunc(c, free)
+	table, err := report.Open(c, c.DataClient, c.Vault, c.Event, in.Report)
+	return TableFile(c.Event.Name+"-"+in.Report, format, table), err
+}

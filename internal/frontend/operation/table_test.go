@@ -1,0 +1,38 @@
+package operation
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+)
+
+func TestEveryOperationIsComplete(t *testing.T) {
+	names := map[string]bool{}
+	for _, row := range organizer.All() {
+		if handlers[row] == nil {
+			t.Errorf("%s has no handler", row.Name)
+		}
+		if names[row.Name] || row.Name == "" || row.Summary == "" || row.Command == "" || len(row.Roles) == 0 {
+			t.Errorf("%s needs a name of its own, a summary, a command and roles", row.Route)
+		}
+		names[row.Name] = true
+		var inPath []string
+		for _, p := range row.Parameters() {
+			if p.Field.Tag.Get("json") != "-" || p.Name == "event" && p.Field.Name != "Event" {
+				t.Errorf(`%s: %s needs the tag json:"-", and the field of {event} is called Event`, row.Name, p.Name)
+			}
+			if p.In == "path" {
+				inPath = append(inPath, "{"+p.Name+"}")
+			}
+		}
+		if want := regexp.MustCompile(`{\w+}`).FindAllString(row.Route, -1); !slices.Equal(inPath, want) {
+			t.Errorf("%s: the request has the fields %v, and the route %v", row.Name, inPath, want)
+		}
+		if row.HasBody() && !strings.HasPrefix(row.Route, "P") {
+			t.Errorf("%s has a body, which needs POST, PUT or PATCH", row.Name)
+		}
+	}
+}

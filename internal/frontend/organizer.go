@@ -1,0 +1,158 @@
+package frontend
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/frontend/overload"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
+)
+
+// This file serves the organizers' operations over HTTP.
+
+const (
+	// staffPerSecond and staffBurst limit the operations of one user or API key, at each frontend.
+	staffPerSecond = 50
+	staffBurst     = 200
+	// operationBytesMax limits the body of an operation whose row has no limit.
+	operationBytesMax = 64 << 10
+)
+
+func (s *Server) newOperations() *operation.Service {
+	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
+		PublicURL: s.cfg.PublicURL, OrderPath: s.cfg.Secret.OrderPath,
+		Signer: func(context.Context) (*ticketcode.Signer, error) {
+			if s.ticketSigner == nil {
+				return nil, errNoTicketCodes
+			}
+			return s.ticketSigner, nil
+		}})
+}
+
+// serveOperation returns the handler of an operation. Its class is Internal: it is never shed, all doors of a venue may
+// share one address, and the body is read only after the caller is known.
+func (s *Server) serveOperation(row *organizer.Row) http.HandlerFunc {
+	return s.withMetrics(row.Pattern(), s.guard(overload.Internal, func(r *request) error {
+		roles, err := s.staffRoles(r)
+		if err != nil {
+			return err
+		}
+		if !row.Unlimited {
+			if wait, ok := s.perStaff.Take([2]string{roles[0].Organization, roles[0].Mail}); !ok {
+				return s.limitExceeded(wait, "too many requests with this key or account; nothing was changed")
+			}
+		}
+		in, out := reflect.New(row.Request), reflect.New(row.Response)
+		if err := r.readOperation(row, in); err != nil {
+			return err
+		}
+		caller := s.operations.As(roles, r.Header.Get(organizer.OrganizationHeader))
+		if err := caller.Do(r.Context(), row, in.Interface(), out.Interface()); err != nil {
+			return err
+		}
+		if file, ok := out.Interface().(*organizer.File); ok {
+			return operation.SendFile(r.w, *file, s.log)
+		}
+		return r.json(http.StatusOK, out.Interface())
+	}))
+}
+
+var errStaffToken = apierror.New(http.StatusUnauthorized, "unauthenticated",
+	`send "Authorization: Bearer" with a valid API key or session; nothing was changed`)
+
+// staffRoles returns the current roles of the request's sender: at least one, or an error.
+func (s *Server) staffRoles(r *request) ([]holdfast.User, error) {
+	if s.staff == nil {
+		return nil, apierror.NotFound("route on an edge frontend: the organizers' API is on the settlement frontends")
+	}
+	if err := s.checkOrigin(r); err != nil {
+		return nil, err
+	}
+	token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	roles, err := s.staff.Roles(r.Context(), token)
+	if token == "" || err == nil && len(roles) == 0 {
+		return nil, errStaffToken
+	}
+	return roles, err
+}
+
+// readOperation fills in the request of an operation, to which in points.
+func (r *request) readOperation(row *organizer.Row, in reflect.Value) error {
+	if len(r.idempotencyKey) > idempotencyKeyMax {
+		return apierror.Invalid("idempotency-key", "%d bytes, at most %d", len(r.idempotencyKey), idempotencyKeyMax)
+	}
+	r.Body = http.MaxBytesReader(r.w, r.Body, cmp.Or(row.BodyBytesMax, operationBytesMax))
+	if err := r.readJSON(in.Interface()); err != nil {
+		return err
+	}
+	query := r.URL.Query()
+	for _, p := range row.Parameters() {
+		var text string
+		switch p.In {
+		case "path":
+			text = r.PathValue(p.Name)
+		case "header":
+			text = r.Header.Get(p.Name)
+		default:
+			text = query.Get(p.Name)
+			query.Del(p.Name)
+		}
+		if text != "" && !setParameter(in.Elem().FieldByIndex(p.Field.Index), text) {
+			return apierror.Invalid(p.Name, "it must be of type %s", p.Field.Type.Kind())
+		}
+	}
+	query.Del(languageField)
+	for name := range query { // a misspelt filter would be ignored silently
+		return apierror.Invalid(name, "there is no such parameter")
+	}
+	return nil
+}
+
+// setParameter parses text into a string, a bool or an integer, and reports whether it fits.
+func setParameter(v reflect.Value, text string) bool {
+	var err error
+	switch {
+	case v.CanInt():
+		var n int64
+		n, err = strconv.ParseInt(text, 10, v.Type().Bits())
+		v.SetInt(n)
+	case v.CanUint():
+		var n uint64
+		n, err = strconv.ParseUint(text, 10, v.Type().Bits())
+		v.SetUint(n)
+	case v.Kind() == reflect.Bool:
+		var b bool
+		b, err = strconv.ParseBool(text)
+		v.SetBool(b)
+	default:
+		v.SetString(text)
+	}
+	return err == nil
+}
+
+// fromDashboardScript turns a request for /dashboard/api/… into one for the same operation below organizer.Path, with the
+// dashboard's cookie as its token. Other requests are returned as they are. A request that changes something must say
+// that it is JSON, which a form on another site cannot.
+func fromDashboardScript(r *http.Request) *http.Request {
+	const prefix = dashboard.Path + "/api"
+	if !strings.HasPrefix(r.URL.Path, prefix+"/") {
+		return r
+	}
+	r = r.Clone(r.Context())
+	r.URL.Path = organizer.Path + r.URL.Path[len(prefix):]
+	r.URL.RawPath = strings.Replace(r.URL.RawPath, prefix, organizer.Path, 1)
+	if cookie, err := r.Cookie(dashboard.SessionCookie); err == nil &&
+		(r.Method == http.MethodGet || strings.HasPrefix(r.Header.Get("Content-Type"), "application/json")) {
+		r.Header.Set("Authorization", "Bearer "+cookie.Value)
+	}
+	return r
+}
