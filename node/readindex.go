@@ -115,7 +115,7 @@ func (g *group) sendHeartbeats(to raft.Server, f *followerHeartbeats, term uint6
 		read := h.reads
 		h.mu.Unlock()
 		var response raft.AppendEntriesResponse
-		err := g.transport.AppendEntries(to.ID, to.Address, &request, &response)
+		err := g.transport.AppendEntriesNow(to.ID, to.Address, &request, &response)
 		accepted := err == nil && response.Success && response.Term <= term
 
 		h.mu.Lock()

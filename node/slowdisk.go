@@ -92,8 +92,10 @@ func (g *group) canLead(peer transport.Peer) bool {
 }
 
 // isFollowing reports whether a member has recently acknowledged an append from this leader. Even an idle leader sends
-// an append at least every 2*Timing.Commit. A member that is merely reachable may not be ready to lead: after it
+// appends: see Timing.idleAppend. A member that is merely reachable may not be ready to lead: after it
 // restarts, the Raft library may wait up to ten seconds before replicating to it again.
 func (g *group) isFollowing(id raft.ServerID) bool {
-	return time.Since(g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+2*g.timing.Commit
+	return time.Since(
+		g.transport.Acks.Of(id).LastAckAt,
+	) < g.timing.ElectionTimeout+g.timing.idleAppend()+2*g.timing.Commit
 }

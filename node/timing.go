@@ -13,7 +13,7 @@ import (
 // should have the same values.
 type Timing struct {
 	// HeartbeatTimeout is the election timeout of followers. A follower becomes a candidate when it has not heard from
-	// the leader for 1 to 1.5 times this duration. A leader sends five to ten heartbeats within this duration.
+	// the leader for 1 to 1.5 times this duration. A leader sends three heartbeats within this duration.
 	HeartbeatTimeout time.Duration
 	// ElectionTimeout is how long a candidate waits for votes, and how long a leadership transfer waits for its target.
 	ElectionTimeout time.Duration
@@ -110,6 +110,11 @@ func (t Timing) transport() transport.Timing {
 		PeerPoll:        t.PeerPoll,
 		RPCTimeout:      t.RPC,
 		ElectionTimeout: t.ElectionTimeout,
+		Heartbeat:       t.HeartbeatTimeout / 3,
+		IdleAppend:      t.idleAppend(),
 		SkewMax:         t.SkewMax,
 	}
 }
+
+// idleAppend returns the interval at which an idle leader repeats its last append. The append can be 2*t.Commit late.
+func (t Timing) idleAppend() time.Duration { return 5 * t.Commit }

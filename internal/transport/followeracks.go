@@ -30,9 +30,7 @@ func (a *FollowerAcks) record(
 	args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) {
-	// Recognize a heartbeat in the same way as the Raft library does.
-	heartbeat := len(args.Entries) == 0 && args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0
-	if heartbeat || !resp.Success {
+	if isHeartbeat(args) || !resp.Success {
 		return
 	}
 	a.mu.Lock()

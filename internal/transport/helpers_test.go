@@ -17,6 +17,8 @@ var timing = transport.Timing{
 	PeerPoll:        time.Second,
 	RPCTimeout:      2 * time.Second,
 	ElectionTimeout: heartbeat,
+	Heartbeat:       heartbeat / 3,
+	IdleAppend:      5 * commit,
 	SkewMax:         500 * time.Millisecond,
 }
 

@@ -116,8 +116,10 @@ func (p *Peers) Close() error {
 // poll repeatedly fetches the info of the peer at address, until the peer is evicted or p is closed.
 func (p *Peers) poll(address string) {
 	interval := p.timing.PeerPoll / 4 // poll faster until the peer first responds
+	client := p.mux.PeerInfoClient(address)
+	defer client.Close()
 	for refusals := 0; ; {
-		info, sent, rtt, err := p.mux.FetchPeerInfo(address, p.clock)
+		info, sent, rtt, err := client.Fetch(p.clock)
 		if err == nil && info.Address != address {
 			err = fmt.Errorf("node %s answers there, but its own address is %s", info.ID, info.Address)
 		}

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -17,12 +18,19 @@ type pipeline struct {
 	answers chan raft.AppendFuture  // answers for the Raft library to read; never closed
 	closed  chan struct{}           // closed by Close
 	once    sync.Once
+	repeats repeatFilter
 }
 
-func newPipeline(p raft.AppendPipeline, muted func() bool, onAck func(raft.AppendFuture)) *pipeline {
+func newPipeline(
+	p raft.AppendPipeline,
+	idleAppend time.Duration,
+	muted func() bool,
+	onAck func(raft.AppendFuture),
+) *pipeline {
 	out := &pipeline{
 		AppendPipeline: p,
 		muted:          muted,
+		repeats:        repeatFilter{interval: idleAppend},
 		onAck:          onAck,
 		answers:        make(chan raft.AppendFuture),
 		closed:         make(chan struct{}),
@@ -54,12 +62,17 @@ func (p *pipeline) forward() {
 	}
 }
 
+// AppendEntries sends an append, unless it only repeats the last one. It then returns no future; the Raft library reads
+// futures only from Consumer.
 func (p *pipeline) AppendEntries(
 	args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
 	if p.muted() {
 		return nil, errMuted
+	}
+	if p.repeats.skip(args) {
+		return nil, nil
 	}
 	return p.AppendPipeline.AppendEntries(args, resp)
 }

@@ -50,7 +50,7 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		go func() {
 			for {
 				if _, err := pipeline.AppendEntries(
-					&raft.AppendEntriesRequest{Term: 1},
+					&raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Index: 1}}},
 					&raft.AppendEntriesResponse{},
 				); err != nil {
 					sent <- err

@@ -31,6 +31,8 @@ type Timing struct {
 	PeerPoll        time.Duration // interval between requests for a peer's info; also their timeout
 	RPCTimeout      time.Duration // timeout of an exchange between nodes
 	ElectionTimeout time.Duration // how long a candidate waits for votes
+	Heartbeat       time.Duration // interval between a leader's heartbeats to one follower
+	IdleAppend      time.Duration // interval at which an idle leader repeats its last append
 	SkewMax         time.Duration // how far the local wall clock may be from the median of the members
 }
 
@@ -170,14 +172,8 @@ func (m *Mux) handshake(conn net.Conn) {
 		if err := m.cfg.ServeColdFiles(conn, p.source, p.shard); err != nil {
 			m.cfg.Log.Debug("could not answer a request for cold files", "source", p.source, "error", err)
 		}
-	case layer == nil: // a request for peer info
-		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
-		conn.Close()
-		if err != nil {
-			m.cfg.Log.Debug("could not answer a request for peer info", "source", p.source, "error", err)
-		} else if m.cfg.OnPeerInfo != nil {
-			m.cfg.OnPeerInfo(peer)
-		}
+	case layer == nil:
+		m.servePeerInfo(conn, p.source)
 	default:
 		conn.SetDeadline(time.Time{})
 		layer.deliver(conn)
@@ -227,17 +223,59 @@ func (m *Mux) dial(address string, p preamble, timeout time.Duration) (net.Conn,
 	return conn, nil
 }
 
-// FetchPeerInfo asks the node at address for its PeerInfo. sent is the local time of the request, rtt the duration
-// until the answer.
-func (m *Mux) FetchPeerInfo(address string, clock Clock) (info PeerInfo, sent time.Time, rtt time.Duration, err error) {
-	conn, err := m.dial(address, preamble{purpose: purposePeerInfo, source: m.cfg.ID}, m.cfg.Timing.PeerPoll)
-	if err != nil {
+// PeerInfoClient asks one node for its PeerInfo. It keeps its connection, because a TLS handshake costs more than all
+// else that an idle node does. It is not safe for concurrent use.
+type PeerInfoClient struct {
+	mux     *Mux
+	address string
+	conn    net.Conn // nil after a failure
+}
+
+// PeerInfoClient returns a client for the node at address. The caller must close it.
+func (m *Mux) PeerInfoClient(address string) *PeerInfoClient {
+	return &PeerInfoClient{mux: m, address: address}
+}
+
+// Fetch asks for the node's info. sent is the local time of the request, rtt the duration until the answer.
+func (c *PeerInfoClient) Fetch(clock Clock) (info PeerInfo, sent time.Time, rtt time.Duration, err error) {
+	cfg, kept := &c.mux.cfg, c.conn != nil
+	if kept {
+		c.conn.SetDeadline(time.Now().Add(cfg.Timing.PeerPoll))
+	} else if c.conn, err = c.mux.dial(c.address, preamble{purpose: purposePeerInfo, source: cfg.ID},
+		cfg.Timing.PeerPoll); err != nil {
 		return PeerInfo{}, time.Time{}, 0, err
 	}
-	defer conn.Close()
 	sent, began := clock.Now(), clock.Monotonic()
-	info, err = requestPeerInfo(conn, m.cfg.OwnInfo())
+	if info, err = requestPeerInfo(c.conn, cfg.OwnInfo()); err != nil {
+		if c.Close(); kept { // the node may have restarted
+			return c.Fetch(clock)
+		}
+	}
 	return info, sent, clock.Monotonic() - began, err
+}
+
+// Close closes the client's connection.
+func (c *PeerInfoClient) Close() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+// servePeerInfo answers a PeerInfoClient until it leaves or is silent.
+func (m *Mux) servePeerInfo(conn net.Conn, source string) {
+	defer conn.Close()
+	for {
+		peer, err := answerPeerInfo(conn, m.cfg.OwnInfo)
+		if err != nil {
+			m.cfg.Log.Debug("a connection for peer info has ended", "source", source, "error", err)
+			return
+		}
+		if m.cfg.OnPeerInfo != nil {
+			m.cfg.OnPeerInfo(peer)
+		}
+		conn.SetDeadline(time.Now().Add(m.cfg.Timing.PeerPoll + handshakeTimeout))
+	}
 }
 
 // DialKeySync opens a connection to the given node for syncing the encryption keys of personal data.
@@ -341,6 +379,9 @@ type RaftTransport struct {
 	// used when the leader's disk stalls. The field must be set before Raft starts.
 	Muted func() bool
 	Acks  FollowerAcks
+
+	heartbeats heartbeatPacer
+	closed     <-chan struct{}
 }
 
 var (
@@ -358,8 +399,9 @@ func (m *Mux) Transport(shard holdfast.ShardID, log hclog.Logger) *RaftTransport
 	m.layers[shard] = l
 	m.mu.Unlock()
 	return &RaftTransport{
-		cfg:   &m.cfg,
-		Muted: func() bool { return false },
+		cfg:    &m.cfg,
+		closed: l.done,
+		Muted:  func() bool { return false },
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream: l, MaxPool: raftPoolMax, Timeout: m.cfg.Timing.RPCTimeout, Logger: log,
 		}),
@@ -391,12 +433,27 @@ func (t *RaftTransport) AppendEntriesPipeline(
 	}
 	return newPipeline(
 		p,
+		t.cfg.Timing.IdleAppend,
 		t.Muted,
 		func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) },
 	), nil
 }
 
+// AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due.
 func (t *RaftTransport) AppendEntries(
+	id raft.ServerID,
+	address raft.ServerAddress,
+	args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
+	if isHeartbeat(args) {
+		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.closed)
+	}
+	return t.AppendEntriesNow(id, address, args, resp)
+}
+
+// AppendEntriesNow is AppendEntries without a delay.
+func (t *RaftTransport) AppendEntriesNow(
 	id raft.ServerID,
 	address raft.ServerAddress,
 	args *raft.AppendEntriesRequest,

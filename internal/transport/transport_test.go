@@ -478,7 +478,9 @@ func TestUnknownConnectionsAreRefused(t *testing.T) {
 	) {
 		t.Errorf("a vote for another id: %v", err)
 	}
-	if h, _, rtt, err := m.FetchPeerInfo(address, testClock{}); err != nil || h.ID != "n1-1" || rtt <= 0 {
+	client := m.PeerInfoClient(address)
+	defer client.Close()
+	if h, _, rtt, err := client.Fetch(testClock{}); err != nil || h.ID != "n1-1" || rtt <= 0 {
 		t.Errorf("hello: %+v %v %v", h, rtt, err)
 	}
 	conn, err := net.Dial("tcp", address)

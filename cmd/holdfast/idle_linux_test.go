@@ -1,0 +1,58 @@
+package main
+
+import (
+	"flag"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/soak"
+)
+
+// A shop with an event on sale, which a visitor has just looked at, uses under 1 % of a core while nothing happens. The
+// test counts CPU time, which a busy machine hardly changes.
+func TestServeIdlesCheaply(t *testing.T) {
+	soak.Only(t)
+	s, owner := startServe(t, t.TempDir(), "--listen", "127.0.0.1:0"), newSurfer(t)
+	s.setUp(owner)
+	owner.open(http.StatusOK, s.shop+"/e/"+exampleEvent)
+	s.buy(&owner.Client, exampleEvent, "ada@example.org")
+	time.Sleep(45 * time.Second) // the shard ticks until the ids of the purchase's commands have expired
+	share := percentOfCore(time.Minute, func() time.Duration { return localcluster.CPUTime(s.process.Pid) })
+	if t.Logf("%.2f %% of a core", share); share >= 1 {
+		t.Error("that is too much")
+	}
+}
+
+// BenchmarkIdleCluster measures the CPU time of three nodes with one shard, while nothing happens.
+func BenchmarkIdleCluster(b *testing.B) {
+	for name, start := range map[string]func(string, int) (*localcluster.Cluster, error){
+		"plain": func(dir string, nodes int) (*localcluster.Cluster, error) { return localcluster.Start(dir, nodes) },
+		"TLS":   localcluster.StartWithTLS,
+	} {
+		b.Run(name, func(b *testing.B) {
+			localcluster.Program = *idleProgram
+			defer func() { localcluster.Program = "" }()
+			cluster, err := start(b.TempDir(), 3)
+			must(b, err)
+			defer cluster.Stop()
+			c, err := cluster.Connect(b.Context())
+			must(b, err)
+			defer c.Close()
+			time.Sleep(5 * time.Second)
+			used := func() time.Duration { return localcluster.TotalCPUTime(cluster.Members) }
+			b.ReportMetric(percentOfCore(15*time.Second, used), "%-of-a-core")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+}
+
+var idleProgram = flag.String("idle-program", "", "another holdfast binary for BenchmarkIdleCluster")
+
+// percentOfCore waits for d, and returns how much CPU time was used meanwhile.
+func percentOfCore(d time.Duration, used func() time.Duration) float64 {
+	before, began := used(), time.Now()
+	time.Sleep(d)
+	return 100 * float64(used()-before) / float64(time.Since(began))
+}
