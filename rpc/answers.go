@@ -204,7 +204,8 @@ func (r *reading) reportLatency(c *query.Call, q query.LatencyReport) (none quer
 	roundUp := func(d time.Duration) time.Duration { return time.Duration(millis(d)) * time.Millisecond }
 	return none, r.node.ReportLatency(c.Shard, c.Event, q.Frontend, admission.Report{HoldCount: int(q.Holds),
 		HoldLatency: roundUp(q.Hold), CheckoutCount: int(q.Checkouts), CheckoutLatency: roundUp(q.Checkout),
-		OrdersPerSecondMax: float64(q.OrdersPerMinute) / 60, FastestHold: roundUp(q.FastestHold)})
+		OrdersPerSecondMax: float64(q.OrdersPerMinute) / 60, FastestHold: roundUp(q.FastestHold),
+		CPUBusy: float64(min(q.CPUPercent, 100)) / 100})
 }
 
 // leaseWaitMax limits how long a worker waits for work to appear in the outbox, even if it allows more.

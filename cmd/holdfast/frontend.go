@@ -219,7 +219,7 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	f.Client, f.endpoints = c, a.Endpoints
+	f.Client, f.endpoints, f.CPUBusy = c, a.Endpoints, new(resources.CPUMeter).Busy
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err
 	}

@@ -29,6 +29,9 @@ const (
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
+	cpuGoal   = 0.85 // share of time in which the frontends' machines should work
+	busyFloor = 20   // arrivals a second that are allowed however busy they are, since other programs may be the cause
+
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
 	rampUpGain  = 1.2 // above this gain, admission counts as speeding up rather than as limited by latency
@@ -119,7 +122,13 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 		seconds = floorFallSeconds
 	}
 	c.floor = min(max(c.floor*math.Pow(g, dt/seconds), 1), initialRate)
-	c.Rate = max(c.throughput*g, c.floor)
+	floor := c.floor
+	if in.CPUBusy > 0 {
+		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
+		g = min(g, cpuGoal/in.CPUBusy)
+		floor = min(floor, max(initialRate*(1-in.CPUBusy/cpuGoal), busyFloor))
+	}
+	c.Rate = max(c.throughput*g, floor)
 
 	rate, limitedBy := c.Rate, holdfast.LimitedByLatency
 	if g > rampUpGain {

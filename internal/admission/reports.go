@@ -12,6 +12,7 @@ type Report struct {
 	HoldCount, CheckoutCount     int           // number of answered requests of each kind
 	HoldLatency, CheckoutLatency time.Duration // 90th percentiles; checkouts include the payment provider's time
 	FastestHold                  time.Duration // lowest latency of a successful hold since the sale began; 0: not known
+	CPUBusy                      float64       // share of time, 0 to 1, in which the cores of its machine worked; 0: not known
 	OrdersPerSecondMax           float64       // payments that may begin per second at the provider; 0: unknown
 }
 
@@ -46,10 +47,10 @@ func (r *Reports) Add(now time.Duration, event holdfast.EventID, frontend string
 }
 
 // Merged combines the frontends' recent latency reports for an event into one, and deletes expired reports. Latencies
-// are averaged, weighted by the number of requests. FastestHold is the highest value reported, and the rate limit the
-// lowest.
+// are averaged, weighted by the number of requests. CPUBusy is the mean, FastestHold the highest value reported, and
+// the rate limit the lowest.
 func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Report) {
-	var holdSum, checkoutSum float64
+	var holdSum, checkoutSum, machines float64
 	for from, report := range r.latest {
 		if now-report.at > reportTTL {
 			delete(r.latest, from)
@@ -58,12 +59,16 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 			merged.CheckoutCount += report.CheckoutCount
 			holdSum += float64(report.HoldLatency) * float64(report.HoldCount)
 			checkoutSum += float64(report.CheckoutLatency) * float64(report.CheckoutCount)
+			if report.CPUBusy > 0 {
+				merged.CPUBusy, machines = merged.CPUBusy+report.CPUBusy, machines+1
+			}
 			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
 			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)
 		}
 	}
 	merged.HoldLatency = time.Duration(holdSum / float64(max(merged.HoldCount, 1)))
 	merged.CheckoutLatency = time.Duration(checkoutSum / float64(max(merged.CheckoutCount, 1)))
+	merged.CPUBusy /= max(machines, 1)
 	return merged
 }
 

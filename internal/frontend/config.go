@@ -87,6 +87,9 @@ type Config struct {
 	LeaderTimeout time.Duration
 	// Now returns the current time. If nil, the system clock is used.
 	Now func() time.Time
+	// CPUBusy returns the share of time, from 0 to 1, in which the machine's cores have worked since the last call. One
+	// goroutine calls it. If nil, waiting rooms follow latency alone.
+	CPUBusy func() float64
 	// StaticSuffix lets tests imitate another build: see page.Config.
 	StaticSuffix string
 
@@ -113,6 +116,9 @@ func (c Config) withDefaults() Config {
 	c.Locale = cmp.Or(c.Locale, locale.English)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
+	if c.CPUBusy == nil {
+		c.CPUBusy = func() float64 { return 0 }
+	}
 	if c.Now == nil {
 		c.Now = time.Now
 	}

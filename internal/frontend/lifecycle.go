@@ -162,7 +162,7 @@ func (s *Server) Open(ctx context.Context) error {
 		}
 		return s.cfg.Payments.ProviderInfo().PaymentsPerSecond
 	}
-	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.gate.Observe) })
+	s.wg.Go(func() { s.events.ReportLatencies(s.cfg.Name, paymentsPerSecond, s.cfg.CPUBusy, s.gate.Observe) })
 	s.wg.Go(s.runOrderSearches)
 	s.wg.Go(s.watchOverduePayments)
 	for range mailSenders {

@@ -99,4 +99,5 @@ type LatencyReport struct {
 	Hold, Checkout   time.Duration     // 90th percentile latencies
 	FastestHold      time.Duration     // lowest latency of a successful hold so far; 0 if unknown
 	OrdersPerMinute  uint32            // order rate that the provider's rate limit allows; 0 if unknown
+	CPUPercent       uint8             `cbor:",omitzero"` // how busy the cores of its machine were; 0 if unknown
 }

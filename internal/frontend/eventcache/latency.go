@@ -60,12 +60,21 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 //
 // paymentsPerSecond returns the payment provider's limit, or 0 if it is unknown. The reports divide this limit equally
 // among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
-// latency of hold requests for the slowest event.
-func (c *Cache) ReportLatencies(frontendName string, paymentsPerSecond func() float64, observe func(time.Duration)) {
+// latency of hold requests for the slowest event. cpuBusy is called once a second while there is something to report.
+func (c *Cache) ReportLatencies(
+	frontendName string,
+	paymentsPerSecond, cpuBusy func() float64,
+	observe func(time.Duration),
+) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
 		observe(slowestHold)
+		if len(reports) == 0 {
+			continue
+		}
+		cpuPercent := uint8(math.Ceil(100 * cpuBusy()))
 		for _, r := range reports {
+			r.CPUPercent = cpuPercent
 			r.Frontend, r.OrdersPerMinute = frontendName, uint32(
 				math.Ceil(paymentsPerSecond()*60/float64(max(movingQueues, 1))),
 			)
@@ -91,6 +100,9 @@ func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
 		slowestHold = max(slowestHold, r.Hold)
 		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
+			if v.waitingVisitors() > 0 { // the first visitors are called before any of them has caused a report
+				reports = append(reports, r)
+			}
 			continue
 		}
 		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
