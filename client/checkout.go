@@ -78,7 +78,8 @@ func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (holdfast.Hold,
 }
 
 // SellRequest turns a hold into an order. Attempt, Amount and Payment must match the hold's current payment attempt.
-// For a free or invoiced sale, Attempt is 0 and the hold must be open.
+// For a sale without the provider, Attempt is 0, the hold must be open, and Amount is its Total, or 0 for complimentary
+// tickets.
 type SellRequest struct {
 	CommandID      holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
 	IdempotencyKey string             // optional, for retries: see HoldRequest.IdempotencyKey
@@ -90,7 +91,8 @@ type SellRequest struct {
 	SaleKind         holdfast.SaleKind
 	Attempt          holdfast.Attempt
 	Amount           holdfast.Money
-	Payment          string
+	Payment          string // the provider's id of the payment, or an optional reference, such as an invoice's number
+	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see MarkInvoicePaid
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode
@@ -98,7 +100,7 @@ type SellRequest struct {
 	// CaptureBefore is when the payment's authorisation expires, or zero if unknown. Payments that expire first are
 	// captured first.
 	CaptureBefore time.Time
-	// Promo and MailHash are used only if the sale is free or invoiced. For a sale
+	// Promo and MailHash are used only without the provider. For a sale
 	// that is paid online, set them in the PaymentRequest instead.
 	Promo    holdfast.PromoCode
 	MailHash holdfast.MailHash // identifies the email address that gets the receipt
@@ -127,6 +129,7 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 			Attempt:         req.Attempt,
 			Amount:          req.Amount,
 			Payment:         req.Payment,
+			InvoiceOpen:     req.InvoiceOpen,
 			Mode:            req.Mode,
 			Account:         req.Account,
 			CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),

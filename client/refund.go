@@ -22,7 +22,8 @@ type RefundRequest struct {
 	Reason         holdfast.RefundReason
 	// ManualReference is set if the organizer has refunded the money directly, by bank transfer or in cash; the payment
 	// provider then refunds nothing. The value identifies that transfer, in at most 64 bytes. It
-	// must not name the buyer, because it is stored for good and cannot be erased.
+	// must not name the buyer, because it is stored for good and cannot be erased. An order that was paid with cash
+	// or on the venue's terminal needs none: the caller pays out its refund in the same way.
 	ManualReference string
 	// Amount, if set, is what the buyer gets instead of what the tickets cost; the organizer keeps the rest. Without
 	// Seats and All, no ticket is refunded: the amount gives back fees that were kept earlier, and beyond that is

@@ -300,7 +300,7 @@ func (c *checker) checkOrders() {
 			o.Hold,
 		)
 		c.require(
-			o.Kind >= holdfast.SoldByPayment && o.Kind <= holdfast.SoldByInvoice,
+			o.Kind.Valid(),
 			RuleHold,
 			"order %d has the unknown kind %d",
 			slot,

@@ -23,6 +23,7 @@ func (c *checker) checkTickets() {
 		tickets += c.checkTicketsOf(o, h, &details)
 		entries += int(details.EntryCount)
 		c.checkLedgerOf(o, h, &details)
+		c.checkSaleKindOf(o, h, &details)
 	}
 	c.require(c.orderByCode.Len() == s.orders.Len(), RuleIndex, "%d orders, but %d codes in the index",
 		s.orders.Len(), c.orderByCode.Len())
@@ -115,4 +116,23 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 			)
 		}
 	}
+}
+
+// checkSaleKindOf checks what follows from an order's way of payment.
+func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
+	worth, paidBack := details.RemainingMinor+details.Kept.Minor, details.ManuallyRefunded+details.ManualRefundDue
+	wrong := ""
+	switch {
+	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers), details.Cashier != 0 && !o.Kind.ByStaff():
+		wrong = "an invalid cashier"
+	case details.InvoiceOpen && (o.Kind != holdfast.SoldByInvoice || worth == 0 || paidBack != 0):
+		wrong = "an open invoice that cannot be open"
+	case o.Kind == holdfast.SoldComplimentary && details.Quote.TotalMinor != 0:
+		wrong = "a total above 0"
+	case o.Kind.AtCounter() && worth+paidBack != details.Quote.TotalMinor:
+		wrong = "refunds that no cashier has paid out, and that are not due"
+	default:
+		return
+	}
+	c.require(false, RuleMoney, "%s, sold by %s, has %s", h.ID.Order(), o.Kind, wrong)
 }

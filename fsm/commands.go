@@ -33,6 +33,10 @@ var handlers = byKind(
 	withHoldInResult(newHandler((*Machine).setPriceTypes, nil)),
 	withHoldInResult(newHandler((*Machine).sell, nil)),
 
+	newHandler((*Machine).staffHold, (*Machine).fillStaffHoldResult),
+	newHandler((*Machine).markInvoicePaid, nil),
+	newHandler((*Machine).cancelInvoice, nil),
+
 	newHandler((*Machine).putEvent, (*Machine).fillPutEventResult),
 	newChangeHandler((*Machine).publishEvent),
 	newChangeHandler((*Machine).postponeEvent),

@@ -19,10 +19,10 @@ import (
 //
 // The transitions of a unit. Its state is "paying" in all three hold states between held and sold.
 //
-//	free    → held      Hold, Swap (a hold changes its seats), or an offer to the waitlist
+//	free    → held      Hold, StaffHold, Swap (a hold changes its seats), or an offer to the waitlist
 //	held    → free      Release, Swap, or the hold expires
 //	held    → paying    BeginPayment
-//	held    → sold      Sell, if the order costs nothing or is paid by invoice
+//	held    → sold      Sell, if the order costs nothing or is sold by staff
 //	paying  → held      the buyer cancels the payment before its deadline
 //	paying  → sold      the provider has authorised or charged the payment
 //	paying  → free      the payment fails, or the provider's result does not arrive in time

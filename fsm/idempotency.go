@@ -50,7 +50,7 @@ func requestClass(kind command.Kind, outcome holdfast.Outcome) dedup.Class {
 	switch {
 	case outcome != holdfast.OK:
 		return dedup.WithoutSeats
-	case kind.IsClaim(), kind == command.KindFor[command.SetPriceTypes]():
+	case kind.IsClaim(), kind == command.KindFor[command.SetPriceTypes](), kind == command.KindFor[command.StaffHold]():
 		return dedup.WithSeats
 	case kind == command.KindFor[command.Refund]():
 		return dedup.Refunds

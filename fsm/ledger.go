@@ -132,10 +132,11 @@ func (s *state) newEntry(kind holdfast.LedgerEntryKind, minor int64, before, aft
 	}
 }
 
-// setValue stores an order's new value.
+// setValue stores an order's new value. An invoice stays open only while something is left to pay.
 func (m *Machine) setValue(order uint32, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor, details.Kept = v.remaining, v.kept
+	details.InvoiceOpen = details.InvoiceOpen && v.remaining+v.kept.Minor > 0
 }
 
 // book adds an entry to an order's ledger. It leaves out an entry that changes no revenue if the ledger is full.

@@ -26,12 +26,14 @@ type eventLife struct {
 	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
 	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
 	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
+	// Cashiers has the authors who have sold orders of the event: see cashierNumber.
+	Cashiers []string `cbor:"12,keyasint,omitempty"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
-const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + 1<<20
+const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -58,7 +60,7 @@ func (l *eventLife) read(f *frame.Reader) {
 
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
-		len(l.Refusals) <= refusalsMax
+		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

@@ -8,7 +8,7 @@ import "github.com/holdfast-db/holdfast/fsm/holdfast"
 // The states of an order:
 //
 //	capturing  the tickets are valid; the card is authorised, and is charged when the provider's rate limit has room
-//	paid       the tickets are valid; an order starts here if it costs nothing, is invoiced, or was charged at once
+//	paid       the tickets are valid; an order starts here if it costs nothing, is sold by staff, or was charged at once
 //	unpaid     the capture has failed for good; the seats stay sold until a deadline, so that the buyer can pay again
 //	cancelled  the order was never paid, and its seats are free again
 //	refunded   no valid ticket is left
@@ -63,6 +63,12 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 	m.abandonAttempt(&h)
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
+	m.cancelOrder(slot)
+}
+
+// cancelOrder ends an order that was never paid, and whose ledger has no revenue left. slot is that of its hold.
+func (m *Machine) cancelOrder(slot uint32) {
+	h := *m.state.holds.At(slot)
 	m.returnSeats(slot, m.state.allTickets(m.state.orders.At(h.Order)))
 	o, details := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
 	details.RemainingMinor = 0

@@ -19,12 +19,13 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 		return outcome
 	}
 
-	m.applyRefund(&plan, c.ManualReference)
-	if c.ManualReference != "" && !c.NoTickets {
+	reference := manualReference(c, m.state.orders.At(plan.order))
+	m.applyRefund(&plan, reference)
+	if reference != "" && !c.NoTickets {
 		m.settleManualRefundDue(&plan)
 	}
-	if c.ManualReference != "" && plan.owed > 0 {
-		m.recordManualRefund(&plan, c.ManualReference)
+	if reference != "" && plan.owed > 0 {
+		m.recordManualRefund(&plan, reference)
 	} else {
 		m.notifyOfRefundWithoutMoney(&plan)
 	}
@@ -34,6 +35,15 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	}
 	m.updateRefundedOrder(slot)
 	return holdfast.OK
+}
+
+// manualReference returns the reference under which the organizer pays out a refund directly, or "" if it does not.
+// Money that was taken at the counter always goes back there.
+func manualReference(c *command.Refund, o *orderRecord) string {
+	if c.ManualReference == "" && o.Kind.AtCounter() {
+		return o.Kind.String()
+	}
+	return c.ManualReference
 }
 
 // A refundPlan is a refund that is computed, but not yet recorded.
@@ -50,7 +60,7 @@ type refundPlan struct {
 // checkRefund computes a refund, or returns why it is refused. It changes nothing.
 func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Outcome) {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
-	amount, manual := c.Amount.AmountMinor, c.ManualReference != ""
+	amount := c.Amount.AmountMinor
 	if e != nil && amount != 0 {
 		if rule, _ := e.spec.Currency.Rule(); c.Amount.Currency != e.spec.Currency || amount%rule.ChargeStep != 0 {
 			return plan, holdfast.AmountMismatch
@@ -61,13 +71,14 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	}
 	order := m.state.holds.At(slot).Order
 	o := m.state.orders.At(order)
+	manual := manualReference(c, o) != ""
 	details, selected, inOrder := m.state.detailsOf(o), ticketSet(0), true
 	if !c.NoTickets {
 		selected, inOrder = m.state.selectTickets(o, c.Seats, c.ReturnSeats)
 	}
 	switch {
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
-		o.State == holdfast.OrderCapturing && manual:
+		(o.State == holdfast.OrderCapturing || details.InvoiceOpen) && manual:
 		return plan, holdfast.OrderNotPaid
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		return plan, holdfast.OrderDisputed
@@ -149,9 +160,10 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 // records that the organizer owes the money.
 func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) refundPlan {
 	plan := m.state.planRefund(order, m.state.allTickets(m.state.orders.At(order)), 0, false)
+	wasPaid := !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
 	m.applyRefund(&plan, "")
 	o := *m.state.orders.At(order)
-	if details := m.editDetails(order); o.Payment == 0 && plan.owed > 0 {
+	if details := m.editDetails(order); o.Payment == 0 && plan.owed > 0 && wasPaid {
 		details.ManualRefundDue += plan.owed
 		details.RefundUnsent |= plan.tickets
 	}

@@ -53,7 +53,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() &&
 		m.state.payments.At(payment).Captured == 0
-	promo := e.paymentRules.Promo(c.Promo)
+	promo := e.discountOf(c)
 	promoValid := promo != nil || c.Promo == (holdfast.PromoCode{})
 	total := m.saleTotal(e, h, payment, promo)
 	due := total
@@ -75,7 +75,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.PaymentRequired
 	case !promoValid:
 		return holdfast.PromoUnknown
-	case promo != nil && !m.canUsePromo(e, promo, m.countsPromo(payment, c.Promo)):
+	case c.Promo != (holdfast.PromoCode{}) && !m.canUsePromo(e, promo, m.countsPromo(payment, c.Promo)):
 		return holdfast.PromoUsedUp
 	case !hasPaymentRules:
 		return holdfast.OK
@@ -89,13 +89,21 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 	return holdfast.OK
 }
 
+// discountOf returns the discount of a sale without the provider; nil if it has none, or an unknown promotion code.
+func (e *event) discountOf(c *command.Sell) *eventspec.Promo {
+	if c.SaleKind == holdfast.SoldComplimentary {
+		return &complimentary
+	}
+	return e.paymentRules.Promo(c.Promo)
+}
+
 // saleTotal returns the total price of a hold. If there is a payment attempt, that is the price fixed when the attempt
 // began. Otherwise it is computed with the event's current fees and tax.
 func (m *Machine) saleTotal(e *event, h *holdRecord, payment uint32, promo *eventspec.Promo) int64 {
 	switch {
 	case payment != 0:
 		return m.state.payments.At(payment).Quote.TotalMinor
-	case e.paymentRules.Enabled():
+	case e.paymentRules.Enabled(), promo != nil:
 		return m.quote(e, h, promo).TotalMinor
 	}
 	return h.Amount
@@ -161,12 +169,15 @@ func (m *Machine) markPaid(order uint32) {
 	}
 }
 
-// sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, paid by invoice,
+// sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, sold by staff,
 // or the event has no payment rules.
 func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.Sell) {
 	h := *m.state.holds.At(slot)
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
-	details := orderDetails{Quote: m.quote(e, &h, e.paymentRules.Promo(c.Promo)), Promo: c.Promo, MailHash: c.MailHash}
+	details := orderDetails{Quote: m.quote(e, &h, e.discountOf(c)), Promo: c.Promo, MailHash: c.MailHash}
+	if c.SaleKind.ByStaff() {
+		details.Cashier, details.InvoiceOpen = e.cashierNumber(m.author), c.InvoiceOpen && details.Quote.TotalMinor > 0
+	}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)

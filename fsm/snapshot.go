@@ -282,8 +282,7 @@ func (s *state) validate() error {
 		}
 	}
 	for slot, o := range s.orders.All() {
-		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || o.Kind < holdfast.SoldByPayment ||
-			o.Kind > holdfast.SoldByInvoice {
+		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || !o.Kind.Valid() {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
 		if err := s.validateTickets(o); err != nil {

@@ -89,6 +89,8 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	f.Bytes(d.Promo[:])
 	f.Bytes(d.MailHash[:])
 	f.U16(d.TicketVersion)
+	f.U16(d.Cashier)
+	f.Bool(d.InvoiceOpen)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
 		entry.write(f)
@@ -102,6 +104,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo, d.MailHash, d.TicketVersion = f.ID(), f.ID(), f.U16()
+	d.Cashier, d.InvoiceOpen = f.U16(), f.Bool()
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
 		if entry.read(f); f.Failed() {
@@ -151,7 +154,7 @@ func (x *entryRecord) write(f *frame.Writer) {
 func (x *entryRecord) read(f *frame.Reader) {
 	readAmounts(f, &x.AtMs, &x.AmountMinor, &x.Kept.Minor, &x.Kept.TaxMinor, &x.Credit.Minor, &x.Credit.TaxMinor)
 	x.Tickets, x.Kind, x.OrderFee = ticketSet(f.U64()), holdfast.LedgerEntryKind(f.U8()), f.Bool()
-	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerChargeback {
+	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerInvoiceCancelled {
 		f.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}
 }

@@ -156,7 +156,7 @@ type orderRecord struct {
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Tickets  uint32 // slot in state.tickets of the first ticket
 	Code     holdfast.OrderCode
-	Kind     holdfast.SaleKind // paid through the provider, free, or by invoice
+	Kind     holdfast.SaleKind // the way of payment
 	RefBytes uint8             // length of Ref
 	State    holdfast.OrderState
 	// CountsPromo is true if the order counts towards the usage limit of its promotion code. If the order has a payment
@@ -187,9 +187,11 @@ type orderDetails struct {
 	// codes depend on the version, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
 
-	// The last two fields are used only by orders without a payment record, such as invoiced ones.
-	ManuallyRefunded int64 // what the organizer has refunded directly, for example by bank transfer
-	ManualRefundDue  int64 // what the organizer still has to refund because the event was cancelled
+	// The last fields are used only by orders without a payment record, such as invoiced ones.
+	Cashier          uint16 // who sold the order: see event.cashierNumber
+	InvoiceOpen      bool   // the buyer has yet to pay RemainingMinor and Kept
+	ManuallyRefunded int64  // what the organizer has refunded directly, for example by bank transfer
+	ManualRefundDue  int64  // what the organizer still has to refund because the event was cancelled
 }
 
 // ref returns the provider's id of the order's payment, or the reference of its invoice.

@@ -189,6 +189,8 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 			details.Quote.TotalMinor,
 		),
 		SaleKind:       o.Kind,
+		Cashier:        e.cashier(details.Cashier),
+		InvoiceOpen:    details.InvoiceOpen,
 		Payment:        string(o.ref()),
 		Attempt:        h.Attempt,
 		SoldAt:         holdfast.WallTime(o.SoldAtMs),

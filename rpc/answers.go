@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/admission"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
@@ -27,6 +28,7 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Event, (*reading).event),
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.Sales, (*reading).sales),
+	query.Answer(query.Takings, (*reading).takings),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
 	query.Answer(query.Organizations, (*reading).organizations),
@@ -136,6 +138,23 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	})
 	s.Figures, s.Seats = tally.Figures, tally.Seats
 	return s, nil
+}
+
+// takings adds up the cashiers' totals. The state machine cannot, because it knows no time zones.
+func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ sales.Takings, err error) {
+	var state *fsm.StateView
+	var spec *eventspec.Spec
+	state, r.at, err = r.node.ReadWithView(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { spec = m.Spec(c.Event) })
+	if err != nil {
+		return nil, err
+	}
+	defer state.Release()
+	if spec == nil {
+		return nil, query.NotFound("event", c.Event)
+	}
+	day := time.Unix(int64(q.Day)*86_400, 0).UTC()
+	return state.Takings(c.Event, timezone.StartOfDay(day, spec.TimeZone.Name),
+		timezone.StartOfDay(day.AddDate(0, 0, 1), spec.TimeZone.Name)), nil
 }
 
 // watch sends an event's changes until the client disconnects or the server closes. The node never waits for a slow

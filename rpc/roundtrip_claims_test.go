@@ -143,6 +143,7 @@ func testHolds(t *testing.T, w *wire) {
 		if q.SaleKind == holdfast.SoldWithoutCharge {
 			q.Payment = ""
 		}
+		q.InvoiceOpen = q.InvoiceOpen && q.SaleKind == holdfast.SoldByInvoice
 		return q
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q client.SellRequest) (holdfast.Order, error) {
@@ -164,6 +165,7 @@ func testHolds(t *testing.T, w *wire) {
 			Attempt:         q.Attempt,
 			Amount:          q.Amount,
 			Payment:         q.Payment,
+			InvoiceOpen:     q.InvoiceOpen,
 			Mode:            q.Mode,
 			Account:         q.Account,
 			CaptureBeforeMs: captureBefore,

@@ -36,18 +36,20 @@ type LedgerEntryKind uint8
 
 // The kinds of ledger entries. The numbers are stored in snapshots and sent on the wire.
 const (
-	LedgerSale           LedgerEntryKind = 1 // the order was sold, or paid again after a failed capture
-	LedgerRefund         LedgerEntryKind = 2 // a refund was granted; the money may still be on its way
-	LedgerProviderRefund LedgerEntryKind = 3 // someone made a refund directly at the payment provider
-	LedgerCaptureFailed  LedgerEntryKind = 4 // the money never came; reverses all earlier entries
-	LedgerRefundFailed   LedgerEntryKind = 5 // a refund did not reach the buyer, and is still owed
-	LedgerDisputeOpened  LedgerEntryKind = 6
-	LedgerDisputeWon     LedgerEntryKind = 7
-	LedgerChargeback     LedgerEntryKind = 8 // a dispute was lost, and the bank took the money back
+	LedgerSale             LedgerEntryKind = 1 // the order was sold, or paid again after a failed capture
+	LedgerRefund           LedgerEntryKind = 2 // a refund was granted; the money may still be on its way
+	LedgerProviderRefund   LedgerEntryKind = 3 // someone made a refund directly at the payment provider
+	LedgerCaptureFailed    LedgerEntryKind = 4 // the money never came; reverses all earlier entries
+	LedgerRefundFailed     LedgerEntryKind = 5 // a refund did not reach the buyer, and is still owed
+	LedgerDisputeOpened    LedgerEntryKind = 6
+	LedgerDisputeWon       LedgerEntryKind = 7
+	LedgerChargeback       LedgerEntryKind = 8  // a dispute was lost, and the bank took the money back
+	LedgerInvoicePaid      LedgerEntryKind = 9  // the money of an open invoice has arrived
+	LedgerInvoiceCancelled LedgerEntryKind = 10 // an open invoice will not be paid; reverses all earlier entries
 )
 
 var ledgerEntryKindNames = []string{"", "sale", "refund", "provider_refund", "capture_failed", "refund_failed",
-	"dispute_opened", "dispute_won", "chargeback"}
+	"dispute_opened", "dispute_won", "chargeback", "invoice_paid", "invoice_cancelled"}
 
 func (k LedgerEntryKind) String() string {
 	return enumName(ledgerEntryKindNames, "ledger_entry_kind_", uint8(k))

@@ -1,6 +1,10 @@
 package holdfast
 
-import "time"
+import (
+	"fmt"
+	"slices"
+	"time"
+)
 
 // Order is a purchase, which is created when a hold is sold. Amounts are in minor units (such as cents) of
 // Amount.Currency.
@@ -10,7 +14,7 @@ type Order struct {
 	Seats    []SeatIndex // the seats that the order has now, including refunded ones that are not back on sale
 	Amount   Money
 	SaleKind SaleKind
-	Payment  string // the provider's id of the payment, or an invoice's reference
+	Payment  string // the provider's id of the payment, or the reference that staff gave, such as an invoice's
 	Attempt  Attempt
 	State    OrderState
 
@@ -23,6 +27,11 @@ type Order struct {
 	OrderFee Amounts `cbor:",omitzero"`
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
+
+	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
+	Cashier string `cbor:",omitzero"`
+	// InvoiceOpen is true until the order's invoice is paid or cancelled. The tickets are valid meanwhile.
+	InvoiceOpen bool `cbor:",omitzero"`
 
 	Buyer  BuyerID
 	SoldAt time.Time // by the shard's wall clock
@@ -55,6 +64,14 @@ type Order struct {
 // TicketID returns the id of one of the order's tickets.
 func (o *Order) TicketID(t Ticket) TicketID { return TicketID{o.ID, t.Number} }
 
+// InvoiceDueMinor returns what the buyer still has to pay of an open invoice, and otherwise 0.
+func (o *Order) InvoiceDueMinor() int64 {
+	if !o.InvoiceOpen {
+		return 0
+	}
+	return o.RemainingMinor + o.Ledger.RetainedFees
+}
+
 // FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
 // RetryEffect, or pay it in another way and call MarkRefunded.
 type FailedRefund struct {
@@ -78,5 +95,33 @@ type SaleKind uint8
 const (
 	SoldByPayment     SaleKind = 1 // paid through an attempt started by BeginPayment
 	SoldWithoutCharge SaleKind = 2 // the total is 0: no payment
-	SoldByInvoice     SaleKind = 3 // paid outside the system, at the box office or by invoice
+	SoldByInvoice     SaleKind = 3 // the organizer collects the money, or has done so outside the shop
+	SoldForCash       SaleKind = 4
+	SoldByCard        SaleKind = 5 // on the venue's own terminal
+	SoldComplimentary SaleKind = 6 // given away: the whole price is booked as a discount
 )
+
+var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary"}
+
+func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
+
+// Valid reports whether k is one of the constants.
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldComplimentary }
+
+// ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
+func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice }
+
+// AtCounter reports whether a cashier takes the money, and pays out its refunds.
+func (k SaleKind) AtCounter() bool { return k == SoldForCash || k == SoldByCard }
+
+// ParseStaffSaleKind reads the name of a way in which staff can sell. Its error is of kind Invalid, for the field "by".
+func ParseStaffSaleKind(name string) (SaleKind, error) {
+	if i := slices.Index(saleKindNames, name); i > 0 && SaleKind(i).ByStaff() {
+		return SaleKind(i), nil
+	}
+	return 0, &Error{Kind: Invalid, Field: "by",
+		Message: fmt.Sprintf("%.40q is no way of payment: use cash, card, invoice or complimentary", name)}
+}
+
+// StaffBuyer returns the buyer of a hold that staff have made for a customer. Each such hold has a buyer of its own.
+func (id HoldID) StaffBuyer() BuyerID { return BuyerID(id) }

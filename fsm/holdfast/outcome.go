@@ -219,6 +219,8 @@ const (
 	PaymentInUse Outcome = 98
 	// InvoiceRefused: the event does not allow sale by invoice.
 	InvoiceRefused Outcome = 99
+	// InvoiceNotOpen: the order has no invoice that waits for its payment.
+	InvoiceNotOpen Outcome = 218
 	// OrderUnknown: the order does not exist.
 	OrderUnknown Outcome = 100
 	// OrderNotPaid: the order has no captured payment to refund.
@@ -337,6 +339,7 @@ func Outcomes() []Outcome {
 		PaymentInUse,
 		InvoiceRefused,
 		OrderUnknown,
+		InvoiceNotOpen,
 		OrderNotPaid,
 		OrderDisputed,
 		DisputeAlreadyWon,
@@ -558,6 +561,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	PaymentUnknown: {"payment_unknown", "the payment does not exist on this shard"},
 	PaymentInUse:   {"payment_in_use", "the payment belongs to a hold or an order; nothing was changed"},
+	InvoiceNotOpen: {
+		"invoice_not_open",
+		"the order has no open invoice: it is paid or cancelled already; nothing was changed",
+	},
 	InvoiceRefused: {"invoice_refused", "the event does not allow sale by invoice; nothing was sold"},
 	OrderUnknown:   {"order_unknown", "the order does not exist"},
 	OrderNotPaid:   {"order_not_paid", "the order has no captured payment to refund; nothing was refunded"},

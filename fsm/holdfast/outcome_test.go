@@ -96,6 +96,7 @@ const pinnedOutcomes = `
 98 payment_in_use
 99 invoice_refused
 100 order_unknown
+218 invoice_not_open
 101 order_not_paid
 102 order_disputed
 113 dispute_already_won

@@ -100,7 +100,7 @@ type OrderState uint8
 // The states of an order. The numbers are stored in snapshots and sent on the wire.
 const (
 	OrderCapturing OrderState = 1 // the ticket is valid; the payment is authorised and its capture pending
-	OrderPaid      OrderState = 2 // the ticket is valid; free and invoiced orders start here
+	OrderPaid      OrderState = 2 // the ticket is valid; orders without the provider start here
 	OrderUnpaid    OrderState = 3 // the capture failed for good: the buyer pays again, or the seats are released
 	OrderRefunded  OrderState = 4 // no valid ticket is left: each was refunded, is being refunded, or was charged back
 	OrderCancelled OrderState = 5 // never paid; the seats were released

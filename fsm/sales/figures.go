@@ -30,6 +30,12 @@ type Figures struct {
 	// Days has one group for each day with ledger entries (venue's time zone), named like 2027-03-12. A refund belongs
 	// to its own day, so amounts can be negative.
 	Days []Group `json:"days,omitempty"`
+	// SaleKinds has one group for each way of payment that was used, named like holdfast.SaleKind. Like Days, it has
+	// only what the ledgers have booked.
+	SaleKinds []Group `json:"sale_kinds,omitempty"`
+	// OpenInvoices lists the orders whose invoices are not paid yet, and OpenInvoicesMinor is their part of the revenue.
+	OpenInvoices      Problem `json:"open_invoices"`
+	OpenInvoicesMinor int64   `json:"open_invoices_minor"`
 
 	Timeline       Series `json:"timeline"`  // seats sold over time, from the first order to the last
 	LastHour       Series `json:"last_hour"` // seats sold per minute
@@ -45,7 +51,7 @@ type Figures struct {
 // Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
-	Sold         int    `json:"sold"`     // tickets sold, less those whose capture failed
+	Sold         int    `json:"sold"`     // tickets sold, less those whose capture failed or whose invoice was cancelled
 	Refunded     int    `json:"refunded"` // tickets refunded, whether or not their seats are back on sale
 	OffSale      int    `json:"off_sale"` // refunded tickets whose seats are not back on sale; not in Days
 	Unpaid       int    `json:"unpaid"`   // tickets of orders that wait to be paid again; not in Sold, and not in Days
@@ -224,14 +230,21 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice)
 // added oldest first.
 func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 	soldAtMs, sold := holdfast.WallMs(o.SoldAt), 0
+	saleKind := groupNamed(&t.SaleKinds, o.SaleKind.String())
 	for _, entry := range o.Entries {
 		if len(entry.Parts) == 0 {
 			continue
 		}
 		day := groupNamed(&t.Days, dayOf(holdfast.WallMs(entry.At)))
 		for _, part := range entry.Parts {
-			day.add(t.addPart(o, entry.Kind, part))
+			added := t.addPart(o, entry.Kind, part)
+			day.add(added)
+			saleKind.add(added)
 		}
+	}
+	if o.InvoiceOpen {
+		t.OpenInvoices.Add(o.ID)
+		t.OpenInvoicesMinor += o.InvoiceDueMinor()
 	}
 	for _, ticket := range o.Tickets {
 		if ticket.SeatReturned {
@@ -274,7 +287,7 @@ func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part h
 	switch kind {
 	case holdfast.LedgerSale:
 		count.Sold = 1
-	case holdfast.LedgerCaptureFailed:
+	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
 		count.Sold = -1
 	default:
 		count.Refunded = 1

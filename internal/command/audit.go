@@ -24,7 +24,7 @@ import (
 func Audited(cmd []byte) bool {
 	row := &table[KindOf(cmd)]
 	if row.flags&audited == 0 {
-		return SaleKindOf(cmd) == holdfast.SoldByInvoice
+		return SaleKindOf(cmd).ByStaff()
 	}
 	if _, ok := row.zero.(partlyAudited); ok {
 		c, err := Decode(cmd)

@@ -24,17 +24,17 @@ const (
 // SeatSelection is one item of a request for seats, such as a list of specific seats or a number of best available
 // seats.
 type SeatSelection struct {
-	Kind SelectionKind
+	Kind SelectionKind `cbor:"1,keyasint,omitzero"`
 	// Seats lists 1 to UnitsPerHoldMax seats. Only SelectSeats uses it.
-	Seats []holdfast.SeatIndex
+	Seats []holdfast.SeatIndex `cbor:"2,keyasint,omitempty"`
 	// Section is the section to choose from. SelectBest and SelectWheelchair also accept AnySection.
-	Section holdfast.SectionIndex
+	Section holdfast.SectionIndex `cbor:"3,keyasint,omitzero"`
 	// Tier restricts SelectBest and SelectWheelchair to one price tier, unless it is AnyTier.
-	Tier holdfast.TierIndex
+	Tier holdfast.TierIndex `cbor:"4,keyasint,omitzero"`
 	// Count is the number of units to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
-	Count uint8
+	Count uint8 `cbor:"5,keyasint,omitzero"`
 	// Adjacent makes SelectBest choose only seats that are side by side in one row.
-	Adjacent bool
+	Adjacent bool `cbor:"6,keyasint,omitzero"`
 }
 
 // SelectionsMax is the maximum number of SeatSelections in one Hold command.
@@ -99,14 +99,16 @@ type BeginPayment struct {
 // Sell turns a hold into an order. Repeating the same sale returns OK, even with another command id.
 //
 // For an online payment, a BeginPayment with the same Attempt and Amount must come first, and Payment must not belong
-// to another order. For free and invoiced sales, Attempt is 0 and the hold must be open.
+// to another order. For other sales, Attempt is 0 and the hold must be open.
 type Sell struct {
 	Header
 	Hold     holdfast.HoldID   `audit:"order"`
-	SaleKind holdfast.SaleKind `audit:"-"`
+	SaleKind holdfast.SaleKind `audit:"by"`
 	Attempt  holdfast.Attempt
 	Amount   holdfast.Money
-	Payment  string `audit:"reference"` // the provider's payment id, or an optional invoice reference
+	Payment  string `audit:"reference"` // the provider's payment id, or an optional reference of staff
+	// InvoiceOpen says that the buyer has yet to pay. It needs holdfast.SoldByInvoice.
+	InvoiceOpen bool
 
 	// Mode (test or live) and Account identify the provider account that received the payment. They are required for a
 	// paid sale if the event has payment rules.
@@ -115,7 +117,7 @@ type Sell struct {
 	// CaptureBeforeMs is when the authorisation ends, on the provider's clock in Unix milliseconds; 0 means not known.
 	CaptureBeforeMs int64
 
-	// Promo and MailHash are used only for free and invoiced sales. For an online payment, the shard uses the values
+	// Promo and MailHash are used only for sales without the provider. For an online payment, the shard uses the values
 	// that the earlier BeginPayment command gave it.
 	Promo    holdfast.PromoCode `audit:"-"`
 	MailHash holdfast.MailHash  `audit:"-"` // identifies the mail address for the receipt

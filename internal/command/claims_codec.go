@@ -89,7 +89,7 @@ func (c *Sell) appendBody(b []byte) []byte {
 	b = append(append(b, c.Hold[:]...), byte(c.SaleKind))
 	b = binary.LittleEndian.AppendUint32(b, uint32(c.Attempt))
 	b = appendString(appendMoney(b, c.Amount), c.Payment)
-	b = appendString(append(b, byte(c.Mode)), c.Account)
+	b = appendString(append(b, boolByte(c.InvoiceOpen), byte(c.Mode)), c.Account)
 	b = binary.LittleEndian.AppendUint64(b, uint64(c.CaptureBeforeMs))
 	return appendOptionalID(appendOptionalID(b, c.Promo), c.MailHash)
 }
@@ -102,6 +102,7 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
 	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
+	c.InvoiceOpen = r.bool()
 	c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.textNoCopy("account", holdfast.NameBytesMax)
 	c.CaptureBeforeMs, c.Promo, c.MailHash = int64(r.u64()), r.optionalID(), r.optionalID()
 	switch {
@@ -110,8 +111,12 @@ func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
 		r.fail("mode", "mode %d", c.Mode)
 	case c.CaptureBeforeMs < 0 || c.CaptureBeforeMs > 0 && c.SaleKind != holdfast.SoldByPayment:
 		r.fail("capture_before", "%d ms with sale kind %d", c.CaptureBeforeMs, c.SaleKind)
-	case c.SaleKind < holdfast.SoldByPayment || c.SaleKind > holdfast.SoldByInvoice:
+	case !c.SaleKind.Valid():
 		r.fail("as", "sale kind %d", c.SaleKind)
+	case c.InvoiceOpen && c.SaleKind != holdfast.SoldByInvoice:
+		r.fail("invoice_open", "a sale by %s has no invoice", c.SaleKind)
+	case c.SaleKind == holdfast.SoldComplimentary && c.Promo != (holdfast.PromoCode{}):
+		r.fail("promo", "complimentary tickets need no promotion")
 	case (c.SaleKind == holdfast.SoldByPayment) != (c.Attempt > 0):
 		r.fail("attempt", "%d with sale kind %d", c.Attempt, c.SaleKind)
 	case c.SaleKind == holdfast.SoldByPayment && c.Payment == "":

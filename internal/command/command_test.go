@@ -20,14 +20,16 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 		command.SelectSeats,
 		command.SelectBest,
 		command.SelectGeneral,
-		holdfast.SoldByPayment,
-		holdfast.SoldWithoutCharge,
-		holdfast.SoldByInvoice,
+		fmt.Sprintf(
+			"%d",
+			[]holdfast.SaleKind{holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice,
+				holdfast.SoldForCash, holdfast.SoldByCard, holdfast.SoldComplimentary},
+		),
 		holdfast.AnySection,
 		holdfast.AnyTier,
 		command.EntryFormat,
 	)
-	if got != "1 2 3 1 2 3 65535 255 2" {
+	if got != "1 2 3 [1 2 3 4 5 6] 65535 255 2" {
 		t.Errorf("stored numbers changed: %s", got)
 	}
 }
@@ -61,7 +63,7 @@ func TestThePackedFormIsPinned(t *testing.T) {
 			"6700" + "05" + head + b + d + "02000000" + "0201000000000000" + "657572" + "02" + "01" + b + "01" + d},
 		{"sell", &command.Sell{Header: h, Hold: hold, SaleKind: holdfast.SoldByPayment, Attempt: 2, Amount: eur, Payment: "pi",
 			Mode: holdfast.ModeLive, Account: "a", CaptureBeforeMs: 5},
-			"4500" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "027069" + "02" + "0161" + "0500000000000000" + "0000"},
+			"4600" + "06" + head + d + "01" + "02000000" + "0201000000000000" + "657572" + "027069" + "00" + "02" + "0161" + "0500000000000000" + "0000"},
 
 		// The other commands are CBOR. Package upgrade pins the numbers of their kinds and fields.
 		{"hash state", &command.HashState{Header: h}, "1600" + "20" + head + "a0"},

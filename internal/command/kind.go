@@ -35,6 +35,10 @@ var table = [256]row{
 	96: define[SetPriceTypes]("set_price_types", sellers, keyed|shopping),
 	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory|shopping),
 
+	85: define[StaffHold]("staff_hold", owners|role.BoxOffice, keyed),
+	86: define[MarkInvoicePaid]("mark_invoice_paid", owners|role.BoxOffice, audited),
+	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited),
+
 	16: define[PutEvent]("put_event", owners, long|audited),
 	17: define[SetSale]("set_sale", owners, audited),
 	18: define[Block]("block", owners|role.BoxOffice, audited),

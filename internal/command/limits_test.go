@@ -151,7 +151,7 @@ func TestDecodersRefuse(t *testing.T) {
 		{"currency of two letters", command.Append(nil, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eu"}}), "currency"},
 
 		{"sale kind zero", command.Append(nil, sell(0, 0, "")), "as"},
-		{"unknown sale kind", command.Append(nil, sell(4, 0, "")), "as"},
+		{"unknown sale kind", command.Append(nil, sell(7, 0, "")), "as"},
 		{"paid without an attempt", command.Append(nil, sell(holdfast.SoldByPayment, 0, "pi")), "attempt"},
 		{"paid without a payment", command.Append(nil, sell(holdfast.SoldByPayment, 1, "")), "payment"},
 		{"free", command.Append(nil, sell(holdfast.SoldWithoutCharge, 0, "")), ""},

@@ -20,6 +20,7 @@ type Refund struct {
 	Seats []holdfast.SeatIndex `cbor:"4,keyasint,omitempty"`
 	// ManualReference is set if the organizer has refunded the money directly. It is the reference of the bank transfer
 	// or cash payment, at most ReferenceBytesMax bytes. If it is empty, the refund goes through the payment provider.
+	// An order that was paid at the counter needs none: the sender pays out its refund.
 	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
 	// Amount, if set, is what the buyer gets instead of what the tickets cost. The organizer keeps the rest.
 	Amount holdfast.Money `cbor:"6,keyasint,omitzero"`

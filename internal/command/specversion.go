@@ -31,11 +31,16 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 			version, c.SpecVersion = c.SpecVersion, 0
 			return version, Encode(c)
 		}
+	case kindStaffHold:
+		if c, err := DecodeAs[StaffHold](new(Decoder), cmd); err == nil {
+			version, c.SpecVersion = c.SpecVersion, 0
+			return version, Encode(c)
+		}
 	}
 	return 0, cmd
 }
 
-var kindSetPriceTypes = KindFor[SetPriceTypes]()
+var kindSetPriceTypes, kindStaffHold = KindFor[SetPriceTypes](), KindFor[StaffHold]()
 
 // appendSpecVersion ends a Hold or a Swap whose count of selections is b[count].
 func appendSpecVersion(b []byte, count int, version uint32) []byte {

@@ -92,7 +92,7 @@ func (c *Conn) SendToEvent(
 	for _, cmd := range cmds {
 		head := cmd.Head()
 		head.Event = event.ID
-		if _, creates := cmd.(*command.Hold); creates && head.ID != (holdfast.CommandID{}) &&
+		if command.CreatesHold(cmd) && head.ID != (holdfast.CommandID{}) &&
 			holdfast.HoldID(head.ID).Event() != event.ID {
 			return Invalid("command_id", "%s is not the id of a request for a hold in %s", head.ID, event.ID)
 		}
@@ -140,7 +140,7 @@ func (c *Conn) sendToShard(
 		for _, cmd := range cmds {
 			head := cmd.Head()
 			head.ID = newID(validUntil).ForShard(shard)
-			if _, creates := cmd.(*command.Hold); creates {
+			if command.CreatesHold(cmd) {
 				head.ID = head.ID.ForEvent(head.Event)
 			}
 		}

@@ -166,13 +166,13 @@ func CheckBatch(
 
 // checkSale returns an error if the caller may not make this kind of sale. Edge frontends lack the payment provider's
 // secret key and cannot verify a payment, so they may not complete a paid sale. Only operators, owners and box office
-// staff may sell by invoice.
+// staff may sell without the provider, such as for cash.
 func checkSale(caller Caller, kind holdfast.SaleKind) error {
 	switch has := caller.Role(); {
 	case kind == holdfast.SoldByPayment && has&(role.Settlement|role.Operator) == 0:
 		return denied(caller, "sell against a payment")
-	case kind == holdfast.SoldByInvoice && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
-		return denied(caller, "sell by invoice")
+	case kind.ByStaff() && has&(role.Operator|role.Owner|role.BoxOffice) == 0:
+		return denied(caller, "sell by "+kind.String())
 	}
 	return nil
 }
@@ -212,7 +212,7 @@ func checkOrganization(
 // IsBuyerCommand reports whether cmd is one that frontends send on behalf of buyers, such as a hold. For all other
 // commands, the node records who sent them.
 func IsBuyerCommand(cmd []byte) bool {
-	return command.KindOf(cmd).Roles()&role.Edge != 0 && command.SaleKindOf(cmd) != holdfast.SoldByInvoice
+	return command.KindOf(cmd).Roles()&role.Edge != 0 && !command.SaleKindOf(cmd).ByStaff()
 }
 
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.

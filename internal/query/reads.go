@@ -3,6 +3,7 @@ package query
 import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/role"
 )
@@ -23,7 +24,9 @@ var (
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
-	Sales   = define[None, view.Sales]("sales", trusted|office, FromView)
+	Takings = define[TakingsRequest, sales.Takings]("takings", role.Operator|role.Owner|role.BoxOffice|role.Auditor,
+		FromView)
+	Sales = define[None, view.Sales]("sales", trusted|office, FromView)
 )
 
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them

@@ -20,6 +20,11 @@ type PlanRequest struct{ Spec eventspec.Spec }
 // Validate checks the description.
 func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 
+// TakingsRequest asks for the cashiers' totals of one day in the event's time zone.
+type TakingsRequest struct {
+	Day int32 // days since 1 January 1970
+}
+
 // HoldRequest names a hold, or the order that it has become.
 type HoldRequest struct{ Hold holdfast.HoldID }
 

@@ -129,21 +129,31 @@ func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 // checkAndPrice judges the final tickets of a hold, and prices those that are new or have another type.
 func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 	e := h.event
-	changed := filter(
-		h.units,
-		func(u holdfast.SeatIndex) bool { return !before.has(u) || h.prices[u].Type != before.prices[u].Type },
-	)
 	tickets, had := e.withoutExtras(h.units), e.withoutExtras(before.units)
 	if len(tickets) != len(had) || len(filter(tickets, before.has)) != len(had) {
 		if outcome := e.checkAccessible(tickets); outcome != holdfast.OK {
 			return outcome
 		}
 	}
-	for _, u := range changed {
+	for _, u := range h.changedFrom(before) {
 		if !h.canGet(u, h.prices[u].Type) {
 			return holdfast.PriceTypeLimit
 		}
 	}
+	m.price(h, before)
+	return holdfast.OK
+}
+
+// changedFrom returns the units that are new or have another price type.
+func (h *modelHold) changedFrom(before *modelHold) []holdfast.SeatIndex {
+	return filter(h.units, func(u holdfast.SeatIndex) bool {
+		return !before.has(u) || h.prices[u].Type != before.prices[u].Type
+	})
+}
+
+// price gives the changed units of a hold the price of this moment.
+func (m *model) price(h, before *modelHold) {
+	e, changed := h.event, h.changedFrom(before)
 	priced := filter(h.units, func(u holdfast.SeatIndex) bool { return !slices.Contains(changed, u) })
 	for _, u := range priced {
 		h.prices[u] = before.prices[u]
@@ -154,7 +164,6 @@ func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 		taken := e.takenIn(tier) - len(filter(before.units, inTier)) + len(filter(priced, inTier))
 		h.prices[u], priced = holdfast.SeatPrice{Type: t, AmountMinor: m.priceNow(e, tier, t, taken)}, append(priced, u)
 	}
-	return holdfast.OK
 }
 
 // holdAgain gives the seats of an ended hold to the buyer whose money came late, if they could be held now for the same

@@ -87,9 +87,9 @@ func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command 
 		return &command.Sell{Header: h, Hold: held.id, SaleKind: sale.kind, Attempt: sale.attempt,
 			Amount: sale.amount, Payment: sale.ref}
 	}
-	kind := saleKindFor(held)
+	kind := saleKindFor(t, held)
 	if often(t, "another kind", 1, 3) {
-		kind = between(t, "kind", holdfast.SoldByPayment, holdfast.SoldByInvoice)
+		kind = between(t, "kind", holdfast.SoldByPayment, holdfast.SoldComplimentary)
 	}
 	c := d.sale(t, h, held, kind)
 	if c.Amount = drawAmount(t, c.Amount); kind != holdfast.SoldByPayment {
@@ -107,12 +107,17 @@ func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command 
 	return c
 }
 
-func saleKindFor(held *modelHold) holdfast.SaleKind {
+func saleKindFor(t *dice, held *modelHold) holdfast.SaleKind {
 	switch p := held.attemptInProgress(); {
 	case p != nil && p.total == 0, p == nil && held.due(holdfast.PromoCode{}) == 0:
 		return holdfast.SoldWithoutCharge
 	case isOpen(held):
-		return holdfast.SoldByInvoice
+		return one(
+			t,
+			"by",
+			holdfast.SoldByInvoice,
+			between(t, "by", holdfast.SoldByInvoice, holdfast.SoldComplimentary),
+		)
 	}
 	return holdfast.SoldByPayment
 }
@@ -137,7 +142,9 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 	case holdfast.SoldWithoutCharge:
 		c.Amount.AmountMinor = 0
 	case holdfast.SoldByInvoice:
-		c.Payment = one(t, "invoice", "", "invoice 7")
+		c.Payment, c.InvoiceOpen = one(t, "invoice", "", "invoice 7"), often(t, "open", 2, 3)
+	case holdfast.SoldComplimentary:
+		c.Amount.AmountMinor, c.Promo = 0, holdfast.PromoCode{}
 	}
 	return c
 }
@@ -166,7 +173,7 @@ func (d *driver) nextStep(t *dice, held *modelHold) command.Command {
 	case p != nil && p.state != holdfast.PaymentBegun, isOpen(held) && often(t, "online", 4, 5):
 		return d.nextAttempt(t, h, held)
 	}
-	return d.sale(t, h, held, saleKindFor(held))
+	return d.sale(t, h, held, saleKindFor(t, held))
 }
 
 func (d *driver) cancelPayment(t *dice, h command.Header, e *modelEvent) command.Command {

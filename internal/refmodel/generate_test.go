@@ -65,6 +65,7 @@ var generators = []generator{
 	{command.KindHold, "holds", 8, (*driver).hold},
 	{command.KindSwap, "holds", 6, (*driver).swap},
 	{command.KindFor[command.SetPriceTypes](), "holds", 3, (*driver).setPriceTypes},
+	{command.KindFor[command.StaffHold](), "holds", 3, (*driver).staffHold},
 	{command.KindExtend, "holds", 1, (*driver).extend},
 	{command.KindRelease, "holds", 1, (*driver).release},
 	{command.KindFor[command.PutCodes](), "holds", 1, (*driver).putCodes},
@@ -88,6 +89,8 @@ var generators = []generator{
 	{command.KindFor[command.MailOrder](), "orders", 1, (*driver).mailOrder},
 	{command.KindFor[command.ReseatOrder](), "orders", 2, (*driver).reseatOrder},
 	{command.KindFor[command.ReturnOrder](), "orders", 1, (*driver).returnOrder},
+	{command.KindFor[command.MarkInvoicePaid](), "orders", 1, (*driver).markInvoicePaid},
+	{command.KindFor[command.CancelInvoice](), "orders", 1, (*driver).cancelInvoice},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
 	{command.KindFor[command.OpenQueue](), "queue", 1, (*driver).openQueue},

@@ -255,8 +255,8 @@ func (m *model) sweepOrders(e *modelEvent) {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				if _, gets := m.refundAll(h); h.order.payment == nil {
-					h.order.dueByHand = gets
+				if tickets, gets := m.refundAll(h); h.order.payment == nil && !h.order.onCredit {
+					h.order.dueByHand, h.order.unsentTickets = gets, numbersOf(tickets)
 				}
 				m.afterRefund(h)
 			}

@@ -209,6 +209,8 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
 	case *command.Swap:
 		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
+	case *command.StaffHold:
+		specVersion, c.SpecVersion = c.SpecVersion, 0
 	case *command.SetPriceTypes:
 		specVersion, c.SpecVersion = c.SpecVersion, 0
 	}

@@ -21,6 +21,7 @@ type modelOrder struct {
 	mail        holdfast.MailHash
 	corrections uint16 // of the mail address
 	soldMs      int64
+	onCredit    bool // sold with an open invoice, and not marked as paid
 
 	bill      modelBill
 	tickets   []*modelTicket

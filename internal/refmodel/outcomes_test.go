@@ -33,6 +33,11 @@ var possibleOutcomes = map[string]string{
 	"extend":          ofOwnHold + "hold_not_extendable",
 	"release":         ofOwnHold,
 
+	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
+		seat_held not_enough sold_out extra_unavailable`,
+	"mark_invoice_paid": ofEvent + "order_unknown invoice_not_open",
+	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open",
+
 	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
 		attempts_exhausted amount_too_small promo_unknown promo_used_up`,
 	"cancel_payment": ofHold + "hold_not_yours hold_already_sold",

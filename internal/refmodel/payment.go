@@ -344,7 +344,8 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 		m.makeOrder(h, &modelOrder{kind: c.SaleKind, promo: p.promo, mail: p.mail}, p.bill)
 	default:
 		h.usesPromo = c.Promo
-		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash}, h.bill(c.Promo))
+		m.makeOrder(h, &modelOrder{kind: c.SaleKind, ref: c.Payment, promo: c.Promo, mail: c.MailHash,
+			onCredit: c.InvoiceOpen}, h.saleBill(c))
 	}
 	m.ticketsIssued(h)
 	return holdfast.OK
@@ -378,7 +379,7 @@ func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
 		total = p.total
 	}
 	freeAttempt, stated := p != nil && total == 0 && p.ledger.Captured == 0, e.money(total)
-	if free {
+	if free || c.SaleKind == holdfast.SoldComplimentary {
 		stated = e.money(0)
 	}
 	switch {

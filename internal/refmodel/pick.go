@@ -55,6 +55,7 @@ type seatRequest struct {
 	ownSeats   []holdfast.SeatIndex // for a Swap, the seats that the hold has now
 	released   bool                 // take only accessible seats that are on general sale
 	noOrphans  bool                 // avoid leaving single free seats (the event's NoOrphans rule)
+	byStaff    bool                 // named seats may be in any allocation
 }
 
 func (e *modelEvent) newSeatRequest(
@@ -62,7 +63,7 @@ func (e *modelEvent) newSeatRequest(
 	selections []command.SeatSelection,
 	own []holdfast.SeatIndex,
 ) seatRequest {
-	return seatRequest{allocation, selections, own, false, e.rules().NoOrphans}
+	return seatRequest{allocation, selections, own, false, e.rules().NoOrphans, false}
 }
 
 func (req seatRequest) namedSeats() (units []holdfast.SeatIndex) {
@@ -118,7 +119,7 @@ func (e *modelEvent) pickNamed(req seatRequest) modelPick {
 // unavailableReason returns the reason why a unit is unavailable, or OK.
 func (e *modelEvent) unavailableReason(req seatRequest, u holdfast.SeatIndex) holdfast.Outcome {
 	switch {
-	case !e.offers(req.allocation, u):
+	case !e.offers(req.allocation, u) && (!req.byStaff || e.isExtra(u)):
 		return holdfast.SeatRestricted
 	case slices.Contains(req.ownSeats, u):
 		return holdfast.OK

@@ -1,6 +1,7 @@
 package refmodel
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -10,7 +11,7 @@ import (
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
-	h, amount, byHand := m.findOrder(e, c.Order), c.Amount.AmountMinor, c.ManualReference != ""
+	h, amount := m.findOrder(e, c.Order), c.Amount.AmountMinor
 	currency, _ := e.spec.Currency.Rule()
 	switch {
 	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
@@ -19,11 +20,14 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderUnknown
 	}
 	o := h.order
+	reference := cmp.Or(c.ManualReference,
+		map[holdfast.SaleKind]string{holdfast.SoldForCash: "cash", holdfast.SoldByCard: "card"}[o.kind])
+	byHand := reference != ""
 	named, ok := o.ticketsNamedBy(c)
 	fresh := filter(named, func(t *modelTicket) bool { return !t.Refunded })
 	switch {
 	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
-		o.state == holdfast.OrderCapturing && byHand:
+		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
 		return holdfast.OrderNotPaid
 	case o.payment.isDisputed():
 		return holdfast.OrderDisputed
@@ -35,13 +39,17 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		return holdfast.LedgerFull
 	}
 	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
-	if total := gets + o.dueByHand; byHand && total > 0 {
-		if o.dueByHand = 0; o.payment != nil {
+	total, paidFor := gets, numbersOf(fresh)
+	if byHand && !c.NoTickets && o.dueByHand > 0 { // no ticket is open then
+		total, paidFor, o.dueByHand = total+o.dueByHand, o.unsentTickets, 0
+	}
+	if byHand && total > 0 {
+		if o.payment != nil {
 			o.payment.ledger.Refunded += total
 			o.payment.ledger.ManuallyRefunded += total
 		}
-		m.noteManualRefund(o, total, c.ManualReference)
-		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: numbersOf(fresh)})
+		m.noteManualRefund(o, total, reference)
+		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
 	} else {
 		o.owe(gets, fresh)
 		m.tellOfVoidTickets(h, fresh, gets)

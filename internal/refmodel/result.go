@@ -82,6 +82,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 			own = h.units
 		}
 		m.fillSelections(e, c.Buyer, e.newSeatRequest(e.allocationFor(c.Allocation, code), c.Selections, own), r)
+	case *command.StaffHold:
+		m.fillStaffHold(e, c, r)
 	case *command.Extend:
 		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.Release:

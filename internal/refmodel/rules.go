@@ -13,6 +13,10 @@ var ruleOf = byKind(
 	forEvent((*model).extend),
 	forEvent((*model).release),
 
+	forEvent((*model).staffHold),
+	forEvent((*model).markInvoicePaid),
+	forEvent((*model).cancelInvoice),
+
 	forEvent((*model).beginPayment),
 	forEvent((*model).cancelPayment),
 	forEvent((*model).attachPayment),

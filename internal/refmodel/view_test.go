@@ -251,6 +251,7 @@ func orderView(h *modelHold) holdfast.Order {
 		Seats:          h.units,
 		Amount:         h.amount(),
 		SaleKind:       o.kind,
+		InvoiceOpen:    o.invoiceDue() > 0,
 		Payment:        o.ref,
 		Attempt:        h.attempt,
 		State:          o.state,

@@ -30,10 +30,11 @@ import (
 
 // A Request describes the seats, standing places and extras that a buyer wants for one hold.
 type Request struct {
-	Allocation   holdfast.AllocationIndex // the allocation to pick from
-	Selections   []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
-	NoOrphans    bool                     // apply the rule against leaving single free seats: see orphan.go
-	CurrentUnits []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
+	Allocation    holdfast.AllocationIndex // the allocation to pick from
+	Selections    []command.SeatSelection  // must refer to existing units, sections and tiers, and to no unit twice
+	NoOrphans     bool                     // apply the rule against leaving single free seats: see orphan.go
+	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
+	AnyAllocation bool                     // specific seats may be in any allocation
 
 	onlyOnGeneralSale bool // search only accessible seats that are on general sale
 }
@@ -119,7 +120,8 @@ func (inv *Inventory) resyncFreeBits(units []holdfast.SeatIndex) {
 
 // availability returns OK if the unit is available to the request, and otherwise the reason why not.
 func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.Outcome {
-	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req.Allocation, u) {
+	if inv.geometry.allocation(u) != req.Allocation && !inv.mayCrossAllocation(req.Allocation, u) &&
+		(!req.AnyAllocation || inv.IsExtra(u)) {
 		return holdfast.SeatRestricted
 	}
 	if inv.free.has(uint32(u)) {

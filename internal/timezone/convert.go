@@ -9,6 +9,7 @@ package timezone
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -134,4 +135,15 @@ func In(unixMs int64, zone string) time.Time {
 		loc = time.UTC
 	}
 	return time.UnixMilli(unixMs).In(loc)
+}
+
+// StartOfDay returns the first moment, in Unix milliseconds, at which the zone's calendar shows the date of day or a later
+// one. That is not always midnight, because some zones change their clocks then.
+func StartOfDay(day time.Time, zone string) int64 {
+	date := func(t time.Time) time.Time { return time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC) }
+	const minuteMs, dayMinutes = 60_000, 24 * 60
+	earliest := date(day).UnixMilli() - dayMinutes*minuteMs
+	return earliest + minuteMs*int64(sort.Search(2*dayMinutes, func(minute int) bool {
+		return !date(In(earliest+int64(minute)*minuteMs, zone)).Before(date(day))
+	}))
 }

@@ -118,3 +118,18 @@ func TestSystemDataReleases(t *testing.T) {
 		t.Errorf("the binary has release %q", embedded().release)
 	}
 }
+
+func TestStartOfDay(t *testing.T) {
+	for _, c := range []struct{ day, zone, want string }{
+		{"2026-03-29", "Europe/Berlin", "2026-03-28T23:00:00Z"},
+		{"2026-03-30", "Europe/Berlin", "2026-03-29T22:00:00Z"},
+		{"2025-09-07", "America/Santiago", "2025-09-07T04:00:00Z"}, // this day began at 01:00
+		{"2026-01-01", "Pacific/Kiritimati", "2025-12-31T10:00:00Z"},
+		{"2026-01-01", "", "2026-01-01T00:00:00Z"},
+	} {
+		day, _ := time.Parse(time.DateOnly, c.day)
+		if got := time.UnixMilli(StartOfDay(day, c.zone)).UTC().Format(time.RFC3339); got != c.want {
+			t.Errorf("%s begins in %q at %s, want %s", c.day, c.zone, got, c.want)
+		}
+	}
+}

@@ -103,6 +103,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.PaymentUnknown,
 	holdfast.PaymentInUse,
 	holdfast.InvoiceRefused,
+	holdfast.InvoiceNotOpen,
 	holdfast.RefundPending,
 	holdfast.RefundTooLarge,
 	holdfast.LedgerFull,

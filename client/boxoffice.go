@@ -1,0 +1,101 @@
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+// This file has the calls of a box office, for owners, box office staff and operators. Sell completes a sale.
+
+// StaffHoldRequest asks for seats for a customer of the box office.
+type StaffHoldRequest struct {
+	CommandID holdfast.CommandID // optional, for retries: see HoldRequest.CommandID
+	// IdempotencyKey is optional, for retries: see HoldRequest.IdempotencyKey. All staff of an event share their keys.
+	IdempotencyKey string
+	Event          holdfast.EventRef
+	// Hold is zero for a new hold. Otherwise the selected tickets replace those of this hold, and its extras stay unless
+	// they are selected.
+	Hold       holdfast.HoldID
+	Selections []Selection // 1 to 8, with at least one ticket
+	// Allocation is where Best and General take their seats. Seats and SeatIndexes can name those of any allocation.
+	Allocation string
+	// PriceTypes names the price types of the tickets: first those of named seats, then those of the other selections.
+	// An empty or missing name means the event's first type.
+	PriceTypes []string
+}
+
+// StaffHold reserves seats like Hold, but past the waiting room, before and between the phases of the sale, after it has
+// closed, and without access codes or the limits for buyers. Each call gives the hold its full time again. It is refused
+// for a draft, while the sale is paused, and once the event is over or cancelled. Pass the hold's Buyer to Release.
+func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.Hold, error) {
+	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindFor[command.StaffHold](),
+		holdfast.BuyerOf(req.IdempotencyKey), req.Hold)
+	result, err := c.conn().SubmitNamed(ctx, "hold", req.Event, func(e *view.Event) (command.Command, error) {
+		s, err := resolve(e, req.Allocation, req.Selections)
+		cmd := &command.StaffHold{Header: head, Hold: req.Hold, Allocation: s.allocation, Selections: s.selections,
+			SpecVersion: s.specVersion, Types: make([]holdfast.PriceTypeIndex, len(req.PriceTypes))}
+		for i, selection := range cmd.Selections {
+			if selection.Kind == command.SelectSeats {
+				cmd.Selections[i].Count = uint8(len(selection.Seats))
+			}
+		}
+		for i, name := range req.PriceTypes {
+			if name != "" && err == nil {
+				cmd.Types[i], err = e.Spec.FindPriceType(name)
+			}
+		}
+		return cmd, err
+	})
+	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
+}
+
+// MarkInvoicePaid records that the money of an open invoice has arrived. It is refused with holdfast.InvoiceNotOpen if
+// the order has none.
+func (c *Client) MarkInvoicePaid(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
+	_, err := c.conn().Submit(ctx, "mark invoice paid", event, &command.MarkInvoicePaid{Order: id})
+	return err
+}
+
+// CancelInvoice cancels an order whose invoice is open: its tickets become invalid, and its seats go back on sale. It is
+// refused with holdfast.InvoiceNotOpen if the order has no open invoice.
+func (c *Client) CancelInvoice(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
+	_, err := c.conn().Submit(ctx, "cancel invoice", event, &command.CancelInvoice{Order: id})
+	return err
+}
+
+// Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
+// each event's own time zone decides when that day begins and ends. Without events, it adds up all that the client may
+// see: for a user, those of the organization. It makes one read for each event, which scans the orders of its shard.
+func (c *Client) Takings(ctx context.Context, day time.Time, events ...holdfast.EventRef) (sales.Takings, error) {
+	day = time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC)
+	if len(events) == 0 {
+		all, err := c.Events(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range all { // an event has had no sale or refund since it was offloaded
+			if e.OffloadedAt.IsZero() || e.OffloadedAt.After(day.AddDate(0, 0, -1)) {
+				events = append(events, e.EventRef)
+			}
+		}
+	}
+	var sum sales.Takings
+	for _, event := range events {
+		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}
+		totals, err := conn.Ask(ctx, c.conn(), event, query.Takings, request, conn.Latest)
+		if err != nil {
+			return nil, err
+		}
+		for _, total := range totals {
+			sum.Add(total)
+		}
+	}
+	return sum, nil
+}

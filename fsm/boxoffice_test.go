@@ -1,0 +1,139 @@
+package fsm
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+func staffSeats(seats ...holdfast.SeatIndex) *command.StaffHold {
+	return &command.StaffHold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}}
+}
+
+// newBoxOffice returns a sale with a fee of 1.00 for each seat, which the organizer keeps of a buyer's refund.
+func newBoxOffice(t *testing.T) *shard {
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.PaymentRules.AllowInvoices, spec.PaymentRules.FeePerUnitMinor, spec.PaymentRules.KeepFees = true, 100, true
+	})
+	s.compareWithRestored()
+	return s
+}
+
+// sellAs sells seats in the name of a cashier. An invoice is open.
+func (s *shard) sellAs(
+	cashier string,
+	by holdfast.SaleKind,
+	minor int64,
+	seats ...holdfast.SeatIndex,
+) holdfast.OrderID {
+	s.Helper()
+	hold := s.must(holdfast.OK, staffSeats(seats...)).Hold
+	s.authored([]string{cashier},
+		&command.Sell{Hold: hold, SaleKind: by, Amount: eur(minor), InvoiceOpen: by == holdfast.SoldByInvoice})
+	equal(s, "cashier", s.orderOf(hold.Order()).Cashier, cashier)
+	return hold.Order()
+}
+
+func (s *shard) takings(fromMs, untilMs int64) string {
+	view := s.m.StateView()
+	defer view.Release()
+	return fmt.Sprint(view.Takings(theEvent, fromMs, untilMs))
+}
+
+func TestStaffPassTheRulesForBuyers(t *testing.T) {
+	q := newQueue(t, eventspec.QueueRules{}, 2)
+	q.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+		spec.HoldRules.SeatsPerHold, spec.HoldRules.SeatsPerBuyer, spec.HoldRules.NoOrphans = 2, 2, true
+		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"},
+			{Name: "member", NeedsCode: true, PerOrderMax: 1, TierMinor: []int64{500, 300, 0}}}
+	})
+	q.must(holdfast.SessionRequired, wantSeats(1, 0))
+	c := staffSeats(1, 2, 30) // leaves seat 0 alone, and seat 30 is the sponsor's
+	c.Types = []holdfast.PriceTypeIndex{1, 0, 1}
+	held := q.must(holdfast.OK, c)
+	equal(t, "price", held.Amount, eur(500+5000+300))
+
+	equal(t, "unavailable", fmt.Sprint(q.must(holdfast.SeatHeld, staffSeats(2, 3)).Unavailable), "[2]")
+	c = staffSeats(2, 3)
+	c.Hold = held.Hold
+	equal(t, "price after a change", q.must(holdfast.OK, c).Amount, eur(10_000))
+	q.must(holdfast.OK, staffSeats(1, 30))
+	q.must(holdfast.OK, &command.Release{Hold: held.Hold, Buyer: held.Hold.StaffBuyer()})
+
+	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
+	q.must(holdfast.EventPaused, staffSeats(5))
+}
+
+func TestStaffCannotChangeABuyersHold(t *testing.T) {
+	s := newBoxOffice(t)
+	c := staffSeats(1)
+	c.Hold = s.hold(1, 0).Hold
+	s.must(holdfast.HoldNotYours, c)
+}
+
+func TestEachCashierHasATotal(t *testing.T) {
+	s := newBoxOffice(t)
+	cash := s.sellAs("ann", holdfast.SoldForCash, 8200, 0, 10)
+	card := s.sellAs("ann", holdfast.SoldByCard, 5100, 1)
+	gift := s.sellAs("bob", holdfast.SoldComplimentary, 0, 2, 3)
+	s.mustHaveLedger(gift, "sale 0, #1 0/0, #2 0/0")
+	equal(
+		t,
+		"a gift is a discount",
+		s.orderOf(gift).Amounts,
+		holdfast.Amounts{PriceMinor: 10_000, DiscountMinor: -10_000},
+	)
+	nextDay := s.m.state.wallMs + 1
+	s.authored([]string{"bob"}, ofSeats(cash, 10))
+	equal(t, "the day of the sales", s.takings(0, nextDay),
+		"[{ann card eur 1 1 5100 0} {ann cash eur 1 2 8200 0} {bob complimentary eur 1 2 0 0}]")
+	equal(t, "the next day", s.takings(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 3000}]")
+	equal(t, "figures", fmt.Sprint(s.figures().SaleKinds),
+		"[{card 1 0 0 0 0 5100 100 0} {cash 2 1 0 0 0 5200 200 0} {complimentary 2 0 0 0 0 0 0 0}]")
+
+	// After a cancellation, the money counts when a cashier pays it out.
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
+	s.must(holdfast.EventClosed, staffSeats(5))
+	equal(t, "owed", s.orderOf(card).Ledger.Owed, 5100)
+	s.authored([]string{"cem"}, ofSeats(card))
+	s.authored([]string{"cem"}, ofSeats(card))
+	to := shardWithNeighbour(t, 4)
+	equal(t, "move to another shard", move(s, to), holdfast.OK)
+	equal(t, "after the move", to.takings(0, math.MaxInt64), "[{ann card eur 1 1 5100 0} {ann cash eur 1 2 8200 0} "+
+		"{bob cash eur 0 0 0 3000} {bob complimentary eur 1 2 0 0} {cem card eur 0 0 0 5100}]")
+}
+
+func TestOpenInvoices(t *testing.T) {
+	s := newBoxOffice(t)
+	paid := s.sellAs("ann", holdfast.SoldByInvoice, 8200, 0, 10)
+	cancelled := s.sellAs("ann", holdfast.SoldByInvoice, 8200, 1, 11)
+	forgotten := s.sellAs("ann", holdfast.SoldByInvoice, 5100, 2)
+	equal(t, "an unpaid ticket enters", s.orderOf(paid).Tickets[0].Status, holdfast.TicketValid)
+	s.must(holdfast.OrderNotPaid, &command.Refund{Order: paid, Reason: holdfast.RefundBuyer, ManualReference: "SEPA 1"})
+	s.must(holdfast.OK, ofSeats(paid, 10))
+	s.must(holdfast.OK, ofSeats(cancelled, 11))
+	equal(t, "open", s.figures().OpenInvoicesMinor, 5200+5200+5100)
+
+	s.must(holdfast.OK, &command.MarkInvoicePaid{Order: paid})
+	s.must(holdfast.InvoiceNotOpen, &command.CancelInvoice{Order: paid})
+	s.mustHaveLedger(paid, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0",
+		"invoice_paid 5200")
+
+	s.must(holdfast.OK, &command.CancelInvoice{Order: cancelled})
+	s.must(holdfast.InvoiceNotOpen, &command.MarkInvoicePaid{Order: cancelled})
+	s.mustHaveLedger(cancelled, "sale 8200, #1 5100/0, #2 3100/0", "refund 3000, #2 -3100/0, kept_fees 100/0",
+		"invoice_cancelled 5200, #1 -5100/0, kept_fees -100/0")
+	equal(t, "a cancelled ticket", s.orderOf(cancelled).Tickets[0].Status, holdfast.TicketUnpaid)
+	equal(t, "its seats", fmt.Sprint(s.states(1, 11)), "[free free]")
+	equal(t, "revenue", s.figures().Total.RevenueMinor, 5200+5100)
+
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
+	equal(t, "owed for a paid invoice", s.orderOf(paid).Ledger.Owed, 5100)
+	equal(t, "owed for an open one", s.orderOf(forgotten).Ledger.Owed, 0)
+	equal(t, "still open", s.figures().OpenInvoices.Count, 0)
+}

@@ -1,0 +1,40 @@
+package sales
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
+type CashierTotal struct {
+	Cashier  string            `json:"cashier"` // as in holdfast.Order.Cashier
+	By       string            `json:"by"`      // the name of a holdfast.SaleKind, such as cash
+	Currency holdfast.Currency `json:"currency"`
+	Orders   int               `json:"orders"`
+	Tickets  int               `json:"tickets"`
+	// SoldMinor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.
+	SoldMinor     int64 `json:"sold_minor"`
+	RefundedMinor int64 `json:"refunded_minor"` // paid out by this cashier, no matter who sold the orders, or when
+}
+
+// NetMinor returns what was sold less what was paid out. For cash, that is how much the drawer has gained.
+func (t CashierTotal) NetMinor() int64 { return t.SoldMinor - t.RefundedMinor }
+
+// Takings has the totals of cashiers, sorted by cashier, currency and way of payment.
+type Takings []CashierTotal
+
+// Add adds t to the total of its cashier, currency and way of payment.
+func (all *Takings) Add(t CashierTotal) {
+	at, found := slices.BinarySearchFunc(*all, t, func(a, b CashierTotal) int {
+		return cmp.Or(cmp.Compare(a.Cashier, b.Cashier), cmp.Compare(a.Currency, b.Currency), cmp.Compare(a.By, b.By))
+	})
+	if !found {
+		*all = slices.Insert(*all, at, t)
+		return
+	}
+	sum := &(*all)[at]
+	sum.Orders, sum.Tickets = sum.Orders+t.Orders, sum.Tickets+t.Tickets
+	sum.SoldMinor, sum.RefundedMinor = sum.SoldMinor+t.SoldMinor, sum.RefundedMinor+t.RefundedMinor
+}
