@@ -13,13 +13,13 @@ import (
 var seats = Workload{
 	Name: "seats",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		return startSeats(
-			ctx,
-			e,
-			"seats",
-			rulesWithoutExpiry(),
-			seatLoadOptions{seatsPerSecond: 2500, batchSize: 64, clients: 6, meanPause: 8 * time.Millisecond},
-		)
+		o := seatLoadOptions{seatsPerSecond: 2500, batchSize: 64, clients: 6, meanPause: 8 * time.Millisecond}
+		if e.Intensity < 0.05 {
+			// Every round's event stays in memory. After an hour they would have nine million seats, and a small
+			// machine would do little but write and load snapshots.
+			o.seatsPerSecond, o.batchSize = 100, 8
+		}
+		return startSeats(ctx, e, "seats", rulesWithoutExpiry(), o)
 	},
 }
 
