@@ -34,6 +34,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/reload"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -442,7 +443,7 @@ func (f *frontendFlags) startWorker(
 	p payment.Provider,
 	sender mail.Sender,
 ) (stop func(), err error) {
-	handlers, closeHandlers, err := f.effectHandlers(c, sender)
+	handlers, closeHandlers, err := f.effectHandlers(cmd.Context(), c, sender)
 	if err != nil {
 		return nil, err
 	}
@@ -547,9 +548,15 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(
+	ctx context.Context,
 	c *client.Client,
 	sender mail.Sender,
 ) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
+	signer, err := f.Secret.TicketSigner(ctx, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	f.Printer = &ticket.Printer{Log: f.Logger}
 	orders := ordersummary.NewOrderReader(c)
 	receipts, err := mail.NewReceipts(
 		mail.ReceiptsConfig{
@@ -557,6 +564,8 @@ func (f *frontendFlags) effectHandlers(
 			PersonalData: plumbing.Of(c),
 			Vault:        f.Persons,
 			Sender:       sender,
+			Signer:       signer,
+			Printer:      f.Printer,
 			Locale:       f.Locale,
 			Logger:       f.Logger,
 			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {

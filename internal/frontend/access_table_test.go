@@ -178,6 +178,12 @@ var accessTable = map[string]access{
 		other:    refused(404),
 		signedIn: refused(404),
 	},
+	"GET /api/v1/orders/{order}/tickets.pdf": {
+		stranger: refused(401),
+		token:    refused(401),
+		other:    refused(404),
+		signedIn: refused(404),
+	},
 	"POST /api/v1/orders/{order}/pay": {
 		stranger: refused(401),
 		token:    refused(401),
@@ -226,6 +232,9 @@ var accessTable = map[string]access{
 	"GET /e/{event}/draw":         everybody(own(200)),
 	"GET /e/{event}/delay":        {stranger: refused(303), newcomer: own(303), other: own(303), signedIn: own(303)},
 	"GET /o/{order}":              {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"GET /o/{order}/tickets.pdf":  {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"GET /o/{order}/pass":         {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"GET /o/offline.js":           everybody(public(200)),
 	"GET /o/{order}/pay":          {stranger: refused(401), other: refused(404), signedIn: refused(404)},
 	"POST /o/{order}/mail": {
 		stranger: refused(401),

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // This file serves the checkout pages. With JavaScript, the page starts the payment through the API. Without it, the
@@ -259,23 +258,6 @@ func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex
 		)
 	}
 	return groups
-}
-
-// ticketAnswers returns the buyer's answers to the event's questions, by seat. If the answers cannot be read, it
-// returns none, so that the tickets can still be shown.
-func (p *pageRequest) ticketAnswers(order *holdfast.Order) map[holdfast.SeatIndex][]page.Question {
-	questions, bySeat := p.view.Event.Spec.Questions, map[holdfast.SeatIndex][]page.Question{}
-	if len(questions) == 0 || p.s.cfg.Persons == nil {
-		return nil
-	}
-	buyer, _, _ := p.s.cfg.Persons.Lookup(p.Context(), plumbing.Of(p.s.cfg.Client), p.event.Ref, order.ID.Hold())
-	for _, a := range buyer.Answers.List(order.Seats) {
-		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
-		if at >= 0 && questions[at].Kind != eventspec.AskConsent {
-			bySeat[a.Seat] = append(bySeat[a.Seat], page.Question{Label: questions[at].Label, Value: a.Value})
-		}
-	}
-	return bySeat
 }
 
 func (s *Server) beginFormPayment(

@@ -22,6 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/frontend/wallet"
 	"github.com/holdfast-db/holdfast/internal/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -62,6 +64,10 @@ type Config struct {
 	Payments checkout.Payments
 	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
 	Settlement *checkout.ForwardedPayments
+	// Wallets has the keys that sign passes; nil means none. An edge frontend must not have them.
+	Wallets *wallet.Keys
+	// Printer makes PDFs of tickets. Give the one of the mails, so that the metrics count those too.
+	Printer *ticket.Printer
 	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and owners
 	// are offered an example event.
 	Sandbox http.Handler
@@ -115,6 +121,7 @@ func (c Config) withDefaults() Config {
 	}
 	c.Locale = cmp.Or(c.Locale, locale.English)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})
 	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
 	if c.CPUBusy == nil {
 		c.CPUBusy = func() float64 { return 0 }
@@ -145,6 +152,11 @@ func (c *Config) validate() error {
 		)
 	case c.Settlement == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
 		return invalid("settlement", "an edge frontend needs a settlement frontend, which signs the tickets")
+	case c.Settlement != nil && c.Wallets != nil:
+		return invalid(
+			"wallets",
+			"an edge frontend must not have these keys: give them to the settlement frontends only",
+		)
 	case c.OIDC != nil && c.PublicURL == "":
 		return invalid("public-url", "sign-in needs the address of this site")
 	case c.Mail != nil && c.PublicURL == "":

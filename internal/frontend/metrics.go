@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
@@ -81,6 +82,10 @@ func newMetrics(s *Server) *metrics {
 			"Requests whose body has not arrived completely.",
 			func() float64 { return float64(s.uploads.Load()) },
 		),
+		counter("incomplete_pdfs_total", "PDFs of tickets with a character that the font lacks.", nil,
+			func() float64 { return float64(s.cfg.Printer.Incomplete()) }),
+		gauge("wallet_expiry_timestamp_seconds", "When the first certificate for Apple Wallet expires; 0 without one.",
+			func() float64 { return float64(holdfast.WallMs(s.cfg.Wallets.Expiry()) / 1000) }),
 		gauge("in_flight", "Requests that are being answered.", func() float64 { return float64(s.gate.InFlight()) }),
 		gauge("connections", "Open connections.", func() float64 { return float64(s.listener.Open()) }),
 		gauge("streams", "Open streams of changes.", func() float64 { return float64(s.streams.Load()) }),

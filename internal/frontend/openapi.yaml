@@ -251,6 +251,17 @@ paths:
       responses:
         "200": {description: The tickets, content: {application/json: {schema: {$ref: "#/components/schemas/Tickets"}}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets.pdf:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getTicketsPDF
+      summary: The order's valid tickets as a PDF, one to a page
+      description: In the language of `Accept-Language`. Without a valid ticket it fails with 409 `no_valid_ticket`.
+      responses:
+        "200": {description: The file, content: {application/pdf: {}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/pay:
     parameters:
       - {$ref: "#/components/parameters/order"}
@@ -855,6 +866,8 @@ components:
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}
+              apple_pass: {type: string, description: 'The links that add the ticket to a wallet, if the organizer offers that.'}
+              google_pass: {type: string}
             additionalProperties: false
             type: object
             required: [id, name, version, seat, valid]

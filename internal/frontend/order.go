@@ -69,7 +69,8 @@ func (s *Server) readOrder(r *request, id holdfast.OrderID) (holdfast.Order, err
 	if r.visitor.token == "" {
 		order, err = s.ownOrder(r, id)
 	}
-	if _, refused := errors.AsType[*apierror.Error](err); refused && !errors.Is(linkErr, errLinkMissing) {
+	_, refused := errors.AsType[*apierror.Error](err)
+	if (refused || errors.Is(err, holdfast.NotFound)) && !errors.Is(linkErr, errLinkMissing) {
 		err = linkErr // it explains more
 	}
 	return order, err

@@ -32,6 +32,9 @@ func (s *Secrets) orderTokenUntil(
 	return b64.EncodeToString(s.keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
+// isTemporaryToken reports whether a valid token was made by orderTokenUntil.
+func isTemporaryToken(token string) bool { return len(token) == b64.EncodedLen(8+2+mac.Size) }
+
 // The reasons why a request does not open an order.
 var (
 	errLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",

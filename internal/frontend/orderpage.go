@@ -23,7 +23,6 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	summary := ordersummary.New(order, p.view.Event.Spec, p.view.Event.Layout)
 	v := page.OrderView{
 		Frame: p.frame,
-		Event: p.eventHead(),
 		Order: order.ID,
 		Code:  order.Code,
 		State: pageOrderStates[order.State],
@@ -61,20 +60,9 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 	if s.canMailTickets() {
 		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.linkToken(r, order)), s.isBuyerOf(r, &order)
 	}
-	tickets, err := s.ticketsOf(r.Context(), p.view.Event, order)
-	if err != nil {
+	var err error
+	if v.TicketList, err = s.ticketList(p, s.buyersLink(r, order)); err != nil {
 		return err
-	}
-	answers := p.ticketAnswers(&order)
-	for i, t := range tickets {
-		ticket := page.Ticket{Seat: p.seat(order.Tickets[i]), Name: t.Name, Code: t.Code, QR: []byte(t.QR)}
-		if !order.Tickets[i].SeatReturned {
-			ticket.Answers = answers[t.Seat.Index]
-		}
-		if !t.Valid {
-			ticket.InvalidReason = capitalize(p.locale.Text(t.Reason))
-		}
-		v.Tickets = append(v.Tickets, ticket)
 	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Order(w, v) })
 }

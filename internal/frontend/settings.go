@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
+	"github.com/holdfast-db/holdfast/internal/frontend/wallet"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
@@ -37,10 +38,11 @@ type Settings struct {
 		Script     string `yaml:"script"`
 		Class      string `yaml:"class"`
 	} `yaml:"captcha"`
-	DrandRelays []string   `yaml:"drand_relays"`
-	Theme       page.Theme `yaml:"theme"`
-	Language    string     `yaml:"language"`
-	Limits      Limits     `yaml:"limits"`
+	Wallets     []wallet.Settings `yaml:"wallets"`
+	DrandRelays []string          `yaml:"drand_relays"`
+	Theme       page.Theme        `yaml:"theme"`
+	Language    string            `yaml:"language"`
+	Limits      Limits            `yaml:"limits"`
 }
 
 // ApplySettings copies settings into the configuration, and reads the secrets that they name.
@@ -60,7 +62,7 @@ func (c *Config) ApplySettings(s *Settings) error {
 }
 
 // readSecrets loads the secret and key files named in the settings, and configures the services that use them.
-func (c *Config) readSecrets(s *Settings) error {
+func (c *Config) readSecrets(s *Settings) (err error) {
 	if s.OIDC != nil {
 		secret, err := payment.ReadSecret(s.OIDC.SecretFile, "HOLDFAST_OIDC_SECRET")
 		if err != nil {
@@ -99,7 +101,8 @@ func (c *Config) readSecrets(s *Settings) error {
 		}
 		c.Shops = append(c.Shops, shopConfig)
 	}
-	return nil
+	c.Wallets, err = wallet.Read(s.Wallets)
+	return err
 }
 
 func readPublicKey(path string) (ed25519.PublicKey, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,12 +14,45 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
-	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/frontend/wallet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
+
+// This file gives the tickets that a link opens to the API, and signs them. ticketpages.go shows them.
+
+// A ticketLink is an order, as a request has opened it.
+type ticketLink struct {
+	order holdfast.Order
+	only  holdfast.TicketNumber // see ticket.Holder
+	token string                // for further links
+	// permanent is true if the request itself had the token, and it does not expire.
+	permanent bool
+}
+
+// buyersLink returns the link of a request that withOrder has accepted.
+func (s *Server) buyersLink(r *request, order holdfast.Order) ticketLink {
+	token := s.linkToken(r, order)
+	return ticketLink{order: order, token: token,
+		permanent: token == r.FormValue("t") && !isTemporaryToken(token)}
+}
+
+// withTickets wraps a handler that gives out tickets.
+func (s *Server) withTickets(next func(*request, ticketLink) error) handler {
+	return s.withOrder(func(r *request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+}
+
+// path returns the path of the link's page, or of something below it.
+func (l ticketLink) path(below string) string {
+	return "/o/" + l.order.ID.String() + below + "?t=" + l.token
+}
+
+func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
+	return fmt.Sprintf("%s&ticket=%d&wallet=%s", l.path("/pass"), t.Number, wallet)
+}
 
 type ticketsResponse struct {
 	Order   string           `json:"order"`
@@ -36,22 +70,77 @@ type ticketResponse struct {
 	Reason  string       `json:"reason,omitempty"` // why it is not valid
 	Code    string       `json:"code,omitempty"`
 	QR      string       `json:"qr,omitempty"` // an SVG document
+	// The links that add the ticket to a wallet, if the organizer offers that.
+	ApplePass  string `json:"apple_pass,omitempty"`
+	GooglePass string `json:"google_pass,omitempty"`
 }
 
-func (s *Server) getTickets(r *request, order holdfast.Order) error {
-	tickets, err := s.ticketsOf(r.Context(), r.event.Settings(), order)
+func (s *Server) getTickets(r *request, link ticketLink) error {
+	set, wallets, err := s.ticketsOf(r, link, person.Person{})
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, ticketsResponse{order.ID.String(), orderState(order), tickets})
+	out := ticketsResponse{Order: link.order.ID.String(), State: orderState(link.order)}
+	for _, t := range set.Tickets {
+		shown := ticketResponse{
+			ID:      link.order.TicketID(t.Ticket.Ticket).String(),
+			Name:    t.Name,
+			Version: t.Version,
+			Seat: describeSeat(
+				r.event.Settings(),
+				t.Ticket.Ticket,
+			),
+			Valid:  t.Code != "",
+			Reason: t.Reason,
+			Code:   t.Code,
+		}
+		if shown.Valid {
+			var svg strings.Builder
+			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+shown.Seat.Label); err != nil {
+				return err
+			}
+			shown.QR = svg.String()
+			shown.ApplePass, shown.GooglePass = link.passLinks(s.cfg.PublicURL, t, wallets)
+		}
+		out.Tickets = append(out.Tickets, shown)
+	}
+	return r.json(http.StatusOK, out)
 }
 
-// invalidReasons say why a ticket is not valid.
-var invalidReasons = map[holdfast.TicketStatus]string{
-	holdfast.TicketUnpaid:         locale.Message("not paid"),
-	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
-	holdfast.TicketRefunded:       locale.Message("refunded"),
-	holdfast.TicketEventCancelled: locale.Message("cancelled"),
+// passLinks returns the links that add a ticket to each wallet, or "" for one that is not offered.
+func (l ticketLink) passLinks(site string, t ticket.Printable, offered []string) (apple, google string) {
+	link := func(wallet string) string {
+		if !slices.Contains(offered, wallet) {
+			return ""
+		}
+		return site + l.passPath(t, wallet)
+	}
+	return link(wallet.Apple), link(wallet.Google)
+}
+
+// ticketsOf returns the tickets that a link opens, and the wallets for which the organizer has keys. holder is printed
+// on them: see holderOf.
+func (s *Server) ticketsOf(
+	r *request,
+	link ticketLink,
+	holder person.Person,
+) (_ ticket.Set, wallets []string, _ error) {
+	event := r.event.Settings()
+	codes, wallets, err := s.ticketCodes(r.Context(), event, &link.order)
+	if err != nil {
+		return ticket.Set{}, nil, err
+	}
+	summary := ordersummary.New(link.order, event.Spec, event.Layout)
+	return ticket.For(summary, ticket.Holder{Person: holder, Only: link.only}, codes), wallets, nil
+}
+
+// holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets
+// are shown without a name.
+func (s *Server) holderOf(r *request, link ticketLink) (holder person.Person) {
+	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
+		holder, _, _ = s.cfg.Persons.Lookup(r.Context(), plumbing.Of(s.cfg.Client), r.event.Ref, link.order.ID.Hold())
+	}
+	return holder
 }
 
 // TicketSigner returns the signer of ticket codes. Scanners verify a code offline, with the public key. The key is derived
@@ -76,23 +165,23 @@ var errNoTicketCodes = &apierror.Error{
 	Message:    "the tickets cannot be shown right now; your order is safe: try again",
 }
 
-// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid. An edge frontend asks a
-// settlement frontend.
-func (s *Server) ticketCodes(ctx context.Context, event holdfast.EventID, o *holdfast.Order) ([]string, error) {
-	codes := make([]string, len(o.Tickets))
+// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that are
+// offered. An edge frontend asks a settlement frontend.
+func (s *Server) ticketCodes(
+	ctx context.Context,
+	event *view.Event,
+	o *holdfast.Order,
+) (codes, wallets []string, err error) {
+	codes = make([]string, len(o.Tickets))
 	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
 		for i, t := range o.Tickets {
-			codes[i] = ticket.Code(s.ticketSigner, event, o.ID, t)
+			codes[i] = ticket.Code(s.ticketSigner, event.ID, o.ID, t)
 		}
-		return codes, nil
+		return codes, s.cfg.Wallets.Offered(event.Spec.Organization, s.now()), nil
 	}
-	var signed []string
-	if err := s.external.tickets.Do(ctx, func(ctx context.Context) (err error) {
-		signed, err = s.cfg.Settlement.TicketCodes(ctx, event, o.ID)
-		return err
-	}); err != nil || len(signed) != len(codes) {
-		s.log.Warn("no settlement frontend has signed the tickets of an order", "order", o.ID.String(), "err", err)
-		return nil, errNoTicketCodes
+	signed, err := s.askSettlement(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
+	if err != nil || len(signed.TicketCodes) != len(codes) {
+		return nil, nil, errNoTicketCodes
 	}
 	for i, t := range o.Tickets {
 		if !t.Valid() {
@@ -100,57 +189,59 @@ func (s *Server) ticketCodes(ctx context.Context, event holdfast.EventID, o *hol
 		}
 		// The settlement frontend has read the order later. If its address was changed in between, the link with which it
 		// was opened here must not get the new codes.
-		if parsed, ok := ticketcode.Parse(signed[i]); !ok || parsed.Ticket.Version != t.Version {
-			return nil, errNoTicketCodes
+		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
+			return nil, nil, errNoTicketCodes
 		}
-		codes[i] = signed[i]
+		codes[i] = signed.TicketCodes[i]
 	}
-	return codes, nil
+	return codes, signed.Wallets, nil
 }
 
-// signTickets answers an edge frontend that asks for the codes of an order. It signs what the shard has, never what the
-// request says.
+func (s *Server) askSettlement(
+	ctx context.Context,
+	asked checkout.TicketsRequest,
+) (signed checkout.ForwardedResponse, err error) {
+	if err := s.external.tickets.Do(ctx, func(ctx context.Context) (err error) {
+		signed, err = s.cfg.Settlement.SignTickets(ctx, asked)
+		return err
+	}); err != nil {
+		s.log.Warn(
+			"no settlement frontend has signed the tickets of an order",
+			"order",
+			asked.Order.String(),
+			"err",
+			err,
+		)
+		return signed, errNoTicketCodes
+	}
+	return signed, nil
+}
+
+// signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
+// never what the request says. A pass has no name, because edge frontends may not learn names.
 func (s *Server) signTickets(r *request) error {
-	event, id, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.now())
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.now())
 	if err != nil {
 		return err
 	}
 	if s.ticketSigner == nil {
 		return checkout.ErrUnavailable
 	}
-	if r.event, err = s.events.Get(r.Context(), event.String()); err != nil {
+	if r.event, err = s.events.Get(r.Context(), asked.Event.String()); err != nil {
 		return err
 	}
-	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id)
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, asked.Order)
 	if err != nil {
 		return err
 	}
-	codes, err := s.ticketCodes(r.Context(), event, &order)
+	var out checkout.ForwardedResponse
+	if asked.Pass == nil {
+		out.TicketCodes, out.Wallets, err = s.ticketCodes(r.Context(), r.event.Settings(), &order)
+	} else {
+		out.Pass, err = s.signPass(r, ticketLink{order: order, only: asked.Pass.Only}, person.Person{}, *asked.Pass)
+	}
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, checkout.ForwardedResponse{TicketCodes: codes})
-}
-
-// ticketsOf returns all tickets of an order, including refunded ones.
-func (s *Server) ticketsOf(ctx context.Context, event *view.Event, o holdfast.Order) ([]ticketResponse, error) {
-	codes, err := s.ticketCodes(ctx, event.ID, &o)
-	if err != nil {
-		return nil, err
-	}
-	tickets := make([]ticketResponse, 0, len(o.Tickets))
-	for i, sold := range o.Tickets {
-		t := ticketResponse{ID: o.TicketID(sold).String(), Name: ordersummary.TicketName(o.Code, sold.Number),
-			Version: sold.Version, Seat: describeSeat(event, sold), Valid: sold.Valid(),
-			Reason: invalidReasons[sold.Status], Code: codes[i]}
-		if t.Valid {
-			var svg strings.Builder
-			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+t.Seat.Label); err != nil {
-				return nil, err
-			}
-			t.QR = svg.String()
-		}
-		tickets = append(tickets, t)
-	}
-	return tickets, nil
+	return r.json(http.StatusOK, out)
 }

@@ -108,7 +108,9 @@ type ForwardedResponse struct {
 	ClientSecret string       `json:"client_secret,omitempty"`
 	State        PaymentState `json:"state,omitempty"`
 	DeclineCode  string       `json:"declined,omitempty"`
-	TicketCodes  []string     `json:"ticket_codes,omitempty"`
+	TicketCodes  []string     `json:"ticket_codes,omitempty"` // "" for a ticket that is not valid
+	Wallets      []string     `json:"wallets,omitempty"`      // those for which passes can be signed
+	Pass         []byte       `json:"pass,omitempty"`
 }
 
 func messageOf(a Attempt) attemptMessage {
@@ -145,34 +147,46 @@ func (c *ForwardedPayments) HandleWebhook(ctx context.Context, body []byte, sign
 	return c.call(ctx, actionWebhook, webhookMessage{body, signature}, &ForwardedResponse{})
 }
 
+// TicketsRequest asks for the codes of an order's tickets, or for one pass.
+type TicketsRequest struct {
+	Event holdfast.EventID
+	Order holdfast.OrderID
+	Pass  *PassRequest
+}
+
+// PassRequest names a pass for a wallet.
+type PassRequest struct {
+	Wallet   string                `json:"wallet"`
+	Ticket   holdfast.TicketNumber `json:"ticket"`
+	Version  uint32                `json:"version"`        // of the ticket, as the link was checked against it
+	Only     holdfast.TicketNumber `json:"only,omitempty"` // see ticket.Holder
+	Language string                `json:"language"`
+}
+
 type ticketsMessage struct {
-	Event uint32 `json:"event"`
-	Order string `json:"order"`
+	Event uint32       `json:"event"`
+	Order string       `json:"order"`
+	Pass  *PassRequest `json:"pass,omitempty"`
 }
 
-// TicketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid.
-func (c *ForwardedPayments) TicketCodes(
-	ctx context.Context,
-	event holdfast.EventID,
-	order holdfast.OrderID,
-) ([]string, error) {
-	var r ForwardedResponse
-	err := c.call(ctx, ActionTickets, ticketsMessage{uint32(event), order.String()}, &r)
-	return r.TicketCodes, err
+// SignTickets returns a response with TicketCodes and Wallets, or with Pass if that was asked for.
+func (c *ForwardedPayments) SignTickets(ctx context.Context, asked TicketsRequest) (r ForwardedResponse, err error) {
+	err = c.call(ctx, ActionTickets, ticketsMessage{uint32(asked.Event), asked.Order.String(), asked.Pass}, &r)
+	return r, err
 }
 
-// ReadTicketsRequest verifies and decodes a request of TicketCodes.
-func ReadTicketsRequest(r *http.Request, keys mac.Keys, now time.Time) (holdfast.EventID, holdfast.OrderID, error) {
+// ReadTicketsRequest verifies and decodes a request of SignTickets.
+func ReadTicketsRequest(r *http.Request, keys mac.Keys, now time.Time) (TicketsRequest, error) {
 	body, err := readSigned(r, keys, now)
 	if err != nil {
-		return 0, holdfast.OrderID{}, err
+		return TicketsRequest{}, err
 	}
 	var message ticketsMessage
 	if err := json.Unmarshal(body, &message); err != nil {
-		return 0, holdfast.OrderID{}, apierror.Invalid("body", "this is not a request for tickets")
+		return TicketsRequest{}, apierror.Invalid("body", "this is not a request for tickets")
 	}
 	order, err := holdfast.ParseOrderID(message.Order)
-	return holdfast.EventID(message.Event), order, err
+	return TicketsRequest{holdfast.EventID(message.Event), order, message.Pass}, err
 }
 
 // readSigned returns the body of a request that another frontend has signed.

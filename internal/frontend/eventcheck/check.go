@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
@@ -48,6 +49,7 @@ func Run(
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, e, endpoints),
+		{Check: "printing", Advice: checkPrinting(&e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
 }
@@ -155,6 +157,19 @@ func checkWheelchairSpaces(stored *eventspec.Spec) string {
 		return ""
 	}
 	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
+}
+
+// checkPrinting returns advice if the font of the PDFs lacks characters of the event's texts.
+func checkPrinting(s *eventspec.Spec) string {
+	missing := ticket.Unprintable(s)
+	if len(missing) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(
+		"PDF tickets show boxes for %d characters, such as %q: add the text in Latin letters",
+		len(missing),
+		string(missing[:min(len(missing), 10)]),
+	)
 }
 
 // checkMailServer checks that the mail server is reachable and accepts the password.

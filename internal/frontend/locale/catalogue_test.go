@@ -72,7 +72,7 @@ func sources(t *testing.T) map[message][]string {
 
 // errorPackages lists the packages whose error messages buyers see, and which therefore need translations. Messages
 // that contain formatted values are exempt, because they are meant for API clients.
-var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache"}
+var errorPackages = []string{"..", "../queue", "../checkout", "../eventcache", "../ticket", "../wallet"}
 
 // staffOutcomes lists the command outcomes that need no translation, because their text is shown only to staff and API
 // clients. Buyers see a generic message instead.

@@ -30,6 +30,9 @@ type Message struct {
 	HTML    string // may be empty
 	// Calendar is an iCalendar file that is attached; may be empty.
 	Calendar []byte
+	// Tickets is a PDF that is attached under the name TicketsName; may be empty.
+	Tickets     []byte
+	TicketsName string
 }
 
 // Format makes package fmt print a placeholder instead of the message, whose links give access to tickets.

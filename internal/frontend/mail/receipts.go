@@ -5,15 +5,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
-// ReceiptsConfig configures Receipts. All fields but OfferLink, Locale and Logger are required.
+// ReceiptsConfig configures Receipts. The fields up to OrderLink are required.
 type ReceiptsConfig struct {
 	Orders       *ordersummary.OrderReader
 	PersonalData person.CiphertextReader
@@ -24,8 +27,11 @@ type ReceiptsConfig struct {
 	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
 	// mailed.
 	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
-	Locale    *locale.Locale // language of buyers who chose none; nil means English
-	Logger    *slog.Logger   // nil means no logs
+	// Signer signs the tickets that are attached. If nil, none are.
+	Signer  *ticketcode.Signer
+	Printer *ticket.Printer // nil means one of its own
+	Locale  *locale.Locale  // language of buyers who chose none; nil means English
+	Logger  *slog.Logger    // nil means no logs
 }
 
 // Receipts mails buyers about their orders. It is safe for concurrent use.
@@ -43,6 +49,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 		}
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Printer = cmp.Or(cfg.Printer, &ticket.Printer{Log: cfg.Logger})
 	return &Receipts{cfg: cfg, templates: parseTemplates()}, nil
 }
 
@@ -88,13 +95,15 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	case err != nil:
 		return err
 	}
-	message, ok, err := r.templates[cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)].compose(
-		data,
-		notification.Reason,
-		to.Name,
-	)
+	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
+	message, ok, err := r.templates[language].compose(data, notification.Reason, to.Name)
 	if err != nil || !ok {
 		return err
+	}
+	if slices.Contains(reasonsWithTickets, notification.Reason) {
+		if err := r.attachTickets(&message, data.Summary, ticket.Holder{Person: to}, language); err != nil {
+			return err
+		}
 	}
 	message.To, message.ID = to, messageID(notification)
 	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
@@ -110,6 +119,28 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 		message.ID,
 	)
 	return nil
+}
+
+// reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
+var reasonsWithTickets = []holdfast.NotificationReason{
+	holdfast.NotificationPaid, holdfast.NotificationMoved, holdfast.NotificationPostponed,
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
+}
+
+// attachTickets adds a holder's valid tickets to a message, if there are any.
+func (r *Receipts) attachTickets(message *Message, order ordersummary.Summary,
+	holder ticket.Holder, l *locale.Locale) error {
+	if r.cfg.Signer == nil {
+		return nil
+	}
+	set := ticket.For(order, holder, ticket.Codes(r.cfg.Signer, order))
+	if len(set.Usable()) == 0 {
+		return nil
+	}
+	var err error
+	message.TicketsName = set.FileName()
+	message.Tickets, err = r.cfg.Printer.PDF(set, l)
+	return err
 }
 
 // messageData is the order or waitlist offer that a message describes.

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
 )
 
 // shop is a test fixture: a cluster with one order, and the service that mails receipts.
@@ -31,7 +32,10 @@ type shop struct {
 	cause    ordersummary.Notification
 }
 
-func newShop(t *testing.T, buyer person.Person) *shop {
+func newShop(t *testing.T, buyer person.Person) *shop { return newSigningShop(t, buyer, nil) }
+
+// newSigningShop returns a shop that attaches tickets, unless signer is nil.
+func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer) *shop {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
@@ -73,6 +77,7 @@ func newShop(t *testing.T, buyer person.Person) *shop {
 			Orders:       ordersummary.NewOrderReader(s.client),
 			PersonalData: plumbing.Of(s.client),
 			Vault:        s.vault,
+			Signer:       signer,
 			Sender:       outbox(t, s.server, nil),
 			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
 				return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
@@ -159,6 +164,49 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 		!strings.Contains(string(entry), "DTSTART:20270312T183000Z\r\n") ||
 		!strings.Contains(string(entry), "URL:https://tickets.example/e/concert\r\n") {
 		t.Errorf("attached: %v, %v\n%s", attached.Header, err, entry)
+	}
+}
+
+func TestMailsHaveTheCurrentTickets(t *testing.T) {
+	signer, err := ticketcode.NewSigner(make([]byte, 32))
+	must(t, err)
+	s := newSigningShop(t, anna, signer)
+	attached := func(reason holdfast.NotificationReason) string {
+		s.cause.Reason = reason
+		must(t, s.receipts.Send(t.Context(), s.cause))
+		mails := s.server.Mails()
+		m := mails[len(mails)-1].Message(t)
+		_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
+		must(t, err)
+		for parts := multipart.NewReader(m.Body, params["boundary"]); ; {
+			part, err := parts.NextPart()
+			if err != nil {
+				return ""
+			}
+			if strings.HasPrefix(part.Header.Get("Content-Type"), "application/pdf") {
+				file, err := io.ReadAll(base64.NewDecoder(base64.StdEncoding, part))
+				must(t, err)
+				return string(file)
+			}
+		}
+	}
+	first := attached(holdfast.NotificationPaid)
+	if !strings.HasPrefix(first, "%PDF-") || !strings.Contains(first, "/Count 2") || len(first) > 50_000 {
+		t.Fatalf("the receipt has %d bytes: %.20q", len(first), first)
+	}
+	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationMoved, holdfast.NotificationPostponed} {
+		if attached(reason) != first {
+			t.Errorf("%v: other tickets", reason)
+		}
+	}
+	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+	must(t, err)
+	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))
+	if again := attached(holdfast.NotificationPaid); again == "" || again == first {
+		t.Error("the new address did not get new codes")
+	}
+	if attached(holdfast.NotificationAddressChanged) != "" {
+		t.Error("the old address got the tickets")
 	}
 }
 

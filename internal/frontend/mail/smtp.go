@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -217,6 +218,13 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 	m.SetBodyString(gomail.TypeTextPlain, message.Text)
 	if message.HTML != "" {
 		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
+	}
+	if message.Tickets != nil {
+		m.AttachReadSeeker(
+			message.TicketsName,
+			bytes.NewReader(message.Tickets),
+			gomail.WithFileContentType(ticket.PDFType),
+		)
 	}
 	if message.Calendar != nil {
 		m.AttachReadSeeker(

@@ -14,7 +14,7 @@ type Ticket struct {
 	Name      string // see TicketName
 	Label     string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	PriceType string // empty for an extra, and if the event has no price types
-	seat      eventspec.SeatName
+	SeatName  eventspec.SeatName
 }
 
 // NewTicket names a ticket of the order with the given code.
@@ -23,7 +23,7 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 	if !t.Extra {
 		out.PriceType = layout.PriceType(t.Type)
 	}
-	out.seat, _ = layout.SeatName(t.Seat)
+	out.SeatName, _ = layout.SeatName(t.Seat)
 	out.Label = layout.Label(t.Seat) + out.suffix()
 	return out
 }
@@ -36,11 +36,11 @@ func TicketName(code holdfast.OrderCode, number holdfast.TicketNumber) string {
 
 // LabelIn returns the ticket's label in the language l.
 func (t Ticket) LabelIn(l *locale.Locale) string {
-	if t.seat.Number == "" {
+	if t.SeatName.Number == "" {
 		return t.Label
 	}
-	return l.Text("{section}, row {row}, seat {seat}", "section", t.seat.Section, "row", t.seat.Row,
-		"seat", t.seat.Number) + t.suffix()
+	return l.Text("{section}, row {row}, seat {seat}", "section", t.SeatName.Section, "row", t.SeatName.Row,
+		"seat", t.SeatName.Number) + t.suffix()
 }
 
 func (t Ticket) suffix() string {

@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -136,3 +137,11 @@ func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler
 		_, _ = w.Write(body) // fails only if the visitor has disconnected
 	})
 }
+
+// OfflineWorker returns the script of the service worker for pages with tickets.
+func (p *Pages) OfflineWorker() []byte { return offlineWorker() }
+
+var offlineWorker = sync.OnceValue(func() []byte {
+	script, _ := staticFiles.ReadFile("static/offline.js") // it is compiled in
+	return shrink(script)
+})

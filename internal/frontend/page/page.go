@@ -107,8 +107,10 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 		return t.Parse(l.Template(string(source)))
 	}
 	shared, err := parse(template.New("").Funcs(funcs(l, a)), "frame")
-	if err == nil {
-		shared, err = parse(shared, "parts")
+	for _, name := range []string{"parts", "tickets"} {
+		if err == nil {
+			shared, err = parse(shared, name)
+		}
 	}
 	if err != nil {
 		return nil, err

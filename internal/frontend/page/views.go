@@ -359,7 +359,7 @@ const (
 // OrderView is an order with its tickets: /o/ORDER.
 type OrderView struct {
 	Frame
-	Event EventHead
+	TicketList
 	Order holdfast.OrderID
 	Code  holdfast.OrderCode
 	State OrderState
@@ -376,7 +376,6 @@ type OrderView struct {
 	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
 	// Both are empty if the tickets cannot be returned.
 	Return, ReturnUntil string
-	Tickets             []Ticket
 	// PayAgain is the target of the form that starts a new payment for an unpaid order. PayAgainRemainingMs is how long
 	// the buyer can still use it.
 	PayAgain            *Link
@@ -395,12 +394,25 @@ type Change struct {
 type Ticket struct {
 	Seat
 	Name    string     // the order's code and the ticket's number
+	OneOf   string     // such as "1 of 3"; may be empty
+	Holder  string     // may be empty
 	Answers []Question // only Label and Value are set
 	Code    string     // the text of the QR code
 	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.
 	QR []byte
 	// InvalidReason says why the ticket is not valid; empty means it is valid.
 	InvalidReason string
+	// The links that add the ticket to a wallet; empty if that is not offered.
+	ApplePass, GooglePass string
+}
+
+// TicketList is what the template "tickets" shows. A page with it loads tickets.js.
+type TicketList struct {
+	Event   EventHead
+	Tickets []Ticket
+	PDF     string // the link to the PDF; empty if no ticket is valid
+	// KeepUntilMs is the Unix time in milliseconds until which the browser keeps a copy of the page; 0 means no copy.
+	KeepUntilMs int64
 }
 
 // WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.

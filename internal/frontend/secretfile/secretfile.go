@@ -140,24 +140,37 @@ func Open(path, envVar, settingName string, log *slog.Logger) (get func() *Set, 
 	return v.Get, nil
 }
 
-func read(path string) (*Set, error) {
+// ReadPrivate reads a file of at most 64 KiB that other users cannot read.
+func ReadPrivate(path string) ([]byte, error) {
+	data, _, err := readPrivate(path)
+	return data, err
+}
+
+func readPrivate(path string) (data []byte, changedAt time.Time, err error) {
 	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
+	switch {
+	case err != nil:
+		return nil, changedAt, err
+	case filemode.Exposed(info):
+		return nil, changedAt, fmt.Errorf(
+			"other users can read it (mode %04o); run: chmod 600 FILE",
+			info.Mode().Perm(),
+		)
+	case info.Size() > fileBytesMax:
+		return nil, changedAt, fmt.Errorf("it has %d bytes, at most %d: check the path", info.Size(), fileBytesMax)
 	}
-	if filemode.Exposed(info) {
-		return nil, fmt.Errorf("other users can read it (mode %04o); run: chmod 600 FILE", info.Mode().Perm())
-	}
-	if info.Size() > fileBytesMax {
-		return nil, fmt.Errorf("it has %d bytes, at most %d: check the path", info.Size(), fileBytesMax)
-	}
-	data, err := os.ReadFile(path)
+	data, err = os.ReadFile(path)
+	return data, info.ModTime(), err
+}
+
+func read(path string) (*Set, error) {
+	data, changedAt, err := readPrivate(path)
 	if err != nil {
 		return nil, err
 	}
 	s, err := Parse(data)
 	if err == nil {
-		s.ChangedAt = info.ModTime()
+		s.ChangedAt = changedAt
 	}
 	return s, err
 }

@@ -1,4 +1,4 @@
-// Package ticket makes the codes of an order's tickets, and draws them as QR codes.
+// Package ticket says which tickets of an order a holder sees, makes their codes, and draws them as QR codes and PDFs.
 package ticket
 
 import (

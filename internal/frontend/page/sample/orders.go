@@ -34,7 +34,7 @@ func inCornerMarker(x, y, size int) bool {
 func Order() page.OrderView {
 	v := page.OrderView{
 		Frame:         frame(),
-		Event:         Head(),
+		TicketList:    page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"},
 		Order:         holdfast.OrderID{0x12, 0x34, 15: 0xff},
 		Mail:          "a…@example.org",
 		MailAgain:     "/o/evt_7-12/mail?t=x",
@@ -50,10 +50,12 @@ func Order() page.OrderView {
 		v.Tickets = append(
 			v.Tickets,
 			page.Ticket{
-				Seat: s,
-				Name: fmt.Sprint(v.Code, "-", i+1),
-				Code: fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
-				QR:   QR(),
+				Seat:   s,
+				Name:   fmt.Sprint(v.Code, "-", i+1),
+				Code:   fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
+				QR:     QR(),
+				OneOf:  fmt.Sprint(i+1, " of ", len(seats())),
+				Holder: "Ann Example",
 			},
 		)
 	}
@@ -66,9 +68,16 @@ func orders() []State {
 		for i := range v.Tickets {
 			v.Tickets[i].InvalidReason = why
 		}
+		v.PDF = ""
 	}
 	return []State{
 		order("paid", func(*page.OrderView) {}),
+		order("wallets", func(v *page.OrderView) {
+			v.KeepUntilMs = instant
+			for i := range v.Tickets {
+				v.Tickets[i].ApplePass, v.Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=apple", "/o/evt_7-12/pass?wallet=google"
+			}
+		}),
 		order("unpaid", func(v *page.OrderView) {
 			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{
 				Text: "Pay again",

@@ -1,0 +1,140 @@
+package ticket
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/ticketcode"
+)
+
+// Holder is the person to whom tickets are shown.
+type Holder struct {
+	// Person has the name and the answers that are printed. It is zero if they were erased or may not be read.
+	Person person.Person
+	// Only is the one ticket that the holder has. It is 0 for the order's buyer.
+	Only holdfast.TicketNumber
+}
+
+// Set is what one holder sees of an order. Pages, PDFs, wallet passes and mails show nothing else.
+type Set struct {
+	Spec    *eventspec.Spec
+	Order   holdfast.OrderID
+	Code    holdfast.OrderCode
+	Tickets []Printable
+}
+
+// Printable is a ticket with everything that is printed on it.
+type Printable struct {
+	ordersummary.Ticket
+	Holder  string         // may be empty
+	Answers []Field        // to the checkout's questions for each ticket
+	Price   holdfast.Money // zero, without a currency, unless the holder is the buyer
+	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
+	Position, Count int
+	// Exactly one of these is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
+	Code, Reason string
+}
+
+// reasons say why a ticket is not valid.
+var reasons = map[holdfast.TicketStatus]string{
+	holdfast.TicketUnpaid:         locale.Message("not paid"),
+	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
+	holdfast.TicketRefunded:       locale.Message("refunded"),
+	holdfast.TicketEventCancelled: locale.Message("cancelled"),
+}
+
+// For returns the tickets of an order that a holder may see, also those that are no longer valid. codes has an element
+// for each of order.Tickets: see Codes.
+func For(order ordersummary.Summary, holder Holder, codes []string) Set {
+	set := Set{Spec: order.Spec, Order: order.Order, Code: order.Code}
+	count := map[bool]int{} // of extras and of admissions
+	for i, t := range order.Tickets {
+		if holder.Only != 0 && holder.Only != t.Number {
+			continue
+		}
+		count[t.Extra]++
+		p := Printable{Ticket: t, Holder: holder.Person.Name, Position: count[t.Extra], Code: codes[i],
+			Reason: reasons[t.Status]}
+		if holder.Only == 0 {
+			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
+		}
+		if !t.SeatReturned {
+			p.Answers = answers(order.Spec.Questions, holder.Person.Answers, t.Seat)
+		}
+		set.Tickets = append(set.Tickets, p)
+	}
+	for i := range set.Tickets {
+		set.Tickets[i].Count = count[set.Tickets[i].Extra]
+	}
+	return set
+}
+
+// Codes returns the code of each ticket of an order, or "" for a ticket that is not valid.
+func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
+	codes := make([]string, len(order.Tickets))
+	for i, t := range order.Tickets {
+		codes[i] = Code(s, order.Event, order.Order, t.Ticket)
+	}
+	return codes
+}
+
+func answers(questions []eventspec.Question, given person.Answers, seat holdfast.SeatIndex) (list []Field) {
+	for _, a := range given.List([]holdfast.SeatIndex{seat}) {
+		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
+		if a.Seat == seat && at >= 0 && questions[at].Kind != eventspec.AskConsent {
+			list = append(list, Field{"answer-" + a.Question, questions[at].Label, a.Value})
+		}
+	}
+	return list
+}
+
+// Usable returns the tickets that have a code.
+func (s Set) Usable() []Printable {
+	return slices.DeleteFunc(slices.Clone(s.Tickets), func(t Printable) bool { return t.Code == "" })
+}
+
+// OneOf returns a text such as "1 of 3", or "" for a single ticket.
+func (t Printable) OneOf(l *locale.Locale) string {
+	if t.Count < 2 {
+		return ""
+	}
+	return l.Text("{position} of {count}", "position", l.Count(int64(t.Position)), "count", l.Count(int64(t.Count)))
+}
+
+// Field is a value on a ticket with its label.
+type Field struct{ Key, Label, Value string }
+
+// SeatFields returns the section, the row and the seat, as far as the ticket has them. They are separate because a
+// sentence would be reordered around a name that is written from right to left.
+func (t Printable) SeatFields(l *locale.Locale) []Field {
+	section := l.Text("Section")
+	if t.Extra {
+		section = l.Text("Voucher, no admission")
+	}
+	return withValues([]Field{
+		{"section", section, t.SeatName.Section},
+		{"row", l.Text("Row"), t.SeatName.Row},
+		{"seat", l.Text("Seat"), t.SeatName.Number},
+	})
+}
+
+// HolderFields returns the holder's name, the price and the price type, as far as the ticket has them.
+func (t Printable) HolderFields(l *locale.Locale) []Field {
+	price := ""
+	if t.Price != (holdfast.Money{}) {
+		price = l.Money(t.Price)
+	}
+	return withValues([]Field{
+		{"holder", l.Text("Name"), t.Holder},
+		{"price", l.Text("Price"), price},
+		{"type", l.Text("Ticket type"), t.PriceType},
+	})
+}
+
+func withValues(fields []Field) []Field {
+	return slices.DeleteFunc(fields, func(f Field) bool { return f.Value == "" })
+}
