@@ -147,6 +147,7 @@ const (
 	codesPerPage       = 2000
 	paymentsPerPage    = 1000
 	effectsPerPage     = 1000
+	scansPerPage       = 500
 	joinBatchesPerPage = 1000
 )
 
@@ -198,6 +199,20 @@ var viewAnswers = query.Table(
 				})
 			})
 		}),
+
+	query.Pages(query.DoorList,
+		func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.DoorTicket) error) error {
+			return query.InPages(sv.DoorList(c.Event), scansPerPage, nil, send)
+		}),
+
+	query.Pages(query.Scans,
+		func(sv *StateView, c *query.Call, q query.ScansRequest, send func([]holdfast.Scan) error) error {
+			return query.InPages(sv.Scans(c.Event, q.OnlyConflicts), scansPerPage, nil, send)
+		}),
+
+	query.Answer(query.Attendance, func(sv *StateView, c *query.Call, _ query.None) (holdfast.Attendance, error) {
+		return sv.Attendance(c.Event), nil
+	}),
 
 	query.Pages(query.Codes, func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.Code) error) error {
 		return query.InPages(sv.Codes(c.Event), codesPerPage, nil, send)

@@ -16,6 +16,7 @@ func (m *Machine) Check() []Violation {
 	c.checkOrders()
 	c.checkPayments()
 	c.checkTickets()
+	c.checkScans()
 	c.checkEvents()
 	c.checkEntitlements()
 	c.checkDedupTable()
@@ -55,6 +56,7 @@ const (
 	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
 	RulePrice        = "I13 one price"              // tickets add up to their order, and its ledger to its payment
 	RuleEntitled     = "I14 entitled"               // code, turn, phase and limits allow each ticket and its price
+	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

@@ -80,6 +80,9 @@ var handlers = byKind(
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
 	newHandler((*Machine).returnOrder, nil),
 
+	newHandler((*Machine).scan, (*Machine).fillScanResult),
+	newHandler((*Machine).undoScan, (*Machine).fillUndoScanResult),
+
 	handlerRow{command.KindFor[command.HashState](), (*Machine).hashState},
 )
 

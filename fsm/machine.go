@@ -59,7 +59,8 @@ type Config struct {
 	Shard       holdfast.ShardID // the shard's number, which is reported in command results
 	OutcomesMax int              // how many command outcomes the deduplication table keeps; 0: OutcomesMaxDefault
 	// TablesMax, if not 0, lowers limits so that tests can reach them. It is the most events of the shard, and the most
-	// access codes, join batches and waitlist entries of an event. The shard stores one picture fewer. Use 2 or more.
+	// access codes, join batches and waitlist entries of an event. The shard stores one picture fewer, and
+	// four times as many scans of an event. Use 2 or more.
 	TablesMax int
 }
 

@@ -83,6 +83,7 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.Begin(partEndedHolds)
 	s.endedHolds.Write(f)
 	s.writeQueues(f)
+	s.writeScans(f)
 	f.Begin(partCodes)
 	s.accessCodes.Write(f)
 	s.writePayments(f)
@@ -208,7 +209,9 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	f.Begin(partEndedHolds)
 	s.endedHolds.Read(f)
 	s.readQueues(f)
-	f.Begin(partCodes)
+	for next := 0; f.BeginEither(partCodes, partScans) == partScans && !f.Failed(); {
+		next = s.readScans(f, next)
+	}
 	s.accessCodes.Read(f)
 	s.readPayments(f)
 	return seed
@@ -398,6 +401,9 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		if h.Deadline != 0 {
 			m.holdTimers.Add(slot, h.Deadline)
 		}
+	}
+	for _, e := range m.state.events {
+		m.rebuildScanIndexes(e)
 	}
 	m.rebuildPaymentIndexes()
 	m.state.accessCodes.Rebuild()

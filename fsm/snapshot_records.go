@@ -32,6 +32,7 @@ const (
 	partQueue      uint8 = 16 // written once per event that has a queue
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
+	partScans      uint8 = 19 // written once per event that has scans
 	partMoves      uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
 
@@ -59,6 +60,7 @@ var partNames = map[uint8]string{
 	partQueue:         "queue",
 	partWaitlist:      "waitlist",
 	partCodes:         "codes",
+	partScans:         "scans",
 	partMoves:         "moves",
 	partCold:          "offloaded events",
 	partOutbox:        "outbox",

@@ -85,6 +85,7 @@ func (s *state) freeze(pin *container.Pin) state {
 		frozen := *e
 		frozen.units = e.units.Freeze(pin)
 		frozen.queue = e.queue.freeze(pin)
+		frozen.scans = e.scans.Freeze(pin)
 		view.events[i] = &frozen
 	}
 	view.holds, view.orders, view.orderDetails, view.buyers = s.holds.Freeze(
@@ -241,6 +242,9 @@ type event struct {
 	termsVersion uint16
 
 	units seating.Inventory // each unit's state and the hold that owns it
+
+	scans    container.Slab[scanRecord] // in the order of arrival
+	scanByID container.Index            // derived from scans; a StateView must not use it
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 

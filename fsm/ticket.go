@@ -10,16 +10,18 @@ import (
 
 // This file creates the tickets of an order and decides their status. docs/concepts/money.md has the rules in words.
 
-// ticketRecord is one seat or extra of an order. Only Seat and Moves change after the sale; whether it is refunded is
-// in orderDetails. Tickets are never deleted. Its size is 56 bytes.
+// ticketRecord is one seat or extra of an order. Only Seat, Moves and LastScan change after the sale; whether it is
+// refunded is in orderDetails. Tickets are never deleted.
 type ticketRecord struct {
 	eventspec.Line
 	Seat  holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
 	Next  uint32             // slot in state.tickets of the order's next ticket; 0: none
 	Moves uint32             // how often the ticket has moved to another seat
-	Tier  holdfast.TierIndex // the tier in which it was sold
-	Type  holdfast.PriceTypeIndex
-	Extra bool
+	// LastScan is the slot in event.scans of its scan that arrived last; 0: none. It is derived from the scans.
+	LastScan uint32
+	Tier     holdfast.TierIndex // the tier in which it was sold
+	Type     holdfast.PriceTypeIndex
+	Extra    bool
 }
 
 // ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
@@ -167,12 +169,18 @@ func (t *ticketRecord) view(index int, q *eventspec.Quote) holdfast.Ticket {
 func (s *state) ticketViews(o *orderRecord, details *orderDetails) []holdfast.Ticket {
 	views := make([]holdfast.Ticket, 0, s.holds.At(o.Hold).UnitCount)
 	for index, t := range s.ticketsOf(o) {
-		v := t.view(index, &details.Quote)
-		v.Status, v.Version = s.ticketStatus(o, details, index), t.Moves+uint32(details.TicketVersion)
-		v.Refunded, v.SeatReturned = details.Refunded.has(index), details.Returned.has(index)
-		views = append(views, v)
+		views = append(views, s.ticketView(o, details, index, t))
 	}
 	return views
+}
+
+// ticketView returns the order's ticket t, which has this index.
+func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.Ticket {
+	v := t.view(index, &details.Quote)
+	v.Status, v.Version = s.ticketStatus(o, details, index), t.Moves+uint32(details.TicketVersion)
+	v.Refunded, v.SeatReturned = details.Refunded.has(index), details.Returned.has(index)
+	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v)
+	return v
 }
 
 // billView returns what a hold costs if it is sold for q: the tickets, the fee per order, and the sum. For a hold that

@@ -297,12 +297,14 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 }
 
 // nextOfferID generates the hold ID for a waitlist offer that is not emailed. Offers are numbered from 1 in each sale
-// phase, so the ID also includes the phase.
+// phase, so the ID also includes the phase. A restore can set the number back, so the ID includes the restore epoch too:
+// otherwise the link and the tickets of a lost order would be those of another buyer.
 func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 	for {
 		e.queue.offerCount++
 		// An order that recoverPurchase has made can have the next number already.
-		if id := offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount); m.findHold(id) == 0 {
+		id := offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
+		if id[6] = byte(m.state.restoreEpoch); m.findHold(id) == 0 {
 			return id
 		}
 	}

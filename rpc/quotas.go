@@ -34,9 +34,12 @@ var usesQuota = func() (kinds [256]bool) {
 // checkQuotas returns an error if a batch would take an organization over a quota. user is zero if a program sends the
 // batch. Otherwise the caller must call release when the batch has been answered.
 func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []byte) (release func(), err error) {
-	changes, weight, err := s.changesByOrganization(ctx, batch)
-	if err == nil && user.Role != holdfast.NoRole {
-		err = s.checkRate(ctx, user.Organization, weight)
+	changes, weight, scans, err := s.changesByOrganization(ctx, batch)
+	if err == nil && user.Role != holdfast.NoRole && weight > 0 {
+		err = s.checkRate(ctx, user.Organization, weight, false)
+	}
+	if err == nil && user.Role != holdfast.NoRole && scans > 0 {
+		err = s.checkRate(ctx, user.Organization, scans, true)
 	}
 	if err != nil {
 		return nil, err
@@ -67,18 +70,25 @@ func (s *Server) checkQuotas(ctx context.Context, user holdfast.User, batch []by
 // bytesPerCommand is the size at which a command counts as one more against the quota of commands.
 const bytesPerCommand = 16 << 10
 
+// scansPerMinute limits an organization's scans at one node. No doors come near it, so it stops only a runaway program.
+const scansPerMinute = 3_000_000
+
 // offloadsPerMinute is how many offloads use up the default quota of commands. Each stops a whole shard for a moment.
 const offloadsPerMinute = 6
 
 // changesByOrganization decodes the commands of a batch that can use up a quota. It also returns how much the whole batch
-// counts against the quota of commands.
-func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map[string][]command.Command, weight int64,
-	err error) {
+// counts against the quota of commands, and the number of its scans, which do not count there.
+func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map[string][]command.Command,
+	weight, scans int64, err error) {
 	changes := map[string][]command.Command{}
 	for len(batch) > 0 {
 		var cmd []byte
 		if cmd, batch, err = command.Split(batch); err != nil {
-			return nil, 0, err
+			return nil, 0, 0, err
+		}
+		if command.KindOf(cmd) == command.KindFor[command.Scan]() {
+			scans++
+			continue
 		}
 		if command.KindOf(cmd) == command.KindFor[command.OffloadEvent]() {
 			weight += holdfast.Quotas{}.WithDefaults().CommandsRate / offloadsPerMinute
@@ -101,13 +111,13 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 			})
 		}
 		if err != nil {
-			return nil, 0, err
+			return nil, 0, 0, err
 		}
 		if name != "" {
 			changes[name] = append(changes[name], decoded)
 		}
 	}
-	return changes, weight, nil
+	return changes, weight, scans, nil
 }
 
 // checkChanges returns an error if the commands would take an organization over a quota, or let its user take money with
@@ -321,8 +331,8 @@ func (all *meters) of(name string) *meter {
 }
 
 // checkRate counts commands of an organization's users, who may send the quota of a minute at once. It protects the log,
-// the disks and the deduplication table.
-func (s *Server) checkRate(ctx context.Context, name string, commands int64) error {
+// the disks and the deduplication table. Scans have a bucket of their own, so that nothing else can close the doors.
+func (s *Server) checkRate(ctx context.Context, name string, commands int64, scans bool) error {
 	var perMinute int64
 	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		perMinute = m.Organization(name).Quotas.WithDefaults().CommandsRate
@@ -330,6 +340,9 @@ func (s *Server) checkRate(ctx context.Context, name string, commands int64) err
 		return err
 	}
 	m := s.meters.of(name)
+	if scans {
+		m, perMinute = s.meters.of(name+"/scans"), max(perMinute, scansPerMinute)
+	}
 	s.meters.mu.Lock()
 	defer s.meters.mu.Unlock()
 	limit, now := float64(perMinute), time.Now()

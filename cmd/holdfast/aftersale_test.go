@@ -367,7 +367,7 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	for _, path := range []string{old, link} {
 		stranger.read(stranger.http.Get(stranger.site +
 			strings.NewReplacer("/o/", "/api/v1/orders/", "?", "/tickets?").Replace(path)))
-		codes = append(codes, regexp.MustCompile(`HFT\w+`).FindString(stranger.page))
+		codes = append(codes, regexp.MustCompile(`HF[A-Z2-7]{120}`).FindString(stranger.page))
 	}
 	if codes[0] != "" || codes[1] == "" {
 		t.Errorf("the old link shows the ticket %q, and the new one %q", codes[0], codes[1])

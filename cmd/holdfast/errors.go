@@ -57,6 +57,7 @@ var exitCodeByOutcome = map[holdfast.Outcome]int{
 	holdfast.PaymentUnknown:   exitNotFound,
 	holdfast.OrderUnknown:     exitNotFound,
 	holdfast.EffectNotFound:   exitNotFound,
+	holdfast.ScanNotFound:     exitNotFound,
 	holdfast.PaymentsPaused:   exitUnavailable,
 	holdfast.SelectionInvalid: exitUsage,
 	holdfast.HoldNotYours:     exitDenied,

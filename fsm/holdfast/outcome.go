@@ -250,6 +250,13 @@ const (
 	// event was not postponed, the return period is over, or the order was not paid through the payment provider.
 	ReturnNotAllowed Outcome = 150
 
+	// ScanNotFound: the event has no scan with this id.
+	ScanNotFound Outcome = 190
+	// ScanIDReused: a scan of another ticket, or in the other direction, has this id.
+	ScanIDReused Outcome = 191
+	// ScansFull: the ticket or the event has too many scans: see ScansPerTicketMax.
+	ScansFull Outcome = 192
+
 	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
 	// The result names the seat.
 	SeatTaken Outcome = 60
@@ -351,6 +358,9 @@ func Outcomes() []Outcome {
 		RefundTooLarge,
 		LedgerFull,
 		ReturnNotAllowed,
+		ScanNotFound,
+		ScanIDReused,
+		ScansFull,
 		SeatTaken,
 	}
 }
@@ -599,7 +609,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"refund_pending",
 		"the refund has not failed; nothing was changed: wait for its result, so that the buyer does not get the money twice",
 	},
-	SeatTaken: {"seat_taken", "a seat is held, in payment or sold; nothing was changed"},
+	ScanNotFound: {"scan_unknown", "the scan does not exist"},
+	ScanIDReused: {"scan_id_reused", "another scan has this id; nothing was recorded: choose a new random id"},
+	ScansFull:    {"scans_full", "the ticket or the event has too many scans; nothing was recorded"},
+	SeatTaken:    {"seat_taken", "a seat is held, in payment or sold; nothing was changed"},
 }
 
 // String returns the outcome's name in APIs and metrics, such as seat_sold.
@@ -618,11 +631,11 @@ func (o Outcome) Error() string {
 	return "unknown outcome " + strconv.Itoa(int(o)) + ": the server is newer than this program"
 }
 
-// Is makes errors.Is(err, NotFound) true for the outcomes which say that an event, hold, order, payment or effect does
-// not exist, so that one test serves commands and reads.
+// Is makes errors.Is(err, NotFound) true for the outcomes which say that an event, hold, order, payment, effect or scan
+// does not exist, so that one test serves commands and reads.
 func (o Outcome) Is(target error) bool {
 	switch o {
-	case EventUnknown, HoldUnknown, OrderUnknown, PaymentUnknown, EffectNotFound:
+	case EventUnknown, HoldUnknown, OrderUnknown, PaymentUnknown, EffectNotFound, ScanNotFound:
 		return target == NotFound
 	}
 	return false

@@ -108,6 +108,9 @@ const pinnedOutcomes = `
 108 refund_too_large
 109 ledger_full
 150 return_not_allowed
+190 scan_unknown
+191 scan_id_reused
+192 scans_full
 60 seat_taken
 `
 

@@ -15,7 +15,8 @@ func TestRefusalsOfMissingThingsAreNotFound(t *testing.T) {
 			found = append(found, o.String())
 		}
 	}
-	want := []string{"event_unknown", "hold_unknown", "payment_unknown", "order_unknown", "effect_unknown"}
+	want := []string{"event_unknown", "hold_unknown", "payment_unknown", "order_unknown", "effect_unknown",
+		"scan_unknown"}
 	if !slices.Equal(found, want) {
 		t.Errorf("%v match NotFound, want %v", found, want)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // Ticket is one seat, general-admission place or extra of an order. Its price type, tier and amounts are fixed at the
@@ -25,6 +26,11 @@ type Ticket struct {
 	Version      uint32 `cbor:",omitzero"`
 	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
 	SeatReturned bool   `cbor:",omitzero"` // Seat went back on sale, and may belong to another order now
+
+	// Inside is true if the ticket has entered and not left. Door and ScannedAt are those of its latest scan in or out.
+	Inside    bool      `cbor:",omitzero"`
+	Door      string    `cbor:",omitzero"`
+	ScannedAt time.Time `cbor:",omitzero"`
 }
 
 // Valid reports whether the ticket can be used.

@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -15,6 +16,8 @@ import (
 func TestTheGeneratorsSetEveryField(t *testing.T) {
 	set := map[reflect.Type][]bool{} // for each type: which fields a generator has set
 	missing := 0
+	// The tickets of a result are not sold yet, and its times are in UTC.
+	notEncoded := []string{"Ticket.Inside", "Ticket.Door", "Ticket.ScannedAt", "Time.loc"}
 	var note func(reflect.Value)
 	note = func(v reflect.Value) {
 		switch v.Kind() {
@@ -29,7 +32,11 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 			if fields == nil {
 				fields = make([]bool, v.NumField())
 				set[v.Type()] = fields
-				missing += len(fields)
+				for i := range fields {
+					if fields[i] = slices.Contains(notEncoded, v.Type().Name()+"."+v.Type().Field(i).Name); !fields[i] {
+						missing++
+					}
+				}
 			}
 			for i := range fields {
 				if !fields[i] && !v.Field(i).IsZero() {

@@ -80,6 +80,9 @@ var table = [256]row{
 	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited),
 	111: define[ReturnOrder]("return_order", frontends, priority),
 
+	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
+	101: define[UndoScan]("undo_scan", owners|role.BoxOffice|role.CheckIn, priority|audited),
+
 	78: define[PutPerson]("put_person", frontends, preparatory),
 	79: define[ErasePerson]("erase_person", settlement, audited),
 
@@ -110,7 +113,7 @@ const (
 type flags uint16
 
 const (
-	priority     flags = 1 << iota // frees seats or completes a payment: see HasPriority
+	priority     flags = 1 << iota // frees seats, completes a payment or admits a guest: see HasPriority
 	keyed                          // can have an idempotency key: see CanHaveKey
 	preparatory                    // can carry the next command's key: see IsPreparatory
 	directory                      // only the directory executes it, not a shard
@@ -209,8 +212,8 @@ func (k Kind) ForDirectory() bool { return table[k].flags&directory != 0 }
 // MayBeLong reports whether commands of this kind may be longer than holdfast.CommandBytesMax.
 func (k Kind) MayBeLong() bool { return table[k].flags&long != 0 }
 
-// HasPriority reports whether commands of this kind free seats or complete a payment. The leader reserves part of its
-// command queue for them, so that a flood of new holds cannot keep buyers from paying.
+// HasPriority reports whether commands of this kind free seats, complete a payment or admit a guest. The leader reserves
+// part of its command queue for them, so that a flood of new holds cannot keep buyers from paying.
 func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 
 // CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that

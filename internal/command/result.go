@@ -52,6 +52,8 @@ type Result struct {
 	// They are left out if the event has no payment rules, price types or price steps.
 	Tickets  []holdfast.Ticket
 	OrderFee holdfast.Amounts
+	// Scan is the record that a Scan or UndoScan command made or found.
+	Scan *holdfast.Scan
 }
 
 // Limits of the texts in a Result.
@@ -91,6 +93,7 @@ const (
 	hasField
 	hasReason
 	hasBill
+	hasScan
 	hasAll = 1<<iota - 1
 )
 
@@ -109,7 +112,7 @@ func (r *Result) fields() (bits uint32) {
 		{hasVersion, r.Version != 0}, {hasQueueNumber, r.QueueNumber != 0}, {hasPosition, r.Position != 0}, {hasCalledUpTo, r.CalledUpTo != 0},
 		{hasSessionDeadline, r.SessionDeadline != 0}, {hasOrderState, r.OrderState != 0}, {hasEffect, r.Effect != 0},
 		{hasEntries, len(r.Entries) > 0}, {hasField, r.Field != ""}, {hasReason, r.Reason != ""},
-		{hasBill, len(r.Tickets) > 0},
+		{hasBill, len(r.Tickets) > 0}, {hasScan, r.Scan != nil},
 	} {
 		if f.set {
 			bits |= f.bit
@@ -205,6 +208,9 @@ func (r *Result) appendQueueAndOrder(b []byte, fields uint32) []byte {
 			b = binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(b, uint32(t.Seat)), t.Version)
 			b = appendAmounts(binary.LittleEndian.AppendUint16(b, t.TaxBps), t.Amounts)
 		}
+	}
+	if fields&hasScan != 0 {
+		b = appendScan(b, r.Scan)
 	}
 	return b
 }
@@ -343,6 +349,9 @@ func (r *reader) queueAndOrder(result *Result, fields uint32) {
 				Status: holdfast.TicketStatus(r.u8()), Extra: r.bool(), Refunded: r.bool(), SeatReturned: r.bool(),
 				Seat: holdfast.SeatIndex(r.u32()), Version: r.u32(), TaxBps: r.u16(), Amounts: r.amounts()})
 		}
+	}
+	if fields&hasScan != 0 {
+		result.Scan = r.scan()
 	}
 }
 

@@ -390,7 +390,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 		w.same("ticket", []any{t.Name, t.Seat.PriceMinor, t.Seat.Status, t.Valid, hasCode},
 			[]any{fmt.Sprint(order.Code, "-", i+1), l.total, l.status, l.status == "valid", l.status == "valid"})
 		if hasCode {
-			w.same("the id in a ticket's code", parsed.Ticket.ID, fmt.Sprint(o.id, "-", i+1))
+			w.same("the name in a ticket's code", parsed.Ticket.String(), t.Name)
 		}
 	}
 

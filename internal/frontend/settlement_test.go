@@ -107,7 +107,9 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	)
 	must(t, err)
 	order := h.ID.Order()
-	ticket := ticketcode.Ticket{Event: g.event.ID, ID: holdfast.TicketID{Order: order, Number: 2}, Seat: 1}
+	sold, err := g.client.GetOrder(t.Context(), g.event, order)
+	must(t, err)
+	ticket := ticketcode.Ticket{TicketRef: sold.TicketRef(sold.Tickets[1])}
 	code, link, b := settles.ticketSigner.Code(ticket), testSecrets.OrderPath(g.event.ID, order, 0), newBrowser(t)
 	b.do("GET", edge.base+link, nil).want(200).wantText(code)
 

@@ -159,9 +159,8 @@ func storedBrowser(b byte) string {
 func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
-	code := s.ticketSigner.Code(
-		ticketcode.Ticket{Event: 1, ID: holdfast.TicketID{Order: storedOrder(0), Number: 1}, Seat: 20},
-	)
+	order, _ := s.cfg.Client.GetOrder(context.Background(), holdfast.EventRef{ID: 1}, storedOrder(0))
+	code := s.ticketSigner.Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
 	browser := storedBrowser(7)
 	return []storedRequest{

@@ -175,7 +175,7 @@ func (s *Server) ticketCodes(
 	codes = make([]string, len(o.Tickets))
 	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
 		for i, t := range o.Tickets {
-			codes[i] = ticket.Code(s.ticketSigner, event.ID, o.ID, t)
+			codes[i] = ticket.Code(s.ticketSigner, o, t)
 		}
 		return codes, s.cfg.Wallets.Offered(event.Spec.Organization, s.now()), nil
 	}

@@ -50,6 +50,14 @@ var (
 	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", trusted|office, 0)
 )
 
+// Check-in. These reads have no personal data.
+var (
+	DoorList = define[None, []holdfast.DoorTicket]("door_list", trusted|role.Owner|role.BoxOffice|role.CheckIn,
+		FromView|Paged)
+	Scans      = define[ScansRequest, []holdfast.Scan]("scans", trusted|role.AnyUser, FromView|Paged)
+	Attendance = define[None, holdfast.Attendance]("attendance", trusted|role.AnyUser, FromView)
+)
+
 // Buyers' personal data, encrypted.
 var (
 	Person            = define[HoldRequest, []byte]("person", trusted, Short)

@@ -87,6 +87,9 @@ type OrderPage struct {
 	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
 }
 
+// ScansRequest asks for all scans, or only for the entries too many.
+type ScansRequest struct{ OnlyConflicts bool }
+
 // CodeRequest names an access code.
 type CodeRequest struct{ Code holdfast.AccessCode }
 

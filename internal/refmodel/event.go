@@ -30,6 +30,7 @@ type modelEvent struct {
 	payments      []*modelPayment
 	effects       []*modelEffect
 	persons       map[holdfast.HoldID][]byte
+	scans         []*modelScan // in the order of arrival
 
 	queue    *modelQueue // nil until the queue is opened
 	waitlist []*modelWaiter

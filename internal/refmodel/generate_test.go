@@ -91,6 +91,8 @@ var generators = []generator{
 	{command.KindFor[command.ReturnOrder](), "orders", 1, (*driver).returnOrder},
 	{command.KindFor[command.MarkInvoicePaid](), "orders", 1, (*driver).markInvoicePaid},
 	{command.KindFor[command.CancelInvoice](), "orders", 1, (*driver).cancelInvoice},
+	{command.KindFor[command.Scan](), "orders", 5, (*driver).scan},
+	{command.KindFor[command.UndoScan](), "orders", 1, (*driver).undoScan},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
 	{command.KindFor[command.OpenQueue](), "queue", 1, (*driver).openQueue},

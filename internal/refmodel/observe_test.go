@@ -153,6 +153,11 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 			must(t, "quote", quote, wantQuote)
 		}
 	}
+	scans := slices.Collect(stateView.Scans(e.id, false))
+	must(t, "scans", len(scans), len(e.scans))
+	for i, s := range e.scans {
+		must(t, "scan", &scans[len(scans)-1-i], e.scanView(s.ID))
+	}
 	orders := slices.Collect(stateView.Orders(e.id))
 	must(t, "orders", len(orders), len(e.orders))
 	for i, got := range orders {

@@ -62,6 +62,9 @@ var possibleOutcomes = map[string]string{
 	"put_person":   ofHold,
 	"erase_person": ofEvent,
 
+	"scan":      ofEvent + "scan_id_reused scans_full",
+	"undo_scan": ofEvent + "scan_unknown",
+
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",
 	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",

@@ -21,6 +21,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	reached, runs, filtered := reachedPairs{}, soak.Pick(100, 5000), false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
+	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
 	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
 	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
 		if seed == runs && !filtered {

@@ -45,6 +45,14 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		if r.Outcome == holdfast.SeatTaken && e != nil && e.areSeats(c.To) {
 			r.Unavailable = e.takenDestinations(c)
 		}
+	case *command.Scan:
+		if r.Outcome == holdfast.OK {
+			r.Scan = e.scanView(c.Scan)
+		}
+	case *command.UndoScan:
+		if r.Outcome == holdfast.OK {
+			r.Scan = e.scanView(c.Scan)
+		}
 	case *command.CancelPayment:
 		m.fillHoldUnlessUnknown(e, c.Hold, r)
 	case *command.AttachPayment:

@@ -38,6 +38,9 @@ var ruleOf = byKind(
 	forEvent((*model).putPerson),
 	forEvent((*model).erasePerson),
 
+	forLiveEvent((*model).scan),
+	forLiveEvent((*model).undoScan),
+
 	forShard((*model).putEvent),
 	forLiveEvent((*model).publishEvent),
 	forLiveEvent((*model).postponeEvent),

@@ -26,6 +26,7 @@ func modelFor(cfg fsm.Config) *model {
 			128,
 		),
 		codes: cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
+		scans: cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
 		joinBatches: cmp.Or(
 			cfg.TablesMax,
 			holdfast.JoinBatchesMax,

@@ -198,9 +198,9 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 		)
 	} else {
 		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
-		// made of the event, the phase and the number of the offer.
+		// made of the restore epoch, the event, the phase and the number of the offer.
 		e.queue.offers++
-		h.id = holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF}
+		h.id = holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(m.epoch)}
 		binary.BigEndian.PutUint64(h.id[8:], uint64(e.phase)<<40|e.queue.offers)
 		h.id = holdfast.HoldID(holdfast.CommandID(h.id).ForEvent(e.id))
 	}

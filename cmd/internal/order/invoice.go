@@ -254,7 +254,7 @@ the order in the dashboard. Everyone who has the link has the tickets.`,
 			}
 			out := ticketsOutput{Order: id.String(), Page: link.page(secrets, event.ID, id, order.TicketVersion)}
 			for _, t := range ordersummary.New(order, event.Spec, event.Layout).Tickets {
-				if code := ticket.Code(signer, event.ID, id, t.Ticket); code != "" {
+				if code := ticket.Code(signer, &order, t.Ticket); code != "" {
 					out.Tickets = append(out.Tickets, ticketOutput{Name: t.Name, Seat: t.Label, Code: code})
 				}
 			}

@@ -112,6 +112,9 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.SeatNotInOrder,
 	holdfast.EffectNotFound,
 	holdfast.RestoreEpochStale,
+	holdfast.ScanNotFound,
+	holdfast.ScanIDReused,
+	holdfast.ScansFull,
 	holdfast.SeatTaken,
 }
 

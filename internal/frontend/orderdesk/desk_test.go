@@ -105,7 +105,7 @@ func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any
 func TestFind(t *testing.T) {
 	d, orders, other := newDesk(t)
 	o := must(d.Order(t.Context(), orders[0]))
-	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{ID: o.TicketID(o.Tickets[0])})
+	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{TicketRef: o.TicketRef(o.Tickets[0])})
 	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
 		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
 		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),

@@ -38,8 +38,12 @@ const queryBytesMax = 512
 func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(report.Order, error) bool) {
-		if id, ok := namedOrder(text); ok {
-			if o, err := d.Order(ctx, id); !errors.Is(err, holdfast.NotFound) {
+		if id, named, err := d.namedOrder(ctx, text); named {
+			var o report.Order
+			if err == nil {
+				o, err = d.Order(ctx, id)
+			}
+			if !errors.Is(err, holdfast.NotFound) {
 				yield(o, err)
 			}
 			return
@@ -93,13 +97,20 @@ var (
 )
 
 // namedOrder returns the order that text identifies directly, by a full id or a ticket code.
-func namedOrder(text string) (id holdfast.OrderID, ok bool) {
+func (d Desk) namedOrder(ctx context.Context, text string) (id holdfast.OrderID, named bool, err error) {
 	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
 		_, err := hex.Decode(id[:], []byte(match[1]))
-		return id, err == nil
+		return id, true, err
 	}
-	code, ok := ticketcode.Parse(text)
-	return code.Ticket.ID.Order, ok
+	code, named := ticketcode.Parse(text)
+	if !named {
+		return id, false, nil
+	}
+	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code.Ticket.Order)
+	if err == nil && (code.Ticket.Event != d.Event.ID || code.Ticket.Check != o.ID.Check()) {
+		err = holdfast.OrderUnknown
+	}
+	return o.ID, true, err
 }
 
 // TrimTicketNumber turns the name or id of a ticket, such as K7M3QXA-2, into that of its order. Other text is unchanged.

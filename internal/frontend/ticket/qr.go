@@ -15,11 +15,11 @@ import (
 // quietZone is the empty border around a QR code, in modules (the code's small squares). ISO/IEC 18004 requires 4.
 const quietZone = 4
 
-// svgCodeMax limits the length of the encoded text. Ticket codes have 160 characters.
+// svgCodeMax limits the length of the encoded text. Ticket codes have 122 characters.
 const svgCodeMax = 512
 
 // WriteSVG writes code as a QR code in SVG. It is always black on white, as scanners require, and stays readable if up
-// to a quarter is damaged. label is the text for screen readers.
+// to 15% is damaged. label is the text for screen readers.
 func WriteSVG(w io.Writer, code, label string) error {
 	if len(code) == 0 || len(code) > svgCodeMax {
 		return &holdfast.Error{
@@ -71,19 +71,19 @@ func WriteSVG(w io.Writer, code, label string) error {
 // plans has a *coding.Plan for each coding.Version that has been used. Making one takes longer than using it.
 var plans sync.Map
 
-// encode returns the smallest QR code of level Q for a text of at most svgCodeMax bytes.
+// encode returns the smallest QR code of level M for a text of at most svgCodeMax bytes.
 func encode(text string) (*coding.Code, error) {
 	var data coding.Encoding = coding.String(text)
 	if coding.Alpha(text).Check() == nil {
 		data = coding.Alpha(text)
 	}
 	version := coding.Version(coding.MinVersion)
-	for data.Bits(version) > 8*version.DataBytes(coding.Q) {
+	for data.Bits(version) > 8*version.DataBytes(coding.M) {
 		version++
 	}
 	plan, ok := plans.Load(version)
 	if !ok {
-		made, err := coding.NewPlan(version, coding.Q, 0)
+		made, err := coding.NewPlan(version, coding.M, 0)
 		if err != nil {
 			return nil, err
 		}

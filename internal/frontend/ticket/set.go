@@ -76,8 +76,9 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 // Codes returns the code of each ticket of an order, or "" for a ticket that is not valid.
 func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 	codes := make([]string, len(order.Tickets))
+	sold := &holdfast.Order{ID: order.Order, Code: order.Code, Event: holdfast.EventRef{ID: order.Event}}
 	for i, t := range order.Tickets {
-		codes[i] = Code(s, order.Event, order.Order, t.Ticket)
+		codes[i] = Code(s, sold, t.Ticket)
 	}
 	return codes
 }

@@ -7,10 +7,9 @@ import (
 )
 
 // Code returns the signed code that is printed on a ticket of an order, or "" if the ticket is not valid.
-func Code(s *ticketcode.Signer, event holdfast.EventID, order holdfast.OrderID, t holdfast.Ticket) string {
+func Code(s *ticketcode.Signer, o *holdfast.Order, t holdfast.Ticket) string {
 	if !t.Valid() {
 		return ""
 	}
-	return s.Code(ticketcode.Ticket{Event: event, ID: holdfast.TicketID{Order: order, Number: t.Number}, Seat: t.Seat,
-		Version: t.Version, Extra: t.Extra})
+	return s.Code(ticketcode.Ticket{TicketRef: o.TicketRef(t), Extra: t.Extra})
 }

@@ -28,16 +28,11 @@ func signer(t testing.TB, b byte) *ticketcode.Signer {
 }
 
 func TestOnlyValidTicketsHaveACode(t *testing.T) {
-	s, order := signer(t, 1), holdfast.OrderID{9}
-	want := ticketcode.Ticket{
-		Event:   7,
-		ID:      holdfast.TicketID{Order: order, Number: 2},
-		Seat:    3,
-		Version: 4,
-		Extra:   true,
-	}
+	s, order := signer(t, 1), &holdfast.Order{ID: holdfast.OrderID{9}, Code: 3, Event: holdfast.EventRef{ID: 7}}
+	want := ticketcode.Ticket{Extra: true,
+		TicketRef: holdfast.TicketRef{Event: 7, Order: 3, Check: order.ID.Check(), Number: 2, Version: 4}}
 	for status := range holdfast.TicketEventCancelled + 1 {
-		code := ticket.Code(s, 7, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, Extra: true, Status: status})
+		code := ticket.Code(s, order, holdfast.Ticket{Number: 2, Seat: 3, Version: 4, Extra: true, Status: status})
 		if (code != "") != (status == holdfast.TicketValid) {
 			t.Errorf("a ticket that is %s has the code %q", status, code)
 		}
@@ -49,7 +44,7 @@ func TestOnlyValidTicketsHaveACode(t *testing.T) {
 
 // The test rebuilds the QR code's black and white squares from the SVG path, and compares them with the expected code.
 func TestQRCodeContainsCode(t *testing.T) {
-	code := signer(t, 1).Code(ticketcode.Ticket{Event: 7, Seat: 4711})
+	code := signer(t, 1).Code(ticketcode.Ticket{TicketRef: holdfast.TicketRef{Event: 7, Version: 127}})
 	var out bytes.Buffer
 	if err := ticket.WriteSVG(&out, code, `Row "A" <1> & more`); err != nil {
 		t.Fatal(err)
@@ -61,9 +56,9 @@ func TestQRCodeContainsCode(t *testing.T) {
 			t.Fatalf("the SVG is not valid XML: %v\n%s", err, out.String())
 		}
 	}
-	want, err := qr.Encode(code, qr.Q)
-	if err != nil {
-		t.Fatal(err)
+	want, err := qr.Encode(code, qr.M)
+	if err != nil || want.Size != 37 {
+		t.Fatalf("want a QR code of version 5: %v", err)
 	}
 	side := want.Size + 8
 	if !strings.Contains(out.String(), fmt.Sprintf(`viewBox="0 0 %d %d"`, side, side)) {

@@ -1,0 +1,487 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// This file checks tickets in and out. The shard stores only the scans. Whether a ticket is inside, and which entries
+// conflict, follows from its scans in the order of their times. So it does not matter in which order offline doors
+// report, and an undo needs no repair.
+
+// scanRecord is one scan. Records are never deleted, so that an id counts once however late it is repeated.
+type scanRecord struct {
+	ID        holdfast.ScanID
+	AtMs      int64
+	Ticket    holdfast.TicketRef
+	Previous  uint32 // slot of the ticket's scan that arrived before this one; derived
+	Verdict   holdfast.Verdict
+	Known     bool // the event had the ticket, so the scan is in that ticket's list
+	Out       bool
+	Offline   bool
+	Undone    bool
+	DoorBytes uint8
+	Door      [holdfast.DoorBytesMax]byte
+}
+
+func (x *scanRecord) door() string { return string(x.Door[:x.DoorBytes]) }
+
+// counts reports whether the scan takes its ticket in or out.
+func (x *scanRecord) counts() bool { return x.Verdict.Passes() && !x.Undone }
+
+// scansOf returns the scans of a ticket, the last to arrive first.
+func (e *event) scansOf(t *ticketRecord) iter.Seq2[uint32, *scanRecord] {
+	return func(yield func(uint32, *scanRecord) bool) {
+		for slot := t.LastScan; slot != 0 && yield(slot, e.scans.At(slot)); {
+			slot = e.scans.At(slot).Previous
+		}
+	}
+}
+
+// compareScans orders two slots by the times of their scans, and then by arrival.
+func (e *event) compareScans(a, b uint32) int {
+	return cmp.Or(cmp.Compare(e.scans.At(a).AtMs, e.scans.At(b).AtMs), cmp.Compare(a, b))
+}
+
+// scansAround returns the ticket's scans that count and are nearest in time before and after the scan in a slot. With
+// slot 0, before is the latest that counts. Either may be nil.
+func (e *event) scansAround(t *ticketRecord, slot uint32) (before, after *scanRecord) {
+	var earlier, later uint32
+	for other, x := range e.scansOf(t) {
+		switch {
+		case other == slot || !x.counts():
+		case slot == 0 || e.compareScans(other, slot) < 0:
+			if earlier == 0 || e.compareScans(other, earlier) > 0 {
+				earlier, before = other, x
+			}
+		case later == 0 || e.compareScans(other, later) < 0:
+			later, after = other, x
+		}
+	}
+	return before, after
+}
+
+// isInside reports whether a ticket has entered and not left.
+func (e *event) isInside(t *ticketRecord) bool {
+	last, _ := e.scansAround(t, 0)
+	return last != nil && !last.Out
+}
+
+// addScansToView sets the fields of a ticket's view that its scans decide.
+func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket) {
+	if last, _ := e.scansAround(t, 0); last != nil {
+		v.Inside, v.Door, v.ScannedAt = !last.Out, last.door(), holdfast.WallTime(last.AtMs)
+	}
+}
+
+// doorTicket returns what a door knows about a ticket of an order.
+func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.DoorTicket {
+	h, v := s.holds.At(o.Hold), s.ticketView(o, details, index, t)
+	return v.AtDoor(holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: s.events[h.Event].id,
+		Check: h.ID.Order().Check(), Version: v.Version})
+}
+
+// findScannedTicket returns the slots of the order and of the ticket with this order code and number, or zeros.
+func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order, ticket uint32) {
+	if order = m.findOrderByCode(e.index, ref.Order); order == 0 || ref.Number == 0 {
+		return 0, 0
+	}
+	ticket = m.state.orders.At(order).Tickets
+	for range ref.Number - 1 {
+		if ticket = m.state.tickets.At(ticket).Next; ticket == 0 {
+			return 0, 0
+		}
+	}
+	return order, ticket
+}
+
+func (m *Machine) findScan(e *event, id holdfast.ScanID) uint32 {
+	return e.scanByID.Find(
+		container.HashID(m.hashSeed, id),
+		func(slot uint32) bool { return e.scans.At(slot).ID == id },
+	)
+}
+
+// scan decides and records a scan.
+func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
+	e := m.liveEvent(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	if slot := m.findScan(e, c.Scan); slot != 0 {
+		return e.repeatScan(slot, c)
+	}
+	x := scanRecord{ID: c.Scan, AtMs: m.state.wallMs, Ticket: c.Ticket, Out: c.Out}
+	x.DoorBytes = uint8(copy(x.Door[:], c.Door))
+	if c.OfflineMs != 0 {
+		x.AtMs = min(c.OfflineMs, x.AtMs)
+	}
+	var ticket uint32
+	if x.Verdict, ticket = m.verdictOf(e, c, x.AtMs); c.OfflineMs != 0 {
+		x.markOffline()
+	}
+	ofTicket := 0
+	if x.Known = ticket != 0; x.Known {
+		for range e.scansOf(m.state.tickets.At(ticket)) {
+			ofTicket++
+		}
+	}
+	share := 1
+	if !x.counts() {
+		share = 2
+	}
+	if ofTicket >= holdfast.ScansPerTicketMax/share ||
+		e.scans.Len() >= m.scansMax()/share && (ofTicket > 0 || !x.counts()) {
+		return holdfast.ScansFull
+	}
+
+	m.linkScan(e, e.scans.Add(x), ticket)
+	return holdfast.OK
+}
+
+func (m *Machine) scansMax() int { return cmp.Or(4*m.tablesMax, holdfast.ScansPerEventMax) }
+
+// verdictOf returns the verdict for a scan at a time, and the slot of its ticket or 0.
+func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Verdict, uint32) {
+	if c.Ticket.Event != 0 && c.Ticket.Event != e.id {
+		return holdfast.ScanWrongEvent, 0
+	}
+	order, slot := m.findScannedTicket(e, c.Ticket)
+	if slot == 0 {
+		return holdfast.ScanUnknown, 0
+	}
+	o := m.state.orders.At(order)
+	details := m.state.detailsOf(o)
+	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
+	switch v := t.Verdict(c.Ticket, c.Out, c.Vouchers); {
+	case v == holdfast.ScanUnknown:
+		return v, 0
+	case (v == holdfast.ScanWelcome || v == holdfast.ScanAlreadyIn) && e.spec.IsOver(atMs):
+		return holdfast.ScanEventOver, slot
+	default:
+		return v, slot
+	}
+}
+
+// markOffline records that the door has let the guest pass. If the ticket is valid, the scan then counts.
+func (x *scanRecord) markOffline() {
+	switch x.Offline = true; x.Verdict {
+	case holdfast.ScanAlreadyIn:
+		x.Verdict = holdfast.ScanWelcome
+	case holdfast.ScanNotIn:
+		x.Verdict = holdfast.ScanGoodbye
+	}
+}
+
+// repeatScan handles a scan whose id is known. If the shard had refused it, but the answer was lost and the door has
+// let the guest pass, it becomes an offline scan.
+func (e *event) repeatScan(slot uint32, c *command.Scan) holdfast.Outcome {
+	switch x := e.scans.At(slot); {
+	case x.Ticket != c.Ticket || x.Out != c.Out:
+		return holdfast.ScanIDReused
+	case c.OfflineMs != 0 && !x.Verdict.Passes():
+		e.scans.Edit(slot).markOffline()
+	}
+	return holdfast.OK
+}
+
+// linkScan adds a scan to the index and, unless ticket is 0, to the list of its ticket.
+func (m *Machine) linkScan(e *event, slot, ticket uint32) {
+	e.scanByID.Add(container.HashID(m.hashSeed, e.scans.At(slot).ID), slot)
+	if ticket != 0 {
+		t := m.state.tickets.Edit(ticket)
+		if t.LastScan >= slot { // the list is being rebuilt, and this is its first scan
+			t.LastScan = 0
+		}
+		e.scans.Edit(slot).Previous, t.LastScan = t.LastScan, slot
+	}
+}
+
+// rebuildScanIndexes needs the index of order codes.
+func (m *Machine) rebuildScanIndexes(e *event) {
+	e.scanByID = container.Index{}
+	for slot, x := range e.scans.All() {
+		var ticket uint32
+		if x.Known {
+			_, ticket = m.findScannedTicket(e, x.Ticket)
+		}
+		m.linkScan(e, slot, ticket)
+	}
+}
+
+// undoScan makes a scan count no longer. Repeating it changes nothing.
+func (m *Machine) undoScan(c *command.UndoScan) holdfast.Outcome {
+	e := m.liveEvent(c.Event)
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	slot := m.findScan(e, c.Scan)
+	if slot == 0 {
+		return holdfast.ScanNotFound
+	}
+
+	e.scans.Edit(slot).Undone = true
+	return holdfast.OK
+}
+
+func (m *Machine) fillScanResult(c *command.Scan, outcome holdfast.Outcome) {
+	m.addScanToResult(c.Event, c.Scan, outcome)
+}
+
+func (m *Machine) fillUndoScanResult(c *command.UndoScan, outcome holdfast.Outcome) {
+	m.addScanToResult(c.Event, c.Scan, outcome)
+}
+
+func (m *Machine) addScanToResult(event holdfast.EventID, id holdfast.ScanID, outcome holdfast.Outcome) {
+	e := m.event(event)
+	if e == nil || outcome != holdfast.OK {
+		return
+	}
+	if slot := m.findScan(e, id); slot != 0 {
+		var t *ticketRecord
+		if _, ticket := m.findScannedTicket(e, e.scans.At(slot).Ticket); ticket != 0 && e.scans.At(slot).Known {
+			t = m.state.tickets.At(ticket)
+		}
+		v, _ := e.scanView(slot, t)
+		m.output.result.Scan = &v
+	}
+}
+
+// scanView describes a scan of the ticket t, which is nil if it is unknown. surplus is true for an entry too many: of
+// two entries that conflict, that is the later one.
+func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus bool) {
+	x := e.scans.At(slot)
+	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
+		Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
+	surplus = x.Offline && !x.Out && !x.Undone && !x.Verdict.Passes()
+	if v.Conflict = surplus; t == nil {
+		return v, surplus
+	}
+	v.Known, v.Seat, v.Type = true, t.Seat, t.Type
+	if x.Verdict != holdfast.ScanAlreadyIn && !v.Admitted() {
+		return v, surplus
+	}
+	other, after := e.scansAround(t, slot)
+	if surplus = v.Admitted() && other != nil && !other.Out; v.Admitted() && !surplus {
+		other = after
+	}
+	if other != nil && !other.Out {
+		v.Conflict, v.OtherDoor, v.OtherAt = v.Admitted(), other.door(), holdfast.WallTime(other.AtMs)
+	}
+	return v, surplus
+}
+
+// ordersOf returns the orders of an event in the order of sale.
+func (s *state) ordersOf(e *event) iter.Seq[*orderRecord] {
+	return func(yield func(*orderRecord) bool) {
+		for _, o := range s.orders.All() {
+			if s.holds.At(o.Hold).Event == e.index && !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// ticketsByScan returns the ticket of each scan by slot, or nil for a scan of an unknown ticket.
+func (s *state) ticketsByScan(e *event) []*ticketRecord {
+	tickets := make([]*ticketRecord, e.scans.Slots()+1)
+	for o := range s.ordersOf(e) {
+		for _, t := range s.ticketsOf(o) {
+			for slot := range e.scansOf(t) {
+				tickets[slot] = t
+			}
+		}
+	}
+	return tickets
+}
+
+// DoorList returns all tickets of an event, which must exist, in the order of sale.
+func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket] {
+	return func(yield func(holdfast.DoorTicket) bool) {
+		s := &sv.state
+		for o := range s.ordersOf(sv.event(id)) {
+			details := s.detailsOf(o)
+			for index, t := range s.ticketsOf(o) {
+				if !yield(s.doorTicket(o, &details, index, t)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// Scans returns the scans of an event, which must exist, the last to arrive first. With onlyConflicts, it returns only
+// the entries too many.
+func (sv *StateView) Scans(id holdfast.EventID, onlyConflicts bool) iter.Seq[holdfast.Scan] {
+	return func(yield func(holdfast.Scan) bool) {
+		e := sv.event(id)
+		tickets := sv.state.ticketsByScan(e)
+		for slot := uint32(e.scans.Slots()); slot > 0; slot-- {
+			if v, surplus := e.scanView(slot, tickets[slot]); (surplus || !onlyConflicts) && !yield(v) {
+				return
+			}
+		}
+	}
+}
+
+// Attendance counts the guests of an event, which must exist.
+func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
+	s, e := &sv.state, sv.event(id)
+	for o := range s.ordersOf(e) {
+		details := s.detailsOf(o)
+		for index, t := range s.ticketsOf(o) {
+			if t.Extra {
+				continue
+			}
+			if s.ticketStatus(o, &details, index) == holdfast.TicketValid {
+				a.Tickets++
+			}
+			if last, _ := e.scansAround(t, 0); last != nil {
+				if a.Arrived++; !last.Out {
+					a.Inside++
+				}
+			}
+		}
+	}
+	doors, tickets := map[string]holdfast.DoorCount{}, s.ticketsByScan(e)
+	for slot, x := range e.scans.All() {
+		if x.Undone {
+			continue
+		}
+		v, surplus := e.scanView(slot, tickets[slot])
+		if surplus {
+			a.Conflicts++
+		}
+		if _, known := doors[v.Door]; !known && len(doors) >= holdfast.DoorsMax-1 {
+			v.Door = ""
+		}
+		d := doors[v.Door]
+		switch d.Name = v.Door; {
+		case !v.Verdict.Passes() && !v.Offline:
+			d.Refused++
+		case v.Out:
+			d.Out++
+		default:
+			d.In++
+		}
+		if v.At.After(d.LastAt) {
+			d.LastAt = v.At
+		}
+		doors[v.Door] = d
+	}
+	for _, name := range slices.Sorted(maps.Keys(doors)) {
+		a.Doors = append(a.Doors, doors[name])
+	}
+	return a
+}
+
+// writeScans writes one part for each event that has scans.
+func (s *state) writeScans(f *frame.Writer) {
+	for index, e := range s.events {
+		if e.scans.Len() == 0 {
+			continue
+		}
+		f.Begin(partScans)
+		f.U16(uint16(index))
+		f.U32(uint32(e.scans.Len()))
+		for _, x := range e.scans.All() {
+			x.write(f)
+		}
+	}
+}
+
+// readScans reads one part that writeScans has written, for an event of at least the index from. It returns the next
+// index.
+func (s *state) readScans(f *frame.Reader, from int) int {
+	index, count := int(f.U16()), f.Count("scans", 1<<28)
+	if index < from || index >= len(s.events) || count == 0 {
+		f.Fail("the scans of event %d are missing or out of order", index)
+	}
+	for ; count > 0 && !f.Failed(); count-- {
+		var x scanRecord
+		x.read(f)
+		s.events[index].scans.Add(x)
+	}
+	return index + 1
+}
+
+func (x *scanRecord) write(f *frame.Writer) {
+	f.Record()
+	f.Bytes(x.ID[:])
+	f.U64(uint64(x.AtMs))
+	for _, n := range [...]uint32{uint32(x.Ticket.Order), uint32(x.Ticket.Event), x.Ticket.Version} {
+		f.U32(n)
+	}
+	f.U16(x.Ticket.Check)
+	f.U8(uint8(x.Ticket.Number))
+	f.U8(uint8(x.Verdict))
+	for _, flag := range [...]bool{x.Known, x.Out, x.Offline, x.Undone} {
+		f.Bool(flag)
+	}
+	f.U8(x.DoorBytes)
+	f.Bytes(x.Door[:x.DoorBytes])
+}
+
+func (x *scanRecord) read(f *frame.Reader) {
+	t := &x.Ticket
+	x.ID, x.AtMs = f.ID(), int64(f.U64())
+	t.Order, t.Event, t.Version = holdfast.OrderCode(f.U32()), holdfast.EventID(f.U32()), f.U32()
+	t.Check, t.Number, x.Verdict = f.U16(), holdfast.TicketNumber(f.U8()), holdfast.Verdict(f.U8())
+	x.Known, x.Out, x.Offline, x.Undone = f.Bool(), f.Bool(), f.Bool(), f.Bool()
+	if x.DoorBytes = f.U8(); x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 ||
+		x.Verdict >= holdfast.ScanInvalid {
+		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
+		x.DoorBytes = 0
+	}
+	f.Bytes(x.Door[:x.DoorBytes])
+}
+
+// checkScans checks that each scan is found by its id and by its ticket, and that the shard has admitted no ticket that
+// was inside (I17).
+func (c *checker) checkScans() {
+	s := &c.state
+	for _, e := range s.events {
+		if e.scans.Len() == 0 {
+			continue
+		}
+		tickets := s.ticketsByScan(e)
+		for slot, x := range e.scans.All() {
+			var want *ticketRecord
+			if _, ticket := c.findScannedTicket(e, x.Ticket); ticket != 0 && x.Known {
+				want = s.tickets.At(ticket)
+			}
+			if c.findScan(e, x.ID) != slot || tickets[slot] != want || x.Known != (want != nil) {
+				c.require(false, RuleIndex, "%s is not found by its id, or by its ticket %s", x.ID, x.Ticket)
+			}
+			if x.AtMs > s.wallMs || x.Verdict.Passes() && (!x.Known || x.Out != (x.Verdict == holdfast.ScanGoodbye)) {
+				c.require(false, RuleEntersOnce, "%s is impossible: %+v", x.ID, *x)
+			}
+			if x.Verdict == holdfast.ScanWelcome && !x.Offline && !e.wasOutBefore(x) {
+				c.require(false, RuleEntersOnce, "%s admitted %s, which was inside", x.ID, x.Ticket)
+			}
+		}
+	}
+}
+
+// wasOutBefore reports whether the scans that arrived before x let its ticket enter. An exit that is undone may have
+// counted then.
+func (e *event) wasOutBefore(x *scanRecord) bool {
+	var entry, exit uint32
+	for slot, earlier := range e.scansOf(&ticketRecord{LastScan: x.Previous}) {
+		switch {
+		case earlier.Verdict == holdfast.ScanGoodbye && (exit == 0 || e.compareScans(slot, exit) > 0):
+			exit = slot
+		// An offline entry may have been a refusal when x was decided: see repeatScan.
+		case earlier.counts() && !earlier.Out && !earlier.Offline && entry == 0:
+			entry = slot
+		}
+	}
+	return entry == 0 || exit != 0 && e.compareScans(exit, entry) > 0
+}

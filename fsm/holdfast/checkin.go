@@ -1,0 +1,221 @@
+package holdfast
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// This file has the types of check-in. docs/reference/rules.md has the rules.
+
+const (
+	// DoorBytesMax is the maximum length of a door's name.
+	DoorBytesMax = 32
+	// ScansPerTicketMax and ScansPerEventMax limit the scans that a shard records. Refused scans may fill only half of
+	// each, and the event's limit does not apply to the first scan of a valid ticket.
+	ScansPerTicketMax = 200
+	ScansPerEventMax  = 1 << 21
+	// DoorsMax is the maximum length of Attendance.Doors.
+	DoorsMax = 256
+)
+
+// ScanID identifies a scan in its event. The scanner chooses it at random. A scan that is sent again with the same id
+// counts once, for as long as the event exists. String prints it as scan_ and 32 hex digits.
+type ScanID [16]byte
+
+func (id ScanID) String() string { return "scan_" + hex.EncodeToString(id[:]) }
+
+// ParseScanID is the inverse of ScanID.String.
+func ParseScanID(s string) (ScanID, error) { return parseHexID[ScanID]("scan_", "scan", s) }
+
+// MarshalText returns the id as String does.
+func (id ScanID) MarshalText() ([]byte, error) { return []byte(id.String()), nil }
+
+// UnmarshalText reads what ParseScanID accepts.
+func (id *ScanID) UnmarshalText(text []byte) error { return unmarshalID(id, text, ParseScanID) }
+
+// TicketRef names a ticket at the door. One from a ticket's code has all fields. If staff choose the ticket by hand,
+// only Order and Number are set, and it stands for the current version.
+type TicketRef struct {
+	Order  OrderCode    `cbor:"1,keyasint,omitzero"`
+	Number TicketNumber `cbor:"2,keyasint,omitzero"`
+
+	Event   EventID `cbor:"3,keyasint,omitzero"`
+	Check   uint16  `cbor:"4,keyasint,omitzero"` // OrderID.Check of the order
+	Version uint32  `cbor:"5,keyasint,omitzero"`
+}
+
+// ByHand reports whether the ticket was chosen without its code.
+func (r TicketRef) ByHand() bool { return r.Check == 0 }
+
+// String returns the name that is printed on the ticket, such as K7M3QXA-2.
+func (r TicketRef) String() string { return r.Order.String() + "-" + strconv.Itoa(int(r.Number)) }
+
+// ParseTicketName reads a name such as K7M3QXA-2. The result has only Order and Number.
+func ParseTicketName(s string) (TicketRef, error) {
+	dash := strings.LastIndexByte(s, '-')
+	order, err := ParseOrderCode(s[:max(dash, 0)])
+	number, numberErr := strconv.ParseUint(strings.TrimSpace(s[dash+1:]), 10, 8)
+	if err != nil || numberErr != nil || number < 1 || number > UnitsPerHoldMax {
+		return TicketRef{}, fmt.Errorf("%.40q is not the name of a ticket, such as K7M3QXA-2", s)
+	}
+	return TicketRef{Order: order, Number: TicketNumber(number)}, nil
+}
+
+// Check returns 16 bits of a hash of the id, and never 0. An order code is unique only among the orders that a shard
+// has. If a restore loses an order, a later one may get its code; Check then tells their tickets apart.
+func (id OrderID) Check() uint16 {
+	sum := sha256.Sum256(id[:])
+	return max(binary.BigEndian.Uint16(sum[:]), 1)
+}
+
+// TicketRef returns what the current code of one of the order's tickets says.
+func (o *Order) TicketRef(t Ticket) TicketRef {
+	return TicketRef{Order: o.Code, Number: t.Number, Event: o.Event.ID, Check: o.ID.Check(), Version: t.Version}
+}
+
+// Verdict is the answer to a scan.
+type Verdict uint8
+
+// The verdicts. The numbers are stored and sent on the wire.
+const (
+	ScanWelcome    Verdict = 1
+	ScanGoodbye    Verdict = 2 // scanned out; the ticket may enter again
+	ScanAlreadyIn  Verdict = 3
+	ScanNotIn      Verdict = 4 // scanned out, but was not inside
+	ScanUnknown    Verdict = 5 // the event has no such ticket
+	ScanWrongEvent Verdict = 6 // the ticket is for another event or date
+	ScanEventOver  Verdict = 7
+	ScanVoucher    Verdict = 8 // a voucher for an extra, at a door for people
+	ScanNotVoucher Verdict = 9 // a ticket, at a door for vouchers
+	ScanPassedOn   Verdict = 10
+	ScanReplaced   Verdict = 11 // the ticket has a newer code, for another seat or mail address
+	ScanRefunded   Verdict = 12
+	ScanUnpaid     Verdict = 13
+	ScanDisputed   Verdict = 14
+	ScanCancelled  Verdict = 15 // the event is cancelled
+	ScanOnResale   Verdict = 16 // the buyer has returned the ticket
+	// ScanInvalid: the text is no ticket code, or its signature is wrong. The scanner decides this, not the shard.
+	ScanInvalid Verdict = 17
+)
+
+var verdictNames = []string{"", "welcome", "goodbye", "already_in", "not_in", "unknown", "wrong_event", "event_over",
+	"voucher", "not_voucher", "passed_on", "replaced", "refunded", "unpaid", "disputed", "cancelled", "on_resale",
+	"invalid"}
+
+func (v Verdict) String() string { return enumName(verdictNames, "verdict_", uint8(v)) }
+
+// MarshalText returns the verdict's name, such as already_in.
+func (v Verdict) MarshalText() ([]byte, error) { return []byte(v.String()), nil }
+
+// Passes reports whether the guest may go through the door.
+func (v Verdict) Passes() bool { return v == ScanWelcome || v == ScanGoodbye }
+
+// statusVerdicts has the verdict for each status of a ticket that cannot be used.
+var statusVerdicts = map[TicketStatus]Verdict{
+	TicketUnpaid:         ScanUnpaid,
+	TicketDisputed:       ScanDisputed,
+	TicketRefunded:       ScanRefunded,
+	TicketEventCancelled: ScanCancelled,
+}
+
+// DoorTicket is what a door needs to know about a ticket. It has no personal data.
+type DoorTicket struct {
+	Ref    TicketRef // what its current code says
+	Seat   SeatIndex
+	Type   PriceTypeIndex `cbor:",omitzero"`
+	Extra  bool           `cbor:",omitzero"`
+	Status TicketStatus
+	// PassedOnVersion is the version that the ticket got when it was last passed on, or 0.
+	PassedOnVersion uint32 `cbor:",omitzero"`
+
+	Inside    bool      `cbor:",omitzero"` // these three are as in Ticket
+	Door      string    `cbor:",omitzero"`
+	ScannedAt time.Time `cbor:",omitzero"`
+}
+
+// AtDoor returns what a door may know of a ticket. ref comes from Order.TicketRef.
+func (t Ticket) AtDoor(ref TicketRef) DoorTicket {
+	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Status: t.Status,
+		Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
+}
+
+// Verdict decides a scan of this ticket. code has the ticket's Order and Number. out is true if the guest leaves, and
+// vouchers if the door takes vouchers instead of tickets. The caller checks that the event is the right one and is not
+// over. Shards and offline scanners share this rule.
+func (t *DoorTicket) Verdict(code TicketRef, out, vouchers bool) Verdict {
+	switch {
+	case !code.ByHand() && (code.Check != t.Ref.Check || code.Version > t.Ref.Version):
+		return ScanUnknown
+	case t.Extra && !vouchers:
+		return ScanVoucher
+	case !t.Extra && vouchers:
+		return ScanNotVoucher
+	case !code.ByHand() && code.Version < t.PassedOnVersion:
+		return ScanPassedOn
+	case !code.ByHand() && code.Version < t.Ref.Version:
+		return ScanReplaced
+	case out && t.Inside:
+		return ScanGoodbye
+	case t.Status != TicketValid:
+		if v, ok := statusVerdicts[t.Status]; ok {
+			return v
+		}
+		return ScanUnknown
+	case out:
+		return ScanNotIn
+	case t.Inside:
+		return ScanAlreadyIn
+	}
+	return ScanWelcome
+}
+
+// Scan is the record of one scan.
+type Scan struct {
+	ID      ScanID
+	Ticket  TicketRef // as it was scanned
+	Door    string
+	Out     bool      `cbor:",omitzero"`
+	At      time.Time // by the shard's wall clock or, if Offline, by the scanner's
+	Verdict Verdict
+	// Offline is true if the door has let the guest pass without asking the shard. Verdict then says whether the ticket
+	// was valid when the scan arrived, and is never ScanAlreadyIn or ScanNotIn.
+	Offline bool `cbor:",omitzero"`
+	Undone  bool `cbor:",omitzero"`
+	// Conflict is true if an offline door has admitted a ticket that is not valid, or if the ticket has entered twice
+	// without leaving in between. It can change when offline scans arrive or scans are undone.
+	Conflict bool `cbor:",omitzero"`
+	// OtherDoor and OtherAt name the ticket's other entry, for ScanAlreadyIn and for a ticket that has entered twice.
+	OtherDoor string    `cbor:",omitzero"`
+	OtherAt   time.Time `cbor:",omitzero"`
+
+	// Known is true if the event has the ticket. Seat and Type are then its current ones.
+	Known bool           `cbor:",omitzero"`
+	Seat  SeatIndex      `cbor:",omitzero"`
+	Type  PriceTypeIndex `cbor:",omitzero"`
+}
+
+// Admitted reports whether the scan counts as an entry of its ticket.
+func (s *Scan) Admitted() bool { return s.Verdict == ScanWelcome && !s.Undone }
+
+// Attendance counts who is in. It leaves out vouchers, except in Doors, and scans that were undone.
+type Attendance struct {
+	Tickets   int         // valid tickets
+	Arrived   int         // tickets that have entered at least once
+	Inside    int         // tickets that are inside now
+	Conflicts int         // entries too many
+	Doors     []DoorCount // by name; doors beyond DoorsMax are counted together under the name ""
+
+	LogPosition LogPosition `cbor:"-"`
+}
+
+// DoorCount counts the scans of one door.
+type DoorCount struct {
+	Name             string
+	In, Out, Refused int
+	LastAt           time.Time
+}

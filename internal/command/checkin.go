@@ -1,0 +1,80 @@
+package command
+
+import (
+	"cmp"
+	"encoding/binary"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the commands of the door.
+
+// Scan records that a ticket was shown at a door. Its outcome is OK whatever the verdict, which is in Result.Scan. The
+// sender has verified the signature of the ticket's code.
+type Scan struct {
+	Header   `cbor:"-"`
+	Scan     holdfast.ScanID    `cbor:"1,keyasint,omitzero"`
+	Ticket   holdfast.TicketRef `cbor:"2,keyasint,omitzero"`
+	Door     string             `cbor:"3,keyasint,omitzero"`
+	Out      bool               `cbor:"4,keyasint,omitzero"` // the guest leaves
+	Vouchers bool               `cbor:"5,keyasint,omitzero"` // the door takes vouchers for extras instead of tickets
+	// OfflineMs, unless 0, says that the door has already let the guest pass, at this Unix time in milliseconds.
+	OfflineMs int64 `cbor:"6,keyasint,omitzero"`
+}
+
+func (c *Scan) Validate() error {
+	switch t := c.Ticket; {
+	case c.Scan == holdfast.ScanID{}:
+		return malformed("scan", "a scan needs a random id")
+	case c.OfflineMs < 0:
+		return malformed("offline_at", "the time is before 1970")
+	case t.ByHand() && t.Version != 0:
+		return malformed("ticket", "a ticket that is chosen by hand has no version")
+	}
+	return cmp.Or(
+		inRange("ticket", c.Ticket.Order, 1, holdfast.OrderCodeMax),
+		inRange("ticket", c.Ticket.Number, 1, holdfast.UnitsPerHoldMax),
+		validText("door", c.Door, 1, holdfast.DoorBytesMax),
+	)
+}
+
+// UndoScan takes a scan back. Its record stays, but no longer counts. Result.Scan has the record.
+type UndoScan struct {
+	Header `cbor:"-"`
+	Scan   holdfast.ScanID `cbor:"1,keyasint,omitzero"`
+}
+
+// appendScan encodes Result.Scan.
+func appendScan(b []byte, s *holdfast.Scan) []byte {
+	b = append(append(b, s.ID[:]...), byte(s.Ticket.Number), byte(s.Verdict), byte(s.Type),
+		boolByte(s.Out), boolByte(s.Offline), boolByte(s.Undone), boolByte(s.Conflict), boolByte(s.Known))
+	for _, n := range [...]uint32{uint32(s.Ticket.Order), uint32(s.Ticket.Event), s.Ticket.Version, uint32(s.Seat)} {
+		b = binary.LittleEndian.AppendUint32(b, n)
+	}
+	b = binary.LittleEndian.AppendUint16(b, s.Ticket.Check)
+	b = binary.LittleEndian.AppendUint64(appendString(b, s.Door), uint64(holdfast.WallMs(s.At)))
+	return binary.LittleEndian.AppendUint64(appendString(b, s.OtherDoor), uint64(holdfast.WallMs(s.OtherAt)))
+}
+
+func (r *reader) scan() *holdfast.Scan {
+	s := &holdfast.Scan{ID: r.id16()}
+	t := &s.Ticket
+	t.Number, s.Verdict = holdfast.TicketNumber(r.u8()), holdfast.Verdict(r.u8())
+	s.Type = holdfast.PriceTypeIndex(r.u8())
+	s.Out, s.Offline, s.Undone, s.Conflict, s.Known = r.bool(), r.bool(), r.bool(), r.bool(), r.bool()
+	t.Order, t.Event, t.Version = holdfast.OrderCode(r.u32()), holdfast.EventID(r.u32()), r.u32()
+	s.Seat, t.Check = holdfast.SeatIndex(r.u32()), r.u16()
+	s.Door, s.At = string(r.take(int(r.u8()))), r.wallTime()
+	s.OtherDoor, s.OtherAt = string(r.take(int(r.u8()))), r.wallTime()
+	return s
+}
+
+func (r *reader) wallTime() time.Time {
+	ms := int64(r.u64())
+	at := holdfast.WallTime(ms)
+	if holdfast.WallMs(at) != ms {
+		r.fail("result", "the time %d is out of range", ms)
+	}
+	return at
+}
