@@ -10,22 +10,24 @@ import (
 
 // Order is an order with its buyer, its tickets and its ledger.
 type Order struct {
-	Order   string           `json:"order"`
-	Code    string           `json:"code"`
-	Event   string           `json:"event"`
-	Buyer   string           `json:"buyer"`
-	Name    string           `json:"name,omitempty"`
-	Mail    string           `json:"mail,omitempty"`
-	Page    string           `json:"page,omitempty"` // opens the tickets; only for roles that may change the order
-	Answers []Answer         `json:"answers,omitempty"`
-	Seats   []Seat           `json:"seats"`
-	Amount  holdfast.Money   `json:"amount"`
-	Kind    string           `json:"kind"`
-	Payment string           `json:"payment,omitempty"`
-	Attempt holdfast.Attempt `json:"attempt,omitempty"`
-	SoldAt  string           `json:"sold_at"` // RFC 3339, in UTC
-	Shard   holdfast.ShardID `json:"shard"`
-	Index   uint64           `json:"index"`
+	Order           string           `json:"order"`
+	Code            string           `json:"code"`
+	Event           string           `json:"event"`
+	Buyer           string           `json:"buyer"`
+	Name            string           `json:"name,omitempty"`
+	Mail            string           `json:"mail,omitempty"`
+	Page            string           `json:"page,omitempty"` // opens the tickets; only for roles that may change the order
+	Answers         []Answer         `json:"answers,omitempty"`
+	Seats           []Seat           `json:"seats"`
+	Amount          holdfast.Money   `json:"amount"`
+	Kind            string           `json:"kind"`
+	Cashier         string           `json:"cashier,omitempty"`           // who sold it at the box office
+	InvoiceDueMinor int64            `json:"invoice_due_minor,omitempty"` // what is still to be paid of an open invoice
+	Payment         string           `json:"payment,omitempty"`
+	Attempt         holdfast.Attempt `json:"attempt,omitempty"`
+	SoldAt          string           `json:"sold_at"` // RFC 3339, in UTC
+	Shard           holdfast.ShardID `json:"shard"`
+	Index           uint64           `json:"index"`
 
 	State            string     `json:"state"`
 	LineItems        []LineItem `json:"lines,omitempty"`

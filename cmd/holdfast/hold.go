@@ -2,13 +2,13 @@ package main
 
 import (
 	"io"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -22,65 +22,9 @@ func (a *app) holdCommand() *cobra.Command {
 	return c
 }
 
-// selectionFlags say which seats to hold.
-type selectionFlags struct {
-	seats      []string
-	best       uint8
-	wheelchair uint8
-	general    uint8
-	section    string
-	tier       string
-	allowApart bool
-	allocation string
-	extras     map[string]int
-}
-
-func (f *selectionFlags) add(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.seats, "seat", nil, "a seat as SECTION/ROW/SEAT; can be repeated")
-	c.Flags().Uint8Var(&f.best, "best", 0, "hold this many of the best free adjacent seats")
-	c.Flags().
-		Uint8Var(&f.wheelchair, "wheelchair", 0, "hold a wheelchair space and the seats beside it for companions, this many in all")
-	c.Flags().BoolVar(&f.allowApart, "allow-apart", false, "with --best: the seats need not be adjacent")
-	c.Flags().Uint8Var(&f.general, "general", 0, "hold this many general-admission tickets; needs --section")
-	c.Flags().StringVar(&f.section, "section", "", "with --best, --wheelchair and --general: only in this section")
-	c.Flags().StringVar(&f.tier, "tier", "", "with --best and --wheelchair: only in this price tier")
-	c.Flags().StringToIntVar(&f.extras, "extra", nil, "also hold an extra, as NAME=COUNT; can be repeated")
-	c.Flags().
-		StringVar(&f.allocation, "allocation", "", "take the seats from this allocation instead of the public ones")
-}
-
-// selections returns the seats that the flags ask for.
-func (f *selectionFlags) selections(cmd *cobra.Command) (wants []client.Selection, err error) {
-	if len(f.seats) > 0 {
-		wants = append(wants, client.Seats(f.seats))
-	}
-	if f.best > 0 {
-		wants = append(
-			wants,
-			client.Best{Count: int(f.best), Section: f.section, Tier: f.tier, AllowSplit: f.allowApart},
-		)
-	}
-	if f.wheelchair > 0 {
-		wants = append(wants, client.Wheelchair{Companions: int(f.wheelchair) - 1, Section: f.section, Tier: f.tier})
-	}
-	if f.general > 0 {
-		if f.section == "" {
-			return nil, console.Usage(cmd, "--general needs --section")
-		}
-		wants = append(wants, client.General{Count: int(f.general), Section: f.section})
-	}
-	if len(wants) == 0 {
-		return nil, console.Usage(cmd, "no seats selected: give --seat, --best, --wheelchair or --general")
-	}
-	for _, name := range slices.Sorted(maps.Keys(f.extras)) {
-		wants = append(wants, client.Extra{Name: name, Count: f.extras[name]})
-	}
-	return wants, nil
-}
-
 func (a *app) holdCreate() *cobra.Command {
 	var buyer, id string
-	var want selectionFlags
+	var want organizer.Selection
 	c := &cobra.Command{
 		Use:   "create EVENT",
 		Short: "Hold seats for a buyer: all of them or none",
@@ -98,8 +42,7 @@ func (a *app) holdCreate() *cobra.Command {
 				return err
 			}
 			a.Layout = e.Layout
-			selections, err := want.selections(cmd)
-			if err != nil {
+			if err := cli.CheckSelection(cmd, &want); err != nil {
 				return err
 			}
 			h, err := c.Hold(
@@ -108,8 +51,8 @@ func (a *app) holdCreate() *cobra.Command {
 					CommandID:  commandID,
 					Event:      e.EventRef,
 					Buyer:      cli.ParseBuyer(buyer),
-					Allocation: want.allocation,
-					Selections: selections,
+					Allocation: want.Allocation,
+					Selections: operation.Selections(&want),
 				},
 			)
 			if err != nil {
@@ -119,7 +62,7 @@ func (a *app) holdCreate() *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&buyer, "buyer", "", "the buyer: buyer_… or any text, which is hashed; random when not given")
-	want.add(c)
+	cli.AddSelectionFlags(c, &want)
 	cli.AddCommandIDFlag(c, &id)
 	return c
 }

@@ -531,7 +531,7 @@ func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
 		w.t.Helper()
 		w.same("sales by "+what, w.sums(rows, "fees tax revenue"), []int64{want.fees, want.tax, want.revenue})
 	}
-	for _, by := range []string{"total", "tier,extra,other", "price type", "day"} {
+	for _, by := range []string{"total", "tier,extra,other", "price type", "sold by", "day"} {
 		check(by, rowsWith(sales, "by", strings.Split(by, ",")...), e.books())
 	}
 	for _, by := range []string{"total", "tier", "price type", "day"} {

@@ -154,7 +154,7 @@ func (s *Server) getOrder(r *request, order holdfast.Order) error {
 // promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
 // that the organizer still has to return by hand.
 func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
-	if o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled() {
+	if o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled() {
 		return o.Ledger.Refunded
 	}
 	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)

@@ -32,15 +32,19 @@ func Command(shared *cli.App) *cobra.Command {
 	a := &app{shared}
 	c := &cobra.Command{
 		Use:   "order",
-		Short: "Find, change and refund orders, and sell by invoice",
-		Long:  "Find, change and refund orders, and sell by invoice. ORDER is an order's id, or its short code such as K7M3QXA.",
+		Short: "Sell tickets, and find, change and refund orders",
+		Long:  "Sell tickets, and find, change and refund orders. ORDER is an order's id, or its short code such as K7M3QXA.",
 	}
 	c.AddCommand(
 		a.orderShow(),
 		a.orderList(),
 		a.orderFind(),
 		a.orderRefund(),
+		a.orderSell(),
 		a.orderInvoice(),
+		a.orderMarkPaid(),
+		a.orderCancel(),
+		a.orderTakings(),
 		a.orderResend(),
 		a.orderChange(),
 		a.orderTickets(),
@@ -181,7 +185,7 @@ func (o orderOutput) Table(w io.Writer) {
 	console.Row(w, "code", o.Code)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)
-	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}} {
+	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}, {"cashier", o.Cashier}} {
 		if row[1] != "" {
 			console.Row(w, row[0], row[1])
 		}
@@ -195,6 +199,9 @@ func (o orderOutput) Table(w io.Writer) {
 	}
 	if len(o.FailedRefunds) > 0 {
 		state += ", but a refund failed: the buyer does not have the money"
+	}
+	if o.InvoiceDueMinor > 0 {
+		state = "invoice open, " + console.Minor(o.InvoiceDueMinor, o.Amount.Currency) + " due"
 	}
 	console.Row(w, "state", state)
 	console.Row(w, "amount", console.Money(o.Amount))

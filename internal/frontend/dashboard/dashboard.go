@@ -100,6 +100,12 @@ func (d *Dashboard) routes() []route {
 		{"GET /shared/{link}", nil, d.sharedPage},
 		{"GET /shared/{link}/stream", nil, d.sharedStream},
 
+		{"GET /events/{event}/sell", seatManagers, d.sellPage},
+		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
+		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
+		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},
+		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
+
 		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
 		{"POST /events/{event}/pause", owners, controlForm(pauseSale)},
 		{"POST /events/{event}/resume", owners, controlForm(resumeSale)},
@@ -148,6 +154,7 @@ type tab struct {
 
 var tabs = []tab{
 	{"Overview", "", figureReaders},
+	{"Sell", "/sell", seatManagers},
 	{"Controls", "/controls", seatManagers},
 	{"Orders", "/orders", orderReaders},
 	{"Reports", "/reports", allStaff},

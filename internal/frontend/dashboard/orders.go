@@ -44,7 +44,8 @@ type orderView struct {
 	Sold         string // formatted time of the sale
 }
 
-var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn"}
+var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn",
+	"invoice_open": "warn"}
 
 func (req *request) orderView(o report.Order) orderView {
 	state := o.DisplayState()

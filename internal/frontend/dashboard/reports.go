@@ -27,7 +27,7 @@ func (d *Dashboard) reportsPage(req *request) error {
 		if err != nil {
 			return err
 		}
-		page.Sales, page.Adjustments = &s, report.Adjustments(s.Balance)
+		page.Sales, page.Adjustments = &s, report.Adjustments(&s.Figures)
 	}
 	return req.render("reports", page)
 }

@@ -17,6 +17,9 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldByPayment:     "paid",
 	holdfast.SoldWithoutCharge: "free",
 	holdfast.SoldByInvoice:     "invoiced",
+	holdfast.SoldForCash:       "cash",
+	holdfast.SoldByCard:        "card",
+	holdfast.SoldComplimentary: "complimentary",
 }
 
 // NewOrder returns the JSON form of an order, without the link to its page.
@@ -30,6 +33,8 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 		Mail:             o.Person.Mail,
 		Amount:           o.Amount,
 		Kind:             saleKindNames[o.SaleKind],
+		Cashier:          o.Cashier,
+		InvoiceDueMinor:  o.InvoiceDueMinor(),
 		Payment:          o.Payment,
 		Attempt:          o.Attempt,
 		SoldAt:           o.SoldAt.UTC().Format(timeLayout),

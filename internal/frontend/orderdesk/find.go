@@ -236,7 +236,7 @@ func foldForSearch(text string) string {
 
 // States lists the state names that InState accepts.
 var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
-	"refund_failed"}
+	"refund_failed", "invoice_open"}
 
 // InState filters orders by state. An empty state matches all orders.
 func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {

@@ -185,7 +185,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		LogIndex:      o.LogPosition.Index,
 	}
 	s.PaidExternally = o.Amount.AmountMinor > 0 &&
-		(o.SaleKind == holdfast.SoldByInvoice || !spec.PaymentRules.Enabled())
+		(o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled())
 	for _, t := range o.Tickets {
 		s.Tickets = append(s.Tickets, NewTicket(layout, o.Code, t))
 	}

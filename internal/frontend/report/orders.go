@@ -71,6 +71,8 @@ func (o *Order) DisplayState() string {
 		return "disputed"
 	case o.Ledger.Owed > 0:
 		return "refund_pending"
+	case o.InvoiceOpen:
+		return "invoice_open"
 	}
 	return o.State.String()
 }
@@ -79,9 +81,6 @@ var (
 	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}
 	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
 		"tax_included", "total", "revenue", "revenue_fees", "revenue_tax"}
-
-	soldBy = map[holdfast.SaleKind]string{
-		holdfast.SoldByPayment: "payment", holdfast.SoldWithoutCharge: "free", holdfast.SoldByInvoice: "invoice"}
 )
 
 // row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
@@ -93,7 +92,7 @@ func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) [
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
 		o.Person.Name, o.Person.Mail)
-	row = append(append(row, middle...), phase, soldBy[o.SaleKind], o.Payment, string(e.Spec.Currency))
+	row = append(append(row, middle...), phase, o.SaleKind.String(), o.Payment, string(e.Spec.Currency))
 	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
 		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
 }
@@ -232,7 +231,7 @@ func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatInd
 func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
 		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back",
-			"refunded_unrecorded"},
+			"refunded_unrecorded", "invoice_due", "cashier"},
 		answerColumns(e))
 	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
 		var tiers []string
@@ -260,7 +259,8 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		row := o.row(e, o.Amounts, left, o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
-			o.Ledger.ChargedBack, o.unrecordedRefunds())
+			o.Ledger.ChargedBack, o.unrecordedRefunds(), o.InvoiceDueMinor())
+		row = append(row, o.Cashier)
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
 }
@@ -272,7 +272,7 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
 
 // GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
-// amounts. Orders without a name come last, except that invoiced orders are listed under their reference.
+// amounts. Orders without a name come last, except that orders of the box office are listed under their reference.
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
 		var seats []holdfast.SeatIndex
@@ -285,7 +285,7 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		if len(seats) == 0 {
 			return nil
 		}
-		if o.SaleKind == holdfast.SoldByInvoice {
+		if o.SaleKind.ByStaff() {
 			name = cmp.Or(name, o.Payment)
 		}
 		return [][]any{{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()}}

@@ -21,7 +21,7 @@ type Kind struct {
 
 // Kinds lists the reports that Open makes.
 var Kinds = []Kind{
-	{"sales", "Sales by tier, price type, phase and day, and the money at the payment provider", false},
+	{"sales", "Sales by tier, price type, way of payment, phase and day, and the money at the payment provider", false},
 	{"tickets", "One line for each ticket, with name, seat, tier, price, fees, tax and payment reference", true},
 	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
 	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
@@ -65,10 +65,11 @@ func salesTable(s *view.Sales) sheet.Table {
 	if len(s.PriceTypes) > 0 {
 		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
 	}
+	add("sold by", s.SaleKinds...)
 	add("phase", s.Phases...)
 	add("day", s.Days...)
 	add("total", s.Total)
-	for _, a := range Adjustments(s.Balance) {
+	for _, a := range Adjustments(&s.Figures) {
 		rows = append(rows, appendMoney([]any{"adjustment", a.Name, nil, currency, nil, nil}, &s.Event, a.Minor))
 	}
 	payout := []any{"payout", "before the provider's fees", nil, currency, nil, nil}
@@ -94,9 +95,16 @@ type Adjustment struct {
 
 // Adjustments returns the non-zero amounts that explain the difference between the revenue and the balance at the
 // payment provider.
-func Adjustments(b sales.Balance) (all []Adjustment) {
+func Adjustments(f *sales.Figures) (all []Adjustment) {
+	b, atCounter := f.Balance, map[string]int64{}
+	for _, g := range f.SaleKinds {
+		atCounter[g.Name] = g.RevenueMinor
+	}
+	cash, card := atCounter[holdfast.SoldForCash.String()], atCounter[holdfast.SoldByCard.String()]
 	for _, a := range []Adjustment{
-		{"sold by invoice or outside the shop", -b.OutsideMinor}, {"not captured yet", -b.CapturingMinor},
+		{"taken in cash", -cash}, {"taken on your own card terminal", -card}, {"open invoices", -f.OpenInvoicesMinor},
+		{"sold by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"not captured yet", -b.CapturingMinor},
 		{"refunds not completed", b.PendingMinor},
 		{"refunded by hand", b.ByHandMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
 	} {

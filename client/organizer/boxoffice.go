@@ -1,0 +1,78 @@
+package organizer
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+)
+
+// The operations of the box office: see docs/organizers/box-office.md.
+var (
+	// Sell takes seats and sells them in one call, past the waiting room and the limits for buyers.
+	Sell = define[SellRequest, Order](
+		Row{Name: "sellTickets", Route: "POST /events/{event}/orders", Roles: SeatManagers,
+			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away"},
+	)
+	// MarkInvoicePaid is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
+	MarkInvoicePaid = define[OrderRef, Order](Row{Name: "markInvoicePaid",
+		Route: "POST /events/{event}/orders/{order}/invoice/paid", Roles: SeatManagers, Command: "order mark-paid",
+		Summary: "Record that the money of an open invoice has arrived"})
+	// CancelInvoice is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
+	CancelInvoice = define[OrderRef, Order](Row{Name: "cancelInvoice",
+		Route: "POST /events/{event}/orders/{order}/invoice/cancel", Roles: SeatManagers, Command: "order cancel",
+		Summary: "Cancel an order whose invoice is open, and put its seats back on sale"})
+	// GetTakings adds up one day over all events of the organization.
+	GetTakings = define[TakingsRequest, Takings](Row{Name: "getTakings", Route: "GET /takings", Roles: TakingsReaders,
+		Command: "order takings", Summary: "Read what each cashier has sold and paid out on one day"})
+)
+
+// TakingsReaders may see the cashiers' totals.
+var TakingsReaders = Auditors.And(holdfast.RoleBoxOffice)
+
+// Selection says which seats to take. Its fields can be combined.
+type Selection struct {
+	Seats      []string       `json:"seats,omitempty"`       // such as 104/A/10
+	Best       int            `json:"best,omitempty"`        // this many of the best free seats, side by side
+	Wheelchair int            `json:"wheelchair,omitempty"`  // a wheelchair space and seats beside it, this many in all
+	General    int            `json:"general,omitempty"`     // this many general-admission tickets
+	Section    string         `json:"section,omitempty"`     // for best, wheelchair and general
+	Tier       string         `json:"tier,omitempty"`        // for best and wheelchair
+	AllowApart bool           `json:"allow_apart,omitempty"` // the best seats need not be side by side
+	Allocation string         `json:"allocation,omitempty"`  // for best and general; named seats can be in any
+	Extras     map[string]int `json:"extras,omitempty"`      // the count of each extra, by its name
+}
+
+// SellRequest is a sale at the box office.
+type SellRequest struct {
+	Event string `json:"-" path:"event"`
+	// IdempotencyKey makes a repeat within 24 hours return the first order.
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+
+	Selection
+	// PriceTypes has the price types of the tickets, in the order of seats, best, wheelchair and general. Further
+	// tickets get the event's first type.
+	PriceTypes []string `json:"price_types,omitempty"`
+	Hold       string   `json:"hold,omitempty"` // an open hold to sell, instead of a selection
+
+	By        string `json:"by"`                  // cash, card, invoice or complimentary
+	Paid      bool   `json:"paid,omitempty"`      // the invoice is paid already; otherwise it is open
+	Reference string `json:"reference,omitempty"` // such as an invoice's number; it is kept for good, so use no name
+	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
+	TotalMinor *int64 `json:"total_minor,omitempty"`
+
+	Name string `json:"name,omitempty"`
+	Mail string `json:"mail,omitempty"` // gets the tickets
+	// Answers has the answers to the event's questions, by name: one, or one for each ticket.
+	Answers       map[string][]string `json:"answers,omitempty"`
+	SkipQuestions bool                `json:"skip_questions,omitempty"` // sell without answers, even required ones
+}
+
+// TakingsRequest names a day.
+type TakingsRequest struct {
+	Day string `json:"-" query:"day"` // such as 2027-03-12, in the time zone of each event
+}
+
+// Takings has one total for each cashier, currency and way of payment.
+type Takings struct {
+	Day    string               `json:"day"`
+	Totals []sales.CashierTotal `json:"totals"`
+}

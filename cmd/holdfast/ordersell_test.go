@@ -1,0 +1,75 @@
+package main
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/timezone"
+)
+
+func TestOrderSell(t *testing.T) {
+	s := newPaidShell(t)
+	sell := func(args ...string) []string {
+		return append([]string{"order", "sell", "paid", "--best", "2", "-o", "json"}, args...)
+	}
+	s.prints(exitUsage, "no way of payment", sell("--by", "payment")...)
+	s.prints(exitUsage, "105.45", sell("--by", "cash", "--total", "98.00")...)
+	s.prints(exitOK, " 0 held", "event", "watch", "paid", "--once")
+
+	cash := field(t, s.must(sell("--by", "cash", "--total", "105.45", "--key", "k")...), "order")
+	if again := field(t, s.must(sell("--by", "cash", "--total", "105.45", "--key", "k")...), "order"); again != cash {
+		t.Errorf("a repeat has sold %s besides %s", again, cash)
+	}
+	if log := s.must("audit", "list", "paid"); strings.Count(log, "cash") != 1 {
+		t.Errorf("the audit log must have the sale once:\n%s", log)
+	}
+	invoice := field(t, s.must(sell("--by", "invoice")...), "code")
+	s.prints(exitOK, "invoice open, 105.45 EUR due", "order", "show", "paid", invoice)
+	s.must("order", "mark-paid", "paid", invoice)
+	s.prints(exitConflict, "no open invoice", "order", "cancel", "paid", invoice)
+	s.prints(exitOK, "sold by,cash,2,", "report", "sales", "paid", "-o", "csv")
+
+	e, err := s.client.Event(t.Context(), s.event)
+	must(t, err)
+	soldAt, err := time.Parse(time.RFC3339, field(t, s.must("order", "show", "paid", cash, "-o", "json"), "sold_at"))
+	must(t, err)
+	today := timezone.In(soldAt.UnixMilli(), e.Spec.TimeZone.Name).Format(time.DateOnly)
+	if out := s.must(
+		"order",
+		"takings",
+		"--day",
+		today,
+	); !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).
+		MatchString(out) {
+		t.Errorf("the takings:\n%s", out)
+	}
+}
+
+// A cashier who has signed in needs neither the master keys nor the secret of the frontends, and is named in the books.
+func TestCashierSellsAfterLogin(t *testing.T) {
+	s := newSite(t)
+	run := func(who, input, args, want string) {
+		t.Helper()
+		cmd := s.command(who, strings.Fields(args)...)
+		cmd.Stdin = strings.NewReader(input)
+		if out, _ := cmd.CombinedOutput(); !regexp.MustCompile(want).Match(out) {
+			t.Fatalf("%s lacks %s:\n%s", args, want, out)
+		}
+	}
+	s.write("event.yaml", dated+`name: hall
+title: Hall
+organization: acme
+currency: eur
+tiers: [{name: all, price: 10}]
+sections: [{name: Floor, tier: all, capacity: 2}]`)
+	run("operator", "", "event apply -f "+s.file("event.yaml"), "hall")
+	run("operator", "", "event publish hall", "hall")
+	run("operator", "", "user set acme sam@example.org box-office", "box-office")
+	must(t, s.login("sam", "sam@example.org"))
+	run("sam", "ann@example.org\nAnn", "order sell hall --general 2 --section Floor --by card --mail",
+		`(?s)Ann.*/o/ord_.*cashier +acme/sam@example.org`)
+	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
+	run("operator", "", "audit list hall", `acme/sam@example.org.*sell.*card`)
+}

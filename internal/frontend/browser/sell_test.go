@@ -1,0 +1,63 @@
+package browser
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+// A cashier sells with the keyboard alone, and then with the mouse, while the waiting room keeps buyers out.
+func TestDashboardSellsAtTheCounter(t *testing.T) {
+	s := startDemo(t)
+	page := "/dashboard/events/" + s.Event + "/sell"
+	v := visit(t, s.Addresses[0], desktop)
+	v.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
+	v.open(page)
+	basketHas := func(tickets string) {
+		t.Helper()
+		v.until(tickets+" tickets in the basket", `!document.querySelector('[aria-busy]') &&
+			document.querySelectorAll('#basket [name=remove]').length === `+tickets+` &&
+			document.querySelectorAll('.seatmap :checked').length === `+tickets)
+	}
+	v.do("ask for two seats", chromedp.KeyEvent("2"+kb.Enter))
+	basketHas("2")
+	v.do("type the cash", chromedp.KeyEvent("5000"))
+	v.untilText("the change is shown", "#change", "Change ")
+	change := strings.TrimPrefix(v.text("#change"), "Change ")
+	v.check("sell-basket")
+	v.do("take the cash", chromedp.KeyEvent(kb.Enter))
+	v.untilText("the sale is confirmed", "#sold", "change")
+	if shown := strings.ReplaceAll(v.text("#sold b"), ",", ""); !strings.HasSuffix(shown, change) {
+		t.Errorf("the page computed %s, and the server %s", change, shown)
+	}
+	v.do("load the page again", chromedp.Reload())
+	v.check("sell-sold")
+
+	// Three quick clicks, of which the last takes back the first.
+	v.eval(
+		"click seats",
+		`{ const [a, b] = document.querySelectorAll('.seatmap input:enabled'); a.click(); b.click(); a.click() }`,
+	)
+	basketHas("1")
+	v.eval(
+		"click twice",
+		`{ const card = document.querySelector('[value=card]'); card.click(); setTimeout(() => card.click(), 5) }`,
+	)
+	v.untilText("the sale is confirmed", "#sold", "Card")
+	v.open(page + "/takings")
+	if rows := eval[string](v, `[...document.querySelectorAll('tr:has(td)')].map(
+		row => [...row.cells].slice(0, 3).map(cell => cell.innerText.trim())).join(';')`); rows != "Card on your terminal,1,1;Cash,1,2" {
+		t.Errorf("the totals are %s", rows)
+	}
+	v.check("sell-takings")
+	v.wellBehaved()
+
+	small := visit(t, s.Addresses[0], phone)
+	small.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
+	small.open(page)
+	small.do("add a seat", chromedp.Click(chromedp.CSS("[value=add]")))
+	small.untilText("the basket is filled", "#basket", "Total")
+	small.check("sell-phone")
+}

@@ -1,0 +1,96 @@
+package dashboard_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+const holdField = `name="hold" value="([^"]+)"`
+
+func withChildrenAndPress(spec *eventspec.Spec) {
+	spec.PaymentRules.FeePerOrderMinor = 1_00
+	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{10_00}}}
+	spec.Sections = append(spec.Sections, eventspec.Section{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 5})
+	spec.Allocations = []eventspec.Allocation{{Name: "press", Spans: []eventspec.Span{{Row: 1, First: 0, Last: 1}}}}
+}
+
+func TestCashierSellsOnceAndPaysOut(t *testing.T) {
+	s := newSite(t, withChildrenAndPress)
+	s.as(holdfast.RoleSupport).get(gala + "/sell").want(403)
+	b := s.as(holdfast.RoleBoxOffice)
+	b.get(gala+"/sell").want(200, "Best seats", "Floor, €26.00", "stalls, press")
+
+	// A seat of the public, one of the press, and a standing place for a child.
+	hold := b.post(gala+"/sell", "key", "1", "seat", "0", "seat", "10").want(200, "€51.00").find(holdField)
+	b.post(gala+"/sell", "hold", hold, "seat", "0", "seat", "10", "type.0", "adult", "type.10", "adult",
+		"do", "add", "count", "1", "offer", "Floor", "type", "child").want(200, "€61.00")
+	b.post(gala+"/sell", "key", "2", "seat", "0").want(409, "No longer free: Stalls, row A, seat 1")
+
+	sale := []string{"hold", hold, "by", "cash", "name", "Ann Müller", "mail", "ann@example.org"}
+	b.post(gala+"/sell/complete", append(sale, "total", "5100")...).want(400, "cost 61.00 EUR now", "Ann Müller")
+	b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "50")...).want(400, "less than the total")
+	order := ""
+	for range 2 {
+		order = b.post(gala+"/sell/complete", append(sale, "total", "6100", "cash", "70,50")...).
+			want(200, "change €9.50", "by mail").find(`/orders/(ord_\w+)/tickets.pdf`)
+	}
+	b.post(gala+"/sell/complete", "hold", hold, "by", "card", "total", "6100").want(409)
+	if e := s.current(); e.Orders != 1 || e.Total.Sold != 3 {
+		t.Fatalf("%d orders with %d seats", e.Orders, e.Total.Sold)
+	}
+
+	path := gala + "/orders/" + order
+	b.get(path).want(200, "Ann Müller", "Cash · sold by")
+	b.post(path+"/refund/preview", "seat", "10").want(200, "Pay it out in cash")
+	b.post(path+"/refund", "seat", "10").want(200, "returned by hand: cash")
+	takings := "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
+	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€25.00<td><b>€36.00")
+	b.get(gala+"/sell/takings?day=2001-01-01").want(200, "No sales").lacks("€")
+	b.get(gala+"/reports").want(200, "Taken in cash<td>", "<td>Cash<td>2<td>€36.00")
+
+	// Another organization's takings are its own.
+	rival := s.current().Spec
+	rival.Name, rival.Organization = "rival", "rival"
+	s.cluster.LoadEvent(rival)
+	s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner}).
+		get("/dashboard/events/rival"+takings).want(200, "No sales").lacks("€")
+}
+
+func TestEmptiedBasketFreesItsSeats(t *testing.T) {
+	s := newSite(t)
+	b := s.as(holdfast.RoleOwner)
+	hold := b.post(gala+"/sell", "do", "add", "count", "2", "offer", "Best seats").want(200, "€50.00").find(holdField)
+	b.post(gala+"/sell", "hold", hold, "seat", "4", "seat", "5", "remove", "4").want(200, "€25.00").lacks("€50.00")
+	b.post(gala+"/sell", "hold", hold, "seat", "5", "do", "clear").want(200).lacks(`name="hold"`)
+	if held := s.current().Total.Held; held != 0 {
+		t.Errorf("%d seats are held", held)
+	}
+	// A buyer's hold is no basket.
+	h, err := s.client.Hold(t.Context(), client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerOf("ann"),
+		Selections: []client.Selection{client.Best{Count: 1}}})
+	s.must(err)
+	b.get(gala + "/sell?hold=" + h.ID.String()).want(200).lacks(`name="hold"`)
+}
+
+func TestInvoiceIsPaidOrCancelled(t *testing.T) {
+	s := newSite(t)
+	b := s.as(holdfast.RoleBoxOffice)
+	invoice := func(seat string) string {
+		hold := b.post(gala+"/sell", "seat", seat).find(holdField)
+		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "2500").
+			find(`/orders/(ord_\w+)/tickets.pdf`)
+	}
+	paid, cancelled := invoice("0"), invoice("1")
+	b.get(gala+"/orders?state=invoice_open").want(200, paid, cancelled)
+	b.get(paid).want(200, "The invoice over €25.00 is not paid yet")
+	b.post(paid+"/invoice").want(200, "the invoice is paid").lacks("not paid yet")
+	b.post(paid+"/invoice", "cancel", "1").want(200, "no open invoice")
+	b.post(cancelled+"/invoice", "cancel", "1").want(200, "on sale again", "Invoice cancelled")
+	if sold := s.current().Total.Sold; sold != 1 {
+		t.Errorf("%d seats are sold", sold)
+	}
+}

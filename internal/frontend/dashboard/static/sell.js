@@ -1,0 +1,112 @@
+// Keeps the box office's basket up to date without loading the page, and lets the keyboard do a whole sale: a number and
+// Enter adds tickets, and the cash and Enter sells them. The server computes every amount but the change.
+const form = document.getElementById("sell");
+const seats = [...form.querySelectorAll(".seatmap input")];
+const field = (name) => form.elements.namedItem(name);
+const basket = () => document.getElementById("basket");
+
+let work = Promise.resolve(); // changes are sent one after the other
+let waiting = 0;
+const clicked = new Map(); // seats that were changed since the last request left, and what they became
+let marks = seats.map((seat) => seat.checked);
+
+function change(button) {
+  const { name, value } = button ?? {};
+  waiting++;
+  form.setAttribute("aria-busy", "true");
+  work = work.then(async () => {
+    const body = new URLSearchParams(new FormData(form));
+    if (name) body.set(name, value);
+    clicked.clear();
+    try {
+      const response = await fetch(form.action, { method: "POST", body, headers: { "Holdfast-Part": "basket" } });
+      show(new DOMParser().parseFromString(await response.text(), "text/html").getElementById("basket"));
+      if (value === "add" && response.ok) field("cash").focus();
+    } catch {
+      const problem = Object.assign(document.createElement("p"), { className: "notice bad", role: "alert" });
+      problem.textContent = "The basket could not be changed. Try again, or load the page again.";
+      basket().querySelector(".notice")?.remove();
+      basket().prepend(problem);
+    } finally {
+      if (--waiting === 0) form.removeAttribute("aria-busy");
+    }
+  });
+}
+
+// show replaces the basket, and keeps the focus and what the cashier has typed meanwhile.
+function show(next) {
+  const old = basket(), focus = old.contains(document.activeElement) && document.activeElement.name;
+  for (const input of old.querySelectorAll("#customer [name]")) {
+    const { value, checked } = input;
+    const same = next.querySelector(`[name="${input.name}"]`);
+    if (same) Object.assign(same, { value, checked });
+  }
+  if (old.querySelector("details[open]")) next.querySelector("details")?.setAttribute("open", "");
+  seats.forEach((seat, i) => {
+    seat.checked = clicked.get(seat) ?? next.dataset.seats[i] === "x";
+    seat.disabled = next.dataset.seats[i] === "-";
+  });
+  marks = seats.map((seat) => seat.checked);
+  old.replaceWith(next);
+  if (focus) (next.querySelector(`[name="${focus}"]`) ?? field("count")).focus();
+  document.getElementById("sold")?.remove();
+  const total = document.getElementById("total");
+  document.getElementById("announce").textContent = total ? `Total ${total.textContent}` : "The basket is empty.";
+  rememberHold();
+  showChange();
+}
+
+// rememberHold puts the basket into the page's address and into the links to other parts of the map.
+function rememberHold() {
+  const address = (part) => `${form.action}?${new URLSearchParams({ part, hold: field("hold")?.value ?? "" })}`;
+  history.replaceState(null, "", address(field("part")?.value ?? 0));
+  form.querySelectorAll(".parts a").forEach((link, part) => (link.href = address(part)));
+}
+
+function showChange() {
+  if (!field("cash")) return;
+  const total = field("total").dataset.decimal, digits = total.split(".")[1]?.length ?? 0;
+  const rest = parseFloat(field("cash").value.replace(",", ".")) - total;
+  document.getElementById("change").textContent = isNaN(rest)
+    ? ""
+    : `${rest < 0 ? "Missing" : "Change"} ${Math.abs(rest).toFixed(digits)}`;
+}
+
+form.addEventListener("input", showChange);
+form.addEventListener("change", ({ target }) => {
+  if (target.closest(".seatmap")) {
+    seats.forEach((seat, i) => seat.checked !== marks[i] && clicked.set(seat, (marks[i] = seat.checked)));
+    change();
+  } else if (target.closest("#basket") && !target.closest("#customer")) {
+    change();
+  }
+});
+form.addEventListener("submit", (event) => {
+  const button = event.submitter;
+  if (button?.name !== "by") {
+    event.preventDefault();
+    change(button);
+  } else if (waiting > 0) {
+    // The total is about to change. The cashier must see it before the sale.
+    event.preventDefault();
+    work.then(() => form.querySelector(`[name=by][value=${button.value}]`)?.focus());
+  }
+});
+form.addEventListener("keydown", (event) => {
+  const { target } = event;
+  if (event.key !== "Enter" || !target.matches("input, select")) return;
+  event.preventDefault();
+  if (target.closest(".add")) form.querySelector("[value=add]").click();
+  else if (target.name === "cash") event.repeat || form.querySelector("[name=by][value=cash]").click();
+  else field("cash")?.focus();
+});
+field("count").addEventListener("focus", ({ target }) => target.select());
+// Outside of fields, a digit begins the number of tickets.
+addEventListener("keydown", ({ key, target, ctrlKey, metaKey, altKey }) => {
+  if (/^[1-9]$/.test(key) && !ctrlKey && !metaKey && !altKey && !target.matches("input:not([type=checkbox]), select")) {
+    field("count").focus();
+  }
+});
+if (document.activeElement === field("count")) field("count").select();
+if (field("hold")) rememberHold();
+showChange();

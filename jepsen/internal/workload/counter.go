@@ -1,0 +1,81 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// playCounter is the script of a box office. It sells in each way of payment while the public cannot buy, and the
+// cashier's total must count each sale and each refund once.
+func playCounter(s *script) {
+	spec := s.scriptSpec("counter", 8)
+	spec.Status, spec.TimeZone.Name, spec.PaymentRules.AllowInvoices = eventspec.StatusDraft, "UTC", true
+	spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Hall"},
+		Starts: eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, 0).Truncate(time.Minute).UnixMilli()}}
+	s.create(spec)
+	s.send(holdfast.OK, &command.PublishEvent{})
+	s.hold(holdfast.EventNotOpen, holdfast.AccessCode{}, 0)
+	sell := func(by holdfast.SaleKind, seats ...holdfast.SeatIndex) holdfast.OrderID {
+		hold := &command.StaffHold{
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}}}
+		s.send(holdfast.OK, hold)
+		sale := &command.Sell{Hold: holdfast.HoldID(hold.ID), SaleKind: by, Amount: purchase{seats: seats}.total(),
+			InvoiceOpen: by == holdfast.SoldByInvoice}
+		if by == holdfast.SoldComplimentary {
+			sale.Amount = euroCents(0)
+		}
+		s.send(holdfast.OK, sale)
+		return sale.Hold.Order()
+	}
+	cash, paid, unpaid := sell(
+		holdfast.SoldForCash,
+		0,
+		1,
+	), sell(
+		holdfast.SoldByInvoice,
+		2,
+	), sell(
+		holdfast.SoldByInvoice,
+		3,
+	)
+	s.send(holdfast.OK, &command.MarkInvoicePaid{Order: paid})
+	s.send(holdfast.InvoiceNotOpen, &command.CancelInvoice{Order: paid})
+	s.send(holdfast.OK, &command.CancelInvoice{Order: unpaid})
+	s.send(holdfast.OK, &command.Refund{Order: cash, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{1},
+		ReturnSeats: true})
+	sell(holdfast.SoldByCard, 1, 3)
+	sell(holdfast.SoldComplimentary, 4)
+
+	var sum sales.Takings
+	s.retry("read the takings", func(ctx context.Context) error {
+		sum = nil
+		days := map[time.Time]bool{} // the script may pass midnight, and faults move the clocks
+		for o, err := range s.Client.Orders(ctx, s.event) {
+			if err != nil {
+				return err
+			}
+			for _, entry := range o.Entries {
+				days[entry.At.UTC().Truncate(24*time.Hour)] = true
+			}
+		}
+		for day := range days {
+			totals, err := s.Client.Takings(ctx, day, s.event)
+			if err != nil {
+				return err
+			}
+			for _, total := range totals {
+				total.Cashier = ""
+				sum.Add(total)
+			}
+		}
+		return nil
+	})
+	s.expect("the takings", sum, fmt.Sprintf("[{ card eur 1 2 %[2]d 0} { cash eur 1 2 %[2]d %[1]d} "+
+		"{ complimentary eur 1 1 0 0} { invoice eur 2 2 %[2]d 0}]", price, 2*price))
+}
