@@ -366,6 +366,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"file":   {"tickets.csv"},
 			"report": {"tickets"},
 			"link":   {"none"},
+			"scan":   {holdfast.ScanID{1}.String()},
 			"action": {"look"},
 			"$":      {""},
 		}

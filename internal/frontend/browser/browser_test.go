@@ -55,7 +55,12 @@ var (
 
 	// chromium is the context of the browser process that all tests share. Each visitor gets separate cookies.
 	chromium context.Context
+	// cameraFile is the video that the browser's fake camera shows.
+	cameraFile = filepath.Join(os.TempDir(), fmt.Sprintf("holdfast-camera-%d.y4m", os.Getpid()))
 )
+
+// plainHost leads to this machine, but the browser treats it like any site without HTTPS.
+const plainHost = "venue.test"
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -64,6 +69,10 @@ func TestMain(m *testing.M) {
 		chromedp.NoSandbox,
 		chromedp.DisableGPU,
 		chromedp.Flag("disable-dev-shm-usage", true),
+		chromedp.Flag("use-fake-ui-for-media-stream", true),
+		chromedp.Flag("use-fake-device-for-media-stream", true),
+		chromedp.Flag("use-file-for-fake-video-capture", cameraFile),
+		chromedp.Flag("host-resolver-rules", "MAP "+plainHost+" 127.0.0.1"),
 	)
 	if *proxy != "" {
 		options = append(options, chromedp.Flag("ignore-certificate-errors", true))
@@ -85,6 +94,7 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	stop()
 	stopAllocator()
+	_ = os.Remove(cameraFile)
 	os.Exit(code)
 }
 

@@ -135,6 +135,10 @@ func (d *Dashboard) routes() []route {
 		// The handler further restricts each report to the roles listed in reportReaders.
 		{"GET /events/{event}/reports/{file}", allStaff, d.download},
 		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
+
+		{"GET /events/{event}/door", allStaff, d.doorPage},
+		{"GET /events/{event}/scanner", organizer.DoorStaff, d.scannerPage},
+		{"GET /scanner/{file}", nil, d.scannerFile},
 	}
 }
 
@@ -157,6 +161,7 @@ var tabs = []tab{
 	{"Sell", "/sell", seatManagers},
 	{"Controls", "/controls", seatManagers},
 	{"Orders", "/orders", orderReaders},
+	{"Door", "/door", allStaff},
 	{"Reports", "/reports", allStaff},
 	{"Postpone or cancel", "/date", owners},
 }

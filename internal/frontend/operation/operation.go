@@ -41,6 +41,7 @@ type Service struct {
 	Config
 	Reports, Searches Semaphore
 	clients           userClients
+	doorLists         doorListCache
 }
 
 // New returns a Service, which the caller must close.

@@ -1,0 +1,165 @@
+package organizer
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// DoorStaff may scan tickets.
+var DoorStaff = SeatManagers.And(holdfast.RoleCheckIn)
+
+// The operations of the door. docs/organizers/door.md explains them.
+var (
+	// ScanTicket checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes.
+	ScanTicket = define[ScanRequest, Scan](Row{Name: "scanTicket", Route: "POST /events/{event}/scans",
+		Roles: DoorStaff, Command: "checkin scan", Summary: "Check a ticket in or out", Unlimited: true})
+	UndoScan = define[ScanRef, Scan](Row{Name: "undoScan", Route: "POST /events/{event}/scans/{scan}/undo",
+		Roles: DoorStaff, Command: "checkin undo", Summary: "Take a scan back"})
+	ListScans = define[ScansRequest, Scans](Row{Name: "listScans", Route: "GET /events/{event}/scans",
+		Roles: AllStaff, Command: "checkin list", Summary: "List scans or conflicts, the last to arrive first"})
+	GetAttendance = define[EventRef, Attendance](Row{Name: "getAttendance", Route: "GET /events/{event}/attendance",
+		Roles: AllStaff, Command: "checkin status", Summary: "Count who is in, and the scans of each door"})
+	// FindGuests uses POST to keep names out of URLs.
+	FindGuests = define[GuestSearch, Guests](Row{Name: "findGuests", Route: "POST /events/{event}/guests/search",
+		Roles: GuestReaders, Command: "checkin find", Summary: "Find tickets by a guest's name or an order code"})
+	// GetDoorList returns a DoorList as JSON, compressed with gzip: see ReadDoorList.
+	GetDoorList = define[EventRef, File](Row{Name: "getDoorList", Route: "GET /events/{event}/door-list",
+		Roles: DoorStaff, Command: "checkin export",
+		Summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip"})
+)
+
+// ScanRequest reports a ticket that is shown at a door. It has either Code or Ticket.
+type ScanRequest struct {
+	Event string `json:"-" path:"event"`
+	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. Without an ID, every
+	// request is a new scan.
+	ID   string `json:"id,omitempty"`
+	Code string `json:"code,omitempty"` // the text of the QR code
+	// Alternative is another reading of the same keystrokes of a hand scanner. It is used if Code has no valid signature.
+	Alternative string `json:"alternative,omitempty"`
+	Ticket      string `json:"ticket,omitempty"`   // a name such as K7M3QXA-2, for a guest without a code
+	Door        string `json:"door"`               // at most 32 bytes
+	Out         bool   `json:"out,omitempty"`      // the guest leaves, and may enter again
+	Vouchers    bool   `json:"vouchers,omitempty"` // the door takes vouchers for extras instead of tickets
+	// OfflineAt says that the door has already let the guest pass, at this time.
+	OfflineAt time.Time `json:"offline_at,omitzero"`
+}
+
+// ScanRef names a scan.
+type ScanRef struct {
+	Event string `json:"-" path:"event"`
+	Scan  string `json:"-" path:"scan"`
+}
+
+// Scan is the answer to a scan. If the verdict is invalid, nothing was recorded, and it has no ID and no time.
+type Scan struct {
+	ID string `json:"id,omitempty"`
+	// Verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on,
+	// replaced, refunded, on_resale, unpaid, disputed, cancelled or invalid.
+	Verdict   string    `json:"verdict"`
+	Passes    bool      `json:"passes"`  // the guest may go through the door
+	Message   string    `json:"message"` // the verdict in a few words of English
+	Ticket    string    `json:"ticket,omitempty"`
+	Seat      string    `json:"seat,omitempty"`
+	PriceType string    `json:"price_type,omitempty"`
+	Door      string    `json:"door"`
+	Out       bool      `json:"out,omitempty"`
+	At        time.Time `json:"at,omitzero"`
+	Offline   bool      `json:"offline,omitempty"`
+	Undone    bool      `json:"undone,omitempty"`
+	// Conflict: the ticket has entered twice, or an offline door has admitted it although it is not valid.
+	Conflict bool `json:"conflict,omitempty"`
+	// OtherDoor and OtherAt name the ticket's other entry, if it is already in or has entered twice.
+	OtherDoor string    `json:"other_door,omitempty"`
+	OtherAt   time.Time `json:"other_at,omitzero"`
+}
+
+// ScansRequest asks for one page of scans.
+type ScansRequest struct {
+	Event     string `json:"-" path:"event"`
+	Conflicts bool   `json:"-" query:"conflicts"` // only the entries too many
+	After     string `json:"-" query:"after"`     // Scans.Next of the page before
+	Limit     int    `json:"-" query:"limit"`     // at most 10,000; 0 means 100
+}
+
+// Scans is one page of scans.
+type Scans struct {
+	Scans []Scan `json:"scans"`
+	Next  string `json:"next,omitempty"` // empty on the last page
+}
+
+// Attendance counts who is in.
+type Attendance struct {
+	Tickets   int         `json:"tickets"`   // valid tickets, without vouchers
+	Arrived   int         `json:"arrived"`   // tickets that have entered at least once
+	Inside    int         `json:"inside"`    // tickets that are inside now
+	Conflicts int         `json:"conflicts"` // entries too many
+	Doors     []DoorCount `json:"doors"`
+}
+
+// DoorCount counts the scans of one door.
+type DoorCount struct {
+	Name    string    `json:"name"`
+	In      int       `json:"in"`
+	Out     int       `json:"out"`
+	Refused int       `json:"refused"`
+	LastAt  time.Time `json:"last_at"`
+}
+
+// GuestSearch asks for the tickets of a guest.
+type GuestSearch struct {
+	Event string `json:"-" path:"event"`
+	Text  string `json:"text"` // parts of a name, an order code, or the name of a ticket
+}
+
+// Guests has the first tickets that match.
+type Guests struct {
+	Guests []Guest `json:"guests"`
+	More   bool    `json:"more,omitempty"` // others match too
+}
+
+// Guest is a ticket with the name of its holder.
+type Guest struct {
+	Name string `json:"name,omitempty"`
+	DoorTicket
+}
+
+// DoorList is all that a scanner needs without a network. It has no personal data.
+type DoorList struct {
+	Event   uint32       `json:"event"` // the number in the event's codes
+	At      time.Time    `json:"at"`    // it knows all scans and changes before this time
+	Ends    time.Time    `json:"ends,omitzero"`
+	Keys    [][]byte     `json:"keys"`    // Ed25519 public keys, for ticket.NewVerifier
+	Tickets []DoorTicket `json:"tickets"` // also those that are not valid
+}
+
+// DoorTicket is a ticket as a door knows it.
+type DoorTicket struct {
+	Ticket          string `json:"ticket"`
+	Check           uint16 `json:"check"`                       // as in the ticket's code
+	Version         uint32 `json:"version,omitempty"`           // a code with a lower version was replaced
+	PassedOnVersion uint32 `json:"passed_on_version,omitempty"` // a code with a lower version was passed on
+	Refusal         string `json:"refusal,omitempty"`           // the verdict, if the ticket is not valid
+	Voucher         bool   `json:"voucher,omitempty"`
+	Seat            string `json:"seat"`
+	PriceType       string `json:"price_type,omitempty"`
+	Door            string `json:"door,omitempty"`  // where it entered; empty unless it is inside
+	Since           int64  `json:"since,omitempty"` // when it entered, in Unix seconds, rounded down to a minute
+}
+
+// ReadDoorList decodes the response of GetDoorList.
+func ReadDoorList(file File) (list DoorList, err error) {
+	var packed bytes.Buffer
+	if err := file.Write(&packed); err != nil {
+		return list, err
+	}
+	r, err := gzip.NewReader(&packed)
+	if err == nil {
+		err = json.NewDecoder(r).Decode(&list)
+	}
+	return list, err
+}

@@ -1,0 +1,70 @@
+package dashboard_test
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
+	s := newSite(t)
+	order, err := s.client.GetOrder(t.Context(), s.event, s.sell(0, 1))
+	s.must(err)
+	b, name := s.as(holdfast.RoleCheckIn), order.Code.String()+"-1"
+	call := func(b *browser, path, body string) page {
+		return b.read(b.http.Post(s.url+"/dashboard/api/events/gala"+path, "application/json", strings.NewReader(body)))
+	}
+	call(b, "/guests/search", `{"text": "grossmann jurgen"}`).want(200, "Jürgen Großmann", name).
+		lacks("example.org", order.ID.String())
+	call(b, "/guests/search", `{"text": "juergen@example.org"}`).want(200).lacks(name)
+	call(b, "/guests/search", `{"text": " "}`).want(400, "text")
+	call(b, "/guests/search", `{"text": "`+name+`"}`).want(200, name).lacks(order.Code.String() + "-2")
+
+	call(b, "/scans", `{"ticket": "`+name+`"}`).want(400, "door")
+	call(b, "/scans", `{"ticket": "`+name+`", "door": "North"}`).want(200, "welcome", "Stalls, row A, seat 1")
+	call(b, "/scans", `{"ticket": "`+name+`", "door": "South", "offline_at": "2099-01-01T00:00:00Z"}`).
+		want(200, `"conflict":true`)
+	b.get(gala+"/door").want(200, "<b>1</b> of 2 tickets", "Had entered at North", "Open the scanner").lacks("Jürgen")
+	next := b.get("/dashboard/api/events/gala/scans?limit=1").want(200, `"door":"South"`).find(`"next":"(\w+)"`)
+	b.get("/dashboard/api/events/gala/scans?after="+next).want(200, `"door":"North"`).lacks(next, "next")
+	s.as(holdfast.RoleOwner).get(gala+"/orders/"+order.ID.String()).want(200, "In: South")
+
+	viewer := s.as(holdfast.RoleViewer)
+	viewer.get(gala + "/door").want(200).lacks("Open the scanner")
+	viewer.get(gala + "/scanner").want(http.StatusForbidden)
+}
+
+func TestOnlyTheScannerMayUseTheCamera(t *testing.T) {
+	b := newSite(t).as(holdfast.RoleCheckIn)
+	for path, want := range map[string]bool{"/scanner": true, "/door": false} {
+		h := b.get(gala + path).want(200).Header
+		if strings.Contains(h.Get("Permissions-Policy"), "camera=()") == want ||
+			strings.Contains(h.Get("Content-Security-Policy"), "wasm-unsafe-eval") != want {
+			t.Errorf("%s has the headers %v", path, h)
+		}
+	}
+	b.get(gala+"/scanner").lacks("example.org", b.csrf)
+}
+
+// The barcode reader is unchanged from its package: see docs/internals/pages.md.
+func TestBarcodeReaderIsPinned(t *testing.T) {
+	b := newSite(t).stranger()
+	for name, want := range map[string]string{
+		"zxing-3.1.8.wasm": "8451d7fe72f3d8e9ced56c7b6805e8bab88a0c218bfcd25c47c0a999e8188f3d",
+		"zxing-3.1.8.js":   "7eae17ea3809796ea13b63d175a404dcea1e2f737697e90656fb374b16583758",
+	} {
+		response, err := b.http.Get(b.url + "/dashboard/scanner/" + name)
+		b.must(err)
+		content, err := io.ReadAll(response.Body)
+		b.must(errors.Join(err, response.Body.Close()))
+		if got := fmt.Sprintf("%x", sha256.Sum256(content)); got != want {
+			t.Errorf("%s has the SHA-256 %s", name, got)
+		}
+	}
+}

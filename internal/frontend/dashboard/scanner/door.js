@@ -1,0 +1,293 @@
+// Decides scans: by the cluster if it answers, and otherwise by the last list. Keeps offline scans until they are sent.
+import { findCode, importKeys, isSigned, parse } from "./code.js";
+
+const answerWaitMs = 4000; // longer than the election of a new leader
+const syncMs = 5000, listMs = 60000, figuresMs = 15000;
+const sentKept = 50; // how many scans stay on the device although the list knows them
+
+const passes = (verdict) => verdict === "welcome" || verdict === "goodbye";
+const newID = () => "scan_" + [...crypto.getRandomValues(new Uint8Array(16))]
+  .map((byte) => byte.toString(16).padStart(2, "0")).join("");
+
+// A scan on this device has these fields:
+//
+//   request  the body of the operation scanTicket
+//   answer   what staff were told; it is shaped like the answer of that operation
+//   at       when it was made, in Unix milliseconds on the server's clock
+//   version  of its code
+//   todo     "send" or "undo", until the server has it
+//   sentAt   when the server confirmed it
+//   undone, and problem: why the server did not record it
+export class Door extends EventTarget {
+  state = "starting"; // or online, offline, signed-out
+  scans = [];
+  conflicts = [];
+  attendance;
+  list;
+  keys = null;
+  canStore = true;
+
+  #api;
+  #name;
+  #tickets = new Map();
+  #clockOffsetMs = 0;
+  #listTriedAt = -Infinity;
+  #figuresAt = -Infinity;
+  #syncing = false;
+
+  constructor(event) {
+    super();
+    this.#api = `/dashboard/api/events/${event}`;
+    this.#name = `holdfast ${event} `;
+  }
+
+  get waiting() { return this.scans.filter((scan) => scan.todo); }
+  now() { return Date.now() + this.#clockOffsetMs; }
+
+  async start() {
+    try {
+      this.#clockOffsetMs = Number(localStorage.getItem(this.#name + "clock"));
+      this.scans = Object.keys(localStorage).filter((key) => key.startsWith(this.#name + "scan_"))
+        .map((key) => JSON.parse(localStorage.getItem(key))).sort((a, b) => a.at - b.at);
+      const list = await stored("readonly", (lists) => lists.get(this.#name));
+      if (list) await this.#useList(list);
+    } catch {
+      this.canStore = false;
+    }
+    // Another tab of this browser has saved a scan.
+    addEventListener("storage", ({ key, newValue }) => {
+      if (!key?.startsWith(this.#name + "scan_") || !newValue) return;
+      const scan = JSON.parse(newValue), known = this.scans.find((other) => other.request.id === scan.request.id);
+      known ? Object.assign(known, scan) : this.scans.push(scan);
+      this.#changed();
+    });
+    addEventListener("online", () => this.sync());
+    setInterval(() => this.sync(), syncMs);
+    this.sync();
+  }
+
+  // scan decides a scan. shown is {codes} or {ticket}, and settings is {door, out, vouchers}.
+  async scan(shown, settings) {
+    const codes = shown.codes?.map(findCode).filter(Boolean);
+    const request = { id: newID(), ticket: shown.ticket, code: codes?.[0], alternative: codes?.[1], ...settings };
+    const scan = { request, at: this.now() };
+    if (codes?.length === 0) return { ...scan, answer: { verdict: "invalid" } };
+
+    const asked = this.state === "online" || this.state === "starting" || !this.list;
+    const response = asked && await this.#call("POST", "/scans", request);
+    if (response?.ok) {
+      Object.assign(scan, { answer: response.body, sentAt: this.now() });
+    } else if (response) {
+      return { ...scan, answer: { verdict: "error", message: response.body.error.message } };
+    } else {
+      scan.answer = await this.#decide(scan, codes);
+      if (passes(scan.answer.verdict)) {
+        request.offline_at = new Date(scan.at).toISOString();
+        scan.todo = "send";
+      } else if (asked) {
+        scan.todo = "undo"; // the server may have admitted the guest whom this door turns away
+      }
+    }
+    this.scans.push(scan);
+    this.#save(scan);
+    return scan;
+  }
+
+  undo(scan) {
+    Object.assign(scan, { undone: true, todo: "undo" });
+    this.#save(scan);
+    this.sync();
+  }
+
+  // find returns {guests, more}, {error}, or offline the tickets of an order code with {offline: true}.
+  async find(text) {
+    const response = this.state === "online" && await this.#call("POST", "/guests/search", { text }, 30000, true);
+    if (response) return response.body;
+    const [order, number] = text.toUpperCase().replace(/\s/g, "").split("-");
+    const names = number ? [`${order}-${number}`] : Array.from({ length: 64 }, (_, i) => `${order}-${i + 1}`);
+    return { offline: true, guests: names.map((name) => this.#ticket(name)).filter((t) => t.seat) };
+  }
+
+  // #ticket returns what the list says of a ticket, corrected by this device's scans that the list cannot know.
+  #ticket(name) {
+    const t = { ticket: name, ...this.#tickets.get(name) };
+    for (const scan of this.scans) {
+      if (scan.answer.ticket !== name || this.#listKnows(scan)) continue;
+      if (scan.undone) {
+        if (t.door === scan.request.door && t.since * 1000 > scan.at - 65000) t.door = undefined;
+      } else if (passes(scan.answer.verdict)) {
+        Object.assign(t, { door: scan.request.out ? undefined : scan.request.door, since: scan.at / 1000 });
+        t.version = Math.max(t.version ?? 0, scan.version ?? 0);
+      } else if (scan.sentAt && scan.answer.other_door) {
+        Object.assign(t, { door: scan.answer.other_door, since: Date.parse(scan.answer.other_at) / 1000 });
+      } else if (scan.sentAt && ["refunded", "on_resale", "cancelled"].includes(scan.answer.verdict)) {
+        t.refusal = scan.answer.verdict;
+      }
+    }
+    return t;
+  }
+
+  // The margin covers the error of this device's clock.
+  #listKnows(scan) { return !scan.todo && (scan.sentAt ?? scan.at) + 5000 < Date.parse(this.list?.at); }
+
+  // #decide is the rule of ticket.List in Go.
+  async #decide(scan, codes) {
+    if (!this.list) return { verdict: "error", message: "there is no network and no offline list" };
+    const { ticket, out, vouchers } = scan.request;
+    const code = codes && await this.#verify(codes.map(parse));
+    if (codes && !code) return { verdict: this.keys ? "invalid" : "unknown" };
+    if (code && code.event !== this.list.event) return { verdict: "wrong_event" };
+    const t = this.#ticket(code?.ticket ?? ticket);
+    scan.version = code?.version;
+    const verdict = (() => {
+      if (t.seat ? code && code.check !== t.check : !code) return "unknown";
+      if (Boolean(code?.voucher ?? t.voucher) !== vouchers) return vouchers ? "not_voucher" : "voucher";
+      if (code?.version < t.passed_on_version) return "passed_on";
+      if (code?.version < t.version) return "replaced";
+      if (out && (t.door || !t.refusal)) return "goodbye"; // the guest may have entered at another door
+      if (t.refusal) return t.refusal;
+      if (scan.at >= Date.parse(this.list.ends)) return "event_over";
+      return t.door ? "already_in" : "welcome";
+    })();
+    const answer = { verdict, ticket: t.ticket, offline: true, unlisted: !t.seat };
+    if (verdict !== "unknown" && !(code?.version > (t.version ?? 0))) answer.seat = t.seat;
+    if (verdict === "already_in") Object.assign(answer, { other_door: t.door, other_at: new Date(t.since * 1000) });
+    return { ...answer, price_type: t.price_type };
+  }
+
+  // #verify returns the first reading with a valid signature. If the browser cannot check that, the code must agree with
+  // the list, and the server checks the signature later.
+  async #verify(readings) {
+    for (const code of readings) {
+      const t = this.#tickets.get(code.ticket);
+      if (this.keys ? await isSigned(code, this.keys) : code.check === t?.check && code.version <= (t.version ?? 0)) {
+        return code;
+      }
+    }
+  }
+
+  // sync sends what waits, and then brings the figures and the list up to date.
+  async sync() {
+    if (this.#syncing) return;
+    this.#syncing = true;
+    try {
+      // The order does not matter, because the shard sorts scans by their time.
+      for (let some; (some = this.waiting.slice(0, 4)).length > 0; this.#figuresAt = -Infinity) {
+        if ((await Promise.all(some.map((scan) => this.#send(scan)))).includes(false)) return;
+      }
+      if (this.state !== "online" || performance.now() - this.#figuresAt > figuresMs) await this.#loadFigures();
+      if (this.state === "online" && performance.now() - this.#listTriedAt > (this.list ? listMs : syncMs)) {
+        this.#loadList();
+      }
+    } finally {
+      this.#syncing = false;
+      this.#changed();
+    }
+  }
+
+  async #send(scan) {
+    const todo = scan.todo;
+    const response = await (todo === "undo"
+      ? this.#call("POST", `/scans/${scan.request.id}/undo`, {})
+      : this.#call("POST", "/scans", scan.request));
+    if (!response) return false;
+    if (todo === "send" && !response.body.id) scan.problem = response.body.error?.message ?? response.body.message;
+    if (scan.todo === todo) Object.assign(scan, { todo: null, sentAt: this.now() });
+    this.#save(scan);
+    return true;
+  }
+
+  async #loadFigures() {
+    const attendance = await this.#call("GET", "/attendance");
+    if (!attendance?.ok) return;
+    [this.attendance, this.#figuresAt] = [attendance.body, performance.now()];
+    const conflicts = this.attendance.conflicts > 0 && await this.#call("GET", "/scans?conflicts=true&limit=20");
+    this.conflicts = conflicts?.body?.scans ?? [];
+  }
+
+  async #loadList() {
+    this.#listTriedAt = performance.now();
+    try {
+      const response = await fetch(this.#api + "/door-list", { signal: AbortSignal.timeout(listMs) });
+      if (!response.ok) return;
+      const list = await new Response(response.body.pipeThrough(new DecompressionStream("gzip"))).json();
+      await this.#useList(list);
+      await stored("readwrite", (lists) => lists.put(list, this.#name));
+      for (const scan of this.scans.slice(0, -sentKept).filter((scan) => this.#listKnows(scan) && !scan.problem)) {
+        this.scans.splice(this.scans.indexOf(scan), 1);
+        localStorage.removeItem(this.#name + scan.request.id);
+      }
+    } catch {
+      // The last list stays in use.
+    }
+    this.#changed();
+  }
+
+  async #useList(list) {
+    this.keys = await importKeys(list.keys);
+    [this.list, this.#tickets] = [list, new Map(list.tickets.map((t) => [t.ticket, t]))];
+  }
+
+  // #call returns {ok, body} if the server has given a final answer, and otherwise nothing. Unless the call is optional,
+  // it sets the state.
+  async #call(method, path, body, waitMs = answerWaitMs, optional = false) {
+    let state = "offline", answer;
+    try {
+      const response = await fetch(this.#api + path, { method, body: body && JSON.stringify(body),
+        headers: { "Content-Type": "application/json" }, signal: AbortSignal.timeout(waitMs) });
+      const json = await response.json(); // fails for the page of a proxy or of a captive portal
+      const { ok, status } = response;
+      if (status === 401 || status === 403 || json.error?.code === "not_found") {
+        state = "signed-out";
+      } else if (ok || json.error && (optional || status < 500 && status !== 408 && status !== 429)) {
+        [state, answer] = ["online", { ok, body: json }];
+        this.#setClock(Date.parse(response.headers.get("Date")) + 500);
+      }
+    } catch {
+      // No answer.
+    }
+    if (state !== this.state && !optional) {
+      this.state = state;
+      this.#changed();
+    }
+    return answer;
+  }
+
+  // Offline scans of different doors are sorted by time, so a wrong clock is corrected. The server gives whole seconds.
+  #setClock(serverMs) {
+    if (!(Math.abs(serverMs - this.now()) > 2000)) return;
+    this.#clockOffsetMs = serverMs - Date.now();
+    this.#write("clock", this.#clockOffsetMs);
+  }
+
+  #save(scan) {
+    this.#write(scan.request.id, scan);
+    this.#changed();
+  }
+
+  #write(key, value) {
+    try {
+      localStorage.setItem(this.#name + key, JSON.stringify(value));
+    } catch {
+      this.canStore = false;
+    }
+  }
+
+  #changed() { this.dispatchEvent(new Event("change")); }
+}
+
+// stored runs one request on the lists in IndexedDB. They are too large for localStorage.
+function stored(mode, request) {
+  return new Promise((resolve, reject) => {
+    const opening = indexedDB.open("holdfast scanner");
+    opening.onupgradeneeded = () => opening.result.createObjectStore("lists");
+    opening.onerror = reject;
+    opening.onsuccess = () => {
+      const transaction = opening.result.transaction("lists", mode);
+      const running = request(transaction.objectStore("lists"));
+      transaction.oncomplete = () => resolve(running.result);
+      transaction.onabort = reject;
+      opening.result.close();
+    };
+  });
+}

@@ -1,0 +1,92 @@
+// The two ways in which a code arrives: the camera and a hand scanner. Each calls onCode with a list of readings.
+import { findCode } from "./code.js";
+
+const zxing = new URL("zxing-3.1.8", import.meta.url).href;
+const frameSideMax = 720; // pixels; enough for a code that fills an eighth of the picture
+const forgetMs = 1500; // a code counts again once it has been out of view for this long
+
+let loading;
+function loadReader() {
+  return loading ??= new Promise((onload, onerror) => {
+    document.head.append(Object.assign(document.createElement("script"), { src: zxing + ".js", onload, onerror }));
+  }).then(() => ZXingWASM.prepareZXingModule({ overrides: { locateFile: () => zxing + ".wasm" }, fireImmediately: true }))
+    .catch((error) => {
+      loading = undefined;
+      throw error;
+    });
+}
+
+// startCamera reads codes until the track that it returns has ended. It waits for onCode before it reads the next.
+export async function startCamera(video, onCode) {
+  await loadReader();
+  video.srcObject = await navigator.mediaDevices.getUserMedia({
+    video: { facingMode: "environment", width: { ideal: 1280 }, height: { ideal: 720 } },
+  });
+  const [track] = video.srcObject.getVideoTracks();
+  video.play().catch(() => {}); // it fails if the camera is stopped meanwhile
+  watch(video, track, onCode);
+  return track;
+}
+
+async function watch(video, track, onCode) {
+  const context = document.createElement("canvas").getContext("2d", { willReadFrequently: true });
+  let seen = new Map(); // when each code that was reported was last in view
+  for (; track.readyState === "live"; await new Promise((resolve) => setTimeout(resolve, 100))) {
+    if (!video.videoWidth || !video.clientWidth || document.hidden) continue;
+    const codes = await readFrame(video, context);
+    const now = performance.now();
+    // Of two tickets side by side, only the one in the middle is admitted.
+    if (codes.length > 0 && !seen.has(codes[0])) {
+      await onCode([codes[0]]);
+      seen.set(codes[0], performance.now());
+    }
+    for (const code of codes) if (seen.has(code)) seen.set(code, performance.now());
+    seen = new Map([...seen].filter(([, at]) => now - at < forgetMs));
+  }
+}
+
+// readFrame returns the codes in the part of the picture that the page shows, the one nearest to the middle first.
+async function readFrame(video, context) {
+  const zoom = Math.min(video.videoWidth / video.clientWidth, video.videoHeight / video.clientHeight);
+  const [w, h] = [video.clientWidth * zoom, video.clientHeight * zoom];
+  const scale = Math.min(1, frameSideMax / Math.max(w, h));
+  const { width, height } = Object.assign(context.canvas, { width: w * scale, height: h * scale });
+  context.drawImage(video, (video.videoWidth - w) / 2, (video.videoHeight - h) / 2, w, h, 0, 0, width, height);
+  const found = await ZXingWASM.readBarcodes(context.getImageData(0, 0, width, height),
+    { formats: ["QRCode"], maxNumberOfSymbols: 4 });
+  const distance = ({ position: { topLeft: a, bottomRight: b } }) => Math.hypot(a.x + b.x - width, a.y + b.y - height);
+  return found.filter((one) => one.isValid).sort((a, b) => distance(a) - distance(b)).map((one) => one.text);
+}
+
+// listenToKeys recognises a hand scanner, wherever the focus is. Such a scanner presses the keys of a US keyboard, or of
+// the layout to which it was set, and the device may have another. So there are two readings: the positions of the keys,
+// and the characters that they produce. The signature tells which is right.
+export function listenToKeys(onCode) {
+  const pauseMs = 400, burstMin = 20, burstMax = 400;
+  let positions = "", characters = "", field, before, timer;
+  function finish(endKey) {
+    const codes = [...new Set([positions, characters].map(findCode).filter(Boolean))];
+    // No person types so much without a pause, except perhaps into a field.
+    const scanned = codes.length > 0 || characters.length >= (field ? burstMax / 4 : burstMin);
+    if (scanned) {
+      endKey?.preventDefault();
+      if (field) field.value = before;
+      onCode(codes.length > 0 ? codes : [characters]);
+    }
+    positions = characters = "";
+  }
+  addEventListener("keydown", (event) => {
+    const position = /^(?:Key|Digit|Numpad)(.)$/.exec(event.code)?.[1] ?? "";
+    const character = event.key?.length === 1 ? event.key : "";
+    if (event.key === "Enter" || event.key === "Tab") return finish(event);
+    if (event.repeat || position + character === "") return;
+    if (positions + characters === "") {
+      field = event.target.matches?.("input:not([type=radio], [type=checkbox])") ? event.target : undefined;
+      before = field?.value;
+    }
+    positions = (positions + position).slice(-burstMax);
+    characters = (characters + character).slice(-burstMax);
+    clearTimeout(timer);
+    timer = setTimeout(finish, pauseMs); // some scanners send no Enter
+  }, true);
+}

@@ -1,0 +1,257 @@
+// The scanner's page. door.js decides the scans, and readers.js gets the codes.
+import { findCode } from "./code.js";
+import { Door } from "./door.js";
+import { listenToKeys, startCamera } from "./readers.js";
+
+const $ = (selector) => document.querySelector(selector);
+const verdicts = { ...JSON.parse(document.body.dataset.verdicts), error: { Title: "Not checked" } };
+const door = new Door(document.body.dataset.event);
+const started = door.start();
+
+const tones = { welcome: "good", goodbye: "out", already_in: "warn", not_in: "warn", voucher: "warn", not_voucher: "warn" };
+const toneOf = (verdict) => tones[verdict] ?? "bad";
+const titleOf = (verdict) => verdicts[verdict]?.Title ?? verdict;
+const join = (...parts) => parts.filter(Boolean).join(" · ");
+const count = (n) => n.toLocaleString("en");
+function clock(time) {
+  const at = new Date(time), today = at.toDateString() === new Date(door.now()).toDateString();
+  return at.toLocaleString("en-GB", { hour: "2-digit", minute: "2-digit", ...!today && { day: "numeric", month: "short" } });
+}
+
+// Scanning
+
+let queue = started, fading;
+
+// check decides one scan after the other, so that the page shows the answers in the order of the guests.
+function check(shown, out = $("#out").checked, vouchers = $("#vouchers").checked) {
+  const settings = { door: doorName(), out, vouchers };
+  return queue = queue.then(async () => {
+    show("idle", "Checking…");
+    announce(await door.scan(shown, settings));
+  }).catch((error) => show("bad", titleOf("error"), "", String(error)));
+}
+
+function doorName() {
+  const letters = [...$("#door").value.trim() || $("#door").defaultValue];
+  while (new TextEncoder().encode(letters.join("")).length > 32) letters.pop();
+  return letters.join("");
+}
+
+function announce({ answer }) {
+  let detail = answer.verdict === "error" ? answer.message : verdicts[answer.verdict]?.Advice;
+  if (answer.verdict === "already_in" && answer.other_door) {
+    detail = `Entered at ${answer.other_door}, ${clock(answer.other_at)}`;
+  } else if (answer.verdict === "welcome" && answer.unlisted) {
+    detail = "Newer than the offline list";
+  }
+  const tone = toneOf(answer.verdict);
+  show(tone, titleOf(answer.verdict), join(answer.seat, answer.price_type),
+    join(detail || answer.ticket, answer.offline && "offline"));
+  signal(tone);
+  // A green screen must not still be there for the next guest.
+  if (tone === "good" || tone === "out") fading = setTimeout(showReady, 5000);
+}
+
+function showReady() {
+  show("idle", $("#out").checked ? "Scanning out" : "Ready", "",
+    `Show a ${$("#vouchers").checked ? "voucher" : "ticket"} to the scanner.`);
+}
+
+function show(tone, title, seat = "", detail = "") {
+  clearTimeout(fading);
+  $("#result").dataset.tone = tone;
+  [$("#verdict").textContent, $("#seat").textContent, $("#detail").textContent] = [title, seat, detail];
+}
+
+// Each signal is a list of notes: frequency in Hz and length in seconds.
+const signals = {
+  good: [[988, .08], [1319, .14]], out: [[988, .08], [740, .14]],
+  warn: [[440, .13], [440, .13], [440, .13]], bad: [[196, .6]],
+};
+let audio;
+
+// Browsers allow sound only after a touch or a key.
+function wakeAudio() {
+  audio ??= new AudioContext();
+  if (audio.state !== "running") audio.resume().catch(() => {});
+}
+
+function signal(tone) {
+  if (navigator.userActivation?.hasBeenActive) navigator.vibrate?.(signals[tone].flatMap(([, s]) => [s * 1000, 40]));
+  if (audio?.state !== "running" || !$("#sound").checked) return;
+  let at = audio.currentTime;
+  for (const [frequency, seconds] of signals[tone]) {
+    const note = new OscillatorNode(audio, { frequency, type: "square" });
+    note.connect(new GainNode(audio, { gain: .2 })).connect(audio.destination);
+    note.start(at);
+    note.stop(at + seconds);
+    at += seconds + .04;
+  }
+}
+
+// The camera
+
+let track;
+
+async function openCamera() {
+  $("#camera-start").disabled = true;
+  try {
+    track = await startCamera($("video"), (codes) => check({ codes }));
+    track.onended = () => showCamera(false);
+    showCamera(true);
+    remember("camera", true);
+  } catch (error) {
+    $("#camera-note").textContent = error.name === "NotAllowedError"
+      ? "The camera is blocked. Allow it in the browser's settings for this site."
+      : "The camera does not start. A hand scanner and the search still work.";
+  }
+  $("#camera-start").disabled = false;
+}
+
+function showCamera(on) {
+  $("#camera").classList.toggle("on", on);
+  $("#camera-stop").hidden = !on;
+  $("#torch").hidden = !(on && track.getCapabilities?.().torch);
+  $("#torch").ariaPressed = "false";
+}
+
+$("#camera-start").onclick = openCamera;
+$("#camera-stop").onclick = () => {
+  track.stop();
+  showCamera(false);
+  remember("camera", false);
+};
+$("#torch").onclick = async ({ target }) => {
+  const torch = target.ariaPressed !== "true";
+  await track.applyConstraints({ advanced: [{ torch }] });
+  target.ariaPressed = String(torch);
+};
+
+// Lists
+
+function row(tone, title, detail, buttonText, onclick) {
+  const make = (tag, ...children) => {
+    const element = document.createElement(tag);
+    element.append(...children);
+    return element;
+  };
+  const item = make("li", make("div", make("b", title), make("p", detail)));
+  item.dataset.tone = tone;
+  if (buttonText) item.append(Object.assign(make("button", buttonText), { onclick, ariaLabel: `${buttonText}: ${title}` }));
+  return item;
+}
+
+// fill leaves a list alone if it has not changed, so that a button keeps the focus.
+function fill(selector, rows) {
+  const list = $(selector + " ul");
+  if (rows.length !== list.children.length || rows.some((item, i) => !item.isEqualNode(list.children[i]))) {
+    list.replaceChildren(...rows);
+  }
+}
+
+$("#search").onsubmit = async (event) => {
+  event.preventDefault();
+  const text = $("#text").value;
+  if (findCode(text)) { // pasted, or typed by a scanner that sends no key events
+    $("#text").value = "";
+    return check({ codes: [text] });
+  }
+  const note = $("#guests [role=status]");
+  [$("#guests").hidden, note.textContent] = [false, "Searching…"];
+  fill("#guests", []);
+  const { guests = [], more, offline, error } = await door.find(text);
+  if (text !== $("#text").value) return;
+  note.textContent = error?.message ?? join(guests.length === 0 && "No ticket was found",
+    more && "More guests match: type more of the name", offline && "Without a network, search by order code");
+  fill("#guests", guests.map((t) => {
+    const state = t.door ? `Entered at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
+    const action = t.door ? "Scan out" : !t.refusal && "Let in";
+    return row(t.door ? "warn" : t.refusal ? "bad" : "idle", t.name || t.ticket,
+      join(t.seat, t.price_type, t.name && t.ticket, state), action, async ({ target }) => {
+        target.disabled = true;
+        await check({ ticket: t.ticket }, Boolean(t.door), Boolean(t.voucher));
+        target.closest("li").remove();
+        if (!$("#guests li")) closeGuests();
+        $("#result").scrollIntoView({ block: "nearest" });
+      });
+  }));
+};
+
+function closeGuests() {
+  [$("#guests").hidden, $("#text").value] = [true, ""];
+  fill("#guests", []);
+}
+$("#guests-close").onclick = closeGuests;
+
+function render() {
+  const { state, waiting, attendance, list } = door;
+  const label = { starting: "Starting", online: "Online", offline: "Offline", "signed-out": "Signed out" }[state];
+  const unsent = waiting.filter((scan) => scan.todo === "send" || scan.undone).length;
+  const network = join(label, unsent > 0 && `${count(unsent)} to send`);
+  if ($("#network").textContent !== network) $("#network").textContent = network;
+  $("#network").dataset.tone = { starting: "idle", online: "good" }[state] ?? "warn";
+  $("#signed-out").hidden = state !== "signed-out";
+  $("#no-storage").hidden = door.canStore;
+  $("#no-signatures").hidden = !isSecureContext || !list || door.keys !== null;
+  $("#inside").textContent = attendance && state === "online"
+    ? `${count(attendance.inside)} of ${count(attendance.tickets)} inside` : "";
+  if (list) $("#list-state").textContent = `Offline list: ${count(list.tickets.length)} tickets, from ${clock(list.at)}.`;
+
+  fill("#recent", door.scans.slice(-10).reverse().map((scan) => {
+    const { verdict, ticket, seat } = scan.answer, tone = scan.undone ? "idle" : toneOf(verdict);
+    const item = row(tone, join(scan.undone ? "Undone" : titleOf(verdict), ticket),
+      join(clock(scan.at), seat, scan.todo === "send" && "not sent yet"), (tone === "good" || tone === "out") && "Undo",
+      () => {
+        door.undo(scan);
+        show("idle", "Undone", seat, ticket);
+      });
+    item.dataset.scan = scan.request.id;
+    return item;
+  }));
+
+  const unrecorded = door.scans.filter((scan) => scan.problem && !scan.undone);
+  $("#conflicts").hidden = door.conflicts.length + unrecorded.length === 0;
+  $("#conflicts span").textContent = count((attendance?.conflicts ?? 0) + unrecorded.length);
+  fill("#conflicts", [
+    ...unrecorded.map((scan) => row("bad", `${scan.answer.ticket} was not recorded`, join(clock(scan.at), scan.problem))),
+    ...door.conflicts.map((c) => c.other_door
+      ? row("warn", `${c.ticket} entered twice`,
+        join(`${c.other_door}, ${clock(c.other_at)} and ${c.door}, ${clock(c.at)}`, c.seat))
+      : row("bad", `${c.ticket} entered offline`, join(c.message, `${c.door}, ${clock(c.at)}`, c.seat))),
+  ]);
+}
+
+// Settings stay on the device.
+
+function remember(name, value) {
+  try {
+    if (value !== undefined) localStorage.setItem("holdfast scanner " + name, JSON.stringify(value));
+    return JSON.parse(localStorage.getItem("holdfast scanner " + name));
+  } catch {
+    return null;
+  }
+}
+
+$("#door").value = remember("door") ?? $("#door").value;
+$("#door").onchange = () => remember("door", doorName());
+for (const name of ["sound", "vouchers"]) {
+  $("#" + name).checked = remember(name) ?? $("#" + name).checked;
+  $("#" + name).addEventListener("change", ({ target }) => remember(name, target.checked));
+}
+for (const name of ["in", "out", "vouchers"]) $("#" + name).addEventListener("change", showReady);
+
+function keepAwake() {
+  if (!document.hidden) navigator.wakeLock?.request().catch(() => {});
+}
+document.addEventListener("visibilitychange", keepAwake);
+addEventListener("click", wakeAudio);
+addEventListener("keydown", wakeAudio);
+door.addEventListener("change", render);
+listenToKeys((codes) => check({ codes }));
+$("#insecure").hidden = isSecureContext;
+$("#camera").hidden = !navigator.mediaDevices;
+navigator.serviceWorker?.register("/dashboard/scanner/worker.js", { scope: location.pathname }).catch(() => {});
+keepAwake();
+showReady();
+if (navigator.mediaDevices && remember("camera")) openCamera();
+started.then(render);

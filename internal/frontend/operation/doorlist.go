@@ -1,0 +1,116 @@
+package operation
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"io"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+)
+
+// This file makes the list with which a scanner goes on without a network.
+
+// doorListReuse says for how many times as long as it took to make a list it is handed out again. However many doors
+// ask, an event's list then takes at most a tenth of a CPU, and that of a small event is always fresh.
+const doorListReuse = 10
+
+// doorListCache has the lists that are being made or reused.
+type doorListCache struct {
+	mu    sync.Mutex
+	lists map[holdfast.EventID]*cachedDoorList
+}
+
+type cachedDoorList struct {
+	get   func() ([]byte, error)
+	until time.Time // zero while it is being made; guarded by doorListCache.mu
+}
+
+func (all *doorListCache) get(event holdfast.EventID, build func() ([]byte, error)) ([]byte, error) {
+	all.mu.Lock()
+	for id, list := range all.lists {
+		if !list.until.IsZero() && time.Now().After(list.until) {
+			delete(all.lists, id)
+		}
+	}
+	list := all.lists[event]
+	if list == nil {
+		list = &cachedDoorList{}
+		list.get = sync.OnceValues(func() ([]byte, error) {
+			start := time.Now()
+			data, err := build()
+			all.mu.Lock()
+			defer all.mu.Unlock()
+			if list.until = time.Now(); err == nil {
+				list.until = list.until.Add(doorListReuse * time.Since(start))
+			}
+			return data, err
+		})
+		if all.lists == nil {
+			all.lists = map[holdfast.EventID]*cachedDoorList{}
+		}
+		all.lists[event] = list
+	}
+	all.mu.Unlock()
+	return list.get()
+}
+
+func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+	signer, err := c.TicketSigner()
+	if err != nil {
+		return organizer.File{}, err
+	}
+	data, err := c.doorLists.get(c.Event.ID, func() ([]byte, error) {
+		list := organizer.DoorList{At: time.Now().UTC(), Keys: [][]byte{signer.Public()}}
+		var tickets []holdfast.DoorTicket
+		// Other doors wait for this list too, so it goes on if this one hangs up.
+		for t, err := range c.Client.DoorList(context.WithoutCancel(c), c.Event.EventRef) {
+			if err != nil {
+				return nil, err
+			}
+			tickets = append(tickets, t)
+		}
+		return encodeDoorList(list, c.Event, tickets)
+	})
+	return organizer.File{Name: c.Event.Name + "-door-list.json.gz", ContentType: "application/gzip",
+		Write: func(w io.Writer) error {
+			_, err := w.Write(data)
+			return err
+		}}, err
+}
+
+// encodeDoorList completes a list and compresses it. It sorts the tickets by seat, so that their labels compress well.
+func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.DoorTicket) ([]byte, error) {
+	slices.SortStableFunc(tickets, func(a, b holdfast.DoorTicket) int { return cmp.Compare(a.Seat, b.Seat) })
+	list.Event, list.Ends = uint32(e.ID), holdfast.WallTime(e.Spec.EndMs())
+	list.Tickets = make([]organizer.DoorTicket, len(tickets))
+	for i, t := range tickets {
+		list.Tickets[i] = newDoorTicket(e, t)
+	}
+	var data bytes.Buffer
+	w := gzip.NewWriter(&data)
+	err := cmp.Or(json.NewEncoder(w).Encode(list), w.Close())
+	return data.Bytes(), err
+}
+
+func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
+	out := organizer.DoorTicket{Ticket: t.Ref.String(), Check: t.Ref.Check, Version: t.Ref.Version,
+		PassedOnVersion: t.PassedOnVersion, Voucher: t.Extra, Seat: e.Layout.Label(t.Seat)}
+	if !t.Extra {
+		out.PriceType = e.Layout.PriceType(t.Type)
+	}
+	if t.Inside {
+		out.Door, out.Since = t.Door, t.ScannedAt.Truncate(time.Minute).Unix()
+	}
+	if t.Status != holdfast.TicketValid {
+		out.Refusal = t.Verdict(t.Ref, false, t.Extra).String()
+	}
+	return out
+}

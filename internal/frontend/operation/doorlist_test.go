@@ -1,0 +1,47 @@
+package operation
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+)
+
+// The worst case: every ticket is an order of its own, and all have entered, through 40 doors in three hours.
+func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
+	e := &view.Event{Spec: eventspec.Spec{Tiers: []eventspec.Tier{{Name: "Seats"}}}}
+	for block := range 50 {
+		section := eventspec.Section{Name: fmt.Sprint("Block ", 101+block), Tier: eventspec.TierOf(0)}
+		for row := range 25 {
+			section.Rows = append(section.Rows, eventspec.Row{Label: fmt.Sprint(row + 1), First: 1, Seats: 40})
+		}
+		e.Spec.Sections = append(e.Spec.Sections, section)
+	}
+	e.Layout = e.Spec.FreshLayout()
+	random, start := rand.New(rand.NewPCG(1, 2)), time.Unix(1_800_000_000, 0)
+	var tickets []holdfast.DoorTicket
+	for _, seat := range random.Perm(50_000) {
+		tickets = append(tickets, holdfast.DoorTicket{Seat: holdfast.SeatIndex(seat), Status: holdfast.TicketValid,
+			Ref: holdfast.TicketRef{Order: holdfast.OrderCode(1 + random.Uint32N(holdfast.OrderCodeMax)), Number: 1,
+				Check: uint16(random.Uint32())},
+			Inside: true, Door: fmt.Sprint("Gate ", random.IntN(40)),
+			ScannedAt: start.Add(time.Duration(random.Int64N(int64(3 * time.Hour))))})
+	}
+	data, err := encodeDoorList(organizer.DoorList{}, e, tickets)
+	if t.Logf("%d bytes", len(data)); err != nil || len(data) >= 1_000_000 {
+		t.Errorf("the list is too large, or failed: %v", err)
+	}
+}
+
+func TestEveryVerdictHasWords(t *testing.T) {
+	for v := holdfast.ScanWelcome; v.String() != fmt.Sprint("verdict_", uint8(v)); v++ {
+		if VerdictTexts[v].Title == "" {
+			t.Errorf("%s has no text", v)
+		}
+	}
+}
