@@ -232,6 +232,22 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("vic", "event pause hall", exitDenied, "may not send set_sale")
 	s.prints("eve", "event show hall", exitNotFound, "")
 	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, "")
+	sold, err := s.command("anna", "order", "sell", "hall", "--by", "complimentary", "--general", "2", "--section", "floor",
+		"--pdf", s.file("sold.pdf"), "-o", "json").
+		Output()
+	must(t, err)
+	tickets := "order tickets hall " + field(t, string(sold), "order") + " --pdf " + s.file("tickets.pdf")
+	s.prints("vic", tickets, exitDenied, "")
+	s.prints("eve", tickets, exitNotFound, "")
+	s.prints("anna", tickets, exitOK, `(?s)/o/ord_.*-1 floor.* HF.*-2 floor.* HF`)
+	if file := readFile(
+		t,
+		s.file("tickets.pdf"),
+	); !strings.HasPrefix(file, "%PDF-") ||
+		!strings.Contains(file, "/Count 2") ||
+		file != readFile(t, s.file("sold.pdf")) {
+		t.Errorf("the PDF has %d bytes: %.20q", len(file), file)
+	}
 	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
 	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
 	s.write("hall.yaml", strings.Replace(readFile(t, s.file("event.yaml")), "organization: acme\n", "", 1))

@@ -29,7 +29,7 @@ const (
 
 func (s *Server) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
-		PublicURL: s.cfg.PublicURL, OrderPath: s.cfg.Secret.OrderPath,
+		PublicURL: s.cfg.PublicURL, OrderPath: s.cfg.Secret.OrderPath, Printer: s.cfg.Printer, Locale: s.cfg.Locale,
 		Signer: func(context.Context) (*ticketcode.Signer, error) {
 			if s.ticketSigner == nil {
 				return nil, errNoTicketCodes

@@ -33,7 +33,7 @@ func (a *app) orderSell() *cobra.Command {
 		Short: "Sell tickets at the box office",
 		Long: `Take seats and sell them, past the waiting room and the limits for buyers, also before and between the phases of the
 sale. --by says how the customer pays: cash, card (on your own terminal), invoice or complimentary. The tickets are valid
-at once. The output has the link to their page, and "order tickets" prints them.
+at once. The output has the link to their page, and --pdf writes them for printing.
 
 ` + customerHelp,
 		Example: `  holdfast order sell concert --best 2 --by cash
@@ -107,6 +107,7 @@ type saleFlags struct {
 	organizer.SellRequest
 	withMail, withName bool
 	answersFile        string
+	pdf                pdfFlags
 }
 
 func (f *saleFlags) add(c *cobra.Command) {
@@ -117,6 +118,7 @@ func (f *saleFlags) add(c *cobra.Command) {
 	flags.BoolVar(&f.withName, "name", false, "read only the customer's name from standard input")
 	flags.StringVar(&f.answersFile, "answers", "", "file with the answers to the event's questions")
 	flags.BoolVar(&f.SkipQuestions, "skip-questions", false, "sell without answers, even required ones")
+	f.pdf.add(c)
 	cli.AddMasterKeysFlag(c)
 	cli.AddSecretFlags(c)
 }
@@ -157,7 +159,14 @@ func (a *app) sell(cmd *cobra.Command, f *saleFlags) error {
 	if err != nil {
 		return err
 	}
-	return a.Print(orderOutput{o})
+	if err := a.Print(orderOutput{o}); err != nil {
+		return err
+	}
+	if err := f.pdf.write(a, cmd, organizer.OrderRef{Event: f.Event, Order: o.Order}); err != nil {
+		// %v, because the exit code must not suggest that the sale may be repeated.
+		return fmt.Errorf(`the tickets are sold, but the PDF was not written; use "order tickets --pdf": %v`, err)
+	}
+	return nil
 }
 
 func (a *app) orderMarkPaid() *cobra.Command {

@@ -10,6 +10,7 @@ import (
 	"image/draw"
 	"image/png"
 	"maps"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,7 +27,7 @@ import (
 
 var pictures = flag.String("pictures", "", "write the pictures of the docs into this folder; needs -binary")
 
-// TestPictures makes pages.png and dashboard.png. The example theatre is on sale, and a buyer with a phone waits in the
+// TestPictures makes pages.png, ticket.png and dashboard.png. The example theatre is on sale, and a buyer with a phone waits in the
 // middle of a crowd.
 func TestPictures(t *testing.T) {
 	if *pictures == "" {
@@ -99,6 +100,25 @@ func TestPictures(t *testing.T) {
 	buyer.payWith("pm_card_visa", "ada@example.org")
 	buyer.until("the ticket is valid", `document.querySelector('.ticket .stub img')?.complete`)
 	writePicture(t, "pages.png", sideBySide(append(pages, buyer.picture(".tickets"))))
+
+	night := visit(t, s.Addresses[1], screen{name: "night", width: phone.width, height: 660, mobile: true, dark: true})
+	night.open(eval[string](buyer, `location.pathname + location.search`))
+	printed := rasterize(t, eval[string](night, `document.querySelector('a[href*="tickets.pdf"]').href`), 660)
+	writePicture(t, "ticket.png", sideBySide([]image.Image{night.picture(".tickets"), printed}))
+}
+
+// rasterize returns the top of a PDF's first page.
+func rasterize(t *testing.T, url string, height int) image.Image {
+	response, err := http.Get(url)
+	must(t, err)
+	defer response.Body.Close()
+	poppler := exec.Command("pdftoppm", "-png", "-singlefile", "-r", "88", "-H", fmt.Sprint(height), "-")
+	poppler.Stdin = response.Body
+	file, err := poppler.Output()
+	must(t, err)
+	picture, err := png.Decode(bytes.NewReader(file))
+	must(t, err)
+	return picture
 }
 
 // buyAsCrowd waits for the visitor's turn, and buys two to six seats. Some buyers leave their hold unpaid.
@@ -136,14 +156,17 @@ func (v *tab) picture(selector string) image.Image {
 	return picture
 }
 
-// sideBySide puts pictures of equal size in a row.
+// sideBySide puts pictures of equal height in a row.
 func sideBySide(pages []image.Image) image.Image {
 	const gap = 16
-	size := pages[0].Bounds().Size()
-	row := image.NewRGBA(image.Rect(0, 0, len(pages)*(size.X+gap)+gap, size.Y+2*gap))
+	left := []int{gap} // of each picture, and then the width of all
+	for i, page := range pages {
+		left = append(left, left[i]+page.Bounds().Dx()+gap)
+	}
+	row := image.NewRGBA(image.Rect(0, 0, left[len(pages)], pages[0].Bounds().Dy()+2*gap))
 	draw.Draw(row, row.Bounds(), image.NewUniform(color.RGBA{0xd5, 0xd8, 0xe0, 0xff}), image.Point{}, draw.Src)
 	for i, page := range pages {
-		draw.Draw(row, page.Bounds().Add(image.Pt(gap+i*(size.X+gap), gap)), page, image.Point{}, draw.Src)
+		draw.Draw(row, page.Bounds().Add(image.Pt(left[i], gap)), page, image.Point{}, draw.Src)
 	}
 	return row
 }

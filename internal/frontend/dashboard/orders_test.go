@@ -2,6 +2,7 @@ package dashboard_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -47,6 +48,23 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
 	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
 	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
+}
+
+func TestStaffDownloadTickets(t *testing.T) {
+	s := newSite(t)
+	id, b := s.sell(0, 1).String(), s.as(holdfast.RoleBoxOffice)
+	file := "/dashboard/api/events/gala/orders/" + id + "/tickets.pdf"
+	b.get(gala+"/orders/"+id).want(200, file)
+	english := b.get(file).want(200, "%PDF-", "/Count 2")
+	if b.get(file+"?language=de").want(200).text == english.text {
+		t.Error("the language changes nothing")
+	}
+	b.get(file+"?language=xx").want(400, "language")
+	s.as(holdfast.RoleAuditor).get(file).want(403)
+	s.as(holdfast.RoleCheckIn).get(strings.TrimSuffix(file, ".pdf")).want(403)
+
+	b.post(gala+"/orders/"+id+"/refund", "seat", "0", "seat", "1", "reference", "till 2").want(200).lacks(file)
+	b.get(file).want(409, "no_valid_ticket")
 }
 
 func TestSearchSaysThatItStopped(t *testing.T) {

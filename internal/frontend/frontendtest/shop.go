@@ -103,6 +103,9 @@ func (s *Shop) serve(cfg frontend.Config) string {
 	return address
 }
 
+// Client returns a client of the shop's cluster.
+func (s *Shop) Client() *client.Client { return s.client }
+
 // Requests returns how many requests for a route, such as "GET /e/{event}", have reached the frontends.
 func (s *Shop) Requests(route string) (count int) {
 	for _, server := range s.frontends {

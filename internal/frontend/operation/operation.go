@@ -18,8 +18,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -34,6 +36,8 @@ type Config struct {
 	PublicURL string
 	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
 	Signer    func(context.Context) (*ticketcode.Signer, error)
+	Printer   *ticket.Printer // nil means one that reports nothing
+	Locale    *locale.Locale  // of buyers who chose none; nil means English
 }
 
 // Service executes operations. It is safe for concurrent use.

@@ -196,6 +196,7 @@ type Order struct {
 	State  string `json:"state"`
 	Seats  []Seat `json:"seats"`
 	Amount Money  `json:"amount"`
+	URL    string `json:"url"` // of its page
 }
 
 // Order reads an order.

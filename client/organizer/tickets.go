@@ -1,0 +1,33 @@
+package organizer
+
+// GetTickets reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is
+// left out.
+var GetTickets = define[OrderRef, Tickets](Row{Name: "getOrderTickets",
+	Route: "GET /events/{event}/orders/{order}/tickets", Roles: OrderEditors, Command: "order tickets",
+	Summary: "Read the codes of an order's valid tickets, and the link to its page"})
+
+// PrintTickets returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket.
+var PrintTickets = define[PrintRequest, File](Row{Name: "printOrderTickets",
+	Route: "GET /events/{event}/orders/{order}/tickets.pdf", Roles: OrderEditors, Command: "order tickets",
+	Summary: "Download an order's valid tickets as a PDF, one to a page"})
+
+// PrintRequest names the order whose tickets are printed.
+type PrintRequest struct {
+	Event    string `json:"-" path:"event"`
+	Order    string `json:"-" path:"order"`     // its id, or its short code such as K7M3QXA
+	Language string `json:"-" query:"language"` // such as de; by default the buyer's, or else the shop's
+}
+
+// Tickets gives access to an event. Treat it like a password.
+type Tickets struct {
+	Order   string       `json:"order"`
+	Page    string       `json:"page"` // the buyer's link
+	Tickets []TicketCode `json:"tickets"`
+}
+
+// TicketCode is a valid ticket.
+type TicketCode struct {
+	Name string `json:"name"` // the order's code and the ticket's number, such as K7M3QXA-2
+	Seat string `json:"seat"` // such as "Stalls, row C, seat 12"
+	Code string `json:"code"` // the text of the QR code
+}
