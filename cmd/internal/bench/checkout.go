@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
@@ -192,7 +193,10 @@ func benchCheckout(ctx context.Context, out *console.Console, f checkoutFlags) (
 	var report checkoutReport
 	if f.url == "" {
 		out.Progress("3 nodes and 2 frontends, %d buyers, %v", f.buyers, f.duration)
-		report, err = f.measureCluster(ctx)
+		err = f.withShop(ctx, func(cluster *localcluster.Cluster, _ *client.Client, shop *localcluster.Shop) (err error) {
+			report, err = f.measureCluster(ctx, cluster, shop)
+			return err
+		})
 	} else {
 		out.Progress("%s, %d buyers, %v", f.url, f.buyers, f.duration)
 		report, err = f.measureURL(ctx)
@@ -246,25 +250,26 @@ sections:
 	return []byte(text)
 }
 
-// measureCluster starts a cluster with frontends in a temporary folder, and measures it.
-func (f checkoutFlags) measureCluster(ctx context.Context) (r checkoutReport, err error) {
+// withShop starts a cluster with frontends in a temporary folder, puts the buyers' event on sale, and calls use.
+func (f checkoutFlags) withShop(ctx context.Context,
+	use func(*localcluster.Cluster, *client.Client, *localcluster.Shop) error) (err error) {
 	file, err := eventfile.Parse("checkout.yaml", checkoutEventFile(f.duration))
 	if err != nil {
-		return r, err
+		return err
 	}
 	dir, err := os.MkdirTemp("", "holdfast-bench-")
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	cluster, err := localcluster.Start(dir, 3)
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Stop()) }()
 	c, err := cluster.Connect(ctx)
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer c.Close()
 	event, err := c.ApplyEvent(ctx, file.Spec)
@@ -272,14 +277,19 @@ func (f checkoutFlags) measureCluster(ctx context.Context) (r checkoutReport, er
 		err = c.OpenSale(ctx, event.EventRef)
 	}
 	if err != nil {
-		return r, err
+		return err
 	}
 	shop, err := localcluster.StartShop(ctx, dir, cluster, checkoutEvent, checkoutProvider(), "")
 	if err != nil {
-		return r, err
+		return err
 	}
 	defer func() { err = errors.Join(err, shop.Close()) }()
+	return use(cluster, c, shop)
+}
 
+// measureCluster measures the shop of withShop.
+func (f checkoutFlags) measureCluster(ctx context.Context, cluster *localcluster.Cluster,
+	shop *localcluster.Shop) (r checkoutReport, err error) {
 	load := f.newLoad(shop.Addresses, shop.Sandbox, shop.SandboxURL)
 	if err := load.warmUp(ctx); err != nil {
 		return r, err

@@ -208,3 +208,20 @@ func TestAuditDetectsEachError(t *testing.T) {
 			strings.Join(calls, "\n"))
 	}
 }
+
+func TestAuditOfTheDoorFindsEachFault(t *testing.T) {
+	for want, spoil := range map[string]func(*doorReport){
+		"":                                func(*doorReport) {},
+		"every guest entered once":        func(r *doorReport) { r.Inside++ },
+		"no ticket entered twice":         func(r *doorReport) { r.SecondTriesRefused-- },
+		"a refunded ticket did not enter": func(r *doorReport) { r.RefundedRefused = false },
+	} {
+		var report demoReport
+		door := doorReport{Guests: 9, Admitted: 9, Inside: 9, SecondTries: 2, SecondTriesRefused: 2, RefundedRefused: true}
+		spoil(&door)
+		report.checkDoor(&door)
+		if got, _, _ := strings.Cut(report.failedChecks(), " ("); got != want {
+			t.Errorf("the audit finds %q, want %q", got, want)
+		}
+	}
+}

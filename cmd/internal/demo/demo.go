@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -77,7 +78,8 @@ real network connections, and puts an arena on sale. Simulated buyers join the w
 HTTP. In the middle of the sale the leader is killed, and restarted later.
 
 At the end an audit compares the cluster's records with what the buyers were told and with what the payment provider
-charged. Exit code 3: the audit found an error, or no claim was possible for more than 2 s after the leader was killed.
+charged. Then the buyers go through the doors, where a second try and a refunded ticket must be refused. Exit code 3: the
+audit found an error, or no claim was possible for more than 2 s after the leader was killed.
 
 On a terminal the cluster keeps running after the sale until you press q or Ctrl-C. Its data is deleted at the end.
 
@@ -145,6 +147,7 @@ type demoReport struct {
 	HoldP99Ms        float64        `json:"hold_p99_ms"`
 	HoldP99AllMs     float64        `json:"hold_p99_with_faults_ms"`
 	Faults           []faultReport  `json:"faults"`
+	Door             *doorReport    `json:"door,omitempty"` // after the sale, which the other fields describe
 	StateHashEqual   bool           `json:"state_hash_equal"`
 	Nodes            int            `json:"nodes"`
 	Seed             uint64         `json:"seed"`
@@ -164,6 +167,8 @@ type demonstration struct {
 	spec         eventspec.Spec
 	event        view.Event
 	crowd        *crowd.Crowd
+	doors        atomic.Pointer[crowd.Doors] // nil until they open
+	endsAtDoor   bool
 	blockedSeats int
 	screen       *screen
 	started      time.Time
@@ -179,7 +184,7 @@ func runDemo(ctx context.Context, out *console.Console, f demoFlags) (err error)
 			return err
 		}
 	}
-	d := &demonstration{demoFlags: f, console: out, started: time.Now()}
+	d := &demonstration{demoFlags: f, console: out, started: time.Now(), endsAtDoor: true}
 	if d.spec, err = f.spec(); err != nil {
 		return err
 	}

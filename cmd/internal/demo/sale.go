@@ -187,6 +187,9 @@ func (d *demonstration) audit(ctx context.Context) error {
 	}
 	record := d.crowd.Record()
 	found, err := d.collectEvidence(ctx, &record)
+	if err == nil && d.endsAtDoor { // before the replicas are compared, so that their hashes cover the scans
+		err = d.admitGuests(ctx, found.orders)
+	}
 	if err != nil {
 		return err
 	}
@@ -224,6 +227,9 @@ func (o *demoReport) checkRun() {
 		o.check(WriteGapCheckName, f.WriteGapMs > 0 && f.WriteGapMs <= writeGapMax.Milliseconds(),
 			"%d ms without an acknowledged claim after %s was killed; the limit is %d ms",
 			f.WriteGapMs, f.Member, writeGapMax.Milliseconds())
+	}
+	if o.Door != nil {
+		o.checkDoor(o.Door)
 	}
 	o.OK = o.failedChecks() == ""
 }

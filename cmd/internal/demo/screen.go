@@ -129,6 +129,8 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			latest = e.Revision
 			if s.terminal {
 				s.render(ctx, d, e, rate)
+			} else if d.doors.Load() != nil {
+				s.log("%s", d.doorLine())
 			} else {
 				live, limit := &d.crowd.Live, holdfast.LimitedByNone
 				if e.Queue != nil {
@@ -205,6 +207,9 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 			n.Free,
 		)
 	}
+	if d.doors.Load() != nil {
+		fmt.Fprintf(&b, "\n%s\n", d.doorLine())
+	}
 	b.WriteString("\n")
 	for _, m := range memberLines(ctx, d) {
 		fmt.Fprintln(&b, m)
@@ -226,6 +231,12 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	}
 	s.hasFrame = true
 	fmt.Fprint(s.out, frame)
+}
+
+// doorLine describes the doors, which must be open.
+func (d *demonstration) doorLine() string {
+	doors := d.doors.Load()
+	return fmt.Sprintf("door      %6d inside  %6d turned away", doors.Admitted.Load(), doors.Refused.Load())
 }
 
 // paid returns the formatted total of all purchases that were confirmed to buyers.

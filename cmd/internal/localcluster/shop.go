@@ -33,11 +33,12 @@ type Shop struct {
 	Addresses  []string // frontend URLs, such as http://127.0.0.1:20001
 	SandboxURL string   // address of the sandbox
 
-	Sandbox *sandbox.Server
-	stop    context.CancelFunc
-	served  chan error // receives the error with which the sandbox ended
-	client  *stripe.Client
-	limits  payment.RateLimits // of the payment sandbox
+	Sandbox    *sandbox.Server
+	secretFile string
+	stop       context.CancelFunc
+	served     chan error // receives the error with which the sandbox ended
+	client     *stripe.Client
+	limits     payment.RateLimits // of the payment sandbox
 }
 
 const (
@@ -92,8 +93,9 @@ func StartShop(
 	}
 	addresses, adminAddresses := addresses[:shopFrontends], addresses[shopFrontends:]
 	s = &Shop{
-		stop:   func() {},
-		limits: bank.RateLimits(),
+		secretFile: filepath.Join(dir, "shop", "fleet"),
+		stop:       func() {},
+		limits:     bank.RateLimits(),
 	}
 	defer func() {
 		if err != nil {
