@@ -68,8 +68,15 @@ sections: [{name: Floor, tier: all, capacity: 2}]`)
 	run("operator", "", "event publish hall", "hall")
 	run("operator", "", "user set acme sam@example.org box-office", "box-office")
 	must(t, s.login("sam", "sam@example.org"))
-	run("sam", "ann@example.org\nAnn", "order sell hall --general 2 --section Floor --by card --mail",
-		`(?s)Ann.*/o/ord_.*cashier +acme/sam@example.org`)
+	run(
+		"sam",
+		"ann@example.org\nAnn",
+		"order sell hall --general 2 --section Floor --by card --mail --pdf "+s.file("t.pdf"),
+		`(?s)Ann.*/o/ord_.*cashier +acme/sam@example.org`,
+	)
+	if !strings.HasPrefix(readFile(t, s.file("t.pdf")), "%PDF") {
+		t.Error("the tickets are no PDF")
+	}
 	awaitMail(t, s.mails, "ann@example.org", "Your tickets")
 	run("operator", "", "audit list hall", `acme/sam@example.org.*sell.*card`)
 }

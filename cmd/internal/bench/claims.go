@@ -41,7 +41,13 @@ import (
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out), plainRaftMemberCommand())
+	c.AddCommand(
+		claimsCommand(out),
+		checkoutCommand(out),
+		doorCommand(out),
+		demo.MinuteCommand(out),
+		plainRaftMemberCommand(),
+	)
 	return c
 }
 

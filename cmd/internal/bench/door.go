@@ -98,9 +98,18 @@ type doorReport struct {
 
 func (r doorReport) Table(w io.Writer) {
 	console.Row(w, "SCANS/S", "P50", "P99", "ORDERS/S", "RATIO", "TICKETS", "DOORS", "INSIDE", "OFFLINE LIST")
-	console.Row(w, fmt.Sprintf("%.0f", r.ScansPerS), fmt.Sprintf("%.1f ms", r.ScanP50Ms), fmt.Sprintf("%.1f ms", r.ScanP99Ms),
-		fmt.Sprintf("%.0f", r.OrdersPerS), fmt.Sprintf("%.1f", r.Ratio), r.Tickets, r.Doors, r.Inside,
-		fmt.Sprintf("%.0f kB", float64(r.ListBytes)/1000))
+	console.Row(
+		w,
+		fmt.Sprintf("%.0f", r.ScansPerS),
+		fmt.Sprintf("%.1f ms", r.ScanP50Ms),
+		fmt.Sprintf("%.1f ms", r.ScanP99Ms),
+		fmt.Sprintf("%.0f", r.OrdersPerS),
+		fmt.Sprintf("%.1f", r.Ratio),
+		r.Tickets,
+		r.Doors,
+		r.Inside,
+		fmt.Sprintf("%.0f kB", float64(r.ListBytes)/1000),
+	)
 }
 
 // problem says why the run has failed, or returns "".
@@ -126,29 +135,32 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 	resources.ReduceGCFrequency()
 	var orders checkoutReport
 	var r doorReport
-	err := f.checkout.withShop(ctx, func(cluster *localcluster.Cluster, c *client.Client, shop *localcluster.Shop) (err error) {
-		out.Progress("3 nodes and 2 frontends, %d buyers, %v", f.checkout.buyers, f.checkout.duration)
-		if orders, err = f.checkout.measureCluster(ctx, cluster, shop); err != nil {
+	err := f.checkout.withShop(
+		ctx,
+		func(cluster *localcluster.Cluster, c *client.Client, shop *localcluster.Shop) (err error) {
+			out.Progress("3 nodes and 2 frontends, %d buyers, %v", f.checkout.buyers, f.checkout.duration)
+			if orders, err = f.checkout.measureCluster(ctx, cluster, shop); err != nil {
+				return err
+			}
+			out.Progress("selling %d tickets", f.tickets)
+			e, sold, err := sellStadium(ctx, c, f.tickets)
+			if err != nil {
+				return err
+			}
+			codes, err := crowd.TicketCodes(ctx, shop, c, sold)
+			if err != nil {
+				return err
+			}
+			doors, err := crowd.OpenDoors(ctx, shop, c, &e, f.doors)
+			if err != nil {
+				return err
+			}
+			defer doors.Close()
+			out.Progress("%d doors scan them", f.doors)
+			r, err = measureDoors(ctx, cluster, doors, e.Name, codes)
 			return err
-		}
-		out.Progress("selling %d tickets", f.tickets)
-		e, sold, err := sellStadium(ctx, c, f.tickets)
-		if err != nil {
-			return err
-		}
-		codes, err := crowd.TicketCodes(ctx, shop, c, sold)
-		if err != nil {
-			return err
-		}
-		doors, err := crowd.OpenDoors(ctx, shop, c, &e, f.doors)
-		if err != nil {
-			return err
-		}
-		defer doors.Close()
-		out.Progress("%d doors scan them", f.doors)
-		r, err = measureDoors(ctx, cluster, doors, e.Name, codes)
-		return err
-	})
+		},
+	)
 	if err != nil {
 		return err
 	}
@@ -161,7 +173,11 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 }
 
 // sellStadium creates an event, sells this many tickets at its box office, and returns the orders.
-func sellStadium(ctx context.Context, c *client.Client, tickets int) (e view.Event, orders []holdfast.Order, err error) {
+func sellStadium(
+	ctx context.Context,
+	c *client.Client,
+	tickets int,
+) (e view.Event, orders []holdfast.Order, err error) {
 	const sectionSeats, cashiers = 1000, 64
 	text := `name: stadium
 title: Stadium
@@ -195,8 +211,12 @@ sections:
 		selling.Go(func() {
 			for n := i * seatsPerOrder; n < tickets && errs[i] == nil; n += cashiers * seatsPerOrder {
 				var h holdfast.Hold
-				if h, errs[i] = c.StaffHold(ctx, client.StaffHoldRequest{Event: e.EventRef,
-					Selections: []client.Selection{client.Best{Count: min(seatsPerOrder, tickets-n)}}}); errs[i] == nil {
+				if h, errs[i] = c.StaffHold(ctx, client.StaffHoldRequest{
+					Event: e.EventRef,
+					Selections: []client.Selection{
+						client.Best{Count: min(seatsPerOrder, tickets-n)},
+					},
+				}); errs[i] == nil {
 					_, errs[i] = c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID,
 						SaleKind: holdfast.SoldByCard, Amount: h.Total()})
 				}

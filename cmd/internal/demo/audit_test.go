@@ -217,7 +217,14 @@ func TestAuditOfTheDoorFindsEachFault(t *testing.T) {
 		"a refunded ticket did not enter": func(r *doorReport) { r.RefundedRefused = false },
 	} {
 		var report demoReport
-		door := doorReport{Guests: 9, Admitted: 9, Inside: 9, SecondTries: 2, SecondTriesRefused: 2, RefundedRefused: true}
+		door := doorReport{
+			Guests:             9,
+			Admitted:           9,
+			Inside:             9,
+			SecondTries:        2,
+			SecondTriesRefused: 2,
+			RefundedRefused:    true,
+		}
 		spoil(&door)
 		report.checkDoor(&door)
 		if got, _, _ := strings.Cut(report.failedChecks(), " ("); got != want {

@@ -72,10 +72,19 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 		return err
 	}
 	attendance, err := d.client.Attendance(ctx, d.event.EventRef)
-	r := &doorReport{Doors: demoDoors, Guests: len(guests.Took), Admitted: guests.Count(holdfast.ScanWelcome),
-		Inside: attendance.Inside, Conflicts: attendance.Conflicts, SecondTries: len(again.Took),
-		SecondTriesRefused: again.Count(holdfast.ScanAlreadyIn), RefundedRefused: refunded.Count(holdfast.ScanRefunded) == 1,
-		DurationMs: time.Since(began).Milliseconds()}
+	r := &doorReport{
+		Doors:       demoDoors,
+		Guests:      len(guests.Took),
+		Admitted:    guests.Count(holdfast.ScanWelcome),
+		Inside:      attendance.Inside,
+		Conflicts:   attendance.Conflicts,
+		SecondTries: len(again.Took),
+		SecondTriesRefused: again.Count(
+			holdfast.ScanAlreadyIn,
+		),
+		RefundedRefused: refunded.Count(holdfast.ScanRefunded) == 1,
+		DurationMs:      time.Since(began).Milliseconds(),
+	}
 	d.report.Door = r
 	d.screen.log("%d guests are inside after %d ms; %d were turned away", r.Inside, r.DurationMs, doors.Refused.Load())
 	return err

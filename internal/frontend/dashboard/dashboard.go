@@ -104,6 +104,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
 		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
 		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},
+		{"GET /events/{event}/orders/{order}/tickets.pdf", seatManagers, d.printTickets},
 		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
 
 		{"GET /events/{event}/controls", seatManagers, d.controlsPage},

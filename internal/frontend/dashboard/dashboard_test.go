@@ -44,11 +44,12 @@ var allowed = map[string]string{
 	"GET /reports/guests.csv":  readGuests,
 	"GET /guests":              readGuests,
 
-	"GET /sell":                    "owner box-office",
-	"POST /sell":                   "owner box-office",
-	"POST /sell/complete":          "owner box-office",
-	"GET /sell/takings":            "owner box-office auditor",
-	"POST /orders/{order}/invoice": "owner box-office",
+	"GET /sell":                       "owner box-office",
+	"POST /sell":                      "owner box-office",
+	"POST /sell/complete":             "owner box-office",
+	"GET /sell/takings":               "owner box-office auditor",
+	"GET /orders/{order}/tickets.pdf": "owner box-office",
+	"POST /orders/{order}/invoice":    "owner box-office",
 
 	"GET /orders":                         readOrders,
 	"POST /orders":                        readOrders,

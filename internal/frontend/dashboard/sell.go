@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"errors"
@@ -345,6 +346,22 @@ func (d *Dashboard) completeSale(req *request) error {
 	}
 	next.Set("sold", o.Order)
 	http.Redirect(req.w, req.Request, req.Base()+"/sell?"+next.Encode(), http.StatusSeeOther)
+	return nil
+}
+
+// printTickets opens an order's PDF in the browser, where a cashier prints it faster than a download.
+func (d *Dashboard) printTickets(req *request) error {
+	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(),
+		organizer.PrintRequest{Event: req.Event.Name, Order: req.PathValue("order")})
+	if err != nil {
+		return err
+	}
+	var pdf bytes.Buffer
+	if err := file.Write(&pdf); err != nil {
+		return err
+	}
+	req.w.Header().Set("Content-Type", file.ContentType)
+	_, _ = pdf.WriteTo(req.w) // fails only if the browser has disconnected
 	return nil
 }
 

@@ -44,6 +44,7 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	}
 
 	path := gala + "/orders/" + order
+	b.get(path+"/tickets.pdf").want(200, "%PDF")
 	b.get(path).want(200, "Ann Müller", "Cash · sold by")
 	b.post(path+"/refund/preview", "seat", "10").want(200, "Pay it out in cash")
 	b.post(path+"/refund", "seat", "10").want(200, "returned by hand: cash")
