@@ -124,6 +124,15 @@ func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 	return readFile(folder, name, doc.Content[0])
 }
 
+// LooksLikeEvent tells an event file from other YAML files, such as seating plans. It is enough that the text has one
+// of the fields that occur only in event files, so a single misspelt field does not get a file skipped. Invalid YAML
+// also counts as an event file, so that its syntax error is reported.
+func LooksLikeEvent(text []byte) bool {
+	var top struct{ Currency, Starts, Venue, Checkout any }
+	return yaml.Unmarshal(text, &top) != nil ||
+		top.Currency != nil || top.Starts != nil || top.Venue != nil || top.Checkout != nil
+}
+
 // Build checks an event that does not refer to files, and returns it as Parse would. Errors name fields by their keys
 // in an event file, such as sections[0].tier.
 func (e Event) Build() (File, error) { return e.BuildIn(nil) }

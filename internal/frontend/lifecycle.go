@@ -134,9 +134,13 @@ func (s *Server) initLimiters() {
 // prepareEvent initializes the fields of a newly cached event that are needed for joining its queue.
 func (s *Server) prepareEvent(e *eventcache.Event) {
 	e.Joins = queue.NewJoinBatcher(s.ctx, &s.wg, s.cfg.Client, e.Ref)
-	e.Challenger = queue.Challenger{
-		Event:   e.Ref.ID,
-		MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, e.Ref.ID) },
+	e.Challenger = s.challenger(e.Ref.ID)
+}
+
+func (s *Server) challenger(event holdfast.EventID) queue.Challenger {
+	return queue.Challenger{
+		Event:   event,
+		MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, event) },
 		Captcha: s.cfg.Captcha,
 	}
 }
@@ -291,6 +295,7 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		Draining:     s.draining.Load,
 		TestMode:     s.cfg.inTestMode(),
 		OfferExample: s.cfg.Sandbox != nil,
+		Preview:      s.previewEvent,
 		Mailbox:      s.cfg.Mailbox,
 		Setup:        s.cfg.Setup,
 		OrderPath:    s.cfg.Secret.OrderPath,

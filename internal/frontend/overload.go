@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
@@ -19,8 +20,9 @@ import (
 func (s *Server) guard(c overload.Class, next handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, from *http.Request) {
 		r := s.newRequest(w, from)
-		// Internal requests such as webhooks may be larger, so their handlers read the body themselves.
-		if c != overload.Internal && r.ContentLength != 0 {
+		// Internal requests such as webhooks may be larger, so their handlers read the body themselves. So does the
+		// dashboard's editor.
+		if c != overload.Internal && r.ContentLength != 0 && !dashboard.ReadsOwnBody(from) {
 			s.uploads.Add(1)
 			body, err := io.ReadAll(r.Body)
 			s.uploads.Add(-1)

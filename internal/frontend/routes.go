@@ -187,7 +187,9 @@ func (s *Server) handler() http.Handler {
 			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
 			limit = max(limit, checkout.MessageBytesMax)
 		}
-		if r = fromDashboardScript(r); !strings.HasPrefix(r.URL.Path, organizer.Path+"/") { // each has its own limit
+		r = fromDashboardScript(r)
+		if !strings.HasPrefix(r.URL.Path, organizer.Path+"/") &&
+			!dashboard.ReadsOwnBody(r) { // those have their own limits
 			r.Body = http.MaxBytesReader(w, r.Body, limit)
 		}
 		s.setHeaders(w, r)

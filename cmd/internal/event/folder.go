@@ -8,8 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 )
@@ -59,7 +57,7 @@ func eventFilesIn(path string) (files []string, err error) {
 			return nil
 		}
 		text, err := os.ReadFile(name)
-		if err == nil && isEvent(text) {
+		if err == nil && eventfile.LooksLikeEvent(text) {
 			files = append(files, name)
 		}
 		return err
@@ -68,13 +66,4 @@ func eventFilesIn(path string) (files []string, err error) {
 		err = fmt.Errorf("%s: the folder has no event files", path)
 	}
 	return files, err
-}
-
-// isEvent reports whether text looks like an event file. It is enough that the text has one of the fields that occur
-// only in event files, so a single misspelt field does not get a file skipped. Invalid YAML also counts as an event
-// file, so that its syntax error is reported.
-func isEvent(text []byte) bool {
-	var top struct{ Currency, Starts, Venue, Checkout any }
-	return yaml.Unmarshal(text, &top) != nil ||
-		top.Currency != nil || top.Starts != nil || top.Venue != nil || top.Checkout != nil
 }

@@ -1,19 +1,22 @@
-// Package dashboard serves the organizer dashboard: the live figures of a sale, its controls, orders and reports.
+// Package dashboard serves the organizer dashboard: an editor for events, the live figures of a sale, its controls,
+// orders and reports.
 //
 // People sign in through package staff. Each request reads the person's current role, and Dashboard.routes lists the
 // roles allowed on each route. Commands go to the cluster with the person's token, so the nodes check the role again
-// and the audit log names the person. Pages are rendered on the server and work without JavaScript; one small script
-// keeps the overview page up to date (live.go).
+// and the audit log names the person. Pages are rendered on the server and work without JavaScript; small scripts
+// add conveniences, and keep the overview page up to date (live.go).
 package dashboard
 
 import (
 	"html/template"
 	"log/slog"
 	"net/http"
+	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/operation"
@@ -41,6 +44,9 @@ type Config struct {
 	Mailbox      *mail.Mailbox // mails that were kept instead of sent
 	Setup        *Setup
 
+	// Preview writes an event's page as buyers get it, with its picture at the given address.
+	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error
+
 	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // reports whether the frontend is stopping
@@ -54,6 +60,9 @@ type Dashboard struct {
 	mux   *http.ServeMux
 	pages map[string]*template.Template
 	cache figureCache
+
+	uploads  *operation.Semaphore // limits the editor's forms in memory
+	decoding sync.Mutex           // lets one uploaded file at a time be decoded, which takes many times its size
 
 	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
 	// sharedStreams those of people with a read-only link (links.go).
@@ -94,6 +103,22 @@ func (d *Dashboard) routes() []route {
 		{"POST /setup/{link}", nil, d.setUp},
 		{"POST /example", owners, d.publishExample},
 		{"GET /mail", owners, d.mailPage},
+
+		{"GET /new", owners, d.newEvent},
+		{"POST /new", owners, d.newEvent},
+		{"GET /new/file", owners, d.newFromFile},
+		{"POST /new/file", owners, d.newFromFile},
+		{"GET /events/{event}/edit", owners, d.editStep},
+		{"GET /events/{event}/edit/{step}", owners, d.editStep},
+		{"POST /events/{event}/edit/{step}", owners, d.editStep},
+		{"GET /events/{event}/edit/file", owners, d.editFile},
+		{"POST /events/{event}/edit/file", owners, d.editFile},
+		{"GET /events/{event}/edit/publish", owners, d.publishPage},
+		{"POST /events/{event}/edit/publish", owners, d.publish},
+		{"POST /events/{event}/edit/delete", owners, d.deleteDraft},
+		{"GET /events/{event}/event.yaml", owners, d.downloadEventFile},
+		{"GET /events/{event}/preview", figureReaders, d.preview},
+		{"GET /events/{event}/picture", figureReaders, d.picture},
 
 		{"GET /events/{event}", figureReaders, d.overviewPage},
 		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
@@ -160,6 +185,7 @@ type tab struct {
 var tabs = []tab{
 	{"Overview", "", figureReaders},
 	{"Sell", "/sell", seatManagers},
+	{"Edit", "/edit", owners},
 	{"Controls", "/controls", seatManagers},
 	{"Orders", "/orders", orderReaders},
 	{"Door", "/door", allStaff},
@@ -175,6 +201,7 @@ func New(c Config) *Dashboard {
 		staffStreams:  &operation.Semaphore{Max: streamsMax},
 		sharedStreams: &operation.Semaphore{Max: streamsMax},
 	}
+	d.uploads = &operation.Semaphore{Max: uploadsMax}
 	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))

@@ -51,6 +51,18 @@ var allowed = map[string]string{
 	"GET /orders/{order}/tickets.pdf": "owner box-office",
 	"POST /orders/{order}/invoice":    "owner box-office",
 
+	"GET /edit":          "owner",
+	"GET /edit/{step}":   "owner",
+	"POST /edit/{step}":  "owner",
+	"GET /edit/file":     "owner",
+	"POST /edit/file":    "owner",
+	"GET /edit/publish":  "owner",
+	"POST /edit/publish": "owner",
+	"POST /edit/delete":  "owner",
+	"GET /event.yaml":    "owner",
+	"GET /preview":       readFigures,
+	"GET /picture":       readFigures,
+
 	"GET /orders":                         readOrders,
 	"POST /orders":                        readOrders,
 	"GET /orders/{order}":                 readOrders,
@@ -73,7 +85,8 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 		}
 	}
 	s := newSite(t)
-	values := strings.NewReplacer("{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
+	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
+	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
 	try := func(b *browser, route string) page {
 		method, path, _ := strings.Cut(values.Replace(route), " ")
 		if method == http.MethodPost {

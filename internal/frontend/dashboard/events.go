@@ -49,6 +49,11 @@ func (d *Dashboard) eventsPage(req *request) error {
 	return req.render("events", page)
 }
 
+// MayCreate reports whether the signed-in person is an owner of any organization.
+func (req *request) MayCreate() bool {
+	return slices.ContainsFunc(req.users, func(u holdfast.User) bool { return u.Role == holdfast.RoleOwner })
+}
+
 // eventsOf asks the cluster for the events of each organization that the signed-in user belongs to. A cluster that runs
 // without TLS certificates cannot identify users and returns all events, so the caller must filter the result.
 func (d *Dashboard) eventsOf(req *request) (all []holdfast.EventSummary, err error) {

@@ -72,6 +72,13 @@ func (req *request) serve(route route) error {
 	if err := req.authorize(route.roles); err != nil {
 		return err
 	}
+	if isEditorForm(req.Request, req.URL.Path) {
+		free, err := req.receive()
+		if err != nil {
+			return err
+		}
+		defer free()
+	}
 	// Requests with a bearer token need no CSRF check, because other sites cannot make a browser send that header.
 	_, isAPIClient := req.bearer()
 	if req.Method == http.MethodPost && !isAPIClient &&
@@ -114,7 +121,9 @@ func (req *request) authorize(allowed roles) (err error) {
 	if len(req.users) == 0 {
 		return errNoRole
 	}
-	req.User = req.users[0]
+	// Without an event, a person who works for several organizations acts for the first one in which the role is enough.
+	first := slices.IndexFunc(req.users, func(u holdfast.User) bool { return slices.Contains(allowed, u.Role) })
+	req.User = req.users[max(first, 0)]
 	if name := req.PathValue("event"); name != "" {
 		e, err := req.d.Client.Event(req.Context(), client.Named(name))
 		if err != nil && !errors.Is(err, holdfast.NotFound) {
@@ -164,8 +173,13 @@ func (req *request) Tabs() []tab {
 	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool { return !req.hasRole(t.roles) })
 }
 
-// Home returns the path of the event's first dashboard tab that the user's role may open.
-func (req *request) Home() string { return req.Base() + req.Tabs()[0].Path }
+// Home returns the path of the event's first dashboard tab that the user's role may open, or of the editor for a draft.
+func (req *request) Home() string {
+	if req.IsOwner() && req.IsDraft() {
+		return req.Base() + "/edit"
+	}
+	return req.Base() + req.Tabs()[0].Path
+}
 
 // In reports whether the requested page belongs to the dashboard tab t.
 func (req *request) In(t tab) bool {

@@ -7,13 +7,11 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"unicode"
-
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 )
 
@@ -87,7 +85,7 @@ func (d *Dashboard) setUp(req *request) error {
 	form := setupForm{Organization: req.PostFormValue("organization"), Mail: req.PostFormValue("mail")}
 	to, err := person.Clean(person.Person{Mail: form.Mail})
 	owner := holdfast.User{
-		Organization: shortName(form.Organization),
+		Organization: eventform.ShortName(form.Organization),
 		Mail:         strings.ToLower(to.Mail),
 		Role:         holdfast.RoleOwner,
 	}
@@ -103,20 +101,4 @@ func (d *Dashboard) setUp(req *request) error {
 		return req.renderStatus(e.Status, "setup", form)
 	}
 	return req.startSession(d.Staff.NewSession(ctx, owner.Mail))
-}
-
-// shortName turns what a person typed into the name of an organization: "Théâtre d'Été" becomes theatre-d-ete.
-func shortName(typed string) string {
-	const bytesMax = 40
-	plain := strings.Map(func(r rune) rune {
-		switch {
-		case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
-			return r
-		case unicode.Is(unicode.Mn, r):
-			return -1
-		}
-		return ' '
-	}, norm.NFKD.String(strings.ReplaceAll(strings.ToLower(typed), "ß", "ss")))
-	name := strings.Join(strings.Fields(plain), "-")
-	return strings.TrimSuffix(name[:min(len(name), bytesMax)], "-")
 }

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"errors"
 	"net/http"
 	"regexp"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 )
@@ -41,17 +41,10 @@ func (d *Dashboard) publishExample(req *request) error {
 	}
 	// Without its presale, waiting room and questions, a newcomer has a ticket at once.
 	f.Spec.Phases, f.Spec.Queue, f.Spec.Questions = nil, eventspec.QueueRules{}, nil
-	f.Spec.Status = eventspec.StatusDraft
 	f.Spec.Name, f.Spec.Organization = req.User.Organization+"-example", req.User.Organization
 	if err := d.withClientOf(req.User, func(c *client.Client) error {
 		ctx := req.Context()
-		applied, err := c.ApplyEvent(ctx, f.Spec)
-		if err != nil {
-			return err
-		}
-		if _, err = c.Picture(ctx, applied.EventRef); errors.Is(err, holdfast.NotFound) {
-			err = c.PutPicture(ctx, applied.EventRef, f.Picture)
-		}
+		applied, err := eventplan.Apply(ctx, c, f)
 		if err == nil {
 			err = c.PublishEvent(ctx, applied.EventRef)
 		}

@@ -22,6 +22,7 @@ map.onpointerdown = ({ target, pointerType }) => {
   drag = pointerType === "mouse" && seats.includes(target) ? { from: target, marked: !target.checked } : null;
 };
 map.onpointerover = ({ target, buttons }) => {
+  if (target.matches("input")) target.title = target.ariaLabel;
   if (drag && buttons === 1 && target !== drag.from && seats.includes(target)) mark([drag.from, target], drag.marked);
 };
 addEventListener("pointerup", () => (drag = null));

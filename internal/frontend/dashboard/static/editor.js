@@ -1,0 +1,41 @@
+// Conveniences for the editor's forms, which also work without this script.
+const form = document.querySelector(".editor > form");
+
+// Ask before unsaved changes are lost.
+let unsaved = form?.hasAttribute("data-unsaved");
+form?.addEventListener("change", () => (unsaved = true));
+form?.addEventListener("submit", () => (unsaved = false));
+form?.addEventListener("click", ({ target }) => target.matches("[data-discard]") && (unsaved = false));
+addEventListener("beforeunload", (event) => unsaved && event.preventDefault());
+
+const steps = document.querySelector(".steps nav");
+if (steps) steps.scrollLeft = steps.querySelector("[aria-current]").offsetLeft - steps.clientWidth / 3;
+
+// A new event is most likely where its organizer is.
+const zone = document.querySelector('.alone [name="venue.time_zone"]');
+const here = Intl.DateTimeFormat().resolvedOptions().timeZone;
+if (zone && !zone.value && [...zone.options].some((option) => option.value === here)) zone.value = here;
+
+// Show a picture as soon as it is chosen. If it is large, or in a format that only the browser can read, send a smaller
+// JPEG instead.
+const picture = document.querySelector(".is-picture [type=file]");
+picture?.addEventListener("change", async () => {
+  const [file] = picture.files;
+  const bitmap = await createImageBitmap(file).catch(() => null);
+  if (!bitmap) return; // the server says what is wrong with it
+  const canvas = document.createElement("canvas");
+  const scale = Math.min(1, 3200 / Math.max(bitmap.width, bitmap.height));
+  [canvas.width, canvas.height] = [Math.ceil(bitmap.width * scale), Math.ceil(bitmap.height * scale)];
+  const context = canvas.getContext("2d");
+  context.fillStyle = "#fff";
+  context.fillRect(0, 0, canvas.width, canvas.height);
+  context.imageSmoothingQuality = "high";
+  context.drawImage(bitmap, 0, 0, canvas.width, canvas.height);
+  if (scale < 1 || file.size > 8e6 || !/^image\/(jpeg|png|webp)$/.test(file.type)) {
+    const smaller = new DataTransfer();
+    smaller.items.add(new File([await new Promise((done) => canvas.toBlob(done, "image/jpeg", 0.92))], "picture.jpg"));
+    picture.files = smaller.files;
+  }
+  picture.parentNode.querySelector("img, canvas")?.remove();
+  picture.before(canvas);
+});

@@ -1,0 +1,231 @@
+package eventform
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing/fstest"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+)
+
+// This file writes a form into the event file, and puts the file's errors at the form's inputs.
+
+// roundsMax limits how often Build checks the file.
+const roundsMax = 12
+
+// Build returns the event with the form's changes, or false if the form has mistakes.
+//
+// Package eventfile checks in stages, and the last one stops at its first error. To find all mistakes at once, Build
+// writes the file again without the inputs that are wrong, until the rest is valid. A field that the file needs gets
+// its stand-in, and a row that is still wrong then is left out.
+func (f *Form) Build() (eventfile.File, bool) {
+	skipped := map[string]bool{}
+	for range roundsMax {
+		written, before := f.write(skipped), len(skipped)
+		file, err := f.parse(written)
+		if err == nil {
+			return file, !f.Failed()
+		}
+		errs, earlier := eventfile.Errors(err), maps.Clone(skipped)
+		if errs == nil {
+			f.Fail("", err.Error())
+		}
+		for _, e := range errs {
+			name := f.inputAt(e.Field)
+			if either := needsEither.FindStringSubmatch(e.Message); either != nil {
+				name = f.inputAt(e.Field + "." + either[1])
+			}
+			row := name[:strings.LastIndex(name, "]")+1]
+			switch {
+			case name == "" && len(earlier) == 0:
+				f.Fail("", Label(nameEntries(e.Field, written))+": "+e.Message)
+			case name == "": // it may be the result of leaving something out
+			case earlier[name] || name == row && hasPrefix(earlier, row):
+				skipped[row] = true
+			default:
+				f.Fail(name, e.Message)
+				skipped[name] = true
+			}
+		}
+		if delete(skipped, ""); len(skipped) == before {
+			break
+		}
+	}
+	return eventfile.File{}, false
+}
+
+// needsEither matches the error of an entry that lacks one of two fields. It is shown at the first of them.
+var needsEither = regexp.MustCompile(`^needs either (\w+) or`)
+
+func hasPrefix(names map[string]bool, prefix string) bool {
+	for name := range names {
+		if strings.HasPrefix(name, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
+// parse checks a file. The new picture is the only other file that it can refer to.
+func (f *Form) parse(written object) (eventfile.File, error) {
+	text, err := yaml.Marshal(written)
+	if err != nil {
+		return eventfile.File{}, err
+	}
+	file, err := eventfile.ParseIn(fstest.MapFS{pictureKey: {Data: f.Picture}}, "the event", text)
+	if err != nil || f.Step.finish == nil {
+		return file, err
+	}
+	f.Step.finish(f, &file.Spec)
+	return eventfile.Describe(&file.Spec).Build()
+}
+
+// write returns the stored file with the inputs that were changed, apart from the skipped inputs and rows.
+func (f *Form) write(skipped map[string]bool) object {
+	file := clone(f.stored).(object)
+	f.written = map[string]string{}
+	for _, g := range f.groups() {
+		if g.list == "" {
+			f.writeRow(f.rowsOf(g)[0], file, "", skipped)
+		} else {
+			f.writeList(g, file, skipped)
+		}
+	}
+	for _, g := range f.groups() { // last, because the fields inside a block create and remove it too
+		for _, x := range g.fields {
+			if x.kind == block && f.typed[x.key] == "" {
+				file.set(f.path(x), nil)
+			} else if x.kind == block && file.get(x.key) == nil {
+				file.set(f.path(x), object{})
+			}
+		}
+	}
+	if f.Step.edit != nil {
+		f.Step.edit(f, file)
+	}
+	return file
+}
+
+func (f *Form) writeList(g group, file object, skipped map[string]bool) {
+	rows := slices.DeleteFunc(f.rowsOf(g), func(r row) bool {
+		return skipped[r.name] || f.typed[r.name+removeKey] != "" ||
+			r.entry == nil &&
+				!slices.ContainsFunc(r.fields, func(x field) bool { return f.typed[r.prefix+x.key] != "" })
+	})
+	if g.sortBy != "" {
+		slices.SortStableFunc(rows, func(a, b row) int {
+			return cmp.Compare(f.typed[a.prefix+g.sortBy], f.typed[b.prefix+g.sortBy])
+		})
+	}
+	var list []any
+	entries, names := file.list(g.list), map[string]string{}
+	for i, r := range rows {
+		entry, path := object{}, fmt.Sprintf("%s[%d]", g.list, i)
+		if r.entry != nil {
+			entry = entries[r.index]
+		}
+		f.written[path] = r.name
+		f.writeRow(r, entry, path+".", skipped)
+		list, names[r.entry.text("name")] = append(list, entry), entry.text("name")
+	}
+	if path := strings.Split(g.list, "."); list == nil && g.list != "tiers" {
+		file.set(path, nil)
+	} else {
+		file.set(path, list)
+	}
+	for _, ref := range g.refs {
+		rename(file, strings.Split(ref, "."), names)
+	}
+}
+
+func (f *Form) writeRow(r row, into object, at string, skipped map[string]bool) {
+	for _, x := range r.fields {
+		name, path := r.prefix+x.key, f.path(x)
+		value := f.typed[name]
+		if value == "" && x.derive != nil {
+			value = x.derive(f, r.prefix)
+		}
+		if x.get != nil || x.kind == block || slices.Contains(path, "") {
+			continue
+		}
+		f.written[at+strings.Join(path, ".")] = name
+		switch {
+		case skipped[name] && x.standIn == anyName:
+			into.set(path, "entry-"+ShortName(at))
+		case skipped[name]:
+			into.set(path, x.kind.parse(x.standIn))
+		case value != f.saved[name]:
+			into.set(path, x.kind.parse(value))
+		}
+	}
+}
+
+// inputAt returns the name of the input or row to which a path of the written file belongs, or "".
+func (f *Form) inputAt(path string) string {
+	for at := path; at != ""; at = at[:max(strings.LastIndexAny(at, ".["), 0)] {
+		if name := f.written[at]; name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// FailAt records the cluster's objection to a field of the file that Build returned.
+func (f *Form) FailAt(path, message string) {
+	// The cluster counts removed entries too, so a position in a list may mean another row here.
+	if name := f.inputAt(path); name != "" && !strings.Contains(path, "[") {
+		f.Fail(name, message)
+	} else if path == "" {
+		f.Fail("", message)
+	} else {
+		f.Fail("", Label(position.ReplaceAllString(path, ""))+": "+message)
+	}
+}
+
+var position = regexp.MustCompile(`\[\d+\]`)
+
+// nameEntries replaces the first position in a path by the entry's name.
+func nameEntries(path string, file object) string {
+	list, rest, _ := strings.Cut(path, "[")
+	digits, rest, _ := strings.Cut(rest, "]")
+	if i, err := strconv.Atoi(digits); err == nil && i < len(file.list(list)) {
+		return rowName(list, cmp.Or(file.names(list)[i], digits)) + rest
+	}
+	return path
+}
+
+// Label returns the forms' words for a path of the event file: tiers[Stalls].price becomes "Price categories › Stalls ›
+// Price". It keeps the parts that no form has.
+func Label(path string) string {
+	list, rest, inList := strings.Cut(path, "[")
+	entry, key, _ := strings.Cut(rest, "]")
+	if key = strings.TrimPrefix(key, "."); !inList {
+		key = path
+	}
+	for _, step := range Steps {
+		for _, g := range step.groups {
+			i := slices.IndexFunc(g.fields, func(x field) bool { return x.key == key })
+			switch {
+			case g.list == "" && !inList && i >= 0:
+				return g.fields[i].label
+			case g.list == path:
+				return g.title
+			case g.list == list && inList:
+				if i >= 0 {
+					key = g.fields[i].label
+				} else if key == "price" {
+					key = "Price"
+				}
+				return strings.TrimSuffix(g.title+" › "+entry+" › "+strings.TrimPrefix(key, typePrices), " › ")
+			}
+		}
+	}
+	return path
+}

@@ -1,0 +1,261 @@
+package eventform
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Form is one step's form for one request. It is not safe for concurrent use.
+//
+// An input's name is its field's path. An entry of a list is named by its id, not by its position, as in
+// tiers[Stalls].price, so that the name means the same after a colleague has added or removed other entries.
+type Form struct {
+	Step          *Step
+	Accounts      []string          // the payment accounts to choose from
+	Organizations []string          // those for which the person may create an event
+	Taken         func(string) bool // reports whether an event has this name; may be nil
+	Picture       []byte            // a new picture, or nil
+	Plan          []byte            // a seating plan from ConvertPlan, or nil
+	// Marked are the seats that the step Allocations gives to the allocation whose row has the id Target, or to public
+	// sale if that is empty. Their indexes are those of the event as written: see eventspec.Spec.FreshLayout.
+	Marked []holdfast.SeatIndex
+	Target string
+
+	spec         *eventspec.Spec // the event as written; nil for a new one
+	stored       object          // its file
+	saved, typed map[string]string
+	rows         map[string][]string // for each list, the ids of its rows
+	errors       map[string]string   // by the name of an input or a row
+	general      []string            // mistakes that belong to nothing on this form
+	focus        string              // the row that was just added
+	written      map[string]string   // for each path of the last file that was written, the name of its input or row
+}
+
+const (
+	// newRow begins the id of a row that was added in the form. Other ids are escaped, and cannot begin like this.
+	newRow     = "#"
+	newRowsMax = 100
+	removeKey  = ".remove" // after a row's name: the box that removes it
+)
+
+// New returns a step's form, filled in from a stored event.
+func New(step *Step, stored *eventspec.Spec) (*Form, error) {
+	file, err := objectOf(eventfile.Describe(stored))
+	return newForm(step, file, new(stored.WithoutRemoved())), err
+}
+
+// Draft returns the form Create. The caller completes the event that it builds with its organization and its checkout.
+func Draft() *Form { return newForm(Create, object{"currency": "eur"}, nil) }
+
+func newForm(step *Step, file object, spec *eventspec.Spec) *Form {
+	f := &Form{Step: step, spec: spec, stored: file, saved: map[string]string{}, typed: map[string]string{},
+		rows: map[string][]string{}, errors: map[string]string{}}
+	for _, g := range f.groups() {
+		for _, entry := range file.list(g.list) {
+			f.rows[g.list] = append(f.rows[g.list], g.id(entry))
+		}
+		for _, r := range f.rowsOf(g) {
+			f.saved[r.name] = "row"
+			for _, field := range r.fields {
+				value := field.kind.show(r.values.at(f.path(field)), file.text("venue.time_zone"))
+				if field.get != nil {
+					value = field.get(f, r.entry)
+				}
+				f.saved[r.prefix+field.key], f.typed[r.prefix+field.key] = value, value
+			}
+		}
+	}
+	return f
+}
+
+// Spec returns the event as it is written, without what was removed during the sale. It is nil for a new event.
+func (f *Form) Spec() *eventspec.Spec { return f.spec }
+
+func (f *Form) groups() []group {
+	return slices.DeleteFunc(slices.Clone(f.Step.groups), func(g group) bool { return g.shown != nil && !g.shown(f) })
+}
+
+func (g group) id(entry object) string { return url.PathEscape(entry.text(cmp.Or(g.key, "name"))) }
+
+func rowName(list, id string) string { return list + "[" + id + "]" }
+
+// row is one entry of a group's list, or all of a group that has no list.
+type row struct {
+	id, name, prefix string // empty without a list
+	index            int    // position in the stored list, or -1
+	entry            object // nil unless the row is stored
+	values           object // where the fields' stored values are
+	fields           []field
+}
+
+func (f *Form) rowsOf(g group) (rows []row) {
+	all := g.fields
+	if g.columns != nil {
+		all = slices.Concat(all, g.columns(f))
+	}
+	if g.list == "" {
+		rows = []row{{values: f.stored}}
+	}
+	entries, indexes := f.stored.list(g.list), map[string]int{}
+	for i, entry := range entries {
+		indexes[g.id(entry)] = i + 1
+	}
+	for _, id := range f.rows[g.list] {
+		r := row{id: id, name: rowName(g.list, id), prefix: rowName(g.list, id) + ".", index: indexes[id] - 1}
+		if r.index >= 0 {
+			r.entry, r.values = entries[r.index], entries[r.index]
+		}
+		rows = append(rows, r)
+	}
+	for i, r := range rows {
+		rows[i].fields = slices.DeleteFunc(slices.Clone(all), func(x field) bool {
+			return x.shown != nil && !x.shown(f, r.entry)
+		})
+	}
+	return rows
+}
+
+// path returns where a field is in its entry. The price of a price type is under that type's typed name.
+func (f *Form) path(x field) []string {
+	if id, ok := strings.CutPrefix(x.key, typePrices); ok {
+		return []string{"prices", f.typed[rowName("price_types", id)+".name"]}
+	}
+	return strings.Split(x.key, ".")
+}
+
+// Saved returns the stored values, which the page sends back in the input "saved".
+func (f *Form) Saved() string {
+	text, _ := json.Marshal(f.saved) // a map of strings cannot fail
+	return string(text)
+}
+
+// Read takes over what was typed into a submitted form, and merges it with what colleagues have saved since the form
+// was loaded: an input that was not changed gets the stored value, and one that both have changed gets an error.
+func (f *Form) Read(posted url.Values) {
+	loaded := f.saved
+	if text := posted.Get("saved"); text != "" {
+		loaded = nil
+		if err := json.Unmarshal([]byte(text), &loaded); err != nil {
+			f.Fail("", "the form is damaged")
+		}
+	}
+	for _, g := range f.groups() {
+		f.readRows(g.list, posted[g.list])
+		for _, r := range f.rowsOf(g) {
+			gone := loaded[r.name] != "" && f.saved[r.name] == ""
+			changed := f.readRow(r, posted, loaded)
+			if gone && changed {
+				f.Fail(r.name, "a colleague has just removed or renamed this; save again to add it once more")
+			} else if gone {
+				f.rows[g.list] = slices.DeleteFunc(f.rows[g.list], func(id string) bool { return id == r.id })
+			}
+		}
+	}
+	if f.Step == Allocations {
+		f.readTarget(posted)
+	}
+}
+
+// readRows adds the posted rows that are not stored to the stored ones.
+func (f *Form) readRows(list string, ids []string) {
+	most := len(f.rows[list]) + newRowsMax
+	for _, id := range ids {
+		if list != "" && len(f.rows[list]) < most && !slices.Contains(f.rows[list], id) {
+			f.rows[list] = append(f.rows[list], id)
+		}
+	}
+}
+
+func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (changed bool) {
+	if r.name != "" && posted.Has(r.name+removeKey) {
+		f.typed[r.name+removeKey] = ticked
+	}
+	for _, x := range r.fields {
+		name := r.prefix + x.key
+		mine := strings.TrimSpace(strings.ReplaceAll(strings.Join(posted[name], "\n"), "\r\n", "\n"))
+		switch _, wasShown := loaded[name]; {
+		case x.kind == picture:
+			if mine = loaded[name]; f.Picture != nil {
+				mine = pictureKey // the name of the file beside the event file
+			} else if posted.Has(name + removeKey) {
+				mine = ""
+			}
+		case x.kind == fixed, x.kind == planFile:
+			continue
+		case posted.Has(name):
+		case x.kind != tick && x.kind != block && x.kind != ticks, !posted.Has("saved"), !wasShown:
+			continue // the input was not on the page; a box that is not ticked sends nothing either
+		}
+		now, stored := f.saved[name]
+		if mine == loaded[name] && stored {
+			continue
+		}
+		f.typed[name], changed = mine, changed || mine != loaded[name]
+		if stored && now != loaded[name] && now != mine {
+			if x.kind == picture || x.kind == paragraphs {
+				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
+			} else {
+				f.Fail(
+					name,
+					fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it with yours", now),
+				)
+			}
+		}
+	}
+	return changed
+}
+
+// Add adds an empty row to one of the form's lists.
+func (f *Form) Add(list string) {
+	for _, g := range f.groups() {
+		if g.list != list || list == "" {
+			continue
+		}
+		names := []string{""}
+		if len(f.rows[list]) == 0 && g.first != nil {
+			names = g.first
+		}
+		for _, name := range names {
+			n := 1
+			for slices.Contains(f.rows[list], newRow+strconv.Itoa(n)) {
+				n++
+			}
+			f.rows[list], f.focus = append(f.rows[list], newRow+strconv.Itoa(n)), rowName(list, newRow+strconv.Itoa(n))
+			f.typed[f.focus+".name"] = name
+			if f.Step == Allocations {
+				f.Target = newRow + strconv.Itoa(n)
+			}
+		}
+	}
+}
+
+// Typed returns the text of an input.
+func (f *Form) Typed(name string) string { return f.typed[name] }
+
+// Clear empties inputs.
+func (f *Form) Clear(names ...string) {
+	for _, name := range names {
+		delete(f.typed, name)
+	}
+}
+
+// Fail records a mistake at an input or a row, unless it has one. With an empty name, it concerns the whole form.
+func (f *Form) Fail(name, message string) {
+	if name == "" && !slices.Contains(f.general, message) {
+		f.general = append(f.general, message)
+	} else if name != "" && f.errors[name] == "" {
+		f.errors[name] = message
+	}
+}
+
+// Failed reports whether the form has a mistake.
+func (f *Form) Failed() bool { return len(f.errors)+len(f.general) > 0 }

@@ -1,0 +1,148 @@
+package eventform
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// This file describes a form for its template.
+
+// Card is a group of inputs, or a list of rows.
+type Card struct {
+	Title, Intro string
+	Folded       bool
+	Button       string // text of its own button, if it has one
+	List, Add    string // the list's name, and the text of the button that adds a row; empty without a list
+	Rows         []Row  // one, if there is no list
+}
+
+// Row is the inputs of one entry of a list.
+type Row struct {
+	ID     string // the value of the hidden input that has the list's name
+	Anchor string // its HTML id
+	Title  string
+	Remove string // name of the box that removes it
+	Gone   bool   // that box is ticked
+	Error  string
+	Inputs []Input
+}
+
+// Input is one control.
+type Input struct {
+	Anchor, Name, Label  string
+	Control              string // such as text, select or tick; see controls
+	Value, Example, Hint string
+	Before, After        string // units
+	Width                int    // in twelfths
+	Options              []Option
+	Error                string
+	Focus                bool
+}
+
+// Mistake is one line of the summary above a form. Anchor and Label are empty if it belongs to no input.
+type Mistake struct{ Anchor, Label, Text string }
+
+func anchor(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("f%x", sum[:6])
+}
+
+// Cards returns what the page shows.
+func (f *Form) Cards() (cards []Card) {
+	for _, g := range f.groups() {
+		card := Card{Title: g.title, Intro: g.intro, Folded: g.folded, Button: g.button, List: g.list, Add: g.add}
+		for i, r := range f.rowsOf(g) {
+			out := Row{
+				ID:     r.id,
+				Anchor: anchor(r.name),
+				Remove: r.name + removeKey,
+				Gone:   f.typed[r.name+removeKey] != "",
+				Title:  cmp.Or(f.typed[r.prefix+"name"], fmt.Sprint("number ", i+1)),
+				Error:  friendly(f.errors[r.name]),
+			}
+			for j, x := range r.fields {
+				in := f.input(r.prefix+x.key, x)
+				in.Focus = j == 0 && r.name != "" && r.name == f.focus
+				out.Inputs, card.Folded = append(out.Inputs, in), card.Folded && in.Error == "" && in.Value == ""
+			}
+			card.Rows = append(card.Rows, out)
+		}
+		cards = append(cards, card)
+	}
+	return cards
+}
+
+func (f *Form) input(name string, x field) Input {
+	in := Input{
+		Anchor:  anchor(name),
+		Name:    name,
+		Label:   x.label,
+		Control: cmp.Or(controls[x.kind], "text"),
+		Value:   f.typed[name],
+		Example: x.example,
+		Hint:    x.hint,
+		Width:   cmp.Or(x.width, 4),
+		Error:   friendly(f.errors[name]),
+	}
+	switch x.kind {
+	case price:
+		in.After = strings.ToUpper(cmp.Or(f.typed["currency"], f.stored.text("currency")))
+	case percent:
+		in.After = "%"
+	case minutes:
+		in.After = "min"
+	case address:
+		in.Before = "/e/"
+	}
+	if x.options == nil {
+		return in
+	}
+	in.Options = slices.Clone(x.options(f))
+	for value := range strings.SplitSeq(in.Value, "\n") {
+		if i := slices.IndexFunc(in.Options, func(o Option) bool { return o.Value == value }); i >= 0 {
+			in.Options[i].Chosen = true
+		} else if x.kind == audience && value == invited {
+			in.Options = append(in.Options, Option{Value: value, Text: "The invited mail addresses", Chosen: true})
+		} else if value != "" && x.kind != tiles {
+			in.Options = append(in.Options, Option{Value: value, Text: value, Chosen: true})
+		}
+	}
+	return in
+}
+
+// friendly rewords the messages that speak of a file.
+func friendly(message string) string {
+	return cmp.Or(map[string]string{
+		"is missing":                        "fill this in",
+		"needs either name or names":        "fill this in",
+		"needs either price or price_minor": "fill this in",
+		"needs either code or hash":         "fill this in",
+	}[message], message)
+}
+
+// Mistakes returns all mistakes, in the order of the form.
+func (f *Form) Mistakes() (all []Mistake) {
+	for _, message := range f.general {
+		all = append(all, Mistake{Text: message})
+	}
+	for _, card := range f.Cards() {
+		for _, r := range card.Rows {
+			prefix := ""
+			if card.List != "" {
+				prefix = card.Title + " › " + r.Title
+			}
+			if r.Error != "" {
+				all = append(all, Mistake{r.Anchor, prefix, r.Error})
+			}
+			for _, in := range r.Inputs {
+				if in.Error != "" {
+					all = append(all, Mistake{in.Anchor, strings.TrimPrefix(prefix+" › "+in.Label, " › "), in.Error})
+				}
+			}
+		}
+	}
+	return all
+}
