@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/personkeys"
 )
 
@@ -16,6 +18,24 @@ const pollsPerKeySync = 5
 
 // PersonKeys returns this member's store of encryption keys for buyers' personal data.
 func (n *Node) PersonKeys() *personkeys.Store { return n.personKeys }
+
+// CheckPersonKeys returns an error of kind holdfast.Unavailable while this node is new and has not copied the other
+// members' keys and erasures. Clients may ask it in place of a member whose disk it replaces. It would then store a
+// key that was erased, and deny one that was stored.
+func (n *Node) CheckPersonKeys() error {
+	if n.personKeys.Synced() {
+		return nil
+	}
+	// A node becomes a voter only after it has copied them.
+	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil && slices.ContainsFunc(g.servers(),
+		func(s raft.Server) bool { return string(s.ID) == g.nodeID && s.Suffrage == raft.Voter }) {
+		return nil
+	}
+	return &holdfast.Error{
+		Kind:    holdfast.Unavailable,
+		Message: "this member is still copying the keys to personal data",
+	}
+}
 
 // keySyncMembers returns the reachable members with which this node can exchange the encryption keys of personal data.
 func (n *Node) keySyncMembers() (members []personkeys.Member) {

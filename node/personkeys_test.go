@@ -121,6 +121,28 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 
 // A member that was down when a buyer's personal data was erased still accepts an encryption key for that data. When
 // the members sync, the erasure must win, and the key must not spread to other members.
+func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
+	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
+		key := personKey(1)
+		for _, n := range c.nodes {
+			must(t, n.PersonKeys().Erase(t.Context(), []holdfast.HoldID{key.Hold}))
+		}
+		c.kill(1)
+		c.open(1)
+		if err := c.nodes[1].CheckPersonKeys(); err != nil {
+			t.Errorf("a voter that has only restarted: %v", err)
+		}
+		c.wipe(2)
+		if err := c.nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
+			t.Errorf("a member with an empty disk: %v", err)
+		}
+		c.await("it serves keys", func() bool { return c.nodes[2].CheckPersonKeys() == nil })
+		if err := c.nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
+			t.Errorf("it stores an erased key: %v", err)
+		}
+	})
+}
+
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold

@@ -45,6 +45,9 @@ func (s *persons) Put(ctx context.Context, req *api.PutPersonKeysRequest) (*api.
 	if len(req.GetKeys()) > keysPerCallMax {
 		return nil, errTooManyKeys
 	}
+	if err := s.node.CheckPersonKeys(); err != nil {
+		return nil, err
+	}
 	var keys []holdfast.PersonKey
 	for _, given := range req.GetKeys() {
 		k, err := personKey(given.GetHold(), given.GetSalt())
@@ -93,6 +96,9 @@ func (s *persons) Erase(ctx context.Context, req *api.ErasePersonsRequest) (*api
 }
 
 func (s *persons) Holds(_ context.Context, req *api.PersonHoldsRequest) (*api.PersonHoldsResponse, error) {
+	if err := s.node.CheckPersonKeys(); err != nil {
+		return nil, err
+	}
 	holds, next, err := s.node.PersonKeys().HoldsOfEvent(holdfast.EventID(req.GetEvent()), req.GetFrom())
 	if err != nil {
 		return nil, err
@@ -140,6 +146,9 @@ func (s *persons) Summary(context.Context, *api.PersonsSummaryRequest) (*api.Per
 func (s *persons) Keys(_ context.Context, req *api.PersonKeysRequest) (*api.PersonKeysResponse, error) {
 	if len(req.GetKeys()) > keysPerCallMax {
 		return nil, errTooManyKeys
+	}
+	if err := s.node.CheckPersonKeys(); err != nil {
+		return nil, err
 	}
 	answer := &api.PersonKeysResponse{}
 	for _, wanted := range req.GetKeys() {
