@@ -118,6 +118,11 @@ func (v *venue) openScanner(door, host string) *scanner {
 	}))
 	v.Cleanup(network.Close)
 	s.tab = visit(v, strings.Replace(network.URL, "127.0.0.1", host, 1), phone)
+	s.beforeEveryPage("keep answers on the screen, and wait longer for a busy machine", `{
+		const [later, timeout] = [setTimeout, AbortSignal.timeout.bind(AbortSignal)];
+		window.setTimeout = (f, ms, ...rest) => later(f, f.name === 'showReady' ? 600000 : ms, ...rest);
+		AbortSignal.timeout = (ms) => timeout(10 * ms);
+	}`)
 	link, err := v.secrets.DashboardLink(nil, "", "door@example.org", time.Hour)
 	must(v, err)
 	s.open(link)

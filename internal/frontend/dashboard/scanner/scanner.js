@@ -166,8 +166,8 @@ $("#search").onsubmit = async (event) => {
   fill("#guests", guests.map((t) => {
     const state = t.door ? `Entered at ${t.door}, ${clock(t.since * 1000)}` : t.refusal && titleOf(t.refusal);
     const action = t.door ? "Scan out" : !t.refusal && "Let in";
-    return row(t.door ? "warn" : t.refusal ? "bad" : "idle", t.name || t.ticket,
-      join(t.seat, t.price_type, t.name && t.ticket, state), action, async ({ target }) => {
+    return row(t.door ? "warn" : t.refusal ? "bad" : "idle", join(t.name, t.ticket),
+      join(t.seat, t.price_type, t.passed_on_version && "Has changed hands", state), action, async ({ target }) => {
         target.disabled = true;
         await check({ ticket: t.ticket }, Boolean(t.door), Boolean(t.voucher));
         target.closest("li").remove();
