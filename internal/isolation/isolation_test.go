@@ -45,7 +45,8 @@ func TestTenantsAreApart(t *testing.T) {
 		w.must(
 			w.client.PutOrganization(
 				t.Context(),
-				holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name}},
+				holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name},
+					Quotas: holdfast.Quotas{Pictures: 100}},
 			),
 		)
 	}
@@ -191,7 +192,17 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			}
 		case slices.ContainsFunc(named, isLookedUp):
 			answer := func(t *tenant) string {
-				result, err := tr.maxAtRival.submit(own.event, naming(t))
+				switch c := naming(t).(type) { // random values would be refused before anything is looked up
+				case *command.Scan:
+					c.Scan, c.Ticket = client.NewScanID(), holdfast.TicketRef{Order: t.orderCode, Number: 1}
+				case *command.StaffHold:
+					*c = command.StaffHold{Hold: t.hold, Selections: []command.SeatSelection{
+						{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
+				}
+				result, err := tr.maxAtRival.submit(own.event, cmd)
+				if s := result.Scan; s != nil {
+					return fmt.Sprint(s.Verdict, s.Known, s.Seat, s.OtherDoor, err)
+				}
 				if result.Hold == t.hold ||
 					result.Hold == t.order.Hold() { // a result may repeat what the command named
 					result.Hold = holdfast.HoldID{}

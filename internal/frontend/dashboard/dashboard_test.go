@@ -37,6 +37,8 @@ var allowed = map[string]string{
 	"POST /queue/message":      "owner",
 	"POST /links":              "owner",
 	"POST /links/revoke":       "owner",
+	"GET /door":                anyRole,
+	"GET /scanner":             "owner box-office check-in",
 	"GET /reports":             anyRole,
 	"GET /reports/{file}":      readOrders, // the test substitutes tickets.csv for {file}
 	"GET /reports/orders.json": readOrders,
