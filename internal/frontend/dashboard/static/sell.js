@@ -49,7 +49,6 @@ function show(next) {
   marks = seats.map((seat) => seat.checked);
   old.replaceWith(next);
   if (focus) (next.querySelector(`[name="${focus}"]`) ?? field("count")).focus();
-  document.getElementById("sold")?.remove();
   const total = document.getElementById("total");
   document.getElementById("announce").textContent = total ? `Total ${total.textContent}` : "The basket is empty.";
   rememberHold();
@@ -92,7 +91,8 @@ form.addEventListener("submit", (event) => {
     work.then(() => form.querySelector(`[name=by][value=${button.value}]`)?.focus());
   }
 });
-form.addEventListener("keydown", (event) => {
+// Enter would submit the form with its first button. That happens at this event.
+form.addEventListener("keypress", (event) => {
   const { target } = event;
   if (event.key !== "Enter" || !target.matches("input, select")) return;
   event.preventDefault();
