@@ -12,8 +12,8 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/frontendtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 )
 
@@ -27,7 +27,10 @@ const (
 
 // The network is cut outside the browser, so that the test does not depend on how chromium imitates that for a worker.
 func TestTicketsOpenOffline(t *testing.T) {
-	s, ctx := testShop(t, func(s *eventspec.Spec) { s.Tiers[0].PriceMinor = 0 }), t.Context()
+	skipIfExternal(t)
+	spec := moonlight()
+	spec.Tiers[0].PriceMinor = 0
+	s, ctx := frontendtest.New(t, "", spec), t.Context() // without -proxy: the test has a proxy of its own
 	target, err := url.Parse(s.URL)
 	must(t, err)
 	var network atomic.Int32

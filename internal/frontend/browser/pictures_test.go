@@ -27,8 +27,8 @@ import (
 
 var pictures = flag.String("pictures", "", "write the pictures of the docs into this folder; needs -binary")
 
-// TestPictures makes pages.png, ticket.png and dashboard.png. The example theatre is on sale, and a buyer with a phone waits in the
-// middle of a crowd.
+// TestPictures makes pages.png, ticket.png and dashboard.png. The example theatre is on sale, and a buyer with a phone
+// waits in the middle of a crowd.
 func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		t.Skip("needs -pictures; make pictures sets it")

@@ -103,6 +103,29 @@ func TestEachProblemIsFound(t *testing.T) {
 	}
 }
 
+func TestCharactersThatPDFsLackAreListed(t *testing.T) {
+	c, spec := testcluster.New(t, testcluster.Config{}).Client(), gala(t)
+	for title, want := range map[string]string{"Γκαλά": "", "Gala 能": `"能"`} {
+		spec.Title = title
+		if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+			t.Fatal(err)
+		}
+		e, err := c.Event(t.Context(), client.Named("gala"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		advice := "no such check"
+		for _, r := range eventcheck.Run(t.Context(), c, &e, nil, nil, time.Now()) {
+			if r.Check == "printing" {
+				advice = r.Advice
+			}
+		}
+		if !strings.Contains(advice, want) || (advice == "") != (want == "") {
+			t.Errorf("%s: %q", title, advice)
+		}
+	}
+}
+
 func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	cluster, spec := testcluster.New(t, testcluster.Config{Members: 3}), gala(t)
 	opens := spec.Queue.SaleMs
