@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -96,4 +99,31 @@ func Example_testing() {
 	// paid 50.00
 	// ticket 1 valid
 	// ticket 2 refunded
+}
+
+func withKey(ctx context.Context, site, key string) error {
+	endpoints, options, err := login.Site{URL: site}.KeyOptions(key)
+	if err != nil {
+		return err
+	}
+	c, err := client.New(endpoints, options...)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := sellAndRefund(ctx, c); err != nil {
+		return err
+	}
+	api := &organizer.Client{URL: site, Token: key}
+	page, err := organizer.ListOrders.Call(ctx, api, organizer.OrderListRequest{Event: "recital"})
+	for _, order := range page.Items {
+		fmt.Println(order.Code, order.Name)
+	}
+	return err
+}
+
+func Example_apiKey() {
+	if err := withKey(context.Background(), "https://tickets.example.org", os.Getenv("HOLDFAST_API_KEY")); err != nil {
+		log.Fatal(err)
+	}
 }

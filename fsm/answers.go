@@ -214,6 +214,8 @@ var viewAnswers = query.Table(
 		return sv.Attendance(c.Event), nil
 	}),
 
+	query.Answer(query.OrderFeed, answerOrderFeed),
+
 	query.Pages(query.Codes, func(sv *StateView, c *query.Call, _ query.None, send func([]holdfast.Code) error) error {
 		return query.InPages(sv.Codes(c.Event), codesPerPage, nil, send)
 	}),

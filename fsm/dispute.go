@@ -32,7 +32,7 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 		return holdfast.DisputeAlreadyWon
 	}
 
-	m.state.payments.Edit(slot).Dispute = c.State
+	m.editPayment(slot).Dispute = c.State
 	if effect := p.Effect; effect != 0 {
 		if c.State == holdfast.DisputeOpened {
 			m.deadLetter(effect)
@@ -64,6 +64,6 @@ func (m *Machine) fillDisputeResult(c *command.Dispute, o holdfast.Outcome) {
 
 // recordChargeback records the amount that a bank reversed.
 func (m *Machine) recordChargeback(payment uint32, amount int64) {
-	m.state.payments.Edit(payment).ChargedBack += amount
+	m.editPayment(payment).ChargedBack += amount
 	m.deductFromPayment(payment, holdfast.LedgerChargeback, amount)
 }

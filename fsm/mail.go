@@ -18,6 +18,7 @@ func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 
 // notifyAbout is like notify, for messages that are about some of the order's tickets or about an amount.
 func (m *Machine) notifyAbout(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
+	m.orderChanged(order)
 	o := m.state.orders.At(order)
 	e := m.state.events[m.state.holds.At(o.Hold).Event]
 	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending,

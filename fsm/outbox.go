@@ -18,7 +18,7 @@ import (
 
 // enqueueEffect adds an effect for a payment, such as a capture or refund, to the outbox.
 func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent bool) uint32 {
-	p := m.state.payments.Edit(payment)
+	p := m.editPayment(payment)
 	invariant.Require(p.Effect == 0, "a payment has two outstanding effects")
 	effect := effectRecord{
 		Payment:     payment,
@@ -113,8 +113,12 @@ func (m *Machine) scheduleEffect(slot uint32) {
 	}
 }
 
-// unscheduleEffect takes an effect off the schedule, undoing scheduleEffect.
+// unscheduleEffect takes an effect off the schedule, undoing scheduleEffect. Every change of a refund's state begins here,
+// and its order shows that state.
 func (m *Machine) unscheduleEffect(slot uint32) {
+	if effect := m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
+		m.orderChanged(m.state.payments.At(effect.Payment).Order)
+	}
 	switch effect := m.state.effects.At(slot); {
 	case effect.State == holdfast.EffectDeadLettered:
 		m.deadLetterCount--

@@ -290,8 +290,9 @@ func (s *state) setDetails(o *orderRecord, details *orderDetails, amount int64) 
 }
 
 // editDetails returns a writable pointer to an order's details, creating the record if needed. The pointer is valid
-// until the next order is created.
+// until the next order is created. The call counts as a change of the order.
 func (m *Machine) editDetails(order uint32) *orderDetails {
+	m.orderChanged(order)
 	if o := m.state.orders.At(order); o.Details == 0 {
 		detailsSlot := m.state.orderDetails.Add(m.state.detailsOf(o))
 		m.state.orders.Edit(order).Details = detailsSlot

@@ -25,6 +25,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
+	m.personChanged(c.Hold)
 	return holdfast.OK
 }
 
@@ -53,6 +54,9 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	}
 	latePayment := m.findLateCapture(c.Hold)
 	if slot != 0 || latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
+		if m.findPerson(c.Hold) != 0 {
+			m.personChanged(c.Hold)
+		}
 		m.deletePerson(c.Hold)
 	}
 	return holdfast.OK

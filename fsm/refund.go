@@ -142,7 +142,7 @@ func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 		details.RefundedWithEvent |= plan.tickets
 	}
 	if o.Payment != 0 && plan.owed > 0 && manualReference == "" {
-		m.state.payments.Edit(o.Payment).Owed += plan.owed
+		m.editPayment(o.Payment).Owed += plan.owed
 		details.RefundUnsent |= plan.tickets
 	}
 }
@@ -238,7 +238,7 @@ func (m *Machine) enqueueRefund(payment uint32) {
 		// or that it failed.
 		answered := x.Kind == holdfast.EffectRefund && (x.DeadlineMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
-			p = m.state.payments.Edit(payment)
+			p = m.editPayment(payment)
 			p.Effect, p.EarlierRefunds = 0, p.EarlierRefunds+x.Amount
 		}
 	}
@@ -284,7 +284,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 	if difference < 0 {
 		m.reopenRefund(slot, -difference, c.ErrorCode)
 	} else if difference > 0 {
-		m.state.payments.Edit(slot).Refunded += difference
+		m.editPayment(slot).Refunded += difference
 		m.deductFromPayment(slot, holdfast.LedgerProviderRefund, difference)
 	}
 	m.requireBalance(slot)
@@ -295,7 +295,7 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 // deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
 // not yet sent to the provider. Any remainder is recorded as ChargebackLoss.
 func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) {
-	p, rest := m.state.payments.Edit(payment), amount
+	p, rest := m.editPayment(payment), amount
 	if p.Order != 0 {
 		before := m.state.valueOf(m.state.orders.At(p.Order))
 		after := before
@@ -317,7 +317,7 @@ func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKin
 
 // reopenRefund handles a refund that was reported as completed and later failed.
 func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
-	p := m.state.payments.Edit(payment)
+	p := m.editPayment(payment)
 	chargedBack := min(amount, p.ChargebackLoss) // a chargeback has already returned this part to the buyer
 	stillOwed := amount - chargedBack
 	p.Refunded, p.ChargebackLoss, p.Owed = p.Refunded-amount, p.ChargebackLoss-chargedBack, p.Owed+stillOwed
@@ -333,7 +333,7 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 // addFailedRefund adds a refund to the outbox as dead-lettered, that is, failed and waiting for an operator. This
 // refund does not delay other refunds of the payment.
 func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
-	p := m.state.payments.Edit(payment)
+	p := m.editPayment(payment)
 	x := effectRecord{
 		Payment: payment,
 		Order:   p.Order,
@@ -344,7 +344,7 @@ func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 	}
 	x.CodeBytes = uint8(copy(x.Code[:], code))
 	effect := m.addEffect(x)
-	if p = m.state.payments.Edit(payment); p.Effect == 0 {
+	if p = m.editPayment(payment); p.Effect == 0 {
 		p.Effect = effect
 	} else {
 		p.EarlierRefunds += amount
@@ -354,7 +354,7 @@ func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 func (m *Machine) addManualRefund(payment uint32, amount int64, reference string) {
 	m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Payment: payment, AtMs: m.state.wallMs,
 		AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
-	m.state.payments.Edit(payment).ManuallyRefunded += amount
+	m.editPayment(payment).ManuallyRefunded += amount
 }
 
 // settleManualRefundDue adds to a manual refund what the organizer still owes because the event was cancelled.
@@ -369,7 +369,7 @@ func (m *Machine) settleManualRefundDue(plan *refundPlan) {
 func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
 	if payment := m.state.orders.At(plan.order).Payment; payment != 0 {
 		m.addManualRefund(payment, plan.owed, reference)
-		m.state.payments.Edit(payment).Refunded += plan.owed
+		m.editPayment(payment).Refunded += plan.owed
 	} else {
 		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: plan.order, AtMs: m.state.wallMs,
 			AmountMinor: plan.owed, Author: m.author, Reference: strings.Clone(reference)})

@@ -258,6 +258,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orderCount++
+	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer
 	m.orderCounts.increment(buyerSlot)
 	if m.state.buyers.At(buyerSlot).QueueEntryState != notInQueue {

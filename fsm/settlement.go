@@ -122,7 +122,7 @@ func (m *Machine) completeEffect(slot uint32) {
 	if effect.Payment == 0 {
 		return
 	}
-	p := m.state.payments.Edit(effect.Payment)
+	p := m.editPayment(effect.Payment)
 	switch effect.Kind {
 	case holdfast.EffectCapture:
 		p.Captured = effect.Amount
@@ -198,7 +198,7 @@ func (m *Machine) endGraceEarly(payment uint32) {
 // returned money to the buyer, so that amount is no longer owed.
 func (m *Machine) settleByChargeback(slot uint32) {
 	payment := m.state.effects.At(slot).Payment
-	p := m.state.payments.Edit(payment)
+	p := m.editPayment(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
 	p.Owed, p.ChargebackLoss = p.Owed-covered, p.ChargebackLoss-covered
 	if effect := m.state.effects.At(slot); p.Order != 0 && covered < effect.Amount {

@@ -362,7 +362,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.hashSeed = seed
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
-		e.index, e.holdCount, e.orderCount = uint16(index), 0, 0
+		e.index, e.holdCount, e.orderCount, e.lastOrderChange = uint16(index), 0, 0, 0
 		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
@@ -393,7 +393,9 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for slot, h := range m.state.holds.All() {
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
-			m.state.events[h.Event].orderCount++
+			e := m.state.events[h.Event]
+			e.orderCount++
+			e.lastOrderChange = max(e.lastOrderChange, m.state.orders.At(h.Order).Change)
 			m.orderCounts.increment(h.Buyer)
 		} else {
 			m.state.events[h.Event].holdCount++

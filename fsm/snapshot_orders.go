@@ -14,6 +14,7 @@ import (
 func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	details := s.detailsOf(o)
 	f.U64(uint64(o.SoldAtMs))
+	f.U64(o.Change)
 	f.U32(o.Hold)
 	f.U32(o.Payment)
 	f.U32(uint32(o.Code))
@@ -32,7 +33,8 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 }
 
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
-	o.SoldAtMs, o.Hold, o.Payment, o.Code = int64(f.U64()), f.U32(), f.U32(), holdfast.OrderCode(f.U32())
+	o.SoldAtMs, o.Change = int64(f.U64()), f.U64()
+	o.Hold, o.Payment, o.Code = f.U32(), f.U32(), holdfast.OrderCode(f.U32())
 	o.Kind, o.State, o.CountsPromo = holdfast.SaleKind(f.U8()), holdfast.OrderState(f.U8()), f.Bool()
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Bool() {

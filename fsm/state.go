@@ -148,10 +148,11 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 96 bytes, rarely used fields are in orderDetails. Orders are
+// of the memory in a long sale. To keep this record at 104 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
+	Change   uint64 // number of the latest change: see orderfeed.go
 	Hold     uint32 // slot in state.holds of the hold that was sold
 	Details  uint32 // slot in state.orderDetails; 0 if the details equal defaultDetails
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
@@ -249,6 +250,7 @@ type event struct {
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
+	lastOrderChange       uint64 // the highest orderRecord.Change; derived from the records
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale

@@ -95,7 +95,7 @@ func (m *Machine) isMatched(payment uint32) bool {
 func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 	p := *m.state.payments.At(payment)
 	m.dropEffect(p.Effect)
-	m.state.payments.Edit(payment).Captured = amount
+	m.editPayment(payment).Captured = amount
 	m.setPaymentState(payment, holdfast.PaymentCaptured)
 	// If the shard knew of this payment attempt, its hold may still be waiting for the result. End that hold.
 	if !p.Unmatched {
@@ -105,7 +105,7 @@ func (m *Machine) captureUnmatched(payment uint32, amount int64) {
 		return
 	}
 	m.deletePersonAfter(&p)
-	m.state.payments.Edit(payment).Owed = amount
+	m.editPayment(payment).Owed = amount
 	m.requireBalance(payment)
 	m.enqueueRefund(payment)
 }
@@ -153,7 +153,7 @@ func (m *Machine) sellCaptured(e *event, slot, payment uint32) {
 	m.addPromoUse(payment)
 	p := *m.state.payments.At(payment)
 	order := m.makeOrder(e, slot, orderRecord{Kind: holdfast.SoldByPayment}, detailsFromPayment(&p), string(p.ref()))
-	m.state.payments.Edit(payment).Order = order
+	m.editPayment(payment).Order = order
 	m.state.orders.Edit(order).Payment = payment
 	m.requireBalance(payment)
 	m.markPaid(order)

@@ -1,5 +1,5 @@
-// Package login signs in an organizer's staff, and connects their client to the cluster through a frontend. It is only
-// for people: programs authenticate with certificates (see package identity).
+// Package login signs in an organizer's staff, and connects their client to the cluster through a frontend. An
+// organizer's program does the same with an API key: see Site.KeyOptions.
 package login
 
 import (
@@ -225,6 +225,11 @@ func (s Site) Options(session Session, organization string) (endpoints []string,
 	}, nil
 }
 
+// KeyOptions is like Options for an API key. The client has the rights of the key's role, and needs no certificate.
+func (s Site) KeyOptions(key string) (endpoints []string, options []client.Option, err error) {
+	return s.Options(Session{Session: key}, "")
+}
+
 // loopbackCredentials wraps gRPC's local credentials, which refuse every peer that is not on this machine. It declares
 // their connections private, because gRPC sends tokens on no others.
 type loopbackCredentials struct {
@@ -288,7 +293,7 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	if refused, ok := errors.AsType[*Error](
 		err,
 	); ok &&
-		(refused.Code == "no_role" || refused.Code == "session_expired") {
+		(refused.Code == "no_role" || refused.Code == "session_expired" || refused.Code == "key_invalid") {
 		return "", status.Error(codes.Unauthenticated, refused.Message) // gRPC adds its own words to any other error
 	}
 	if err != nil {
@@ -296,18 +301,4 @@ func (t *tokens) get(ctx context.Context) (string, error) {
 	}
 	t.token, t.expires = out.Token, time.UnixMilli(out.ExpiresMs)
 	return t.token, nil
-}
-
-// Orders posts a form to the dashboard route /dashboard/events/<event>/orders<path>. It is for operations that need
-// buyers' names, which only a frontend can decrypt. If the frontend rejects the request, the error is an *Error. The
-// caller must close the returned response body.
-func (s Site) Orders(ctx context.Context, session Session, event, path string, form url.Values) (io.ReadCloser, error) {
-	address := strings.TrimSuffix(s.URL, "/") + "/dashboard/events/" + url.PathEscape(event) + "/orders" + path
-	q, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))
-	if err != nil {
-		return nil, err
-	}
-	q.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	q.Header.Set("Authorization", "Bearer "+session.Session)
-	return s.do("orders", q)
 }

@@ -150,8 +150,19 @@ type Error struct {
 	Message      string `json:"message"`
 	Field        string `json:"field"`
 	RetryAfterMs int64  `json:"retry_after_ms"`
+	Command      string `json:"command"` // for an unknown outcome: the id of the command
+	// UnavailableSeats are the requested seats that are not free.
+	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats"`
+	Errors           []FieldError         `json:"errors"` // all mistakes in an event file
 
 	op string
+}
+
+// FieldError is one mistake in an event file.
+type FieldError struct {
+	Field   string `json:"field"` // such as sections[3].tier
+	Line    int    `json:"line,omitempty"`
+	Message string `json:"message"`
 }
 
 func (e *Error) Error() string {
@@ -176,12 +187,26 @@ func (e *Error) Unwrap() error {
 	kind := cmp.Or(kindByStatus[e.Status], holdfast.Internal)
 	for _, k := range holdfast.Kinds() {
 		if e.Code == k.String() {
-			return &holdfast.Error{Kind: k, Op: e.op, Message: e.Message, Field: e.Field, RetryAfter: wait}
+			command, _ := holdfast.ParseCommandID(e.Command) // zero if there is none
+			return &holdfast.Error{
+				Kind:       k,
+				Command:    command,
+				Op:         e.op,
+				Message:    e.Message,
+				Field:      e.Field,
+				RetryAfter: wait,
+			}
 		}
 	}
 	for _, outcome := range holdfast.Outcomes() {
 		if e.Code == outcome.String() {
-			return &holdfast.Refusal{Op: e.op, Outcome: outcome, Field: e.Field, RetryAfter: wait}
+			return &holdfast.Refusal{
+				Op:          e.op,
+				Outcome:     outcome,
+				Unavailable: e.UnavailableSeats,
+				Field:       e.Field,
+				RetryAfter:  wait,
+			}
 		}
 	}
 	return &holdfast.Error{Kind: kind, Op: e.op, Message: e.Message, Field: e.Field, RetryAfter: wait}

@@ -1,11 +1,176 @@
 package organizer
 
-// GetOrder reads an order.
-var GetOrder = define[OrderRef, Order](Row{Name: "getEventOrder", Route: "GET /events/{event}/orders/{order}",
-	Roles: OrderReaders, Command: "order show", Summary: "Read an order with its buyer, its tickets and its ledger"})
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// GetOrder reads an order. Viewers and check-in staff do not get its buyer.
+var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events/{event}/orders/{order}",
+	Roles: AllStaff, Command: "order show",
+	Summary: "Read an order with its buyer, its tickets and its ledger"})
 
 // OrderRef names an order.
 type OrderRef struct {
 	Event string `json:"-" path:"event"`
 	Order string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+}
+
+// ListOrders lists orders, oldest first.
+var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Route: "GET /events/{event}/orders",
+	Roles: OrderReaders, Command: "order list",
+	Summary: "List the orders of an event, oldest first"})
+
+// ListOrderChanges lists the orders that have changed since a cursor, each as it is now, in the order of their latest
+// changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event.
+// Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not.
+var ListOrderChanges = define[OrderListRequest, OrderList](
+	Row{Name: "listOrderChanges", Route: "GET /events/{event}/order-changes",
+		Roles: OrderReaders, Command: "order changes",
+		Summary: "Follow the changes of orders with a cursor"},
+)
+
+// OrderListRequest asks for a page of orders.
+type OrderListRequest struct {
+	Event  string `json:"-" path:"event"`
+	Cursor string `json:"-" query:"cursor"`
+	Limit  int    `json:"-" query:"limit"`
+}
+
+// OrderList is a page of orders.
+type OrderList struct {
+	Items []Order `json:"items"`
+	Paging
+}
+
+// SearchOrders finds orders, oldest first. It uses POST to keep buyers' names out of URLs.
+var SearchOrders = define[OrderSearch, OrderList](Row{Name: "searchOrders", Route: "POST /events/{event}/orders/search",
+	Roles: OrderReaders, Command: "order find",
+	Summary: "Find orders by name, address, seat, code, reference or state"})
+
+// OrderSearch asks for a page of the orders that match.
+type OrderSearch struct {
+	Event  string `json:"-" path:"event"`
+	Cursor string `json:"-" query:"cursor"`
+	Limit  int    `json:"-" query:"limit"`
+	// Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment's reference.
+	Query string `json:"query,omitempty"`
+	// One of capturing, paid, unpaid, refunded, cancelled, disputed, refund_pending and refund_failed.
+	State string `json:"state,omitempty"`
+}
+
+// ExportOrders downloads all orders that match, from one consistent state. Viewers do not get the buyers.
+var ExportOrders = define[OrderExport, File](Row{Name: "exportOrders", Route: "POST /events/{event}/orders/export",
+	Roles: FigureReaders, Command: "order list",
+	Summary: "Download all orders that match"})
+
+// OrderExport asks for the orders that match, as in a search.
+type OrderExport struct {
+	Event  string `json:"-" path:"event"`
+	Query  string `json:"query,omitempty"`
+	State  string `json:"state,omitempty"`
+	Format string `json:"format,omitempty"` // csv, xlsx, or json with one order a line, which is the default
+}
+
+// Refund records a refund, which a frontend then makes at the payment provider.
+var Refund = define[RefundRequest, Order](Row{Name: "refund", Route: "POST /events/{event}/orders/{order}/refunds",
+	Roles: OrderEditors, Command: "order refund",
+	Summary: "Refund an order, some of its tickets, or an amount"})
+
+// PreviewRefund returns what Refund would do now, and changes nothing.
+var PreviewRefund = define[RefundRequest, RefundPreview](
+	Row{Name: "previewRefund", Route: "POST /events/{event}/orders/{order}/refunds/preview",
+		Roles: OrderEditors, Command: "order refund",
+		Summary: "Show what a refund would give the buyer"},
+)
+
+// RefundRequest has one of all, tickets and seats, or only an amount.
+type RefundRequest struct {
+	Event          string `json:"-" path:"event"`
+	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+
+	All     bool     `json:"all,omitempty"`     // all tickets that are left
+	Tickets []string `json:"tickets,omitempty"` // each by its number in the order, its name or its id
+	Seats   []string `json:"seats,omitempty"`   // each as SECTION/ROW/NUMBER, or one unit of a standing section or extra
+	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
+	AmountMinor *int64 `json:"amount_minor,omitempty"`
+	KeepSeats   bool   `json:"keep_seats,omitempty"` // do not put the seats on sale again
+	// Who asked: buyer, the default, for whom the event's rules may keep fees; or organizer.
+	Reason string `json:"reason,omitempty"`
+	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
+	ManualReference string `json:"manual_reference,omitempty"`
+	CommandID       string `json:"command_id,omitempty"` // repeats the command of an unknown outcome, if it had no key
+}
+
+// RefundPreview is what a refund would do.
+type RefundPreview struct {
+	Amount    holdfast.Money `json:"amount"`     // for the buyer
+	KeptMinor int64          `json:"kept_minor"` // for the organizer
+	Tickets   []string       `json:"tickets"`    // names
+}
+
+// RetryRefund asks the provider again for a refund that has failed.
+var RetryRefund = define[FailedRefundRequest, Order](
+	Row{Name: "retryRefund", Route: "POST /events/{event}/orders/{order}/refunds/retry",
+		Roles: RefundManagers, Command: "payments retry",
+		Summary: "Try a failed refund again"},
+)
+
+// MarkRefunded records that the organizer has paid a failed refund by other means.
+var MarkRefunded = define[FailedRefundRequest, Order](
+	Row{Name: "markRefunded", Route: "POST /events/{event}/orders/{order}/refunds/mark-refunded",
+		Roles: RefundManagers, Command: "payments mark-refunded",
+		Summary: "Record that a failed refund was paid by other means"},
+)
+
+// FailedRefundRequest names one of an order's failed refunds.
+type FailedRefundRequest struct {
+	Event          string `json:"-" path:"event"`
+	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Effect         string `json:"effect"`
+	Reference      string `json:"reference,omitempty"` // of your transfer, when you mark the refund as paid
+}
+
+// Reseat moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices.
+var Reseat = define[ReseatRequest, Order](Row{Name: "reseat", Route: "POST /events/{event}/orders/{order}/reseat",
+	Roles: OrderEditors, Command: "order change",
+	Summary: "Move tickets to other seats"})
+
+// ReseatRequest has one new seat for each old one.
+type ReseatRequest struct {
+	Event          string   `json:"-" path:"event"`
+	Order          string   `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
+	From           []string `json:"from"` // each as SECTION/ROW/NUMBER, or the name of a standing section
+	To             []string `json:"to"`
+	Block          bool     `json:"block,omitempty"` // take the old seats off sale
+}
+
+// MailOrder sends the buyer the order and the link to its tickets again.
+var MailOrder = define[OrderAction, Order](Row{Name: "mailOrder", Route: "POST /events/{event}/orders/{order}/mail",
+	Roles: OrderEditors, Command: "order resend",
+	Summary: "Mail the tickets to the buyer again"})
+
+// OrderAction names an order that an operation changes.
+type OrderAction struct {
+	Event          string `json:"-" path:"event"`
+	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+}
+
+// ChangeBuyer corrects the buyer and mails the order. A new address makes earlier links and codes invalid.
+var ChangeBuyer = define[BuyerChange, Order](
+	Row{Name: "changeBuyer", Route: "POST /events/{event}/orders/{order}/buyer",
+		Roles: OrderEditors, Command: "order change",
+		Summary: "Correct the buyer's name or address"},
+)
+
+// BuyerChange has the values to replace.
+type BuyerChange struct {
+	Event          string `json:"-" path:"event"`
+	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Name           string `json:"name,omitempty"`
+	Mail           string `json:"mail,omitempty"`
 }

@@ -9,6 +9,9 @@
 //
 // A field of a request is in the JSON body, unless its tag puts it into the path, the query or a header. Such a field
 // is a string, a bool or an integer.
+//
+// A request with an IdempotencyKey can be repeated for 24 hours: it is executed once, and the response shows the event
+// or the order as it is now. docs/developers/organizer-api.md has the conventions.
 package organizer
 
 import (
@@ -99,6 +102,18 @@ type None struct{}
 // EventRef names an event.
 type EventRef struct {
 	Event string `json:"-" path:"event"`
+}
+
+// EventAction names an event that an operation changes.
+type EventAction struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+}
+
+// Paging says how a list goes on. Its request has a Cursor, and a Limit of 1 to 200 items with the default 50.
+type Paging struct {
+	HasMore    bool   `json:"has_more"`
+	NextCursor string `json:"next_cursor,omitempty"` // the cursor of the next request
 }
 
 // File is a response that is not JSON, such as a spreadsheet.

@@ -10,14 +10,13 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
@@ -27,17 +26,7 @@ func (a *app) auditCommand() *cobra.Command {
 	return c
 }
 
-// auditOutput is one record of the audit log. Its After field holds the new values. Its Before field holds the previous
-// values, if they are known.
-type auditOutput struct {
-	Time     time.Time      `json:"time"`
-	Author   string         `json:"author"`
-	Action   string         `json:"action"`
-	Outcome  string         `json:"outcome"`
-	Before   map[string]any `json:"before,omitempty"`
-	After    map[string]any `json:"after,omitempty"`
-	LogIndex uint64         `json:"log_index"`
-}
+type auditOutput organizer.AuditRecord
 
 type auditListOutput struct {
 	Items []auditOutput `json:"items"`
@@ -152,60 +141,13 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 		if err != nil {
 			return err
 		}
-		out, err := auditOutputOf(r)
+		out, err := operation.NewAuditRecord(r)
 		if err != nil {
 			return err
 		}
-		if err := each(out); err != nil {
+		if err := each(auditOutput(out)); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func auditOutputOf(r plumbing.AuditRecord) (out auditOutput, err error) {
-	out = auditOutput{
-		Time:     r.Time.UTC(),
-		Author:   r.Author,
-		Action:   r.Command.Head().Kind.String(),
-		Outcome:  r.Outcome.String(),
-		LogIndex: r.LogPosition.Index,
-	}
-	if out.After, err = describeChange(r.Command); err == nil && r.Before != nil {
-		out.Before, err = describeChange(r.Before)
-	}
-	return out, err
-}
-
-// describeChange returns the values that a command sets, in the form that people know from event files and flags.
-func describeChange(c command.Command) (map[string]any, error) {
-	shown := map[string]any{}
-	for name, value := range command.AuditValues(c) {
-		switch v := value.(type) {
-		case eventspec.Spec:
-			text, err := eventfile.Format(&v)
-			if err == nil {
-				err = yaml.Unmarshal(text, &shown)
-			}
-			if err != nil {
-				return nil, err
-			}
-			if v.Status != eventspec.StatusUnset {
-				shown["stage"] = v.Status.String()
-			}
-		case holdfast.Money:
-			shown[name] = console.Money(v)
-		case holdfast.HoldID: // staff see a hold only once it is an order
-			shown[name] = v.Order().String()
-		case []holdfast.SeatIndex, holdfast.ShardID:
-			shown[name] = v
-		case fmt.Stringer:
-			shown[name] = v.String()
-		default:
-			if shown[name] = v; reflect.TypeOf(v).Kind() == reflect.Slice { // such as the hashes of access codes
-				shown[name] = reflect.ValueOf(v).Len()
-			}
-		}
-	}
-	return shown, nil
 }

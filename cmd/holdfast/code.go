@@ -8,17 +8,19 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/accesscode"
 	"github.com/holdfast-db/holdfast/internal/atomicfile"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 )
 
 func (a *app) codeCommand() *cobra.Command {
@@ -124,17 +126,19 @@ func (o codeCountOutput) Table(w io.Writer) {
 
 // putCodes creates access codes with the settings given by the flags, and returns how many it stored.
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
-	c, e, err := a.ConnectEvent(cmd.Context(), event)
-	if err != nil {
-		return 0, err
+	var total organizer.CodeCount
+	for part := range slices.Chunk(codes, organizer.CodesPerRequestMax) {
+		count, err := cli.Call(a.App, cmd, organizer.PutCodes, organizer.CodesRequest{Event: event, Codes: part,
+			Uses: &f.uses, Phase: f.phase, Allocation: f.allocation, PriceType: f.priceType, Seats: f.seats})
+		if err != nil {
+			return 0, err
+		}
+		total.Codes, total.Skipped = total.Codes+count.Codes, total.Skipped+count.Skipped
 	}
-	scope := eventspec.CodeScope{UsesMax: f.uses, Phase: f.phase, Allocation: f.allocation, PriceType: f.priceType,
-		Seats: f.seats}
-	stored, err := accesscode.Put(cmd.Context(), c, e.EventRef, scope, codes)
-	if skipped := len(codes) - stored; err == nil && skipped > 0 {
-		fmt.Fprintln(a.Err, "! codes that stay revoked:", skipped)
+	if total.Skipped > 0 {
+		fmt.Fprintln(a.Err, "! codes that stay revoked:", total.Skipped)
 	}
-	return stored, err
+	return total.Codes, nil
 }
 
 func (a *app) codeImport() *cobra.Command {
@@ -239,26 +243,15 @@ func (a *app) codeRevoke() *cobra.Command {
 				}
 				codes = append(codes, more...)
 			}
-			c, err := a.Connect()
-			if err != nil {
-				return err
-			}
-			hashes := make([]holdfast.AccessCode, len(codes))
-			for i, code := range codes {
-				// Accept either a code's hash or the code itself. Anything that does not parse as a hash is hashed.
-				if hashes[i], err = holdfast.ParseAccessCode(code); err != nil {
-					hashes[i] = eventspec.AccessCodeOf(code)
-				}
-			}
-			err = c.RevokeCodes(cmd.Context(), cli.ParseEventRef(args[0]), hashes...)
-			if errors.Is(err, holdfast.CodeInvalid) {
-				return console.Usage(
+			for part := range slices.Chunk(codes, organizer.CodesPerRequestMax) {
+				if _, err := cli.Call(
+					a.App,
 					cmd,
-					"the event does not have one of these codes: correct it and repeat the command",
-				)
-			}
-			if err != nil {
-				return err
+					organizer.RevokeCodes,
+					organizer.CodeRevocation{Event: args[0], Codes: part},
+				); err != nil {
+					return err
+				}
 			}
 			return a.Print(codeCountOutput{Event: args[0], Codes: len(codes)})
 		},
@@ -267,45 +260,15 @@ func (a *app) codeRevoke() *cobra.Command {
 	return c
 }
 
-type codeOutput struct {
-	ID    string `json:"id"` // the code's hash
-	Code  string `json:"code,omitempty"`
-	State string `json:"state"`
-	Uses  uint32 `json:"uses"`
-	accesscode.Terms
-	Seats string `json:"seats,omitempty"`
-}
-
-// codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
-var codeStates = map[holdfast.Outcome]string{
-	holdfast.OK:          "valid",
-	holdfast.CodeInvalid: "not valid now",
-	holdfast.CodeUsedUp:  "used up",
-}
-
-func describeCode(e *view.Event, code holdfast.Code) codeOutput {
-	o := codeOutput{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses,
-		Terms: accesscode.TermsOf(e, code)}
-	if code.Revoked {
-		o.State = "revoked"
-	}
-	var seats []string
-	for _, s := range code.Seats {
-		seats = append(seats, e.Layout.Label(s))
-	}
-	o.Seats = strings.Join(seats, "; ")
-	return o
-}
-
 // eachCode calls f for every code of an event, in the order of creation.
-func (a *app) eachCode(ctx context.Context, event string, f func(codeOutput) error) error {
+func (a *app) eachCode(ctx context.Context, event string, f func(organizer.Code) error) error {
 	c, e, err := a.ConnectEvent(ctx, event)
 	if err != nil {
 		return err
 	}
 	for code, err := range c.Codes(ctx, e.EventRef) {
 		if err == nil {
-			err = f(describeCode(&e, code))
+			err = f(operation.NewCode(&e, code))
 		}
 		if err != nil {
 			return err
@@ -374,7 +337,7 @@ codes in the file that --codes names, for example the one from "code create --fi
 			_ = w.Write(
 				[]string{"id", "code", "state", "uses", "uses_max", "phase", "allocation", "seats", "price_type"},
 			)
-			err := a.eachCode(cmd.Context(), args[0], func(o codeOutput) error {
+			err := a.eachCode(cmd.Context(), args[0], func(o organizer.Code) error {
 				return w.Write(
 					[]string{
 						o.ID,

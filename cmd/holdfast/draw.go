@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -27,8 +28,11 @@ file has a draw time, the draw happens by itself. When it has a random beacon, a
 this command works only after the fallback time.`,
 		Example: "  holdfast queue draw harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.changeQueue(func(cmd *cobra.Command, c *client.Client, e holdfast.EventRef, _ []string) error {
-			return c.Draw(cmd.Context(), e, holdfast.BeaconRound{})
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			if err := c.Draw(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.BeaconRound{}); err != nil {
+				return err
+			}
+			return a.printQueue(cli.Call(a.App, cmd, organizer.GetQueue, organizer.EventRef{Event: args[0]}))
 		}),
 	}
 }

@@ -169,6 +169,10 @@ func (a *app) describeError(err error) errorOutput {
 		}
 		switch failure.Kind {
 		case holdfast.Unknown:
+			if failure.Command == (holdfast.CommandID{}) {
+				e.Hint = "it may have been executed: look before you repeat it"
+				break
+			}
 			e.Command = failure.Command.String()
 			e.Hint = "it may have been executed: repeat it only with --command-id " + e.Command
 		case holdfast.NotLeader, holdfast.Unavailable, holdfast.Overloaded, holdfast.Halted:

@@ -229,7 +229,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "event apply -f "+s.file("event.yaml"), exitOK, "hall")
 	s.prints("anna", "event open hall", exitOK, "")
 	s.prints("vic", "event show hall", exitOK, "hall")
-	s.prints("vic", "event pause hall", exitDenied, "may not send set_sale")
+	s.prints("vic", "event pause hall", exitDenied, "your role does not allow this")
 	s.prints("eve", "event show hall", exitNotFound, "")
 	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, "")
 	sold, err := s.command("anna", "order", "sell", "hall", "--by", "complimentary", "--general", "2", "--section", "floor",

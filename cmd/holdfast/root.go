@@ -102,7 +102,8 @@ Exit codes:         holdfast help exit-codes`,
 		event.Command(a.App), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(),
 		order.Command(a.App), a.checkinCommand(), a.reportCommand(), payments.Command(a.App), a.personCommand(),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(),
-		a.auditCommand(), a.userCommand(), a.organizationCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
+		a.auditCommand(), a.userCommand(),
+		a.apiKeyCommand(), a.organizationCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
 		bench.Command(a.Console), a.debugCommand(), a.versionCommand(), exitCodesTopic(),
 	)
 	for _, c := range root.Commands() {

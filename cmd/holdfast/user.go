@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -144,7 +146,7 @@ func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address strin
 // onlyOwner returns the mail address of the owner among users, or "" if there is none or several.
 func onlyOwner(users []holdfast.User) (address string) {
 	for _, u := range users {
-		if u.Role == holdfast.RoleOwner {
+		if u.Role == holdfast.RoleOwner && !apikey.Is(u.Mail) {
 			if address != "" && address != u.Mail {
 				return ""
 			}
@@ -194,5 +196,5 @@ func (a *app) listUsers(cmd *cobra.Command, c *client.Client, organization strin
 	if err != nil {
 		return err
 	}
-	return a.Print(userList{users})
+	return a.Print(userList{slices.DeleteFunc(users, func(u holdfast.User) bool { return apikey.Is(u.Mail) })})
 }

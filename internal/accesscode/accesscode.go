@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -57,10 +58,14 @@ func Put(
 	return len(hashes), c.PutCodes(ctx, event, scope, hashes...)
 }
 
-const (
-	codeCharsMin = 6
-	codeBytesMax = 128
-)
+// Check returns an error if a text is too short or too long for an access code.
+func Check(code string) error {
+	const charsMin, bytesMax = 6, 128
+	if utf8.RuneCountInString(eventspec.PlainCode(code)) < charsMin || len(code) > bytesMax {
+		return fmt.Errorf("a code has %d to %d characters, not counting spaces and dashes", charsMin, bytesMax)
+	}
+	return nil
+}
 
 // codeHeading matches the column heading in a file of access codes, such as "Code", "Voucher code" or "Zugangscode".
 // Text with a digit never matches, so that a real code is not taken for a heading.
@@ -98,9 +103,8 @@ func Read(in io.Reader) (codes []string, heading int, err error) {
 		case first && codeHeading.MatchString(code):
 			heading = n
 			continue
-		case utf8.RuneCountInString(eventspec.PlainCode(code)) < codeCharsMin || len(code) > codeBytesMax:
-			problem = fmt.Sprintf("a code has %d to %d characters, not counting spaces and dashes",
-				codeCharsMin, codeBytesMax)
+		case Check(code) != nil:
+			problem = Check(code).Error()
 		case roundedNumber.MatchString(code):
 			problem = "the spreadsheet has rounded this code like a number: format its column as text"
 		case seen[hash] != 0:
@@ -116,12 +120,7 @@ func Read(in io.Reader) (codes []string, heading int, err error) {
 }
 
 // Terms says by names what a code unlocks.
-type Terms struct {
-	Phase      string `json:"phase,omitempty"`
-	Allocation string `json:"allocation,omitempty"`
-	PriceType  string `json:"price_type,omitempty"`
-	UsesMax    uint32 `json:"uses_max"` // 0 means no limit
-}
+type Terms = organizer.CodeTerms
 
 // TermsOf names the terms of one of the event's codes.
 func TermsOf(e *view.Event, code holdfast.Code) Terms {

@@ -17,18 +17,32 @@ func (c *Conn) IdempotencyKeyUsed(ctx context.Context, event holdfast.EventRef, 
 	if key == "" {
 		return false, nil
 	}
+	outcome, err := c.ProbeKey(ctx, event, func(id holdfast.CommandID) command.Command {
+		return &command.Release{
+			Header: BuyerHeader(id, key, kind, buyer, hold),
+			Buyer:  buyer,
+			Hold:   holdfast.HoldID(id),
+		}
+	})
+	return outcome == holdfast.CommandReused, err
+}
+
+// ProbeKey returns the outcome that the shard has stored for a command's idempotency key: holdfast.CommandReused if that
+// was for other contents, and 0 if there is none. build returns the command with the given id. It is not executed.
+func (c *Conn) ProbeKey(ctx context.Context, event holdfast.EventRef,
+	build func(holdfast.CommandID) command.Command) (_ holdfast.Outcome, err error) {
 	const op = "look up key"
 	event, err = c.Resolve(ctx, event)
 	if err != nil {
-		return false, WithOp(op, err)
+		return 0, WithOp(op, err)
 	}
 	conn, err := c.shardConn(event.Shard)
 	if err != nil {
-		return false, WithOp(op, err)
+		return 0, WithOp(op, err)
 	}
 	validUntil, err := conn.validUntil(ctx, c.Deadline(ctx))
 	if err != nil {
-		return false, WithOp(op, err)
+		return 0, WithOp(op, err)
 	}
 	// Find out whether the shard knows the idempotency key by sending a command with an invalid id. The shard never
 	// executes such a command, but it checks the key before the id, and answers CommandReused if it knows the key.
@@ -39,16 +53,19 @@ func (c *Conn) IdempotencyKeyUsed(ctx context.Context, event holdfast.EventRef, 
 	if validUntil == holdfast.Clock(0).Add(retry.Validity) {
 		id = newID(validUntil.Add(24 * time.Hour))
 	}
-	probe := &command.Release{Header: BuyerHeader(id, key, kind, buyer, hold), Buyer: buyer,
-		Hold: holdfast.HoldID(id)}
+	probe := build(id)
 	result, err := c.Submit(ctx, op, event, probe)
 	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
 		result, err = c.Submit(ctx, op, event, probe)
 	}
-	if used = result.Outcome == holdfast.CommandReused; used || retry.OutsideValidity(result.Outcome) {
-		return used, nil
+	switch {
+	case retry.OutsideValidity(result.Outcome):
+		return 0, nil
+	case result.Outcome == holdfast.CommandReused,
+		result.Outcome != 0 && result.Outcome.Remembered() && result.Outcome != holdfast.EventMoved:
+		return result.Outcome, nil
 	}
-	return false, err
+	return 0, err
 }
 
 // BuyerHeader returns a command's header with the idempotency key that a buyer's key has for this kind and hold.

@@ -9,16 +9,13 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // Difference is a field whose value differs between two versions of an event.
-type Difference struct {
-	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
-	Before string `json:"before,omitempty"`
-	After  string `json:"after,omitempty"`
-}
+type Difference = organizer.Difference
 
 // Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
 func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {

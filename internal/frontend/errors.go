@@ -6,8 +6,10 @@ import (
 	"log/slog"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -74,6 +76,9 @@ type errorBody struct {
 	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
 	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
+
+	Command string                 `json:"command,omitempty"` // for organizers, with outcome_unknown: the id of the command
+	Errors  []organizer.FieldError `json:"errors,omitempty"`  // for organizers: all mistakes in an event file
 }
 
 var internalMessage = locale.Message(
@@ -158,6 +163,9 @@ func (s *Server) fail(r *request, err error) {
 		event = r.event.Ref.ID
 	}
 	status, body := httpError(err)
+	if strings.HasPrefix(r.URL.Path, organizer.Path) {
+		explainToOrganizer(&body, err)
+	}
 	if status >= http.StatusInternalServerError {
 		level := slog.LevelDebug
 		if status == http.StatusInternalServerError {

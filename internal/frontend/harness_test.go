@@ -240,7 +240,7 @@ type description struct {
 }
 
 var described = sync.OnceValue(func() *description {
-	raw, err := readOpenAPI()
+	raw, err := yamlToJSON(openAPIYAML)
 	if err != nil {
 		panic(err)
 	}

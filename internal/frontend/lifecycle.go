@@ -52,9 +52,6 @@ func New(cfg Config) (*Server, error) {
 	); err != nil {
 		return nil, err
 	}
-	if s.openAPIJSON, err = readOpenAPI(); err != nil {
-		return nil, err
-	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.discoveryLock, s.orderSearches = make(chan struct{}, 1), make(chan orderSearch, orderSearchesMax)
 	s.staff = s.newStaff()
@@ -109,6 +106,7 @@ func (s *Server) initLimiters() {
 	s.perAddress = networks(l.AddressPerSecond, l.AddressBurst)
 	s.joinsPerAddress = networks(l.AddressJoinsPerMinute/60, int(l.AddressJoinsPerMinute))
 	s.wrongCodes = networks(wrongCodesPerHour/3600.0, wrongCodesPerHour)
+	s.wrongKeys = networks(wrongKeysPerMinute/60.0, wrongKeysPerMinute)
 	s.delayedJoins = networks(delayedJoinsPerMinute/60.0, delayedJoinsPerMinute)
 	s.waitlistJoins = networks(waitlistJoinsPerMinute/60.0, waitlistJoinsPerMinute)
 	s.unusedLinks = networks(unusedLinksPerHour/3600.0, unusedLinksPerHour)

@@ -3,27 +3,41 @@ package frontend
 import (
 	_ "embed"
 	"encoding/json"
-	"fmt"
 	"net/http"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
-//go:embed openapi.yaml
-var openAPIYAML []byte
+// The OpenAPI documents of the API for buyers and of that for organizers.
+var (
+	//go:embed openapi.yaml
+	openAPIYAML []byte
+	//go:embed organizer.yaml
+	organizerYAML []byte
 
-// readOpenAPI returns openapi.yaml converted to JSON.
-func readOpenAPI() ([]byte, error) {
-	var doc map[string]any
-	if err := yaml.Unmarshal(openAPIYAML, &doc); err != nil {
-		return nil, fmt.Errorf("openapi.yaml: %w", err)
+	openAPI, organizerOpenAPI = serveAsJSON(openAPIYAML), serveAsJSON(organizerYAML)
+)
+
+// serveAsJSON returns a handler that sends a YAML document as JSON.
+func serveAsJSON(text []byte) handler {
+	converted := sync.OnceValues(func() ([]byte, error) { return yamlToJSON(text) })
+	return func(r *request) error {
+		body, err := converted()
+		if err != nil {
+			return err
+		}
+		httpcache.Share(r.w.Header(), "public, max-age=300")
+		return r.bytes(http.StatusOK, "application/json", body)
 	}
-	return json.Marshal(doc)
 }
 
-func (s *Server) openAPI(r *request) error {
-	httpcache.Share(r.w.Header(), "public, max-age=300")
-	return r.bytes(http.StatusOK, "application/json", s.openAPIJSON)
+func yamlToJSON(text []byte) ([]byte, error) {
+	var doc map[string]any
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		return nil, err
+	}
+	return json.Marshal(doc)
 }

@@ -362,6 +362,18 @@ components:
             unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
             alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
+            command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            errors:
+              items:
+                properties:
+                  field: {type: string, description: 'such as sections[3].tier'}
+                  line: {type: integer}
+                  message: {type: string}
+                additionalProperties: false
+                type: object
+                required: [field, message]
+              type: array
+              description: 'for organizers: all mistakes in an event file'
           additionalProperties: false
           type: object
           required: [code, message]
@@ -937,7 +949,7 @@ components:
       description: StaffSession is the result of a successful staff sign-in.
     UserTokenRequest:
       properties:
-        session: {type: string}
+        session: {type: string, description: or an API key}
         organization: {type: string, description: needed by people who work for several}
       additionalProperties: false
       type: object

@@ -3,6 +3,7 @@ package frontend
 import (
 	"bytes"
 	"cmp"
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -36,11 +37,13 @@ import (
 //     become their JSON names. A schema's description is the first sentence of the struct's comment.
 //   - The tag jsonschema adds limits. The tag jsonschema_extras:"enumOf=NAME" allows the values of an entry in enums.
 
-// bodies gives the structs their names in the document. Any other struct is described where it is used.
-var bodies = []struct {
+type namedBody struct {
 	name string
 	of   any
-}{
+}
+
+// bodies gives the structs their names in the document. Any other struct is described where it is used.
+var bodies = []namedBody{
 	{"Failure", errorResponse{}}, {"Money", holdfast.Money{}}, {"Keys", keysResponse{}},
 
 	{"Events", eventListResponse{}}, {"Tier", eventcache.Tier{}}, {"Section", eventcache.Section{}},
@@ -99,8 +102,18 @@ func generatedOpenAPI(t *testing.T) []byte {
 	out := bytes.NewBufferString(
 		written + start + "    # Generated from here on: go test ./internal/frontend -run Reference -rewrite\n",
 	)
-	g := schemaGenerator{t: t, enums: enums(t), comments: map[string]map[string]string{}}
-	for _, body := range bodies {
+	newSchemaGenerator(t, bodies).write(out)
+	return out.Bytes()
+}
+
+func newSchemaGenerator(t *testing.T, bodies []namedBody) schemaGenerator {
+	return schemaGenerator{t: t, bodies: bodies, enums: enums(t), comments: map[string]map[string]string{}}
+}
+
+// write writes the schemas of all bodies.
+func (g schemaGenerator) write(out *bytes.Buffer) {
+	t := g.t
+	for _, body := range g.bodies {
 		encoded, err := json.Marshal(map[string]any{body.name: g.schema(body.name, reflect.TypeOf(body.of))})
 		must(t, err)
 		var doc yaml.Node // unlike a map, it keeps the order of the fields
@@ -114,10 +127,10 @@ func generatedOpenAPI(t *testing.T) []byte {
 			out.WriteString("    " + line)
 		}
 	}
-	return out.Bytes()
 }
 
 type schemaGenerator struct {
+	bodies   []namedBody
 	t        *testing.T
 	enums    map[string][]string
 	comments map[string]map[string]string // by package, then by "Type" or "Type.Field"
@@ -127,7 +140,7 @@ type schemaGenerator struct {
 func (g schemaGenerator) schema(name string, root reflect.Type) *jsonschema.Schema {
 	r := jsonschema.Reflector{Anonymous: true, DoNotReference: true}
 	r.Mapper = func(of reflect.Type) *jsonschema.Schema {
-		for _, body := range bodies {
+		for _, body := range g.bodies {
 			if of != root && of == reflect.TypeOf(body.of) {
 				return &jsonschema.Schema{Ref: "#/components/schemas/" + body.name}
 			}
@@ -137,6 +150,10 @@ func (g schemaGenerator) schema(name string, root reflect.Type) *jsonschema.Sche
 			return &jsonschema.Schema{Type: "string", Pattern: "^[a-z]{3}$"}
 		case of.Kind() != reflect.Struct && g.enums[of.Name()] != nil:
 			return &jsonschema.Schema{Type: "string", Extras: map[string]any{"enumOf": of.Name()}}
+		case of == reflect.TypeFor[json.RawMessage](), of == reflect.TypeFor[map[string]any]():
+			return &jsonschema.Schema{Type: "object", AdditionalProperties: jsonschema.TrueSchema}
+		case of.Kind() != reflect.Struct && of.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
+			return &jsonschema.Schema{Type: "string"}
 		}
 		return nil
 	}

@@ -3,13 +3,18 @@ package frontend
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"errors"
 	"net/http"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/operation"
@@ -23,13 +28,16 @@ const (
 	// staffPerSecond and staffBurst limit the operations of one user or API key, at each frontend.
 	staffPerSecond = 50
 	staffBurst     = 200
+	// wrongKeysPerMinute is how many invalid API keys one IP network may try.
+	wrongKeysPerMinute = 60
 	// operationBytesMax limits the body of an operation whose row has no limit.
 	operationBytesMax = 64 << 10
 )
 
 func (s *Server) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
-		PublicURL: s.cfg.PublicURL, OrderPath: s.cfg.Secret.OrderPath, Printer: s.cfg.Printer, Locale: s.cfg.Locale,
+		PublicURL: s.cfg.PublicURL, Now: s.now, OrderPath: s.cfg.Secret.OrderPath, Printer: s.cfg.Printer,
+		Locale: s.cfg.Locale,
 		Signer: func(context.Context) (*ticketcode.Signer, error) {
 			if s.ticketSigner == nil {
 				return nil, errNoTicketCodes
@@ -50,6 +58,9 @@ func (s *Server) serveOperation(row *organizer.Row) http.HandlerFunc {
 			if wait, ok := s.perStaff.Take([2]string{roles[0].Organization, roles[0].Mail}); !ok {
 				return s.limitExceeded(wait, "too many requests with this key or account; nothing was changed")
 			}
+		}
+		if !slices.ContainsFunc(roles, func(u holdfast.User) bool { return slices.Contains(row.Roles, u.Role) }) {
+			return operation.ErrRole // before a large body is read
 		}
 		in, out := reflect.New(row.Request), reflect.New(row.Response)
 		if err := r.readOperation(row, in); err != nil {
@@ -78,11 +89,45 @@ func (s *Server) staffRoles(r *request) ([]holdfast.User, error) {
 		return nil, err
 	}
 	token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	roles, err := s.staff.Roles(r.Context(), token)
+	// Looking up a key costs the cluster a read. So a network may try only few wrong ones, which does not stop the keys
+	// that have worked within the last hour.
+	_, _, isKey := apikey.Parse(token)
+	hash := sha256.Sum256([]byte(token))
+	if _, isNew := s.recentCredits.Check([16]byte(hash[:])); isKey && isNew {
+		if wait, ok := s.wrongKeys.Check(r.address); !ok {
+			return nil, s.limitExceeded(wait, "too many wrong API keys came from your network; nothing was changed")
+		}
+	}
+	roles, err := s.staff.RolesOfToken(r.Context(), token)
+	if _, refused := errors.AsType[*apierror.Error](err); isKey && refused {
+		s.wrongKeys.Take(r.address)
+	} else if isKey && err == nil {
+		s.recentCredits.Credit([16]byte(hash[:]), 1) // so that the hour begins again
+		s.recentCredits.Take([16]byte(hash[:]))
+	}
 	if token == "" || err == nil && len(roles) == 0 {
 		return nil, errStaffToken
 	}
 	return roles, err
+}
+
+// explainToOrganizer adds to an error's body what only organizers get, and replaces what is worded for buyers.
+func explainToOrganizer(body *errorBody, err error) {
+	for _, e := range eventfile.Errors(err) {
+		body.Errors = append(body.Errors, organizer.FieldError{Field: e.Field, Line: e.Line, Message: e.Message})
+	}
+	failed, ok := errors.AsType[*holdfast.Error](err)
+	switch {
+	case !ok:
+	case len(body.Errors) > 0:
+		body.Field, body.Message = body.Errors[0].Field, body.Errors[0].Message+"; nothing was changed"
+	case failed.Kind == holdfast.Invalid && failed.Err != nil: // such as a file that is not YAML
+		body.Message += ": " + failed.Err.Error()
+	case failed.Kind == holdfast.Unknown && failed.Command != holdfast.CommandID{}:
+		body.Command = failed.Command.String()
+	case body.Code == holdfast.Unavailable.String():
+		body.Message = "the cluster cannot answer right now; send the same request again"
+	}
 }
 
 // readOperation fills in the request of an operation, to which in points.

@@ -17,7 +17,11 @@ var rewrite = flag.Bool("rewrite", false, "write the reference again")
 // docs/reference/http.md is generated from openapi.yaml, with the schemas as the structs have them now.
 func TestReferenceIsUpToDate(t *testing.T) {
 	const path = "../../docs/reference/http.md"
-	want := reference(t)
+	want := reference(
+		t,
+		generatedOpenAPI(t),
+		"# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../operating/frontend.md).",
+	)
 	if *rewrite {
 		must(t, os.WriteFile(path, want, 0o644))
 	}
@@ -66,16 +70,12 @@ func (n node) each(f func(key string, v node)) {
 	}
 }
 
-func reference(t *testing.T) []byte {
+func reference(t *testing.T, document []byte, head string) []byte {
 	var doc yaml.Node
-	must(t, yaml.Unmarshal(generatedOpenAPI(t), &doc))
+	must(t, yaml.Unmarshal(document, &doc))
 	root := node{doc.Content[0]}
 	var b bytes.Buffer
-	fmt.Fprintf(
-		&b,
-		"# The HTTP API\n\nWritten from `internal/frontend/openapi.yaml` by `go test ./internal/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../operating/frontend.md).\n\n%s\n\n## Methods\n",
-		root.get("info", "description").text(),
-	)
+	fmt.Fprintf(&b, "%s\n\n%s\n\n## Methods\n", head, root.get("info", "description").text())
 	root.get("paths").each(func(path string, item node) {
 		item.each(func(method string, op node) {
 			if method == "parameters" {
@@ -86,12 +86,23 @@ func reference(t *testing.T) []byte {
 				fmt.Fprintf(&b, " %s", d)
 			}
 			b.WriteString("\n")
+			if list := op.get("parameters"); list.Node != nil {
+				var names []string
+				for _, p := range list.Content {
+					if in := (node{p}).get("in").text(); in != "" && in != "path" {
+						names = append(names, "`"+node{p}.get("name").text()+"`")
+					}
+				}
+				if names != nil {
+					fmt.Fprintf(&b, "Parameters: %s.\n", strings.Join(names, ", "))
+				}
+			}
 			body := op.get("requestBody", "content", "application/json", "schema", "$ref").text()
 			if body != "" {
 				fmt.Fprintf(&b, "Body: %s.\n", link(body))
 			}
 			op.get("responses").each(func(status string, r node) {
-				if status == "default" {
+				if status == "default" || status == "4XX" {
 					return
 				}
 				fmt.Fprintf(&b, "\n- %s: %s", status, r.get("description").text())
@@ -166,6 +177,8 @@ func kind(s node) string {
 		return link(ref)
 	}
 	switch t := s.get("type"); {
+	case t.Node == nil && s.get("oneOf").Node == nil:
+		return "any"
 	case t.Node == nil:
 		var all []string
 		for _, option := range s.get("oneOf").Content {

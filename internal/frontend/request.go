@@ -279,9 +279,16 @@ func (r *request) readJSON(v any) error {
 				Field:   "body",
 			}
 		}
-		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" &&
-			strings.HasPrefix(r.URL.Path, organizer.Path) {
-			return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
+		if strings.HasPrefix(r.URL.Path, organizer.Path) {
+			if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+				return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
+			}
+			if name, ok := strings.CutPrefix(
+				err.Error(),
+				"json: unknown field ",
+			); ok { // the package has no type for it
+				return apierror.Invalid(strings.Trim(name, `"`), "there is no such field")
+			}
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)
 	}

@@ -53,7 +53,7 @@ func (s *Server) Patterns() (all []string) {
 
 func (s *Server) apiRoutes() []route {
 	return []route{
-		{"GET /api/v1/openapi.json", overload.Arrival, s.openAPI},
+		{"GET /api/v1/openapi.json", overload.Arrival, openAPI},
 		{"GET /api/v1/keys", overload.Viewer, s.publicKeys},
 		{"GET /api/v1/events", overload.Arrival, s.listEvents},
 		{"GET /api/v1/events/{event}", overload.Viewer, s.getEvent},
@@ -152,6 +152,8 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc(row.Pattern(), handler)
 		routesOnly.HandleFunc(row.Pattern(), handler)
 	}
+	document := route{"GET " + organizer.Path + "/openapi.json", overload.Arrival, organizerOpenAPI}
+	mux.HandleFunc(document.pattern, s.serve(document))
 	mux.Handle("GET /static/", s.pages.Static(func(r *http.Request) *locale.Locale {
 		return s.locale(&request{Request: r})
 	}))

@@ -60,11 +60,10 @@ import (
 
 // Server is one frontend. Its methods are safe for concurrent use.
 type Server struct {
-	cfg         Config
-	log         *slog.Logger
-	now         func() time.Time
-	pages       *page.Pages
-	openAPIJSON []byte
+	cfg   Config
+	log   *slog.Logger
+	now   func() time.Time
+	pages *page.Pages
 
 	events        *eventcache.Cache
 	beaconFetcher queue.BeaconFetcher // fetches public randomness for draws
@@ -99,6 +98,7 @@ type Server struct {
 	delayedJoins    *overload.NetworkBuckets // joins that wait out a delay instead of solving the proof of work
 	waitlistJoins   *overload.NetworkBuckets
 	wrongCodes      *overload.NetworkBuckets // wrong guesses of access and promotion codes
+	wrongKeys       *overload.NetworkBuckets // invalid API keys
 	unusedLinks     *overload.NetworkBuckets // sign-in links that are mailed but not used
 	streamUsage     overload.NetworkUsage    // open streams
 	holds           *overload.HoldLimiter    // held seats and failed payments

@@ -3,6 +3,8 @@ package isolation
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -376,6 +378,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"effect": {objectsOf.effect.String()},
 			"file":   {"tickets.csv"},
 			"report": {"tickets"},
+			"mail":   {objectsOf.person.Mail},
+			"name":   {"shop"},
 			"link":   {"none"},
 			"scan":   {holdfast.ScanID{1}.String()},
 			"action": {"look"},
@@ -390,6 +394,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 		})
 		ctx, cancel := context.WithCancel(tr.Context())
 		defer cancel()
+		csrf := sha256.Sum256([]byte("csrf " + session))
+		values.Set("csrf", base64.RawURLEncoding.EncodeToString(csrf[:]))
 		content, contentType := values.Encode(), "application/x-www-form-urlencoded"
 		if strings.HasPrefix(path, organizer.Path) {
 			content, contentType = "{}", "application/json"
@@ -399,7 +405,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 		request.Header.Set("Content-Type", contentType)
 		request.AddCookie(&http.Cookie{Name: "hf_staff", Value: session})
 		if isForStaff(pattern) {
-			request.Header.Set("Authorization", "Bearer "+session) // which needs no CSRF token
+			request.Header.Set("Authorization", "Bearer "+session)
 		}
 		response, err := browser.Do(request)
 		tr.must(err)

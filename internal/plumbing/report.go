@@ -21,3 +21,9 @@ func (c Client) OrderPages(ctx context.Context, event holdfast.EventRef, persons
 	}
 	return conn.Pages(ctx, c.conn(), event, query.Report, query.None{}, opts)
 }
+
+// OrderFeed reads one page of an event's orders, with the buyers' encrypted personal data. Only operators and settlement
+// frontends may call it.
+func (c Client) OrderFeed(ctx context.Context, event holdfast.EventRef, q query.FeedRequest) (query.FeedPage, error) {
+	return conn.Ask(ctx, c.conn(), event, query.OrderFeed, q, conn.Latest)
+}

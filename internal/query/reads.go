@@ -61,6 +61,7 @@ var (
 // Buyers' personal data, encrypted.
 var (
 	Person            = define[HoldRequest, []byte]("person", trusted, Short)
+	OrderFeed         = define[FeedRequest, FeedPage]("order_feed", trusted, FromView|NeverStale)
 	ReportWithPersons = define[None, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
 )
 

@@ -90,6 +90,25 @@ type OrderPage struct {
 // ScansRequest asks for all scans, or only for the entries too many.
 type ScansRequest struct{ OnlyConflicts bool }
 
+// FeedOrdersMax limits a FeedPage.
+const FeedOrdersMax = 200
+
+// FeedRequest asks for a page of an event's orders: in the order of sale, or in that of their latest changes.
+type FeedRequest struct {
+	ByChange    bool
+	AfterChange uint64           // only orders whose latest change has a higher number
+	AfterOrder  holdfast.OrderID // if not zero, only orders that were sold after this one
+	Limit       uint32           // more than FeedOrdersMax counts as that
+}
+
+// FeedPage answers a FeedRequest.
+type FeedPage struct {
+	Orders  []holdfast.Order
+	Persons [][]byte // as in OrderPage
+	Changes []uint64 // the number of each order's latest change
+	More    bool     // the limit has left out orders
+}
+
 // CodeRequest names an access code.
 type CodeRequest struct{ Code holdfast.AccessCode }
 

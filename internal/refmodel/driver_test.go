@@ -18,6 +18,8 @@ var traceLength = flag.Int("commands", 30, "how many of the last commands a fail
 
 // driver applies the same commands to the model and to real state machines, on two shards.
 type driver struct {
+	feed feedReader
+
 	*shard // the shard that gets the next entry
 	shards [2]*shard
 
@@ -159,6 +161,7 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	if !slices.Equal(d.answering.Changes(), d.silent.Changes()) {
 		t.Fatalf("replicas report different changes:\n%v\n%v", d.answering.Changes(), d.silent.Changes())
 	}
+	d.feed.catchUp(t, d.silent)
 	var got []command.Result
 	for i := range max(len(cmds), 1) {
 		d.singlyIndex++

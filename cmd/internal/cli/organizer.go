@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"os"
@@ -33,7 +34,10 @@ func AddSecretFlags(c *cobra.Command) (secretFile, publicURL *string) {
 // Organizer returns the caller of organizers' operations. After "holdfast login" it sends them to the site, which has
 // the secrets. An operator runs them in this process, with the secrets that the flags of AddMasterKeysFlag and
 // AddSecretFlags name, if cmd has them. For the shop of "holdfast serve", UseServeDir has set those flags.
-func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) {
+func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) { return a.OrganizerOf(cmd, "") }
+
+// OrganizerOf is like Organizer, for the operations on an organization's users and keys.
+func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Caller, error) {
 	flag := func(name string) string {
 		value, _ := cmd.Flags().GetString(name) // empty if there is no such flag
 		return value
@@ -41,7 +45,11 @@ func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) {
 	if s, err := a.Session(); err != nil {
 		return nil, err
 	} else if s != nil {
-		return &organizer.Client{URL: s.Site, Token: s.Session.Session, Organization: s.Organization}, nil
+		return &organizer.Client{
+			URL:          s.Site,
+			Token:        s.Session.Session,
+			Organization: cmp.Or(organization, s.Organization),
+		}, nil
 	}
 	c, err := a.Connect()
 	if err != nil {
@@ -63,7 +71,7 @@ func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) {
 		cfg.OrderPath = secrets.OrderPath
 		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
 	}
-	return operation.New(cfg).AsOperator(flag("organization")), nil // it opens no clients, and so needs no Close
+	return operation.New(cfg).AsOperator(organization), nil // it opens no clients, and so needs no Close
 }
 
 // Call executes one operation with the caller that Organizer returns.

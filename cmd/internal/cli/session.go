@@ -12,11 +12,18 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 )
 
 // SessionFileEnv is the environment variable with the path of the session file. By default, the file is in
 // os.UserConfigDir.
 const SessionFileEnv = "HOLDFAST_SESSION_FILE"
+
+// With these environment variables, commands use an API key at a site instead of a saved session.
+const (
+	APIKeyEnv = "HOLDFAST_API_KEY"
+	SiteEnv   = "HOLDFAST_SITE"
+)
 
 // SavedSession is the content of the session file.
 type SavedSession struct {
@@ -61,9 +68,17 @@ func (a *App) SessionOptions() (endpoints []string, options []client.Option, err
 	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
 }
 
-// Session returns the session saved by "holdfast login". It returns nil if there is none, or if the command must
-// connect straight to the cluster (a.ConnectDirectly).
+// Session returns the session saved by "holdfast login", or one that has the API key of the environment. It returns
+// nil if there is none, or if the command must connect straight to the cluster (a.ConnectDirectly).
 func (a *App) Session() (*SavedSession, error) {
+	if key, site := os.Getenv(APIKeyEnv), os.Getenv(SiteEnv); key != "" && !a.ConnectDirectly {
+		organization, _, ok := apikey.Parse(key)
+		if !ok || site == "" {
+			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "login", Field: APIKeyEnv,
+				Message: "it must be a key of \"holdfast api-key create\", and " + SiteEnv + " the address of its site"}
+		}
+		return &SavedSession{Session: login.Session{Site: site, Session: key}, Organization: organization}, nil
+	}
 	path, err := SessionFile()
 	if a.ConnectDirectly || err != nil { // an error means that there is no home folder, and so no saved session
 		return nil, nil

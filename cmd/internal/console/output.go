@@ -111,25 +111,7 @@ func Row(w io.Writer, cells ...any) {
 }
 
 // Counts holds the number of seats in each state.
-type Counts struct {
-	Capacity int `json:"capacity"`
-	Free     int `json:"free"`
-	Held     int `json:"held"`
-	Paying   int `json:"paying"`
-	Sold     int `json:"sold"`
-	Blocked  int `json:"blocked"`
-}
-
-func CountsOf(c holdfast.Counts) Counts {
-	return Counts{
-		Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
-		Free:     c.Free,
-		Held:     c.Held,
-		Paying:   c.Paying,
-		Sold:     c.Sold,
-		Blocked:  c.Blocked,
-	}
-}
+type Counts = organizer.Counts
 
 // Seat is a seat with its name.
 type Seat = organizer.Seat

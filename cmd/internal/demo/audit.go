@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/draw"
@@ -411,7 +412,7 @@ func (r *auditReport) checkSections(e evidence) {
 			units += int(row.Seats)
 		}
 		r.Oversold += max(n-units, 0)
-		if c := console.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units {
+		if c := organizer.CountsOf(e.event.Sections[i]); c.Sold != n || c.Capacity != units {
 			wrong++
 		}
 	}
@@ -439,7 +440,7 @@ func (r *auditReport) checkSeatMap(e evidence) {
 		differ,
 	)
 	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
-	total := console.CountsOf(e.event.Total)
+	total := organizer.CountsOf(e.event.Total)
 	addsUp := sum == r.Capacity &&
 		total == console.Counts{
 			Capacity: r.Capacity,

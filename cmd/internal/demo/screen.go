@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -255,7 +256,7 @@ func soldValue(e view.Event) string {
 
 // bar draws the shares of sold, held and free seats.
 func bar(n holdfast.Counts) string {
-	c := console.CountsOf(n)
+	c := organizer.CountsOf(n)
 	if c.Capacity == 0 {
 		return strings.Repeat(" ", barCells)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -22,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 )
 
 // This file implements the commands "event plan", "event apply", "event publish" and "event delete".
@@ -47,9 +49,9 @@ describe the events as they are, and 3 if there are changes, or if a change woul
 		if err != nil {
 			return err
 		}
-		out, changes := planOutput{Events: []plannedEvent{}}, 0
+		out, changes := planOutput{Events: []organizer.Plan{}}, 0
 		for i := range plans {
-			one, err := newPlannedEvent(&plans[i])
+			one, err := operation.NewPlan(&plans[i])
 			if err != nil {
 				return err
 			}
@@ -116,79 +118,7 @@ func (a *app) defaultOrganization(ctx context.Context, c *client.Client, spec *e
 }
 
 type planOutput struct {
-	Events []plannedEvent `json:"events"`
-}
-
-type plannedEvent struct {
-	Name        string                 `json:"name"`
-	Action      string                 `json:"action"` // "create", "change", "none" or "refuse"
-	Changes     []eventplan.Difference `json:"changes"`
-	Orders      int                    `json:"orders"` // number of existing orders that the change may affect
-	Holds       int                    `json:"holds"`
-	Waiting     int                    `json:"waiting"` // visitors in the waiting room
-	Field       string                 `json:"refused_field,omitempty"`
-	Refusal     string                 `json:"refusal,omitempty"`
-	Seats       []console.Seat         `json:"seats_in_the_way,omitempty"`
-	Reallocated []console.Seat         `json:"seats_of_buyers_that_change_allocation,omitempty"`
-	Impacts     []impactOutput         `json:"needs_confirmation,omitempty"`
-	Warnings    []string               `json:"warnings,omitempty"`
-	Capacity    int                    `json:"capacity"`
-}
-
-// impactOutput is something that changes for people who have tickets.
-type impactOutput struct {
-	Field  string `json:"field"`
-	Change string `json:"change"`
-	Notice string `json:"notice,omitempty"` // the mail and webhook that each order gets
-}
-
-func impactsOf(p *view.Plan) (all []impactOutput) {
-	for _, impact := range p.Impacts {
-		out := impactOutput{Field: impact.Field, Change: impact.Text}
-		if impact.Notice != 0 {
-			out.Notice = impact.Notice.String()
-		}
-		all = append(all, out)
-	}
-	return all
-}
-
-func (o impactOutput) String() string {
-	if o.Notice != "" {
-		return o.Field + ": " + o.Change + "; every buyer gets a mail"
-	}
-	return o.Field + ": " + o.Change
-}
-
-func newPlannedEvent(p *view.Plan) (plannedEvent, error) {
-	out := plannedEvent{
-		Name:     p.Next.Name,
-		Action:   "none",
-		Changes:  []eventplan.Difference{},
-		Capacity: p.Next.Capacity(),
-	}
-	if p.IsNew() {
-		out.Action = "create"
-		return out, nil
-	}
-	if !p.Changes() {
-		return out, nil
-	}
-	out.Action, out.Orders, out.Holds = "change", p.Current.Orders, p.Current.Holds
-	if q := p.Current.Queue; q != nil {
-		out.Waiting = max(int(q.Tail)-int(q.CalledUpTo), 0)
-	}
-	if p.Refusal != nil {
-		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
-		out.Seats = console.SeatsOf(p.Current.Layout, p.Refusal.Unavailable)
-	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
-		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
-	}
-	out.Reallocated, out.Warnings = console.SeatsOf(p.Current.Layout, p.Reallocated), eventplan.Warnings(p)
-	out.Impacts = impactsOf(p)
-	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
-	out.Changes = append(out.Changes, changes...)
-	return out, err
+	Events []organizer.Plan `json:"events"`
 }
 
 func (o planOutput) Table(w io.Writer) {
@@ -296,7 +226,7 @@ func (a *app) confirmPlans(cmd *cobra.Command, plans []view.Plan, yes bool) ([][
 		if len(p.Impacts) == 0 {
 			continue
 		}
-		for _, impact := range impactsOf(&p) {
+		for _, impact := range operation.Impacts(&p) {
 			if a.Format != console.FormatJSON || canAsk(cmd) {
 				fmt.Fprintln(a.Err, "!", p.Next.Name+":", impact)
 			}

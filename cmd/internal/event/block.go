@@ -1,28 +1,33 @@
 package event
 
 import (
-	"context"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 func (a *app) eventBlock(
 	verb, short string,
-	change func(*client.Client, context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error,
+	op organizer.Operation[organizer.SeatsRequest, organizer.Event],
 ) *cobra.Command {
+	return a.changeSeats(verb, short, func(cmd *cobra.Command, event string, seats []string) (organizer.Event, error) {
+		return cli.Call(a.App, cmd, op, organizer.SeatsRequest{Event: event, Seats: seats})
+	})
+}
+
+func (a *app) changeSeats(verb, short string,
+	change func(cmd *cobra.Command, event string, seats []string) (organizer.Event, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT SEAT...",
 		Short:   short,
 		Example: "  holdfast event " + verb + " harbour-arena-last-night 104/A/10 104/A/11\n  holdfast event " + verb + " harbour-arena-last-night 104/B    # a whole row",
 		Args:    cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
+			_, e, err := a.ConnectEvent(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -31,10 +36,8 @@ func (a *app) eventBlock(
 			if err != nil {
 				return err
 			}
-			if err := change(c, cmd.Context(), e.EventRef, seats...); err != nil {
-				return err
-			}
-			if e, err = c.Event(cmd.Context(), e.EventRef); err != nil {
+			after, err := change(cmd, e.Name, args[1:])
+			if err != nil {
 				return err
 			}
 			return a.Print(
@@ -42,8 +45,8 @@ func (a *app) eventBlock(
 					Event:   e.ID.String(),
 					Name:    e.Name,
 					Changed: len(seats),
-					Blocked: e.Total.Blocked,
-					Free:    e.Total.Free,
+					Blocked: after.Total.Blocked,
+					Free:    after.Total.Free,
 				},
 			)
 		},
@@ -52,9 +55,14 @@ func (a *app) eventBlock(
 
 func (a *app) eventAllocate() *cobra.Command {
 	var to string
-	cmd := a.eventBlock("allocate", "Move seats that no buyer has into another allocation: all of them or none",
-		func(c *client.Client, ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
-			return c.Allocate(ctx, event, to, seats...)
+	cmd := a.changeSeats("allocate", "Move seats that no buyer has into another allocation: all of them or none",
+		func(cmd *cobra.Command, event string, seats []string) (organizer.Event, error) {
+			return cli.Call(
+				a.App,
+				cmd,
+				organizer.AllocateSeats,
+				organizer.AllocateRequest{Event: event, Seats: seats, To: to},
+			)
 		})
 	cmd.Long = cmd.Short + `.
 The seats stay there even if the event's file has them on public sale, until they are moved to public. Seats that the

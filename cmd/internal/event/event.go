@@ -2,7 +2,6 @@
 package event
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -12,14 +11,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/capacity"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
-	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -44,19 +41,19 @@ func Command(shared *cli.App) *cobra.Command {
 		a.eventShow(),
 		a.eventWatch(),
 		a.eventAllocate(),
-		a.eventBlock("block", "Take free seats off sale: all of them or none", (*client.Client).Block),
-		a.eventBlock("unblock", "Put blocked seats back on sale", (*client.Client).Unblock),
+		a.eventBlock("block", "Take free seats off sale: all of them or none", organizer.BlockSeats),
+		a.eventBlock("unblock", "Put blocked seats back on sale", organizer.UnblockSeats),
 		a.eventCancel(),
 		a.eventPostpone(),
 		a.eventVenue(),
 		a.eventProgress(),
-		a.eventSale("open", "Open the sale of an event, or continue a paused sale", (*client.Client).OpenSale),
+		a.eventSale("open", "Open the sale of an event, or continue a paused sale", organizer.OpenSale),
 		a.eventSale(
 			"pause",
 			"Pause a sale: no new holds; existing holds can still be paid",
-			(*client.Client).PauseSale,
+			organizer.PauseSale,
 		),
-		a.eventSale("close", "Close the sale of an event for good", (*client.Client).CloseSale),
+		a.eventSale("close", "Close the sale of an event for good", organizer.CloseSale),
 	)
 	return c
 }
@@ -141,144 +138,24 @@ func (a *app) eventShow() *cobra.Command {
 		Annotations: map[string]string{console.SupportsYAML: "yes"},
 		Args:        cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			_, e, err := a.ConnectEvent(cmd.Context(), args[0])
+			event := organizer.EventRef{Event: args[0]}
+			if a.Format == console.FormatYAML {
+				exported, err := cli.Call(a.App, cmd, organizer.ExportEvent, event)
+				if err == nil {
+					_, err = io.WriteString(a.Out, exported.File)
+				}
+				return err
+			}
+			e, err := cli.Call(a.App, cmd, organizer.GetEvent, event)
 			if err != nil {
 				return err
 			}
-			if a.Format == console.FormatYAML {
-				if e.CodesHidden() {
-					return &holdfast.Error{Kind: holdfast.Denied, Message: "your role may not see the event's " +
-						"promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
-				}
-				text, err := eventfile.Format(&e.Spec)
-				if err == nil {
-					_, err = a.Out.Write(text)
-				}
-				return err
-			}
-			return a.Print(newEventOutput(e))
+			return a.Print(eventOutput(e))
 		},
 	}
 }
 
-type eventOutput struct {
-	Event       string             `json:"event"`
-	Name        string             `json:"name"`
-	Title       string             `json:"title"`
-	Shard       holdfast.ShardID   `json:"shard"`
-	DoorsAt     *time.Time         `json:"doors_at,omitempty"`
-	StartsAt    *time.Time         `json:"starts_at,omitempty"`
-	EndsAt      *time.Time         `json:"ends_at,omitempty"`
-	TimeZone    string             `json:"time_zone,omitempty"`
-	Venue       string             `json:"venue,omitempty"`
-	Sale        string             `json:"sale"`
-	Version     uint32             `json:"version"`
-	Revision    holdfast.Revision  `json:"revision"`
-	Index       uint64             `json:"index"`
-	Currency    holdfast.Currency  `json:"currency"`
-	Holds       int                `json:"holds"`
-	Orders      int                `json:"orders"`
-	Waitlisted  int                `json:"waitlisted,omitempty"`
-	Suspended   bool               `json:"suspended,omitempty"`
-	Cancelled   bool               `json:"cancelled,omitempty"`
-	Over        bool               `json:"over,omitempty"`
-	Total       console.Counts     `json:"total"`
-	Sections    []sectionCounts    `json:"sections"`
-	Tiers       []tierCounts       `json:"tiers"`
-	Allocations []allocationCounts `json:"allocations"`
-	Extras      []tierCounts       `json:"extras,omitempty"`
-	Phases      []phaseOutput      `json:"phases"`
-}
-
-type sectionCounts struct {
-	Name    string `json:"name"`
-	Tier    string `json:"tier"`
-	General bool   `json:"general"`
-	console.Counts
-}
-
-type tierCounts struct {
-	Name  string         `json:"name"`
-	Price holdfast.Money `json:"price"`
-	console.Counts
-}
-
-type allocationCounts struct {
-	Name string `json:"name"`
-	console.Counts
-}
-
-// utc converts t to UTC for JSON output. It returns nil if t is not set.
-func utc(t eventspec.LocalTime) *time.Time {
-	if !t.IsSet() {
-		return nil
-	}
-	return new(time.UnixMilli(t.UnixMs).UTC())
-}
-
-func newEventOutput(e view.Event) eventOutput {
-	d := &e.Spec.Details
-	o := eventOutput{
-		DoorsAt:   utc(d.Doors),
-		StartsAt:  utc(d.Starts),
-		EndsAt:    utc(d.Ends),
-		TimeZone:  e.Spec.TimeZone.Name,
-		Venue:     d.Venue.Name,
-		Event:     e.ID.String(),
-		Name:      e.Name,
-		Title:     e.Spec.Title,
-		Shard:     e.Shard,
-		Sale:      e.Sale.String(),
-		Suspended: e.Suspended,
-		Version:   e.Version,
-		Revision:  e.Revision,
-		Index:     e.LogPosition.Index,
-		Currency:  e.Spec.Currency,
-		Holds:     e.Holds,
-		Orders:    e.Orders,
-		Total:     console.CountsOf(e.Total),
-	}
-	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
-	for i, n := range e.Sections {
-		sec := &e.Spec.Sections[i]
-		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
-		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
-			continue
-		}
-		o.Sections = append(
-			o.Sections,
-			sectionCounts{
-				Name:    sec.Name,
-				Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
-				General: sec.General(),
-				Counts:  console.CountsOf(n),
-			},
-		)
-	}
-	for i, n := range e.Tiers {
-		t, list := e.Spec.Tiers[i], &o.Tiers
-		if t.Removed {
-			continue
-		}
-		if t.Extra {
-			list = &o.Extras
-		}
-		*list = append(
-			*list,
-			tierCounts{
-				Name:   t.Name,
-				Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
-				Counts: console.CountsOf(n),
-			},
-		)
-	}
-	for i, n := range e.Allocations {
-		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))
-		o.Allocations = append(o.Allocations, allocationCounts{Name: name, Counts: console.CountsOf(n)})
-	}
-	o.Phases = phaseOutputs(&e.Spec, time.Now())
-	return o
-}
+type eventOutput organizer.Event
 
 func (o eventOutput) Table(w io.Writer) {
 	console.Row(w, o.Name, o.Event, "shard "+o.Shard.String(), "sale "+o.Sale, fmt.Sprintf("version %d", o.Version))
@@ -332,41 +209,7 @@ func (o eventOutput) Table(w io.Writer) {
 	}
 }
 
-// phaseOutput is a phase of the sale. Times are in UTC.
-type phaseOutput struct {
-	Name     string     `json:"name"`
-	OpensAt  time.Time  `json:"opens_at"`
-	ClosesAt *time.Time `json:"closes_at"` // null if the phase is open-ended
-	Audience string     `json:"audience"`
-	Open     bool       `json:"open"`
-}
-
-// audienceNames maps each audience (who may buy during a sale phase) to its name in the output.
-var audienceNames = map[eventspec.Audience]string{
-	eventspec.ForEveryone:  "everyone",
-	eventspec.ForCodes:     "codes",
-	eventspec.ForAddresses: "mail addresses",
-}
-
-func phaseOutputs(spec *eventspec.Spec, now time.Time) []phaseOutput {
-	phases, current := []phaseOutput{}, spec.PhaseAt(now.UnixMilli())
-	for i := range spec.Phases {
-		p := &spec.Phases[i]
-		out := phaseOutput{
-			Name:     p.Name,
-			OpensAt:  time.UnixMilli(p.Opens.UnixMs).UTC(),
-			Audience: audienceNames[p.Audience],
-			Open:     i == current && p.Opens.UnixMs <= now.UnixMilli() && !spec.IsOver(now.UnixMilli()),
-		}
-		if end := spec.PhaseEndMs(i); end != 0 {
-			out.ClosesAt = new(time.UnixMilli(end).UTC())
-		}
-		phases = append(phases, out)
-	}
-	return phases
-}
-
-func printPhases(w io.Writer, phases []phaseOutput, zone string) {
+func printPhases(w io.Writer, phases []organizer.Phase, zone string) {
 	local := func(t time.Time) string { return timezone.In(t.UnixMilli(), zone).Format("Mon 2006-01-02 15:04 MST") }
 	if len(phases) == 0 {
 		return
@@ -387,45 +230,21 @@ func printPhases(w io.Writer, phases []phaseOutput, zone string) {
 
 func (a *app) eventSale(
 	verb, short string,
-	set func(*client.Client, context.Context, holdfast.EventRef) error,
+	op organizer.Operation[organizer.EventAction, organizer.Event],
 ) *cobra.Command {
 	return &cobra.Command{
 		Use:     verb + " EVENT",
 		Short:   short,
 		Example: "  holdfast event " + verb + " harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			ref := cli.ParseEventRef(args[0])
-			if verb == "open" {
-				e, err := c.Event(cmd.Context(), ref)
-				if err == nil {
-					err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
-				}
-				if err == nil {
-					err = PublishDraft(cmd.Context(), c, &e)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			if err := set(c, cmd.Context(), ref); err != nil {
-				return err
-			}
-			e, err := c.Event(cmd.Context(), ref)
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := cli.Call(a.App, cmd, op, organizer.EventAction{Event: args[0]})
 			if err != nil {
 				return err
 			}
-			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
-		}),
+			return a.Print(saleOutput{Event: e.Event, Name: e.Name, Sale: e.Sale})
+		},
 	}
-}
-
-// PublishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
-func PublishDraft(ctx context.Context, c *client.Client, e *view.Event) error {
-	if e.Spec.Status != eventspec.StatusDraft {
-		return nil
-	}
-	return c.PublishEvent(ctx, e.EventRef)
 }
 
 type saleOutput struct {

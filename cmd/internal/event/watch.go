@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -101,7 +102,7 @@ func (w *watchPrinter) print(c holdfast.Changes) error {
 	w.changed += len(c.Seats)
 	if len(w.states) > 0 {
 		out.Counts = new(
-			console.CountsOf(
+			organizer.CountsOf(
 				holdfast.Counts{
 					Free:    w.counts[holdfast.Free],
 					Held:    w.counts[holdfast.Held],

@@ -2,28 +2,13 @@ package order
 
 import (
 	"bufio"
-	"fmt"
-	"io"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
-
-// printChanged prints the order after a change. err is the result of that change; if it is not nil, printChanged only
-// returns it.
-func (r *orderRun) printChanged(err error) error {
-	if err != nil {
-		return err
-	}
-	if err := r.printOrder(); err != nil {
-		return fmt.Errorf("the change is recorded, but the order cannot be read: %w", err)
-	}
-	return nil
-}
 
 func (a *app) orderResend() *cobra.Command {
 	c := &cobra.Command{
@@ -41,12 +26,12 @@ input replaces the buyer's: buyers mistype theirs. "payments effects --kind rece
 		if *mail {
 			err = r.changeBuyer([]string{"mail"})
 		} else {
-			err = r.StaffClient.MailOrder(c.Context(), r.Event.EventRef, r.id, holdfast.MailHash{})
+			err = printOrder(r, organizer.MailOrder, organizer.OrderAction{Event: r.Event.Name, Order: r.id.String()})
 		}
 		if err == nil {
 			a.Progress("The mail is sent within a few seconds.")
 		}
-		return r.printChanged(err)
+		return err
 	})
 }
 
@@ -78,54 +63,22 @@ none. Tickets keep their prices, also in another tier. For general admission, na
 		case len(*from) != len(*to) || (len(fields) > 0) == (len(*from) > 0):
 			return console.Usage(c, "give either --mail and/or --name, or one --to for each --seat")
 		case len(fields) > 0:
-			return r.printChanged(r.changeBuyer(fields))
+			return r.changeBuyer(fields)
 		}
-		return r.printChanged(r.reseat(*from, *to, *block))
+		return printOrder(r, organizer.Reseat,
+			organizer.ReseatRequest{Event: r.Event.Name, Order: r.id.String(), From: *from, To: *to, Block: *block})
 	})
 }
 
 // changeBuyer updates the given fields of the buyer's details, reading one line per field from standard input.
 func (r *orderRun) changeBuyer(fields []string) error {
-	lines, form := bufio.NewScanner(r.cmd.InOrStdin()), url.Values{}
+	lines, form := bufio.NewScanner(r.cmd.InOrStdin()), map[string]string{}
 	for _, field := range fields {
 		if !lines.Scan() || strings.TrimSpace(lines.Text()) == "" {
 			return console.Usage(r.cmd, "--%s: standard input has no line for it", field)
 		}
-		form.Set(field, lines.Text())
+		form[field] = lines.Text()
 	}
-	if r.session != nil {
-		return r.postToDashboard(io.Discard, "/"+r.id.String()+"/buyer", form)
-	}
-	return r.ChangeBuyer(r.cmd.Context(), r.id, form.Get("name"), form.Get("mail"))
-}
-
-func (r *orderRun) findSeatsInOrder(names []string) ([]holdfast.SeatIndex, error) {
-	if len(names) == 0 {
-		return nil, nil
-	}
-	o, err := r.StaffClient.GetOrder(r.cmd.Context(), r.Event.EventRef, r.id)
-	if err != nil {
-		return nil, err
-	}
-	return r.Seats(&o, names)
-}
-
-func (r *orderRun) reseat(from, to []string, block bool) error {
-	seats, err := r.findSeatsInOrder(from)
-	if err != nil {
-		return err
-	}
-	// Normally, send the seat change straight to the cluster. If the event has checkout questions and the user is
-	// signed in, go through the frontend instead, because it also has to update the buyer's answers.
-	if r.session == nil || len(r.Event.Spec.AllQuestions()) == 0 {
-		return r.Reseat(r.cmd.Context(), r.id, seats, to, block)
-	}
-	form := url.Values{"to": to}
-	for _, seat := range seats {
-		form.Add("seat", fmt.Sprint(seat))
-	}
-	if block {
-		form.Set("block", "on")
-	}
-	return r.postToDashboard(io.Discard, "/"+r.id.String()+"/move", form)
+	return printOrder(r, organizer.ChangeBuyer,
+		organizer.BuyerChange{Event: r.Event.Name, Order: r.id.String(), Name: form["name"], Mail: form["mail"]})
 }

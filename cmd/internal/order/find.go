@@ -2,23 +2,18 @@ package order
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
-	"iter"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
-	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/suggest"
 )
 
@@ -109,108 +104,68 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 }
 
 // printOrders prints the orders that match, as they arrive.
-func (r *orderRun) printOrders(text, state string) (err error) {
-	var names map[string]string
-	orders := orderdesk.InState(r.Find(r.cmd.Context(), text), state)
-	switch {
-	case r.session != nil && r.wantsSheet():
-		return r.postToDashboard(r.a.Out, "", url.Values{"query": {text}, "state": {state}, "format": {r.a.Format}})
-	case r.wantsSheet():
-		return r.a.PrintSheet(r.cmd, r.Table(r.cmd.Context(), text, state))
-	case r.session != nil && text != "":
-		orders = r.findViaDashboard(text)
-	case r.session != nil:
-		if names, err = r.namesViaDashboard(state); err != nil {
-			return err
-		}
+func (r *orderRun) printOrders(text, state string) error {
+	request := organizer.OrderExport{Event: r.Event.Name, Query: text, State: state}
+	if r.wantsSheet() {
+		request.Format = r.a.Format
 	}
-	out := orderListOutput{}
-	for o, err := range orders {
-		if err != nil {
-			return err
-		}
-		item := newOrderOutput(o.Order, r.Event)
-		if item.Name = cmp.Or(o.Person.Name, names[item.Order.Order]); r.a.Format != console.FormatJSON {
-			out.items = append(out.items, item)
-		} else if err := console.PrintLine(r.a.Out, item); err != nil {
-			return err
-		}
+	file, err := cli.Call(r.a.App, r.cmd, organizer.ExportOrders, request)
+	if err != nil {
+		return err
 	}
-	if r.a.Format == console.FormatJSON {
-		return nil
+	if r.a.Format != console.FormatTable {
+		return file.Write(r.a.Out)
+	}
+	var lines bytes.Buffer
+	if err := file.Write(&lines); err != nil {
+		return err
+	}
+	var out orderListOutput
+	for line := range bytes.Lines(lines.Bytes()) {
+		var item orderOutput
+		if err := json.Unmarshal(line, &item); err != nil {
+			return err
+		}
+		out.items = append(out.items, item)
 	}
 	return r.a.Print(out)
 }
 
-// namesViaDashboard fetches the buyers' names from the frontend in a single request, keyed by order id. It returns none
-// if the user's role may not see them.
-func (r *orderRun) namesViaDashboard(state string) (map[string]string, error) {
-	var lines bytes.Buffer
-	form := url.Values{"state": {state}, "rows": {"orders"}, "format": {console.FormatJSON}}
-	err := r.postToDashboard(&lines, "", form)
-	if errors.Is(err, holdfast.Denied) {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
+func (a *app) orderChanges() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "changes EVENT",
+		Short: "List the orders that have changed since the last call",
+		Long: `List the orders that were sold or changed since --cursor, each as it is now, and the cursor for the next call. Without
+--cursor the list begins with the oldest change. No change is missed, also across a failover or a move of the event.`,
+		Example: "  holdfast order changes harbour-arena-last-night --cursor evt_1.1798312345678000 -o json",
+		Args:    cobra.ExactArgs(1),
 	}
-	names := map[string]string{}
-	for line := range bytes.Lines(lines.Bytes()) {
-		var row struct{ Order, Name string }
-		if err := json.Unmarshal(line, &row); err != nil {
-			return nil, err
+	var request organizer.OrderListRequest
+	c.Flags().StringVar(&request.Cursor, "cursor", "", "the cursor that the last call has printed")
+	c.Flags().IntVar(&request.Limit, "limit", 50, "number of orders, at most 200")
+	cli.AddMasterKeysFlag(c)
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		request.Event = args[0]
+		list, err := cli.Call(a.App, cmd, organizer.ListOrderChanges, request)
+		if err != nil {
+			return err
 		}
-		names[row.Order] = row.Name
+		return a.Print(changesOutput(list))
 	}
-	return names, nil
+	return c
 }
 
-// findViaDashboard runs the search on the frontend and reads the matching orders.
-func (r *orderRun) findViaDashboard(text string) iter.Seq2[report.Order, error] {
-	return func(yield func(report.Order, error) bool) {
-		var lines bytes.Buffer
-		if err := r.postToDashboard(
-			&lines,
-			"",
-			url.Values{"query": {text}, "format": {console.FormatJSON}},
-		); err != nil {
-			yield(report.Order{}, err)
-			return
-		}
-		for line := range bytes.Lines(lines.Bytes()) {
-			if o, err := r.parseOrderJSON(line); !yield(o, err) || err != nil {
-				return
-			}
-		}
-	}
-}
+type changesOutput organizer.OrderList
 
-func (r *orderRun) parseOrderJSON(line []byte) (o report.Order, err error) {
-	var row struct{ Order, Name, Mail string }
-	if err := json.Unmarshal(line, &row); err != nil {
-		return o, err
+func (o changesOutput) Table(w io.Writer) {
+	var list orderListOutput
+	for _, item := range o.Items {
+		list.items = append(list.items, orderOutput{item})
 	}
-	id, err := holdfast.ParseOrderID(row.Order)
-	if err == nil {
-		o, err = r.Order(r.cmd.Context(), id)
-	}
-	var cells map[string]any
-	_ = json.Unmarshal(line, &cells) // cannot fail: the line is a JSON object
-	o.Person = person.Person{Name: row.Name, Mail: row.Mail}
-	var answers []person.Answer
-	for _, q := range r.Event.Spec.AllQuestions() {
-		cell, _ := cells[report.AnswerColumn(q.Name)].(string)
-		values := []string{cell}
-		if q.PerTicket { // the row has the answers of all tickets in one cell
-			values = strings.Split(cell, "; ")
-		}
-		for _, value := range values {
-			if value != "" {
-				answers = append(answers, person.Answer{Question: q.Name, Seat: person.WholeOrder, Value: value})
-			}
-		}
-	}
-	o.Person.Answers, _ = person.NewAnswers(answers)
-	return o, err
+	list.Table(w)
+	console.Row(w)
+	console.Row(w, "cursor", o.NextCursor)
+	console.Row(w, "more", console.YesNo(o.HasMore))
 }
 
 type orderListOutput struct{ items []orderOutput }

@@ -5,13 +5,11 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
@@ -39,6 +37,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.orderShow(),
 		a.orderList(),
 		a.orderFind(),
+		a.orderChanges(),
 		a.orderRefund(),
 		a.orderSell(),
 		a.orderInvoice(),
@@ -117,32 +116,16 @@ func checkOrderName(text string) error {
 	return err
 }
 
-// postToDashboard posts a form to the frontend's dashboard and copies the response to out.
-func (r *orderRun) postToDashboard(out io.Writer, path string, form url.Values) error {
-	answer, err := login.Site{URL: r.session.Site}.Orders(r.cmd.Context(), r.session.Session, r.Event.Name, path, form)
-	if err != nil {
-		return err
-	}
-	defer answer.Close()
-	_, err = io.Copy(out, answer)
-	return err
-}
-
 func (r *orderRun) wantsSheet() bool { return r.a.Format == sheet.CSV || r.a.Format == sheet.XLSX }
 
-// printOrder fetches the order and prints it.
-func (r *orderRun) printOrder() error {
-	if r.wantsSheet() {
-		return r.printOrders(r.id.String(), "")
-	}
-	o, err := cli.Call(
-		r.a.App,
-		r.cmd,
-		organizer.GetOrder,
-		organizer.OrderRef{Event: r.Event.Name, Order: r.id.String()},
-	)
-	if err != nil {
+// printOrder calls an operation that returns the order, and prints it.
+func printOrder[In any](r *orderRun, op organizer.Operation[In, organizer.Order], in In) error {
+	o, err := cli.Call(r.a.App, r.cmd, op, in)
+	switch {
+	case err != nil:
 		return err
+	case r.wantsSheet():
+		return r.printOrders(o.Order, "")
 	}
 	return r.a.Print(orderOutput{o})
 }
@@ -156,7 +139,9 @@ func (a *app) orderShow() *cobra.Command {
 		Args: cobra.ExactArgs(2),
 	}
 	cli.AddSecretFlags(c)
-	return a.orderDesk(c, func(r *orderRun, _ []string) error { return r.printOrder() })
+	return a.orderDesk(c, func(r *orderRun, _ []string) error {
+		return printOrder(r, organizer.GetOrder, organizer.OrderRef{Event: r.Event.Name, Order: r.id.String()})
+	})
 }
 
 type orderOutput struct{ organizer.Order }

@@ -3,17 +3,14 @@ package order
 import (
 	"cmp"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
 // refundFlags holds the flags of "order refund".
@@ -63,25 +60,23 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 		if err != nil {
 			return err
 		}
-		if f.preview {
-			return r.previewRefund(q)
+		if !f.preview {
+			return printOrder(r, organizer.Refund, q)
 		}
-		_, err = r.StaffClient.Refund(c.Context(), q)
-		return r.printChanged(err)
+		preview, err := cli.Call(a.App, c, organizer.PreviewRefund, q)
+		if err != nil {
+			return err
+		}
+		return a.Print(previewOutput(preview))
 	})
 }
 
-func (f *refundFlags) request(r *orderRun) (q client.RefundRequest, err error) {
+func (f *refundFlags) request(r *orderRun) (q organizer.RefundRequest, err error) {
 	named := len(f.seats)+len(f.tickets) > 0
-	q = client.RefundRequest{Event: r.Event.EventRef, Order: r.id, ManualReference: f.byHand,
-		All: f.all || !named && !r.cmd.Flags().Changed("amount")}
-	q.ReturnSeats = !f.keep && (named || q.All)
-	switch f.reason {
-	case holdfast.RefundBuyer.String():
-		q.Reason = holdfast.RefundBuyer
-	case holdfast.RefundOrganizer.String():
-		q.Reason = holdfast.RefundOrganizer
-	default:
+	q = organizer.RefundRequest{Event: r.Event.Name, Order: r.id.String(), Seats: f.seats, Tickets: f.tickets,
+		All: f.all || !named && !r.cmd.Flags().Changed("amount"), KeepSeats: f.keep, Reason: f.reason,
+		ManualReference: f.byHand, CommandID: f.repeat}
+	if f.reason != holdfast.RefundBuyer.String() && f.reason != holdfast.RefundOrganizer.String() {
 		return q, console.Usage(r.cmd, "--reason is buyer or organizer, not %q", f.reason)
 	}
 	if f.all && named || len(f.seats) > 0 && len(f.tickets) > 0 {
@@ -91,55 +86,19 @@ func (f *refundFlags) request(r *orderRun) (q client.RefundRequest, err error) {
 		return q, console.Usage(r.cmd, "--by-hand needs a reference")
 	}
 	if r.cmd.Flags().Changed("amount") {
-		if q.Amount, err = holdfast.ParseMoney(f.amount, r.Event.Spec.Currency); err != nil {
+		amount, err := holdfast.ParseMoney(f.amount, r.Event.Spec.Currency)
+		if err != nil {
 			return q, console.Usage(r.cmd, "--amount: %v", err)
 		}
-		if q.Amount.AmountMinor == 0 {
+		if q.AmountMinor = &amount.AmountMinor; amount.AmountMinor == 0 {
 			return q, console.Usage(r.cmd, "--amount must be more than 0")
 		}
 	}
-	if q.CommandID, err = cli.ParseCommandID(r.cmd, f.repeat); err != nil || !named {
-		return q, err
-	}
-	o, err := r.StaffClient.GetOrder(r.cmd.Context(), r.Event.EventRef, r.id)
-	if err != nil {
-		return q, err
-	}
-	if len(f.tickets) > 0 {
-		q.Seats, err = orderdesk.TicketSeats(&o, f.tickets)
-	} else {
-		q.Seats, err = r.Seats(&o, f.seats)
-	}
-	slices.Sort(q.Seats)
-	q.Seats = slices.Compact(q.Seats)
+	_, err = cli.ParseCommandID(r.cmd, f.repeat)
 	return q, err
 }
 
-func (r *orderRun) previewRefund(q client.RefundRequest) error {
-	o, err := r.StaffClient.GetOrder(r.cmd.Context(), r.Event.EventRef, r.id)
-	if err != nil {
-		return err
-	}
-	p, err := r.StaffClient.PreviewRefund(r.cmd.Context(), q)
-	if err != nil {
-		return err
-	}
-	if p.Refused > holdfast.OK {
-		return &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
-	}
-	out := previewOutput{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}}
-	for _, number := range p.Tickets {
-		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
-	}
-	return r.a.Print(out)
-}
-
-type previewOutput struct {
-	Amount    holdfast.Money `json:"amount"`
-	KeptMinor int64          `json:"kept_minor"`
-	Tickets   []string       `json:"tickets"`
-}
+type previewOutput organizer.RefundPreview
 
 func (o previewOutput) Table(w io.Writer) {
 	console.Row(w, "the buyer would get", console.Money(o.Amount))

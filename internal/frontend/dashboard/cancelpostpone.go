@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -49,9 +50,13 @@ func (d *Dashboard) postpone(req *request) error {
 }
 
 func (d *Dashboard) changeVenue(req *request) error {
-	venue := eventspec.Venue{Name: strings.TrimSpace(req.PostFormValue("name")),
-		Address: strings.TrimSpace(req.PostFormValue("address"))}
-	if err := req.Client.ChangeVenue(req.Context(), req.Event.EventRef, venue, client.Confirm()); err != nil {
+	venue := organizer.VenueChange{
+		Event:   req.Event.Name,
+		Name:    req.PostFormValue("name"),
+		Address: req.PostFormValue("address"),
+		Confirm: true,
+	}
+	if err := call(req, organizer.ChangeVenue, venue); err != nil {
 		return req.redirectWithError("/date", err)
 	}
 	return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")
@@ -64,7 +69,11 @@ func (d *Dashboard) cancel(req *request) error {
 			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name),
 		)
 	}
-	if err := req.Client.CancelEvent(req.Context(), req.Event.EventRef, client.Confirm()); err != nil {
+	if err := call(
+		req,
+		organizer.CancelEvent,
+		organizer.Cancellation{Event: req.Event.Name, Confirm: true},
+	); err != nil {
 		return req.redirectWithError("/date", err)
 	}
 	return req.redirectWithSuccess("/date", "The event is cancelled.")

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
@@ -46,7 +47,7 @@ func controlForm(apply func(*request) (message string, err error)) func(*request
 
 func pauseSale(req *request) (string, error) {
 	return "The sale is paused. Buyers who hold seats can still pay.",
-		req.Client.PauseSale(req.Context(), req.Event.EventRef)
+		call(req, organizer.PauseSale, organizer.EventAction{Event: req.Event.Name})
 }
 
 func resumeSale(req *request) (string, error) {
@@ -59,11 +60,11 @@ func resumeSale(req *request) (string, error) {
 
 func pauseQueue(req *request) (string, error) {
 	return "Admission is paused. Visitors keep their positions.",
-		req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueuePause, 0)
+		call(req, organizer.PauseQueue, organizer.EventAction{Event: req.Event.Name})
 }
 
 func resumeQueue(req *request) (string, error) {
-	return "Admission continues.", req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueueResume, 0)
+	return "Admission continues.", call(req, organizer.ResumeQueue, organizer.EventAction{Event: req.Event.Name})
 }
 
 func setRate(req *request) (string, error) {
@@ -72,7 +73,7 @@ func setRate(req *request) (string, error) {
 		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
 	}
 	return "The admission rate is set.",
-		req.Client.SetQueue(req.Context(), req.Event.EventRef, holdfast.QueueRate, uint32(rate))
+		call(req, organizer.SetQueueRate, organizer.QueueLimit{Event: req.Event.Name, Value: uint32(rate)})
 }
 
 func setMessage(req *request) (string, error) {
@@ -81,7 +82,7 @@ func setMessage(req *request) (string, error) {
 	if text == "" {
 		message = "The message is removed."
 	}
-	return message, req.Client.SetQueueMessage(req.Context(), req.Event.EventRef, text)
+	return message, call(req, organizer.SetQueueMessage, organizer.QueueMessage{Event: req.Event.Name, Text: text})
 }
 
 func blockSeats(req *request) (string, error) {

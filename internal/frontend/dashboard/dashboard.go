@@ -103,6 +103,9 @@ func (d *Dashboard) routes() []route {
 		{"POST /setup/{link}", nil, d.setUp},
 		{"POST /example", owners, d.publishExample},
 		{"GET /mail", owners, d.mailPage},
+		// The operations check the role in each organization.
+		{"GET /api-keys", allStaff, d.keysPage},
+		{"POST /api-keys", allStaff, d.keysPage},
 
 		{"GET /new", owners, d.newEvent},
 		{"POST /new", owners, d.newEvent},

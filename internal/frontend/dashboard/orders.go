@@ -82,12 +82,6 @@ func (d *Dashboard) ordersPage(req *request) error {
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
 	if format := req.PostFormValue("format"); sheet.ContentTypes[format] != "" {
 		table := req.desk().Table(req.Context(), page.Query, page.State)
-		if req.PostFormValue("rows") == "orders" { // sent by "holdfast order list"
-			table = report.OrderTable(
-				req.Event,
-				orderdesk.InState(req.desk().Find(req.Context(), page.Query), page.State),
-			)
-		}
 		return d.sendTable(req, strings.ToLower(table.Name), format, table)
 	}
 	deadline := time.Now().Add(searchTimeMax)
@@ -137,7 +131,7 @@ func (d *Dashboard) orderPage(req *request) error {
 }
 
 // orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success
-// message. API clients get only the HTTP status.
+// message.
 func orderForm(apply func(*request, holdfast.OrderID) (message string, err error)) func(*request) error {
 	return func(req *request) error {
 		id, err := holdfast.ParseOrderID(req.PathValue("order"))
@@ -145,9 +139,6 @@ func orderForm(apply func(*request, holdfast.OrderID) (message string, err error
 			return apierror.NotFound("order")
 		}
 		message, err := apply(req, id)
-		if _, isAPIClient := req.bearer(); isAPIClient {
-			return err
-		}
 		if err != nil {
 			return req.redirectWithError("/orders/"+id.String(), err)
 		}

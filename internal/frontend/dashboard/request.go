@@ -30,7 +30,7 @@ type request struct {
 
 	d       *Dashboard
 	w       http.ResponseWriter
-	session string          // session token, from the cookie or the Authorization header
+	session string          // session token, from the cookie
 	users   []holdfast.User // one record for each organization that the person works for
 }
 
@@ -79,9 +79,7 @@ func (req *request) serve(route route) error {
 		}
 		defer free()
 	}
-	// Requests with a bearer token need no CSRF check, because other sites cannot make a browser send that header.
-	_, isAPIClient := req.bearer()
-	if req.Method == http.MethodPost && !isAPIClient &&
+	if req.Method == http.MethodPost &&
 		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
 		return errCSRF
 	}
@@ -109,12 +107,15 @@ func (req *request) caller() organizer.Caller {
 	return req.d.Operations.As(req.users, req.User.Organization)
 }
 
+// call executes an operation whose response the page does not need.
+func call[In, Out any](req *request, op organizer.Operation[In, Out], in In) error {
+	_, err := op.Call(req.Context(), req.caller(), in)
+	return err
+}
+
 // authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {
 	req.session = req.cookie(SessionCookie)
-	if session, ok := req.bearer(); ok {
-		req.session = session
-	}
 	if req.users, err = req.d.Staff.Roles(req.Context(), req.session); err != nil {
 		return err
 	}
@@ -139,11 +140,6 @@ func (req *request) authorize(allowed roles) (err error) {
 		return errRole
 	}
 	return nil
-}
-
-// bearer returns the session token from the Authorization header, which API clients use instead of a cookie.
-func (req *request) bearer() (session string, ok bool) {
-	return strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 }
 
 // userFor returns the signed-in person's user record for the organization that owns event e.
@@ -227,13 +223,6 @@ func sentence(e *apierror.Error) string {
 
 func (req *request) fail(err error) {
 	e := req.explain(err)
-	if _, isAPIClient := req.bearer(); isAPIClient {
-		req.w.Header().Set("Content-Type", "application/json")
-		req.w.WriteHeader(e.Status)
-		body := map[string]string{"code": e.Code, "message": e.Message}
-		_ = json.NewEncoder(req.w).Encode(map[string]any{"error": body})
-		return
-	}
 	if e.Status == http.StatusUnauthorized {
 		err = req.signInPage(e.Status, signInForm{})
 	} else {

@@ -12,6 +12,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -34,6 +36,7 @@ type Config struct {
 	Identity  *identity.Identity
 	Vault     *person.Vault
 	PublicURL string
+	Now       func() time.Time // nil means time.Now
 	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
 	Signer    func(context.Context) (*ticketcode.Signer, error)
 	Printer   *ticket.Printer // nil means one that reports nothing
@@ -46,6 +49,7 @@ type Service struct {
 	Reports, Searches Semaphore
 	clients           userClients
 	doorLists         doorListCache
+	running           sync.Map // the idempotency keys of running requests
 }
 
 // New returns a Service, which the caller must close.
@@ -65,6 +69,13 @@ type Call struct {
 // May reports whether the caller is an operator, or has one of the roles.
 func (c *Call) May(roles organizer.Roles) bool {
 	return c.User.Role == holdfast.NoRole || slices.Contains(roles, c.User.Role)
+}
+
+func (s *Service) now() time.Time {
+	if s.Now == nil {
+		return time.Now()
+	}
+	return s.Now()
 }
 
 // Desk returns the order desk of the call's event.
@@ -109,7 +120,8 @@ type caller struct {
 }
 
 var (
-	errRole  = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
+	// ErrRole refuses a caller whose role is not among those of an operation.
+	ErrRole  = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
 	errEvent = apierror.NotFound("event in your organization")
 )
 
@@ -128,7 +140,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 		return err
 	}
 	if !c.May(row.Roles) {
-		return errRole
+		return ErrRole
 	}
 	if !a.operator {
 		var release func()
@@ -166,7 +178,7 @@ func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
 		return holdfast.User{}, apierror.Invalid(strings.ToLower(organizer.OrganizationHeader),
 			"you work for several organizations: name one")
 	}
-	return holdfast.User{}, errRole
+	return holdfast.User{}, ErrRole
 }
 
 // ParseEventRef parses an event's name, or its id in the form evt_7, in any letter case.

@@ -64,7 +64,7 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 			organizer.ManualRefund{
 				At:          r.At.UTC().Format(timeLayout),
 				AmountMinor: r.AmountMinor,
-				Author:      r.Author,
+				Author:      authorLabel(r.Author),
 				Reference:   r.Reference,
 			},
 		)

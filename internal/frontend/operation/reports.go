@@ -19,7 +19,7 @@ func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err e
 	case readers == nil:
 		return file, apierror.NotFound("report")
 	case !c.May(readers):
-		return file, errRole
+		return file, ErrRole
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
 	}

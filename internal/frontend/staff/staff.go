@@ -22,6 +22,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -150,7 +151,7 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 
 // TokenRequest asks for a user token. Organization may be empty if the person works for only one.
 type TokenRequest struct {
-	Session      string `json:"session"`
+	Session      string `json:"session"`                // or an API key
 	Organization string `json:"organization,omitempty"` // needed by people who work for several
 }
 
@@ -175,6 +176,22 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	return plumbing.Of(s.Client).UsersByMail(ctx, state.Mail)
 }
 
+var errKey = apierror.New(http.StatusUnauthorized, "key_invalid", "this API key does not exist, or has been revoked")
+
+// RolesOfToken is like Roles for a session or an API key.
+func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.User, error) {
+	organization, address, isKey := apikey.Parse(token)
+	if !isKey {
+		return s.Roles(ctx, token)
+	}
+	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, address)
+	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != organization })
+	if err == nil && len(roles) == 0 {
+		err = errKey
+	}
+	return roles, err
+}
+
 // Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.
 // Link uses only Identity, AddMAC and Now from the Config.
 func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
@@ -192,9 +209,9 @@ func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) 
 	return s.NewSession(ctx, state.Mail)
 }
 
-// Token exchanges a session for a user token, if the person still has a role.
+// Token exchanges a session or an API key for a user token, if it still has a role.
 func (s *Service) Token(ctx context.Context, req *TokenRequest) (TokenResponse, error) {
-	roles, err := s.Roles(ctx, req.Session)
+	roles, err := s.RolesOfToken(ctx, req.Session)
 	if err != nil {
 		return TokenResponse{}, err
 	}

@@ -1,0 +1,131 @@
+package organizer
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file has the JSON forms of an event and of a plan to change it.
+
+// Event is the state of an event and its sale.
+type Event struct {
+	Event       string             `json:"event"`
+	Name        string             `json:"name"`
+	Title       string             `json:"title"`
+	Shard       holdfast.ShardID   `json:"shard"`
+	DoorsAt     *time.Time         `json:"doors_at,omitempty"`
+	StartsAt    *time.Time         `json:"starts_at,omitempty"`
+	EndsAt      *time.Time         `json:"ends_at,omitempty"`
+	TimeZone    string             `json:"time_zone,omitempty"`
+	Venue       string             `json:"venue,omitempty"`
+	Status      string             `json:"status,omitempty"` // draft, published or cancelled
+	Sale        string             `json:"sale"`
+	Version     uint32             `json:"version"` // rises with each change of the event file
+	Revision    holdfast.Revision  `json:"revision"`
+	Index       uint64             `json:"index"`
+	Currency    holdfast.Currency  `json:"currency"`
+	Holds       int                `json:"holds"`
+	Orders      int                `json:"orders"`
+	Waitlisted  int                `json:"waitlisted,omitempty"`
+	Suspended   bool               `json:"suspended,omitempty"`
+	Cancelled   bool               `json:"cancelled,omitempty"`
+	Over        bool               `json:"over,omitempty"`
+	Total       Counts             `json:"total"`
+	Sections    []SectionCounts    `json:"sections"`
+	Tiers       []TierCounts       `json:"tiers"`
+	Allocations []AllocationCounts `json:"allocations"`
+	Extras      []TierCounts       `json:"extras,omitempty"`
+	Phases      []Phase            `json:"phases"`
+}
+
+// SectionCounts counts the seats of a section.
+type SectionCounts struct {
+	Name    string `json:"name"`
+	Tier    string `json:"tier"`
+	General bool   `json:"general"`
+	Counts
+}
+
+// TierCounts counts the seats of a tier, or the units of an extra.
+type TierCounts struct {
+	Name  string         `json:"name"`
+	Price holdfast.Money `json:"price"`
+	Counts
+}
+
+// AllocationCounts counts the seats of an allocation.
+type AllocationCounts struct {
+	Name string `json:"name"`
+	Counts
+}
+
+// Phase is a phase of the sale. Times are in UTC.
+type Phase struct {
+	Name     string     `json:"name"`
+	OpensAt  time.Time  `json:"opens_at"`
+	ClosesAt *time.Time `json:"closes_at" jsonschema:"nullable"` // null if the phase is open-ended
+	Audience string     `json:"audience"`
+	Open     bool       `json:"open"`
+}
+
+// Counts holds the number of seats in each state.
+type Counts struct {
+	Capacity int `json:"capacity"`
+	Free     int `json:"free"`
+	Held     int `json:"held"`
+	Paying   int `json:"paying"`
+	Sold     int `json:"sold"`
+	Blocked  int `json:"blocked"`
+}
+
+// CountsOf returns the counts with their sum.
+func CountsOf(c holdfast.Counts) Counts {
+	return Counts{
+		Capacity: c.Free + c.Held + c.Paying + c.Sold + c.Blocked,
+		Free:     c.Free,
+		Held:     c.Held,
+		Paying:   c.Paying,
+		Sold:     c.Sold,
+		Blocked:  c.Blocked,
+	}
+}
+
+// Plan is what an event file would change.
+type Plan struct {
+	Name        string       `json:"name"`
+	Action      string       `json:"action"` // "create", "change", "none" or "refuse"
+	Changes     []Difference `json:"changes"`
+	Orders      int          `json:"orders"` // number of existing orders that the change may affect
+	Holds       int          `json:"holds"`
+	Waiting     int          `json:"waiting"` // visitors in the waiting room
+	Field       string       `json:"refused_field,omitempty"`
+	Refusal     string       `json:"refusal,omitempty"`
+	Seats       []Seat       `json:"seats_in_the_way,omitempty"`
+	Reallocated []Seat       `json:"seats_of_buyers_that_change_allocation,omitempty"`
+	Impacts     []Impact     `json:"needs_confirmation,omitempty"`
+	Warnings    []string     `json:"warnings,omitempty"`
+	Version     uint32       `json:"version,omitempty"` // of the event that was planned; send it with the change
+	Capacity    int          `json:"capacity"`
+}
+
+// Impact is something that changes for people who have tickets.
+type Impact struct {
+	Field  string `json:"field"`
+	Change string `json:"change"`
+	Notice string `json:"notice,omitempty"` // the mail and webhook that each order gets
+}
+
+func (o Impact) String() string {
+	if o.Notice != "" {
+		return o.Field + ": " + o.Change + "; every buyer gets a mail"
+	}
+	return o.Field + ": " + o.Change
+}
+
+// Difference is a field whose value differs between two versions of an event.
+type Difference struct {
+	Field  string `json:"field"` // path in the event file, such as tiers[Stalls].price
+	Before string `json:"before,omitempty"`
+	After  string `json:"after,omitempty"`
+}

@@ -1,0 +1,217 @@
+package organizer
+
+import (
+	"encoding/json"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// eventBytesMax is enough for the largest event file with its picture, as JSON.
+const eventBytesMax = 8 << 20
+
+// ListEvents lists the organization's events, drafts included, oldest first.
+var ListEvents = define[ListRequest, EventList](Row{Name: "listEvents", Route: "GET /events",
+	Roles: AllStaff, Command: "event list",
+	Summary: "List the events"})
+
+// EventList is a page of events.
+type EventList struct {
+	Items []EventSummary `json:"items"`
+	Paging
+}
+
+// EventSummary is an event in a list.
+type EventSummary struct {
+	Event     string `json:"event"`
+	Name      string `json:"name"`
+	Title     string `json:"title"`
+	Published bool   `json:"published"`
+}
+
+// GetEvent reads an event.
+var GetEvent = define[EventRef, Event](Row{Name: "getEvent", Route: "GET /events/{event}",
+	Roles: AllStaff, Command: "event show",
+	Summary: "Read the state of an event and its seats"})
+
+// CreateEvent creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the
+// request is refused. So it is safe to repeat.
+var CreateEvent = define[EventFile, Event](Row{Name: "createEvent", Route: "POST /events",
+	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
+	Summary: "Create an event from its file"})
+
+// PlanEvent returns what CreateEvent or UpdateEvent would do, and changes nothing.
+var PlanEvent = define[EventFile, Plan](Row{Name: "planEvent", Route: "POST /event-plans",
+	Roles: Owners, Command: "event plan", BodyBytesMax: eventBytesMax,
+	Summary: "Show what an event file would change"})
+
+// EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
+type EventFile struct {
+	File string          `json:"file,omitempty"` // YAML; docs/reference/events.md explains it
+	Spec json.RawMessage `json:"spec,omitempty"`
+	// The files that the event refers to by name, such as its picture or its seating plan.
+	Files map[string][]byte `json:"files,omitempty"`
+}
+
+// UpdateEvent makes an event match its file.
+var UpdateEvent = define[EventUpdate, Event](Row{Name: "updateEvent", Route: "PUT /events/{event}",
+	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
+	Summary: "Change an event"})
+
+// EventUpdate has the whole new description of an event.
+type EventUpdate struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	EventFile
+	// The version that you have read. If the event has another by now, the request is refused with event_changed.
+	Version uint32 `json:"version"`
+	Confirm bool   `json:"confirm,omitempty"` // allow a change for people who have tickets, which may mail them
+}
+
+// ExportEvent returns the event as a file. Applying it changes nothing.
+var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
+	Roles: AllStaff, Command: "event show",
+	Summary: "Read an event as its file"})
+
+// ExportedEvent is the file of an event.
+type ExportedEvent struct {
+	File    string `json:"file"`
+	Version uint32 `json:"version"`
+}
+
+// GetPicture downloads the event's picture.
+var GetPicture = define[EventRef, File](Row{Name: "getPicture", Route: "GET /events/{event}/picture",
+	Roles: AllStaff, Command: "event show",
+	Summary: "Download the picture"})
+
+// PutPicture replaces the event's picture.
+var PutPicture = define[PictureRequest, Event](Row{Name: "putPicture", Route: "PUT /events/{event}/picture",
+	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
+	Summary: "Replace the picture"})
+
+// PictureRequest has a picture.
+type PictureRequest struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Data           []byte `json:"data"` // JPEG, PNG or WebP, of at most 512 KiB
+}
+
+// CheckEvent checks what buyers will need.
+var CheckEvent = define[EventRef, Checks](Row{Name: "checkEvent", Route: "GET /events/{event}/checks",
+	Roles: Owners, Command: "event check",
+	Summary: "Check whether an event is ready for sale"})
+
+// Checks has the result of each check.
+type Checks struct {
+	Checks []Check `json:"checks"`
+}
+
+// Check is the result of one check.
+type Check struct {
+	Check   string `json:"check"`
+	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
+	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
+}
+
+// DeleteEvent deletes a draft that was never opened, and frees its name.
+var DeleteEvent = define[EventRef, None](Row{Name: "deleteEvent", Route: "DELETE /events/{event}",
+	Roles: Owners, Command: "event delete",
+	Summary: "Delete a draft"})
+
+// PublishEvent shows a draft to visitors, and starts its schedule.
+var PublishEvent = define[EventAction, Event](Row{Name: "publishEvent", Route: "POST /events/{event}/publish",
+	Roles: Owners, Command: "event publish",
+	Summary: "Publish a draft"})
+
+// OpenSale opens the sale now, or continues a paused one. It publishes a draft.
+var OpenSale = define[EventAction, Event](Row{Name: "openSale", Route: "POST /events/{event}/open",
+	Roles: Owners, Command: "event open",
+	Summary: "Open or continue the sale"})
+
+// PauseSale stops new holds. Existing holds can still be paid.
+var PauseSale = define[EventAction, Event](Row{Name: "pauseSale", Route: "POST /events/{event}/pause",
+	Roles: Owners, Command: "event pause",
+	Summary: "Pause the sale"})
+
+// CloseSale ends the sale for good.
+var CloseSale = define[EventAction, Event](Row{Name: "closeSale", Route: "POST /events/{event}/close",
+	Roles: Owners, Command: "event close",
+	Summary: "Close the sale for good"})
+
+// PostponeEvent gives an event a new date, and mails every buyer.
+var PostponeEvent = define[Postponement, Event](Row{Name: "postponeEvent", Route: "POST /events/{event}/postpone",
+	Roles: Owners, Command: "event postpone",
+	Summary: "Give an event a new date"})
+
+// Postponement has times of the venue, such as 2027-09-18 20:00.
+type Postponement struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Starts         string `json:"starts"`
+	Doors          string `json:"doors,omitempty"`        // by default they move with the start
+	Ends           string `json:"ends,omitempty"`         // by default it moves with the start
+	RefundUntil    string `json:"refund_until,omitempty"` // for returns, or none; by default a day before the start
+	Confirm        bool   `json:"confirm,omitempty"`      // needed if the event has orders
+}
+
+// ChangeVenue moves an event to another venue in the same time zone, and mails every buyer.
+var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "POST /events/{event}/venue",
+	Roles: Owners, Command: "event venue",
+	Summary: "Move an event to another venue"})
+
+// VenueChange has the new venue.
+type VenueChange struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Name           string `json:"name"`
+	Address        string `json:"address,omitempty"`
+	Confirm        bool   `json:"confirm,omitempty"` // needed if the event has orders
+}
+
+// CancelEvent cancels an event for good: every order is refunded, and every buyer gets a mail.
+var CancelEvent = define[Cancellation, Event](Row{Name: "cancelEvent", Route: "POST /events/{event}/cancel",
+	Roles: Owners, Command: "event cancel",
+	Summary: "Cancel an event and refund every order"})
+
+// Cancellation cannot be undone.
+type Cancellation struct {
+	Event          string `json:"-" path:"event"`
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Confirm        bool   `json:"confirm,omitempty"` // needed if the event has orders
+}
+
+// GetProgress says how far the refunds and mails of a cancelled or changed event are.
+var GetProgress = define[EventRef, holdfast.RefundProgress](
+	Row{Name: "getProgress", Route: "GET /events/{event}/progress",
+		Roles: FigureReaders, Command: "event progress",
+		Summary: "Read the progress of refunds and mails"},
+)
+
+// BlockSeats takes free seats off sale: all of them or none.
+var BlockSeats = define[SeatsRequest, Event](Row{Name: "blockSeats", Route: "POST /events/{event}/block",
+	Roles: SeatManagers, Command: "event block",
+	Summary: "Take seats off sale"})
+
+// UnblockSeats puts blocked seats back on sale.
+var UnblockSeats = define[SeatsRequest, Event](Row{Name: "unblockSeats", Route: "POST /events/{event}/unblock",
+	Roles: SeatManagers, Command: "event unblock",
+	Summary: "Put blocked seats back on sale"})
+
+// SeatsRequest names seats.
+type SeatsRequest struct {
+	Event          string   `json:"-" path:"event"`
+	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
+	Seats          []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+}
+
+// AllocateSeats moves seats that no buyer has into an allocation: all of them or none.
+var AllocateSeats = define[AllocateRequest, Event](Row{Name: "allocateSeats", Route: "POST /events/{event}/allocate",
+	Roles: Owners, Command: "event allocate",
+	Summary: "Move seats into an allocation"})
+
+// AllocateRequest names seats and their new allocation.
+type AllocateRequest struct {
+	Event          string   `json:"-" path:"event"`
+	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
+	Seats          []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+	To             string   `json:"to"`    // the name of an allocation, or public
+}

@@ -1,0 +1,59 @@
+package operation
+
+import (
+	"cmp"
+	"iter"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+const limitDefault = 50
+
+var errCursor = apierror.Invalid("cursor", "it is not from this list")
+
+// pageLimit checks the limit of a list's request, and fills in the default.
+func pageLimit(limit int) (int, error) {
+	if limit < 0 || limit > query.FeedOrdersMax {
+		return 0, apierror.Invalid("limit", "it is 1 to %d", query.FeedOrdersMax)
+	}
+	return cmp.Or(limit, limitDefault), nil
+}
+
+// pageOf returns the items that come after a cursor, up to the limit. cursorOf returns an item's cursor. Cursors must
+// rise from item to item, so that the list can go on when the item of a cursor has been removed.
+func pageOf[T any](all iter.Seq2[T, error], cursor string, limit int, cursorOf func(T) string) (
+	items []T, paging organizer.Paging, err error) {
+	if limit, err = pageLimit(limit); err != nil {
+		return nil, paging, err
+	}
+	items = []T{}
+	for item, err := range all {
+		if err != nil {
+			return nil, paging, err
+		}
+		if paging.HasMore = len(items) == limit; paging.HasMore {
+			break
+		}
+		if at := cursorOf(item); at > cursor {
+			items, paging.NextCursor = append(items, item), at
+		}
+	}
+	return items, paging, nil
+}
+
+// listOf returns the result of a call as a sequence for pageOf.
+func listOf[T any](items []T, err error) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		if err != nil {
+			yield(*new(T), err)
+			return
+		}
+		for _, item := range items {
+			if !yield(item, nil) {
+				return
+			}
+		}
+	}
+}

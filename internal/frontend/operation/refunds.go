@@ -1,0 +1,110 @@
+package operation
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/frontend/report"
+)
+
+func init() {
+	handle(organizer.PreviewRefund, previewRefund)
+	handleChange(organizer.Refund, func(c *Call, in *organizer.RefundRequest) error {
+		_, refund, err := c.refundOf(in)
+		if err == nil {
+			_, err = c.Client.Refund(c, refund)
+		}
+		return err
+	}, showOrder)
+	handleChange(organizer.RetryRefund, func(c *Call, in *organizer.FailedRefundRequest) error {
+		effect, err := c.failedRefund(in)
+		if err != nil {
+			return err
+		}
+		return c.Client.RetryEffect(c, c.Event.EventRef, effect)
+	}, showOrder)
+	handleChange(organizer.MarkRefunded, func(c *Call, in *organizer.FailedRefundRequest) error {
+		effect, err := c.failedRefund(in)
+		if err != nil {
+			return err
+		}
+		return c.Client.MarkRefunded(c, c.Event.EventRef, effect, in.Reference)
+	}, showOrder)
+}
+
+// refundOf returns the order that a request names, and the request in the terms of the client.
+func (c *Call) refundOf(in *organizer.RefundRequest) (o report.Order, q client.RefundRequest, err error) {
+	if o, err = c.Order(in.Order); err != nil {
+		return o, q, err
+	}
+	named := len(in.Seats)+len(in.Tickets) > 0
+	q = client.RefundRequest{
+		Event:          c.Event.EventRef,
+		Order:          o.ID,
+		IdempotencyKey: c.key(in.IdempotencyKey),
+		All:            in.All,
+		ReturnSeats: !in.KeepSeats &&
+			(named || in.All),
+		Reason:          holdfast.RefundBuyer,
+		ManualReference: in.ManualReference,
+	}
+	if in.AmountMinor != nil {
+		q.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
+	}
+	if in.Reason == holdfast.RefundOrganizer.String() {
+		q.Reason = holdfast.RefundOrganizer
+	}
+	switch {
+	case in.Reason != "" && in.Reason != q.Reason.String():
+		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
+	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0, !in.All && !named && in.AmountMinor == nil:
+		err = apierror.Invalid("tickets", "give one of all, tickets and seats, or an amount; nothing was refunded")
+	case in.AmountMinor != nil && *in.AmountMinor <= 0:
+		err = apierror.Invalid("amount_minor", "it must be more than 0; nothing was refunded")
+	case len(in.Tickets) > 0:
+		q.Seats, err = orderdesk.TicketSeats(&o.Order, in.Tickets)
+	case named:
+		q.Seats, err = c.Desk().Seats(&o.Order, in.Seats)
+	}
+	if err == nil && in.CommandID != "" {
+		q.CommandID, err = holdfast.ParseCommandID(in.CommandID)
+	}
+	slices.Sort(q.Seats)
+	q.Seats = slices.Compact(q.Seats)
+	return o, q, err
+}
+
+func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPreview, err error) {
+	o, refund, err := c.refundOf(in)
+	if err != nil {
+		return out, err
+	}
+	p, err := c.Client.PreviewRefund(c, refund)
+	if err == nil && p.Refused > holdfast.OK {
+		err = &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
+	}
+	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
+		KeptMinor: p.KeptMinor, Tickets: []string{}}
+	for _, number := range p.Tickets {
+		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
+	}
+	return out, err
+}
+
+func (c *Call) failedRefund(in *organizer.FailedRefundRequest) (holdfast.EffectID, error) {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return 0, err
+	}
+	for _, r := range o.FailedRefunds {
+		if r.Effect.String() == in.Effect {
+			return r.Effect, nil
+		}
+	}
+	return 0, apierror.Invalid("effect", "the order has no such failed refund; nothing was changed")
+}

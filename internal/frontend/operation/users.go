@@ -1,0 +1,99 @@
+package operation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
+	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+)
+
+// This file has the operations on an organization's users and API keys. Package apikey says how a key is a user.
+
+func init() {
+	handle(organizer.ListUsers, func(c *Call, in *organizer.ListRequest) (list organizer.UserList, err error) {
+		list.Items, list.Paging, err = pageOf(listOf(c.users(false)), in.Cursor, in.Limit, addressOf)
+		return list, err
+	})
+	handle(organizer.PutUser, func(c *Call, in *organizer.UserRequest) (holdfast.User, error) {
+		u := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail), Role: in.Role}
+		if apikey.Is(u.Mail) {
+			return u, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
+		}
+		return u, c.Client.PutUser(c, u)
+	})
+	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
+		return organizer.None{}, c.Client.RemoveUser(c, c.User.Organization, strings.ToLower(in.Mail))
+	})
+	handle(organizer.CreateAPIKey, createAPIKey)
+	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
+		users, paging, err := pageOf(listOf(c.users(true)), in.Cursor, in.Limit, addressOf)
+		list := organizer.APIKeyList{Items: []organizer.APIKey{}, Paging: paging}
+		for _, u := range users {
+			list.Items = append(list.Items, keyOf(u))
+		}
+		return list, err
+	})
+	handle(organizer.RevokeAPIKey, revokeAPIKey)
+}
+
+func addressOf(u holdfast.User) string { return u.Mail }
+
+func keyOf(u holdfast.User) organizer.APIKey {
+	name, fingerprint, _ := apikey.Describe(u.Mail)
+	return organizer.APIKey{Name: name, Role: u.Role, Fingerprint: fingerprint}
+}
+
+// users returns either the API keys or the other users of the caller's organization.
+func (c *Call) users(keys bool) ([]holdfast.User, error) {
+	if c.User.Organization == "" {
+		return nil, apierror.Invalid("organization", "name one")
+	}
+	all, err := c.Client.Users(c, c.User.Organization)
+	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) != keys }), err
+}
+
+// keysNamed returns the API keys of a name. There are several only if they were created at the same moment.
+func (c *Call) keysNamed(name string) ([]holdfast.User, error) {
+	all, err := c.users(true)
+	return slices.DeleteFunc(all, func(u holdfast.User) bool { return keyOf(u).Name != name }), err
+}
+
+func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, err error) {
+	switch same, err := c.keysNamed(in.Name); {
+	case err != nil:
+		return out, err
+	case !apikey.IsName(in.Name):
+		return out, apierror.Invalid("name", "use 1 to 40 lower-case letters, digits and dashes; no key was made")
+	case in.Role == holdfast.NoRole:
+		return out, apierror.Invalid("role", "it is missing; no key was made")
+	case len(same) > 0:
+		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
+	}
+	key := apikey.New(c.User.Organization, in.Name)
+	_, address, ok := apikey.Parse(key)
+	if !ok {
+		return out, apierror.Invalid("organization", "lower-case letters, digits and dashes only")
+	}
+	user := holdfast.User{Organization: c.User.Organization, Mail: address, Role: in.Role}
+	if err := c.Client.PutUser(c, user); err != nil {
+		return out, err
+	}
+	out = keyOf(user)
+	out.Key = key
+	return out, nil
+}
+
+func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err error) {
+	keys, err := c.keysNamed(in.Name)
+	if err == nil && len(keys) == 0 {
+		return none, apierror.NotFound("API key")
+	}
+	for _, u := range keys {
+		err = cmp.Or(err, c.Client.RemoveUser(c, u.Organization, u.Mail))
+	}
+	return none, err
+}

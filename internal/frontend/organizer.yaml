@@ -1,0 +1,1371 @@
+# The organizers' HTTP API. Everything below the line "paths:" is generated from the table in client/organizer by
+# go test ./internal/frontend -run Reference -rewrite, and docs/reference/organizer-api.md from all of it.
+openapi: 3.1.0
+info:
+  title: holdfast for organizers
+  version: "1"
+  description: >-
+    Create and run events, sell, refund and read reports. Send "Authorization: Bearer KEY" with an API key. Bodies are JSON
+    in snake_case, money is in minor units, and unknown fields are refused. A request that takes an Idempotency-Key can be
+    repeated for 24 hours: it is executed once, and the response shows the object as it is now. Other contents under the
+    same key are refused with 422. The other requests do no harm when they are repeated. A list takes a limit of 1 to 200
+    and the next_cursor of its last response. Each key may send 50 requests a second to each frontend, and 200 at once.
+    After 429 and 503, wait as Retry-After says and send the same request again.
+servers:
+  - url: /
+security: [{key: []}]
+paths:
+  /api/v1/organizer/api-keys:
+    get:
+      operationId: listAPIKeys
+      summary: "List the API keys"
+      description: "It lists the keys without their secrets. Roles: owner. Command: holdfast api-key list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/APIKeyList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createAPIKey
+      summary: "Create an API key"
+      description: "It returns a new key, which cannot be read again. A repeat is refused, because the name is taken: if the response is lost, revoke the key and create another. Roles: owner. Command: holdfast api-key create."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/APIKeyRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/APIKey"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/api-keys/{name}:
+    delete:
+      operationId: revokeAPIKey
+      summary: "Revoke an API key"
+      description: "It makes a key invalid at once. Roles: owner. Command: holdfast api-key revoke."
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/audit:
+    get:
+      operationId: listAudit
+      summary: "Read the organization's audit log"
+      description: "It lists the latest changes of the organization's users, API keys and quotas. Roles: owner, auditor. Command: holdfast audit list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/event-plans:
+    post:
+      operationId: planEvent
+      summary: "Show what an event file would change"
+      description: "It returns what CreateEvent or UpdateEvent would do, and changes nothing. Roles: owner. Command: holdfast event plan."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventFile"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Plan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events:
+    get:
+      operationId: listEvents
+      summary: "List the events"
+      description: "It lists the organization's events, drafts included, oldest first. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EventList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createEvent
+      summary: "Create an event from its file"
+      description: "It creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the request is refused. So it is safe to repeat. Roles: owner. Command: holdfast event apply."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventFile"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}:
+    delete:
+      operationId: deleteEvent
+      summary: "Delete a draft"
+      description: "It deletes a draft that was never opened, and frees its name. Roles: owner. Command: holdfast event delete."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    get:
+      operationId: getEvent
+      summary: "Read the state of an event and its seats"
+      description: "It reads an event. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: updateEvent
+      summary: "Change an event"
+      description: "It makes an event match its file. Roles: owner. Command: holdfast event apply."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/allocate:
+    post:
+      operationId: allocateSeats
+      summary: "Move seats into an allocation"
+      description: "It moves seats that no buyer has into an allocation: all of them or none. Roles: owner. Command: holdfast event allocate."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AllocateRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/audit:
+    get:
+      operationId: listEventAudit
+      summary: "Read an event's audit log"
+      description: "It lists the latest changes of an event by staff and operators, refused ones included. Roles: owner, auditor. Command: holdfast audit list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/block:
+    post:
+      operationId: blockSeats
+      summary: "Take seats off sale"
+      description: "It takes free seats off sale: all of them or none. Roles: owner, box-office. Command: holdfast event block."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/cancel:
+    post:
+      operationId: cancelEvent
+      summary: "Cancel an event and refund every order"
+      description: "It cancels an event for good: every order is refunded, and every buyer gets a mail. Roles: owner. Command: holdfast event cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/checks:
+    get:
+      operationId: checkEvent
+      summary: "Check whether an event is ready for sale"
+      description: "It checks what buyers will need. Roles: owner. Command: holdfast event check."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Checks"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/close:
+    post:
+      operationId: closeSale
+      summary: "Close the sale for good"
+      description: "It ends the sale for good. Roles: owner. Command: holdfast event close."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/codes:
+    get:
+      operationId: listCodes
+      summary: "List access codes with their uses"
+      description: "It lists access codes in the order of their creation. The cluster knows only their hashes. Roles: owner, auditor. Command: holdfast code export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: putCodes
+      summary: "Create access codes"
+      description: "It creates access codes, or gives them new terms. Revoked codes stay revoked. It is safe to repeat. Roles: owner. Command: holdfast code import."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CodesRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/codes/revoke:
+    post:
+      operationId: revokeCodes
+      summary: "Revoke access codes"
+      description: "It makes access codes invalid. Orders that used them stay. It is safe to repeat. Roles: owner. Command: holdfast code revoke."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CodeRevocation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/file:
+    get:
+      operationId: exportEvent
+      summary: "Read an event as its file"
+      description: "It returns the event as a file. Applying it changes nothing. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ExportedEvent"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/open:
+    post:
+      operationId: openSale
+      summary: "Open or continue the sale"
+      description: "It opens the sale now, or continues a paused one. It publishes a draft. Roles: owner. Command: holdfast event open."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/order-changes:
+    get:
+      operationId: listOrderChanges
+      summary: "Follow the changes of orders with a cursor"
+      description: "It lists the orders that have changed since a cursor, each as it is now, in the order of their latest changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event. Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not. Roles: owner, box-office, support, auditor. Command: holdfast order changes."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders:
+    get:
+      operationId: listOrders
+      summary: "List the orders of an event, oldest first"
+      description: "It lists orders, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast order list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/export:
+    post:
+      operationId: exportOrders
+      summary: "Download all orders that match"
+      description: "It downloads all orders that match, from one consistent state. Viewers do not get the buyers. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OrderExport"}}}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/search:
+    post:
+      operationId: searchOrders
+      summary: "Find orders by name, address, seat, code, reference or state"
+      description: "It finds orders, oldest first. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OrderSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}:
+    get:
+      operationId: getOrder
+      summary: "Read an order with its buyer, its tickets and its ledger"
+      description: "It reads an order. Viewers and check-in staff do not get its buyer. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast order show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/buyer:
+    post:
+      operationId: changeBuyer
+      summary: "Correct the buyer's name or address"
+      description: "It corrects the buyer and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/mail:
+    post:
+      operationId: mailOrder
+      summary: "Mail the tickets to the buyer again"
+      description: "It sends the buyer the order and the link to its tickets again. Roles: owner, box-office, support. Command: holdfast order resend."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds:
+    post:
+      operationId: refund
+      summary: "Refund an order, some of its tickets, or an amount"
+      description: "It records a refund, which a frontend then makes at the payment provider. Roles: owner, box-office, support. Command: holdfast order refund."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/mark-refunded:
+    post:
+      operationId: markRefunded
+      summary: "Record that a failed refund was paid by other means"
+      description: "It records that the organizer has paid a failed refund by other means. Roles: owner, support. Command: holdfast payments mark-refunded."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/preview:
+    post:
+      operationId: previewRefund
+      summary: "Show what a refund would give the buyer"
+      description: "It returns what Refund would do now, and changes nothing. Roles: owner, box-office, support. Command: holdfast order refund."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundPreview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/retry:
+    post:
+      operationId: retryRefund
+      summary: "Try a failed refund again"
+      description: "It asks the provider again for a refund that has failed. Roles: owner, support. Command: holdfast payments retry."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/reseat:
+    post:
+      operationId: reseat
+      summary: "Move tickets to other seats"
+      description: "It moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReseatRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/pause:
+    post:
+      operationId: pauseSale
+      summary: "Pause the sale"
+      description: "It stops new holds. Existing holds can still be paid. Roles: owner. Command: holdfast event pause."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/picture:
+    get:
+      operationId: getPicture
+      summary: "Download the picture"
+      description: "It downloads the event's picture. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putPicture
+      summary: "Replace the picture"
+      description: "It replaces the event's picture. Roles: owner. Command: holdfast event apply."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PictureRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/postpone:
+    post:
+      operationId: postponeEvent
+      summary: "Give an event a new date"
+      description: "It gives an event a new date, and mails every buyer. Roles: owner. Command: holdfast event postpone."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Postponement"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/progress:
+    get:
+      operationId: getProgress
+      summary: "Read the progress of refunds and mails"
+      description: "It says how far the refunds and mails of a cancelled or changed event are. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event progress."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundProgress"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/publish:
+    post:
+      operationId: publishEvent
+      summary: "Publish a draft"
+      description: "It shows a draft to visitors, and starts its schedule. Roles: owner. Command: holdfast event publish."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue:
+    get:
+      operationId: getQueue
+      summary: "Read the state of the waiting room"
+      description: "It reads an event's waiting room. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast queue show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/ceiling:
+    post:
+      operationId: setQueueCeiling
+      summary: "Limit the open sessions"
+      description: "It limits how many sessions are open at a time. Roles: owner. Command: holdfast queue ceiling."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueLimit"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/close:
+    post:
+      operationId: closeQueue
+      summary: "Close the waiting room for good"
+      description: "It closes the waiting room for good. Roles: owner. Command: holdfast queue close."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/freeze:
+    post:
+      operationId: freezeQueue
+      summary: "End the time to join before the draw"
+      description: "It ends the time to join before the draw, if the event file has no time for it. Roles: owner. Command: holdfast queue freeze."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/message:
+    post:
+      operationId: setQueueMessage
+      summary: "Show a message to the visitors who wait"
+      description: "It shows one line of text to the visitors who wait. Roles: owner. Command: holdfast queue message."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueMessage"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/open:
+    post:
+      operationId: openQueue
+      summary: "Open the waiting room"
+      description: "It lets visitors join, now or at the time in the event file. It publishes a draft. Roles: owner. Command: holdfast queue open."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/pause:
+    post:
+      operationId: pauseQueue
+      summary: "Pause admission"
+      description: "It stops admission. Visitors keep their positions. Roles: owner. Command: holdfast queue pause."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/rate:
+    post:
+      operationId: setQueueRate
+      summary: "Limit the visitors called per second"
+      description: "It limits how many visitors are called per second. Roles: owner. Command: holdfast queue rate."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueLimit"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/resume:
+    post:
+      operationId: resumeQueue
+      summary: "Continue admission"
+      description: "It continues admission. Roles: owner. Command: holdfast queue resume."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/reports/{report}:
+    get:
+      operationId: getReport
+      summary: "Download the sales, tickets, orders or guests of an event"
+      description: "It downloads a report, which shows one consistent state of the event. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast report sales."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: report, in: path, required: true, description: "sales, tickets, orders or guests; each is for the roles that need it", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/unblock:
+    post:
+      operationId: unblockSeats
+      summary: "Put blocked seats back on sale"
+      description: "It puts blocked seats back on sale. Roles: owner, box-office. Command: holdfast event unblock."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/venue:
+    post:
+      operationId: changeVenue
+      summary: "Move an event to another venue"
+      description: "It moves an event to another venue in the same time zone, and mails every buyer. Roles: owner. Command: holdfast event venue."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/users:
+    get:
+      operationId: listUsers
+      summary: "List the users"
+      description: "It lists the people who work for the organization. Roles: owner. Command: holdfast user list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/users/{mail}:
+    delete:
+      operationId: removeUser
+      summary: "Remove a user"
+      description: "It ends a person's access at once. It is safe to repeat. Roles: owner. Command: holdfast user remove."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putUser
+      summary: "Add a user, or change the role"
+      description: "It adds a user or changes the role. Roles: owner. Command: holdfast user set."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+components:
+  securitySchemes:
+    key: {type: http, scheme: bearer, description: An API key or the session of a person}
+  responses:
+    Failure:
+      description: >-
+        400 a field is wrong, 401 the key is not valid, 403 the role does not allow it, 404 not found in your organization,
+        409 refused, 422 the Idempotency-Key was used for other contents, 429 too many requests, 503 not available now.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
+  schemas:
+    APIKey:
+      properties:
+        name: {type: string}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        fingerprint: {type: string, description: tells the key from earlier ones of its name in the audit log}
+        key: {type: string, description: the secret; only when the key is created}
+      additionalProperties: false
+      type: object
+      required: [name, role, fingerprint]
+      description: APIKey lets a program act for an organization.
+    APIKeyList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/APIKey'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: APIKeyList is a page of API keys, ordered by name.
+    APIKeyRequest:
+      properties:
+        name: {type: string, description: '1 to 40 lower-case letters, digits and dashes'}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [name, role]
+      description: APIKeyRequest describes a new API key.
+    AllocateRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
+        to: {type: string, description: 'the name of an allocation, or public'}
+      additionalProperties: false
+      type: object
+      required: [seats, to]
+      description: AllocateRequest names seats and their new allocation.
+    AllocationCounts:
+      properties:
+        name: {type: string}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, capacity, free, held, paying, sold, blocked]
+      description: AllocationCounts counts the seats of an allocation.
+    Amounts:
+      properties:
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: Amounts is holdfast.Amounts with its total.
+    Answer:
+      properties:
+        question: {type: string}
+        seat: {type: string, description: if it was asked for each ticket}
+        answer: {type: string}
+      additionalProperties: false
+      type: object
+      required: [question, answer]
+      description: Answer is the buyer's answer to a question of the checkout, which may have been removed since.
+    AuditList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/AuditRecord'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: AuditList is a page of audit records, oldest first.
+    AuditRecord:
+      properties:
+        time: {type: string, format: date-time}
+        author: {type: string}
+        action: {type: string}
+        outcome: {type: string}
+        before: {additionalProperties: true, type: object}
+        after: {additionalProperties: true, type: object}
+        log_index: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [time, author, action, outcome, log_index]
+      description: AuditRecord is one record of the audit log.
+    BuyerChange:
+      properties:
+        name: {type: string}
+        mail: {type: string}
+      additionalProperties: false
+      type: object
+      description: BuyerChange has the values to replace.
+    Cancellation:
+      properties:
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      description: Cancellation cannot be undone.
+    Check:
+      properties:
+        check: {type: string}
+        problem: {type: string, description: what is wrong and how to fix it; empty if the check passed}
+        advice: {type: string, description: a recommendation that does not block the sale}
+      additionalProperties: false
+      type: object
+      required: [check]
+      description: Check is the result of one check.
+    Checks:
+      properties:
+        checks: {items: {$ref: '#/components/schemas/Check'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [checks]
+      description: Checks has the result of each check.
+    Code:
+      properties:
+        id: {type: string, description: the code's hash}
+        state: {type: string}
+        uses: {type: integer}
+        phase: {type: string}
+        allocation: {type: string}
+        price_type: {type: string}
+        uses_max: {type: integer, description: 0 means no limit}
+        seats: {type: string}
+      additionalProperties: false
+      type: object
+      required: [id, state, uses, uses_max]
+      description: Code is an access code with its terms.
+    CodeCount:
+      properties:
+        codes: {type: integer}
+        skipped: {type: integer, description: codes that stay revoked}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodeCount counts the access codes that were changed.
+    CodeList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Code'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: CodeList is a page of access codes.
+    CodeRevocation:
+      properties:
+        codes: {items: {type: string}, type: array, description: 'the codes, or their ids'}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodeRevocation names access codes.
+    CodesRequest:
+      properties:
+        codes: {items: {type: string}, type: array, description: 'each has at least 6 characters; case, spaces and dashes do not matter'}
+        uses: {type: integer, description: 'orders for which each code is good: 1 by default, and 0 for any number'}
+        phase: {type: string, description: the codes are valid only in this phase}
+        allocation: {type: string, description: the codes unlock its seats}
+        price_type: {type: string, description: the codes unlock it}
+        seats: {items: {type: string}, type: array, description: the codes are good for these seats only}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodesRequest has access codes of your choice, and their terms.
+    Counts:
+      properties:
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [capacity, free, held, paying, sold, blocked]
+      description: Counts holds the number of seats in each state.
+    Difference:
+      properties:
+        field: {type: string, description: 'path in the event file, such as tiers[Stalls].price'}
+        before: {type: string}
+        after: {type: string}
+      additionalProperties: false
+      type: object
+      required: [field]
+      description: Difference is a field whose value differs between two versions of an event.
+    Event:
+      properties:
+        event: {type: string}
+        name: {type: string}
+        title: {type: string}
+        shard: {type: integer}
+        doors_at: {type: string, format: date-time}
+        starts_at: {type: string, format: date-time}
+        ends_at: {type: string, format: date-time}
+        time_zone: {type: string}
+        venue: {type: string}
+        status: {type: string, description: 'draft, published or cancelled'}
+        sale: {type: string}
+        version: {type: integer, description: rises with each change of the event file}
+        revision: {type: integer}
+        index: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        holds: {type: integer}
+        orders: {type: integer}
+        waitlisted: {type: integer}
+        suspended: {type: boolean}
+        cancelled: {type: boolean}
+        over: {type: boolean}
+        total: {$ref: '#/components/schemas/Counts'}
+        sections: {items: {$ref: '#/components/schemas/SectionCounts'}, type: array}
+        tiers: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
+        extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
+      description: Event is the state of an event and its sale.
+    EventFile:
+      properties:
+        file: {type: string, description: YAML; docs/reference/events.md explains it}
+        spec: {additionalProperties: true, type: object}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+      additionalProperties: false
+      type: object
+      description: EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
+    EventList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/EventSummary'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: EventList is a page of events.
+    EventSummary:
+      properties:
+        event: {type: string}
+        name: {type: string}
+        title: {type: string}
+        published: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, published]
+      description: EventSummary is an event in a list.
+    EventUpdate:
+      properties:
+        file: {type: string, description: YAML; docs/reference/events.md explains it}
+        spec: {additionalProperties: true, type: object}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+        version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed.'}
+        confirm: {type: boolean, description: 'allow a change for people who have tickets, which may mail them'}
+      additionalProperties: false
+      type: object
+      required: [version]
+      description: EventUpdate has the whole new description of an event.
+    ExportedEvent:
+      properties:
+        file: {type: string}
+        version: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [file, version]
+      description: ExportedEvent is the file of an event.
+    FailedRefund:
+      properties:
+        effect: {type: string}
+        amount_minor: {type: integer}
+        code: {type: string}
+      additionalProperties: false
+      type: object
+      required: [effect, amount_minor]
+      description: FailedRefund is a refund that the provider has not made.
+    FailedRefundRequest:
+      properties:
+        effect: {type: string}
+        reference: {type: string, description: 'of your transfer, when you mark the refund as paid'}
+      additionalProperties: false
+      type: object
+      required: [effect]
+      description: FailedRefundRequest names one of an order's failed refunds.
+    Failure:
+      properties:
+        error:
+          properties:
+            code: {type: string, description: The name of the outcome or the failure.}
+            message: {type: string, description: What happened to the seats and the money and what to do next.}
+            field: {type: string}
+            retry_after_ms: {type: integer, minimum: 1}
+            hold: {type: string, description: The buyer's hold that prevents another one.}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
+            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            remaining_limit: {type: integer, description: how many more seats the buyer may take}
+            command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            errors:
+              items:
+                properties:
+                  field: {type: string, description: 'such as sections[3].tier'}
+                  line: {type: integer}
+                  message: {type: string}
+                additionalProperties: false
+                type: object
+                required: [field, message]
+              type: array
+              description: 'for organizers: all mistakes in an event file'
+          additionalProperties: false
+          type: object
+          required: [code, message]
+      additionalProperties: false
+      type: object
+      required: [error]
+      description: Failure is the JSON body of every error response.
+    Impact:
+      properties:
+        field: {type: string}
+        change: {type: string}
+        notice: {type: string, description: the mail and webhook that each order gets}
+      additionalProperties: false
+      type: object
+      required: [field, change]
+      description: Impact is something that changes for people who have tickets.
+    LedgerEntry:
+      properties:
+        kind: {type: string}
+        at_ms: {type: integer}
+        amount_minor: {type: integer}
+        tickets: {items: {type: string}, type: array, description: names}
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [kind, at_ms, amount_minor, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: LedgerEntry is a ledger entry.
+    LineItem:
+      properties:
+        kind: {type: string}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [kind, amount_minor]
+      description: LineItem is one part of an order's amount.
+    ManualRefund:
+      properties:
+        at: {type: string}
+        amount_minor: {type: integer}
+        author: {type: string}
+        reference: {type: string}
+      additionalProperties: false
+      type: object
+      required: [at, amount_minor, reference]
+      description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
+    Money:
+      properties:
+        amount_minor: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+      additionalProperties: false
+      type: object
+      required: [amount_minor, currency]
+      description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
+    None:
+      properties: {}
+      additionalProperties: false
+      type: object
+      description: None is the request or the response of an operation that has none.
+    Order:
+      properties:
+        order: {type: string}
+        code: {type: string}
+        event: {type: string}
+        buyer: {type: string}
+        name: {type: string}
+        mail: {type: string}
+        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
+        kind: {type: string}
+        payment: {type: string}
+        attempt: {type: integer}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        shard: {type: integer}
+        index: {type: integer}
+        state: {type: string}
+        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        captured_minor: {type: integer}
+        owed_minor: {type: integer}
+        refunded_minor: {type: integer}
+        charged_back_minor: {type: integer}
+        disputed: {type: boolean}
+        contact: {type: string}
+        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
+        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
+        promo: {type: string}
+        tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
+        order_fee: {$ref: '#/components/schemas/Amounts'}
+        ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger]
+      description: Order is an order with its buyer, its tickets and its ledger.
+    OrderExport:
+      properties:
+        query: {type: string}
+        state: {type: string}
+        format: {type: string, description: 'csv, xlsx, or json with one order a line, which is the default'}
+      additionalProperties: false
+      type: object
+      description: OrderExport asks for the orders that match, as in a search.
+    OrderList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Order'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: OrderList is a page of orders.
+    OrderSearch:
+      properties:
+        query: {type: string, description: 'Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment''s reference.'}
+        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, disputed, refund_pending and refund_failed.'}
+      additionalProperties: false
+      type: object
+      description: OrderSearch asks for a page of the orders that match.
+    OrderTicket:
+      properties:
+        id: {type: string}
+        name: {type: string}
+        status: {type: string}
+        version: {type: integer}
+        seat: {type: integer}
+        label: {type: string}
+        price_type: {type: string}
+        refunded: {type: boolean}
+        extra: {type: boolean}
+        tax_bps: {type: integer}
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [id, name, status, version, seat, label, tax_bps, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: OrderTicket is a ticket as it was sold, with its current seat and status.
+    Pacing:
+      properties:
+        limited_by: {type: string}
+        target_per_s: {type: integer}
+        hold_p90_ms: {type: integer}
+        orders_per_minute: {type: integer}
+        show_up: {type: number}
+        units_per_hold: {type: number}
+        pays: {type: number}
+        session_mean_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [limited_by, target_per_s, hold_p90_ms, show_up, units_per_hold, pays, session_mean_ms]
+      description: Pacing shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
+    Phase:
+      properties:
+        name: {type: string}
+        opens_at: {type: string, format: date-time}
+        closes_at: {oneOf: [{type: string, format: date-time, description: null if the phase is open-ended}, {type: "null"}]}
+        audience: {type: string}
+        open: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [name, opens_at, closes_at, audience, open]
+      description: Phase is a phase of the sale.
+    PictureRequest:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'JPEG, PNG or WebP, of at most 512 KiB'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: PictureRequest has a picture.
+    Plan:
+      properties:
+        name: {type: string}
+        action: {type: string, description: '"create", "change", "none" or "refuse"'}
+        changes: {items: {$ref: '#/components/schemas/Difference'}, type: array}
+        orders: {type: integer, description: number of existing orders that the change may affect}
+        holds: {type: integer}
+        waiting: {type: integer, description: visitors in the waiting room}
+        refused_field: {type: string}
+        refusal: {type: string}
+        seats_in_the_way: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        seats_of_buyers_that_change_allocation: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        needs_confirmation: {items: {$ref: '#/components/schemas/Impact'}, type: array}
+        warnings: {items: {type: string}, type: array}
+        version: {type: integer, description: of the event that was planned; send it with the change}
+        capacity: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, action, changes, orders, holds, waiting, capacity]
+      description: Plan is what an event file would change.
+    Postponement:
+      properties:
+        starts: {type: string}
+        doors: {type: string, description: by default they move with the start}
+        ends: {type: string, description: by default it moves with the start}
+        refund_until: {type: string, description: 'for returns, or none; by default a day before the start'}
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      required: [starts]
+      description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    Queue:
+      properties:
+        event: {type: string}
+        state: {type: string}
+        paused: {type: boolean}
+        joined: {type: integer}
+        drawn_entries: {type: integer}
+        called_up_to: {type: integer}
+        counts: {additionalProperties: {type: integer}, type: object, description: queue entries by state; they add up to joined}
+        sessions: {type: integer}
+        browsing: {type: integer}
+        called: {type: integer}
+        ceiling: {type: integer}
+        rate: {type: integer}
+        waitlisted: {type: integer}
+        units: {$ref: '#/components/schemas/Counts'}
+        opened_ms: {type: integer}
+        frozen_ms: {type: integer}
+        drawn_ms: {type: integer}
+        commitment: {type: string}
+        chain: {type: string}
+        seed: {type: string}
+        pacing: {$ref: '#/components/schemas/Pacing'}
+      additionalProperties: false
+      type: object
+      required: [event, state, paused, joined, drawn_entries, called_up_to, counts, sessions, browsing, called, ceiling, waitlisted, units, pacing]
+      description: Queue is the state of a waiting room.
+    QueueLimit:
+      properties:
+        value: {type: integer, description: '0: as in the event file'}
+      additionalProperties: false
+      type: object
+      required: [value]
+      description: QueueLimit is a new limit.
+    QueueMessage:
+      properties:
+        text: {type: string, description: at most 255 bytes; empty removes the message}
+      additionalProperties: false
+      type: object
+      required: [text]
+      description: QueueMessage is a message for visitors.
+    RefundPreview:
+      properties:
+        amount: {$ref: '#/components/schemas/Money', description: for the buyer}
+        kept_minor: {type: integer, description: for the organizer}
+        tickets: {items: {type: string}, type: array, description: names}
+      additionalProperties: false
+      type: object
+      required: [amount, kept_minor, tickets]
+      description: RefundPreview is what a refund would do.
+    RefundProgress:
+      properties:
+        orders: {type: integer, description: orders counts all orders of the event.}
+        waiting: {type: integer, description: waiting counts the orders to which the event's cancellation or postponement has not been applied yet.}
+        refunded: {type: integer, description: refunded counts the orders whose refund is complete.}
+        refunds_pending: {type: integer, description: refunds_pending counts orders with a refund that is still to be sent to the provider.}
+        refunds_at_bank: {type: integer, description: refunds_at_bank counts orders with a refund that the provider has accepted and the bank has not completed.}
+        refunds_failed: {type: integer, description: refunds_failed counts orders with a failed refund that the organizer must resolve.}
+        disputed: {type: integer, description: disputed counts orders whose refund is postponed until a payment dispute (chargeback) has ended.}
+        outside: {type: integer, description: 'outside counts orders that were paid without the provider, such as by invoice, and that the organizer still has to refund.'}
+        mails_pending: {type: integer, description: mails_pending counts mails that are still to be sent.}
+        mails_failed: {type: integer, description: mails_failed counts mails that the mail server has refused.}
+        refunded_minor: {type: integer, description: 'refunded_minor is the sum of the completed refunds, in minor units of the event''s currency.'}
+      additionalProperties: false
+      type: object
+      required: [orders, waiting, refunded, refunds_pending, refunds_at_bank, refunds_failed, disputed, outside, mails_pending, mails_failed, refunded_minor]
+      description: RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
+    RefundRequest:
+      properties:
+        all: {type: boolean, description: all tickets that are left}
+        tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one unit of a standing section or extra'}
+        amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
+        keep_seats: {type: boolean, description: do not put the seats on sale again}
+        reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
+        manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
+        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+      additionalProperties: false
+      type: object
+      description: RefundRequest has one of all, tickets and seats, or only an amount.
+    ReseatRequest:
+      properties:
+        from: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or the name of a standing section'}
+        to: {items: {type: string}, type: array}
+        block: {type: boolean, description: take the old seats off sale}
+      additionalProperties: false
+      type: object
+      required: [from, to]
+      description: ReseatRequest has one new seat for each old one.
+    Seat:
+      properties:
+        seat: {type: integer}
+        label: {type: string}
+        price_type: {type: string}
+      additionalProperties: false
+      type: object
+      required: [seat]
+      description: Seat is a seat's number and its name, such as "101, row A, seat 12".
+    SeatsRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
+      additionalProperties: false
+      type: object
+      required: [seats]
+      description: SeatsRequest names seats.
+    SectionCounts:
+      properties:
+        name: {type: string}
+        tier: {type: string}
+        general: {type: boolean}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, tier, general, capacity, free, held, paying, sold, blocked]
+      description: SectionCounts counts the seats of a section.
+    TierCounts:
+      properties:
+        name: {type: string}
+        price: {$ref: '#/components/schemas/Money'}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, price, capacity, free, held, paying, sold, blocked]
+      description: TierCounts counts the seats of a tier, or the units of an extra.
+    User:
+      properties:
+        organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
+        mail: {type: string, description: email address in lower case; identifies the user}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [organization, mail, role]
+      description: User is a staff member of an organization, as opposed to a buyer.
+    UserList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/User'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: UserList is a page of users, ordered by address.
+    UserRequest:
+      properties:
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [role]
+      description: UserRequest gives a person a role.
+    VenueChange:
+      properties:
+        name: {type: string}
+        address: {type: string}
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      required: [name]
+      description: VenueChange has the new venue.
