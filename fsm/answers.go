@@ -84,6 +84,9 @@ var machineAnswers = query.Table(
 		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
 			return nil, nil
 		}
+		if q.Hold.IsTransfer() && q.Hold.Event() != c.Event {
+			return nil, nil
+		}
 		blob, _ := m.Person(q.Hold)
 		return blob, nil
 	}),
@@ -160,6 +163,9 @@ var viewAnswers = query.Table(
 
 	query.Pages(query.OrdersOf,
 		func(sv *StateView, c *query.Call, q query.OrdersOfRequest, send func([]holdfast.Order) error) error {
+			if q.AsHolder {
+				return query.InPages(sv.ordersHeldBy(c.Event, q.MailHash), ordersPerPage, nil, send)
+			}
 			matches := func(o *orderRecord) bool { return sv.state.detailsOf(o).MailHash == q.MailHash }
 			return query.InPages(sv.ordersWhere(c.Event, matches), ordersPerPage, nil, send)
 		}),
@@ -187,16 +193,7 @@ var viewAnswers = query.Table(
 		func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
 			personOf := sv.Persons(c.Pause)
 			return query.InPages(sv.Orders(c.Event), ordersPerPage, nil, func(orders []holdfast.Order) error {
-				persons := make([][]byte, len(orders))
-				for i := range orders {
-					persons[i] = personOf(orders[i].ID.Hold())
-				}
-				size := func(person []byte) int { return len(person) }
-				return query.InPages(slices.Values(persons), personBytesPerPage, size, func(part [][]byte) error {
-					page := query.OrderPage{Orders: orders[:len(part)], Persons: part}
-					orders = orders[len(part):]
-					return send(page)
-				})
+				return sendWithPersons(orders, personOf, send)
 			})
 		}),
 
@@ -289,4 +286,47 @@ func (sv *StateView) ordersWhere(id holdfast.EventID, matches func(*orderRecord)
 			}
 		}
 	}
+}
+
+// ordersHeldBy returns the orders with a ticket that was passed on to an address, each with only those transfers.
+func (sv *StateView) ordersHeldBy(id holdfast.EventID, mail holdfast.MailHash) iter.Seq[holdfast.Order] {
+	holds := func(x *transferRecord) bool { return x.State == holdfast.TransferAccepted && x.MailHash == mail }
+	matches := func(o *orderRecord) bool {
+		return o.Details != 0 && sv.state.findTransfer(sv.state.orderDetails.At(o.Details), holds) != 0
+	}
+	return func(yield func(holdfast.Order) bool) {
+		for o := range sv.ordersWhere(id, matches) {
+			o.Transfers = slices.DeleteFunc(o.Transfers, func(t holdfast.Transfer) bool {
+				return t.State != holdfast.TransferAccepted || t.MailHash != mail
+			})
+			if !yield(o) {
+				return
+			}
+		}
+	}
+}
+
+// sendWithPersons sends orders with the personal data of their buyers and holders, in pages of about personBytesPerPage.
+func sendWithPersons(orders []holdfast.Order, personOf func(holdfast.HoldID) []byte,
+	send func(query.OrderPage) error) error {
+	page, size := query.OrderPage{}, 0
+	for _, o := range orders {
+		if size >= personBytesPerPage {
+			if err := send(page); err != nil {
+				return err
+			}
+			page, size = query.OrderPage{}, 0
+		}
+		buyer := personOf(o.ID.Hold())
+		page.Orders, page.Persons, size = append(page.Orders, o), append(page.Persons, buyer), size+len(buyer)
+		for _, t := range o.Tickets {
+			if t.Holder.IsZero() {
+				continue
+			}
+			if holder := personOf(t.Holder.Hold()); holder != nil {
+				page.Holders, size = append(page.Holders, query.Holder{Transfer: t.Holder, Person: holder}), size+len(holder)
+			}
+		}
+	}
+	return send(page)
 }

@@ -47,29 +47,32 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
-	m.refundWholeOrder(order, false)
+	m.refundInFull(order, m.state.allTickets(&o), false)
 	m.notify(order, holdfast.NotificationEventCancelled)
 	return true
 }
 
 // returnOrder refunds an order for a postponed event, at the request of a buyer who cannot attend on the new date.
-// Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead.
+// Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead. Tickets that
+// friends hold stay valid.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
 		return outcome
 	}
 	o := m.state.orders.At(m.state.holds.At(slot).Order)
+	details := m.state.detailsOf(o)
+	own := m.state.valueOf(o).open &^ m.state.passedOn(&details)
 	switch {
 	case m.unrefundedUnits(o) == 0:
 		return holdfast.OK
 	case m.state.wallMs >= m.state.returnUntilMs(e, m.state.holds.At(slot).Order),
-		o.Payment == 0 && m.state.detailsOf(o).RemainingMinor > 0:
+		o.Payment == 0 && details.RemainingMinor > 0, own == 0:
 		return holdfast.ReturnNotAllowed
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		return holdfast.OrderDisputed
 	}
-	plan := m.refundWholeOrder(m.state.holds.At(slot).Order, true)
+	plan := m.refundInFull(m.state.holds.At(slot).Order, own, true)
 	m.notifyOfRefundWithoutMoney(&plan)
 	return holdfast.OK
 }

@@ -360,7 +360,7 @@ func (c *checker) checkPromos() {
 		len(uses),
 		c.state.promos.Len(),
 	)
-	chunks, waiting := 0, map[holdfast.HoldID]bool{}
+	chunks, waiting := 0, c.state.transferIDs()
 	for _, r := range c.state.waitlist.All() {
 		waiting[r.Offer] = true
 	}

@@ -82,6 +82,12 @@ var handlers = byKind(
 
 	newHandler((*Machine).scan, (*Machine).fillScanResult),
 	newHandler((*Machine).undoScan, (*Machine).fillUndoScanResult),
+	newHandler((*Machine).offerTicket, nil),
+	newHandler((*Machine).withdrawOffer, nil),
+	newHandler((*Machine).acceptTicket, nil),
+	newHandler((*Machine).recallTicket, nil),
+	newHandler((*Machine).returnTicket, nil),
+	newHandler((*Machine).withdrawReturn, nil),
 
 	handlerRow{command.KindFor[command.HashState](), (*Machine).hashState},
 )
@@ -239,6 +245,9 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 			if out.WantResults {
 				out.Add(&m.output.result)
 			}
+			if len(m.resalesDue) > 0 {
+				m.refundResales()
+			}
 			if len(m.eventsWithOffersDue) > 0 {
 				m.makeWaitlistOffers()
 			}
@@ -285,7 +294,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		} else {
 			r.Outcome = m.execute(cmd, undecided)
 		}
-		// JoinWaitlist can answer CommandReused. A snapshot that stored this outcome could not be read.
+		// JoinWaitlist and OfferTicket can answer CommandReused. A snapshot that stored this outcome could not be read.
 		if !r.Outcome.Remembered() || faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
 			return
 		}

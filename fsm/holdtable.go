@@ -27,6 +27,7 @@ import (
 //	paying  → sold      the provider has authorised or charged the payment
 //	paying  → free      the payment fails, or the provider's result does not arrive in time
 //	sold    → free      Refund with return of the seats, or the capture fails and the buyer does not pay again
+//	sold    ↔ free      ReturnTicket and WithdrawReturn
 //	free    → sold      the buyer was charged after the hold had ended; if the seats are gone, the money is refunded
 //	free    → blocked   Block
 //	blocked → free      Unblock
@@ -139,6 +140,9 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	// A sale or a block can release the accessible seats.
 	if to == holdfast.Free || to != holdfast.Held && e.spec.Accessible.Allocation != holdfast.Public {
 		m.markOffersDue(e)
+	}
+	if len(m.resales) > 0 && (to == holdfast.Sold || to == holdfast.Blocked) {
+		m.noteResale(e, unit)
 	}
 	m.output.changes = append(
 		m.output.changes,

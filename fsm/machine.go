@@ -94,6 +94,7 @@ type Machine struct {
 	effectByID                 container.Index
 	promoByCode                container.Index // by event and promotion code
 	personByHold               container.Index // the personal data of a hold or order
+	resales                    map[resaleSeat]uint32 // the order that has returned a seat, and waits for its refund
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.
 	holdTimers      container.Wheel         // the deadlines of holds, by slot
@@ -133,6 +134,7 @@ type Machine struct {
 	eventsWithOffersDue []*event             // events with free units to offer to their waitlist
 	unmetSelections     []unmetSelection     // waitlist requests that the free units could not satisfy
 	activatedEffects    []uint32             // slots returned by delayedEffects
+	resalesDue          []resaleSeat         // returned seats that the current command may have sold
 }
 
 // applyOutput collects the output of one call to Apply.

@@ -11,25 +11,28 @@ import (
 // This file adds mails and webhooks to the outbox.
 
 // notify adds the messages about an order to the outbox: a mail to the buyer, if their address is known, and a webhook
-// call to the organizer, if the event has Spec.Notify set.
+// call to the organizer, if the event has Spec.Notify set. Friends who hold its tickets get a mail too.
 func (m *Machine) notify(order uint32, reason holdfast.NotificationReason) {
 	m.notifyAbout(order, reason, 0, 0)
+	m.mailHolders(order, reason, ^ticketSet(0))
 }
 
-// notifyAbout is like notify, for messages that are about some of the order's tickets or about an amount.
+// notifyAbout is like notify, for messages that are about some of the order's tickets or about an amount. It mails only
+// the buyer.
 func (m *Machine) notifyAbout(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
 	m.orderChanged(order)
-	o := m.state.orders.At(order)
-	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	effect := effectRecord{Order: order, Event: e.index, Reason: reason, State: holdfast.EffectPending,
-		Tickets: tickets, Amount: amount}
-	if m.hasAddress(o) {
-		effect.Kind = holdfast.EffectReceipt
-		m.addEffect(effect)
+	if o := m.state.orders.At(order); m.hasAddress(o) {
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: m.state.holds.At(o.Hold).Event,
+			Reason: reason, State: holdfast.EffectPending, Tickets: tickets, Amount: amount})
 	}
-	if e.spec.Notify {
-		effect.Kind = holdfast.EffectNotify
-		m.addEffect(effect)
+	m.callWebhook(order, reason, tickets, amount)
+}
+
+// callWebhook is the organizer's part of notifyAbout.
+func (m *Machine) callWebhook(order uint32, reason holdfast.NotificationReason, tickets ticketSet, amount int64) {
+	if e := m.state.events[m.state.holds.At(m.state.orders.At(order).Hold).Event]; e.spec.Notify {
+		m.addEffect(effectRecord{Kind: holdfast.EffectNotify, Order: order, Event: e.index, Reason: reason,
+			State: holdfast.EffectPending, Tickets: tickets, Amount: amount})
 	}
 }
 
@@ -57,6 +60,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {
 			details.TicketVersion++
+			m.reissueTickets(order)
 		}
 		if corrected {
 			m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, Order: order, Event: e.index,

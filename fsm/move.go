@@ -376,6 +376,11 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	for _, entry := range entries {
 		c.to.appendEntry(&details, *entry)
 	}
+	transfers := c.from.transfersOf(&details)
+	details.NewestTransfer = 0
+	for _, x := range transfers {
+		c.to.appendTransfer(&details, *x)
+	}
 	o.Details = c.to.orderDetails.Add(details)
 }
 
@@ -405,7 +410,7 @@ func (c *eventCopy) linkPayments() {
 }
 
 // copyPersons copies buyers' personal data. That data can belong to a hold, to an ended hold that still has a payment
-// record, or to a waitlist entry.
+// record, to a waitlist entry, or to a transfer.
 func (c *eventCopy) copyPersons() {
 	if c.from.persons.Len() == 0 {
 		return
@@ -419,6 +424,12 @@ func (c *eventCopy) copyPersons() {
 	}
 	for w := range c.to.waitlist.EditEach(c.waitlist) {
 		copied[w.Offer] = true
+	}
+	for o := range c.to.orders.EditEach(c.orders) {
+		details := c.to.detailsOf(o)
+		for _, x := range c.to.transfersOf(&details) {
+			copied[x.ID.Hold()] = true
+		}
 	}
 	c.to.persons.CopyFrom(&c.from.persons, func(p *personRecord) bool {
 		if copied[p.Hold] {

@@ -67,12 +67,22 @@ func (f mailFilter) bitsOf(mail holdfast.MailHash) (bits [4]uint32) {
 }
 
 func (s *state) mailFilterOf(e *event) mailFilter {
-	f := make(mailFilter, 2*e.orderCount+1)
+	var hashes []holdfast.MailHash
 	for _, o := range s.orders.All() {
 		if o.Details != 0 && s.holds.At(o.Hold).Event == e.index {
-			for _, bit := range f.bitsOf(s.orderDetails.At(o.Details).MailHash) {
-				f[bit/8] |= 1 << (bit % 8)
+			details := s.orderDetails.At(o.Details)
+			hashes = append(hashes, details.MailHash)
+			for _, x := range s.transfersOf(details) {
+				if x.State == holdfast.TransferAccepted {
+					hashes = append(hashes, x.MailHash)
+				}
 			}
+		}
+	}
+	f := make(mailFilter, 2*e.orderCount+1)
+	for _, hash := range hashes {
+		for _, bit := range f.bitsOf(hash) {
+			f[bit/8] |= 1 << (bit % 8)
 		}
 	}
 	return f

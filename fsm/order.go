@@ -42,6 +42,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	if m.unrefundedUnits(o) == 0 {
 		o.State = holdfast.OrderRefunded
 		m.removePromoUse(payment)
+		m.noteResalesOf(order)
 		return
 	}
 	o.State = holdfast.OrderUnpaid

@@ -198,6 +198,7 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
 		v.Order = v.Hold.Order()
+		v.Transfer = holdfast.TransferID(x.Offer)
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)

@@ -133,14 +133,17 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 // a manual reference says, the order's payment then owes the money.
 func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 	m.setValue(plan.order, &plan.after)
+	m.endResales(plan.order, plan.tickets)
 	if plan.entry.Kind != 0 {
 		m.book(plan.order, plan.entry)
 	}
 	o, details := m.state.orders.At(plan.order), m.editDetails(plan.order)
-	details.Refunded |= plan.tickets
 	if m.state.events[m.state.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled {
 		details.RefundedWithEvent |= plan.tickets
+	} else {
+		m.mailHolders(plan.order, holdfast.NotificationRefunded, plan.tickets)
 	}
+	details.Refunded |= plan.tickets
 	if o.Payment != 0 && plan.owed > 0 && manualReference == "" {
 		m.editPayment(o.Payment).Owed += plan.owed
 		details.RefundUnsent |= plan.tickets
@@ -155,11 +158,11 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	}
 }
 
-// refundWholeOrder refunds all tickets of an order that are not refunded yet, with their fees, even if the payment is
+// refundInFull refunds those of an order's tickets that are not refunded yet, with their fees, even if the payment is
 // disputed. If returnSeats is set, their seats go back on sale. For an order that was paid outside the provider, it
 // records that the organizer owes the money.
-func (m *Machine) refundWholeOrder(order uint32, returnSeats bool) refundPlan {
-	plan := m.state.planRefund(order, m.state.allTickets(m.state.orders.At(order)), 0, false)
+func (m *Machine) refundInFull(order uint32, tickets ticketSet, returnSeats bool) refundPlan {
+	plan := m.state.planRefund(order, tickets, 0, false)
 	wasPaid := !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
 	m.applyRefund(&plan, "")
 	o := *m.state.orders.At(order)
@@ -204,6 +207,7 @@ func (m *Machine) updateRefundedOrder(slot uint32) {
 		case holdfast.OrderUnpaid:
 			o.State = holdfast.OrderRefunded
 			m.abandonAttempt(&h)
+			m.noteResalesOf(h.Order)
 			m.holdTimers.Remove(slot)
 			m.state.holds.Edit(slot).Deadline = 0
 		}
@@ -383,7 +387,7 @@ func (m *Machine) unrefundedUnits(o *orderRecord) int {
 	n := int(m.state.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
 		details := m.state.orderDetails.At(o.Details)
-		n -= bits.OnesCount64(uint64(details.Refunded &^ details.Returned))
+		n += bits.OnesCount64(uint64(details.ForResale)) - bits.OnesCount64(uint64(details.Refunded&^details.Returned))
 	}
 	return n
 }

@@ -26,7 +26,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	}
 	h := *m.state.holds.At(slot)
 	tickets, inOrder := m.state.selectTickets(m.state.orders.At(h.Order), c.From, false)
-	if !inOrder {
+	if !inOrder || tickets&m.state.detailsOf(m.state.orders.At(h.Order)).ForResale != 0 {
 		return holdfast.SeatNotInOrder
 	}
 	units, paidPrices := e.unitsOf(&h, nil), e.seatPrices(&h)
@@ -52,7 +52,9 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
-	m.notifyAbout(h.Order, holdfast.NotificationMoved, m.moveTickets(h.Order, tickets, c.From, c.To), 0)
+	moved := m.moveTickets(h.Order, tickets, c.From, c.To)
+	m.notifyAbout(h.Order, holdfast.NotificationMoved, moved, 0)
+	m.mailHolders(h.Order, holdfast.NotificationMoved, moved)
 	return holdfast.OK
 }
 

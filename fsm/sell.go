@@ -167,6 +167,7 @@ func (m *Machine) markPaid(order uint32) {
 	if m.unrefundedUnits(o) == 0 {
 		o.State = holdfast.OrderRefunded
 	}
+	m.noteResalesOf(order)
 }
 
 // sellWithoutPayment turns a hold into an order that has no payment in the shard: it is free of charge, sold by staff,

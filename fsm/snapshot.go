@@ -288,7 +288,7 @@ func (s *state) validate() error {
 		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || !o.Kind.Valid() {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
-		if err := s.validateTickets(o); err != nil {
+		if err := cmp.Or(s.validateTickets(o), s.validateTransfers(o)); err != nil {
 			return err
 		}
 	}
@@ -353,6 +353,7 @@ func New(cfg Config) *Machine {
 			endedHolds:      dedup.NewEndedHolds(),
 		},
 		eventIndex: map[holdfast.EventID]uint16{},
+		resales:    map[resaleSeat]uint32{},
 	}
 }
 
@@ -408,6 +409,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		m.rebuildScanIndexes(e)
 	}
 	m.rebuildPaymentIndexes()
+	m.indexResales()
 	m.state.accessCodes.Rebuild()
 	for id := range m.state.accessCodes.Holds() {
 		if slot := m.findHold(id); slot != 0 {

@@ -85,7 +85,7 @@ func readQuote(f *frame.Reader) (q eventspec.Quote) {
 func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeQuote(f, &d.Quote)
 	writeAmounts(f, d.RemainingMinor, d.Kept.Minor, d.Kept.TaxMinor, d.ManuallyRefunded, d.ManualRefundDue)
-	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent} {
+	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent, d.ForResale} {
 		f.U64(uint64(set))
 	}
 	f.Bytes(d.Promo[:])
@@ -97,12 +97,14 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	for _, entry := range s.entriesOf(d) {
 		entry.write(f)
 	}
+	f.Record()
+	s.writeTransfers(d, f)
 }
 
 func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.Quote = readQuote(f)
 	readAmounts(f, &d.RemainingMinor, &d.Kept.Minor, &d.Kept.TaxMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
-	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent} {
+	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale} {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo, d.MailHash, d.TicketVersion = f.ID(), f.ID(), f.U16()
@@ -114,13 +116,15 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 		}
 		s.appendEntry(&d, entry)
 	}
+	s.readTransfers(&d, f)
 	return d
 }
 
 func (t *ticketRecord) write(f *frame.Writer) {
 	f.Record()
 	f.U32(uint32(t.Seat))
-	f.U32(t.Moves)
+	f.U32(t.Version)
+	f.U8(t.Returns)
 	f.U8(uint8(t.Tier))
 	f.U8(uint8(t.Type))
 	f.Bool(t.Extra)
@@ -134,7 +138,7 @@ func (t *ticketRecord) write(f *frame.Writer) {
 
 // read reads a ticket, and reports whether another one of the same order follows.
 func (t *ticketRecord) read(f *frame.Reader) (more bool) {
-	t.Seat, t.Moves, t.Tier = holdfast.SeatIndex(f.U32()), f.U32(), holdfast.TierIndex(f.U8())
+	t.Seat, t.Version, t.Returns, t.Tier = holdfast.SeatIndex(f.U32()), f.U32(), f.U8(), holdfast.TierIndex(f.U8())
 	t.Type, t.Extra, t.PriceMinor = holdfast.PriceTypeIndex(f.U8()), f.Bool(), int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {
 		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)

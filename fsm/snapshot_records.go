@@ -266,7 +266,7 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.Bool(x.BlocksSeats)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
-	if x.Reason == holdfast.NotificationOffered {
+	if f.Bool(!x.Offer.IsZero()); !x.Offer.IsZero() {
 		f.Bytes(x.Offer[:])
 	}
 }
@@ -295,8 +295,10 @@ func (x *effectRecord) read(f *frame.Reader) {
 		x.CodeBytes = 0
 	}
 	f.Bytes(x.Code[:x.CodeBytes])
-	if x.Reason == holdfast.NotificationOffered {
-		x.Offer = f.ID()
+	if f.Bool() {
+		if x.Offer = f.ID(); x.Offer.IsZero() {
+			f.Fail("an effect with an offer that is zero")
+		}
 	}
 }
 

@@ -42,6 +42,7 @@ type state struct {
 	orderDetails container.Slab[orderDetails] // only for orders that need them
 	tickets      container.Slab[ticketRecord]
 	entries      container.Slab[entryRecord] // the ledgers of orders
+	transfers    container.Slab[transferRecord]
 	buyers       container.Slab[buyerRecord]
 	waitlist     container.Slab[waitlistEntry]
 
@@ -98,6 +99,7 @@ func (s *state) freeze(pin *container.Pin) state {
 		pin,
 	)
 	view.tickets, view.entries = s.tickets.Freeze(pin), s.entries.Freeze(pin)
+	view.transfers = s.transfers.Freeze(pin)
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
 	view.persons, view.chunks = s.persons.Freeze(pin), s.chunks.Freeze(pin)
@@ -179,14 +181,17 @@ type orderDetails struct {
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled
 	RefundUnsent      ticketSet // part of Refunded: money is owed for them, and is not yet in a refund effect
 	Returned          ticketSet // tickets whose seats went back on sale
+	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
+
+	NewestTransfer uint32 // slot in state.transfers of the latest offer of a ticket; 0: none
 
 	NewestEntry uint32 // slot in state.entries of the latest ledger entry; 0 if there is only the sale
 	EntryCount  uint16 // length of that list
 
 	Promo    holdfast.PromoCode // hash of the promotion code, or zero
 	MailHash holdfast.MailHash  // keyed hash of the buyer's email address, or zero
-	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links and ticket
-	// codes depend on the version, so the links and codes that were mailed to the old address stop working.
+	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
+	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
 
 	// The last fields are used only by orders without a payment record, such as invoiced ones.
@@ -449,7 +454,9 @@ type effectRecord struct {
 	_           [3]uint8
 	Code        [errorCodeBytesMax]byte // error code of the last try
 
-	Offer holdfast.HoldID // the hold offered to a waitlisted buyer; set only for NotificationOffered
+	// Offer is the hold offered to a waitlisted buyer, for NotificationOffered. For a mail to a friend of the buyer, it is
+	// the id of their transfer.
+	Offer holdfast.HoldID
 }
 
 const (

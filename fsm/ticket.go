@@ -10,18 +10,19 @@ import (
 
 // This file creates the tickets of an order and decides their status. docs/concepts/money.md has the rules in words.
 
-// ticketRecord is one seat or extra of an order. Only Seat, Moves and LastScan change after the sale; whether it is
-// refunded is in orderDetails. Tickets are never deleted.
+// ticketRecord is one seat or extra of an order. What was sold never changes. Whether it is refunded, and who holds it,
+// is in orderDetails. Tickets are never deleted.
 type ticketRecord struct {
 	eventspec.Line
 	Seat  holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
 	Next  uint32             // slot in state.tickets of the order's next ticket; 0: none
-	Moves uint32             // how often the ticket has moved to another seat
+	Version uint32 // see holdfast.Ticket
 	// LastScan is the slot in event.scans of its scan that arrived last; 0: none. It is derived from the scans.
 	LastScan uint32
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
 	Extra    bool
+	Returns uint8 // how often it was returned for resale
 }
 
 // ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.
@@ -109,12 +110,12 @@ func (s *state) appendTicket(list *ticketList, t ticketRecord) {
 }
 
 // selectTickets returns the tickets of an order that have the given seats, or all its tickets if there are no seats.
-// Refunded tickets count only if withRefunded is set, and never once their seats are back on sale. ok is false if a seat
-// has no such ticket, or is listed twice.
+// Refunded tickets count only if withRefunded is set, and never once their seats are back on sale. Tickets that wait for
+// their resale do count. ok is false if a seat has no such ticket, or is listed twice.
 func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex, withRefunded bool) (set ticketSet, ok bool) {
 	details, found := s.detailsOf(o), 0
 	for index, t := range s.ticketsOf(o) {
-		usable := !details.Returned.has(index) && (withRefunded || !details.Refunded.has(index))
+		usable := !(details.Returned &^ details.ForResale).has(index) && (withRefunded || !details.Refunded.has(index))
 		if usable && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
 			set, found = set|1<<index, found+1
 		}
@@ -128,7 +129,7 @@ func (m *Machine) moveTickets(order uint32, tickets ticketSet, from, to []holdfa
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
-			t.Seat, t.Moves, moved = to[i], t.Moves+1, moved|1<<index
+			t.Seat, t.Version, moved = to[i], t.Version+1, moved|1<<index
 		}
 		slot = t.Next
 	}
@@ -142,6 +143,8 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 		return holdfast.TicketRefunded
 	case s.events[s.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled:
 		return holdfast.TicketEventCancelled
+	case details.ForResale.has(index):
+		return holdfast.TicketReturned
 	case s.isDisputed(o):
 		return holdfast.TicketDisputed
 	case o.State != holdfast.OrderPaid && o.State != holdfast.OrderCapturing:
@@ -177,9 +180,10 @@ func (s *state) ticketViews(o *orderRecord, details *orderDetails) []holdfast.Ti
 // ticketView returns the order's ticket t, which has this index.
 func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.Ticket {
 	v := t.view(index, &details.Quote)
-	v.Status, v.Version = s.ticketStatus(o, details, index), t.Moves+uint32(details.TicketVersion)
+	v.Status, v.Version = s.ticketStatus(o, details, index), t.Version
 	v.Refunded, v.SeatReturned = details.Refunded.has(index), details.Returned.has(index)
 	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v)
+	s.addHolderToView(details, index, &v)
 	return v
 }
 

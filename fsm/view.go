@@ -204,6 +204,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Code:           o.Code,
 		Tickets:        s.ticketViews(o, &details),
 		Entries:        s.entryViews(o, &details),
+		Transfers:      s.transferViews(&details),
 		Disputed:       s.isDisputed(o),
 		Amounts:        details.Quote.Amounts(),
 		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),

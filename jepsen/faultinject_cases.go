@@ -259,5 +259,10 @@ func faultCases() []faultCase {
 			simPlan:   "partitions",
 			processes: &processTarget{workloads: []string{"expiry"}},
 		},
+		{
+			fault:  faultinject.OldCodeValid,
+			checks: []string{"linearizable"},
+			tests:  []testSuite{fsmTests("TestOnlyTheHoldersCodeEnters"), modelSuite},
+		},
 	}
 }

@@ -51,6 +51,10 @@ type Event struct {
 	Queue *Queue `yaml:"queue,omitempty" spec:"Queue"`
 	// Every event has a waitlist for returned tickets. This block changes its settings.
 	Waitlist Waitlist `yaml:"waitlist,omitempty" spec:"."`
+	// Whether people can pass their tickets on. Without this block they cannot.
+	Transfers *Transfers `yaml:"transfers,omitempty" spec:"Transfers"`
+	// Whether buyers can return single tickets for resale. Without this block they cannot.
+	Resale *Resale `yaml:"resale,omitempty" spec:"Resale"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
 	// the default. Without this list each tier has one price.
 	PriceTypes []PriceType `yaml:"price_types,omitempty" spec:"Prices.Types"`

@@ -51,6 +51,9 @@ type Spec struct {
 	RemovedQuestions []Question `cbor:"22,keyasint,omitempty"`
 	// Send order notifications to the organizer's webhook.
 	Notify bool `cbor:"23,keyasint,omitzero"`
+	// Whether tickets can be passed on, and whether they can be returned for resale.
+	Transfers Handover `cbor:"30,keyasint,omitzero"`
+	Resale    Handover `cbor:"31,keyasint,omitzero"`
 }
 
 // HoldRules are an event's time limits and seat limits for holds. A field that is 0 takes its default, if it has one.
@@ -239,7 +242,8 @@ func (s *Spec) validateFields() error {
 	if err := s.validateSections(); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement()); err != nil {
+	if err := cmp.Or(s.validateAllocations(), s.validatePlan(), s.validateWaitlistAndPostponement(),
+		s.Transfers.validate("transfers"), s.Resale.validate("resale")); err != nil {
 		return err
 	}
 	if err := cmp.Or(

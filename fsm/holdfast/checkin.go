@@ -121,6 +121,7 @@ var statusVerdicts = map[TicketStatus]Verdict{
 	TicketDisputed:       ScanDisputed,
 	TicketRefunded:       ScanRefunded,
 	TicketEventCancelled: ScanCancelled,
+	TicketReturned: ScanOnResale,
 }
 
 // DoorTicket is what a door needs to know about a ticket. It has no personal data.
@@ -141,7 +142,7 @@ type DoorTicket struct {
 // AtDoor returns what a door may know of a ticket. ref comes from Order.TicketRef.
 func (t Ticket) AtDoor(ref TicketRef) DoorTicket {
 	return DoorTicket{Ref: ref, Seat: t.Seat, Type: t.Type, Extra: t.Extra, Status: t.Status,
-		Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
+		PassedOnVersion: t.PassedOnVersion, Inside: t.Inside, Door: t.Door, ScannedAt: t.ScannedAt}
 }
 
 // Verdict decides a scan of this ticket. code has the ticket's Order and Number. out is true if the guest leaves, and

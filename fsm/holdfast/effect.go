@@ -17,6 +17,8 @@ type Effect struct {
 	// a refund is what the buyer got. A refund without tickets, such as goodwill, has none, and so has a message that
 	// was sent again: it is about the whole order.
 	Tickets []TicketNumber `cbor:",omitzero"`
+	// Transfer is set if a mail goes to the friend of this transfer, and not to the buyer.
+	Transfer TransferID `cbor:",omitzero"`
 
 	// The next fields describe the payment attempt. They help to find the payment at the provider if its id was lost.
 	Attempt       Attempt

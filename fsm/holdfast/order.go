@@ -27,6 +27,8 @@ type Order struct {
 	OrderFee Amounts `cbor:",omitzero"`
 	Amounts  Amounts
 	Entries  []LedgerEntry // the order's ledger, oldest first; the first entry is the sale
+	// Transfers has every offer of one of the tickets to a friend, oldest first.
+	Transfers []Transfer `cbor:",omitempty"`
 
 	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
 	Cashier string `cbor:",omitzero"`

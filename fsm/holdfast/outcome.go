@@ -246,8 +246,9 @@ const (
 	RefundTooLarge Outcome = 108
 	// LedgerFull: the order's ledger has LedgerEntriesMax entries, and takes no more refunds without a ticket.
 	LedgerFull Outcome = 109
-	// ReturnNotAllowed: the buyer asked to return tickets for a refund after a postponement, but may not. Either the
-	// event was not postponed, the return period is over, or the order was not paid through the payment provider.
+	// ReturnNotAllowed: the buyer asked to return tickets, after a postponement or for resale, but may not. The event does
+	// not allow it, the return period is over, the order was not paid through the payment provider, a friend has the
+	// ticket, or it was returned ReturnsPerTicketMax times.
 	ReturnNotAllowed Outcome = 150
 
 	// ScanNotFound: the event has no scan with this id.
@@ -256,6 +257,23 @@ const (
 	ScanIDReused Outcome = 191
 	// ScansFull: the ticket or the event has too many scans: see ScansPerTicketMax.
 	ScansFull Outcome = 192
+	// TransferEnded: the order has no such offer, or the offer was withdrawn or has expired. For a withdrawal: the friend
+	// has accepted it.
+	TransferEnded Outcome = 201
+	// TicketChanged: the ticket has another version than the command names, so it may have changed hands.
+	TicketChanged Outcome = 202
+	// TransferNotAllowed: the event does not allow passing tickets on, or its deadline has passed.
+	TransferNotAllowed Outcome = 203
+	// TicketNotValid: the ticket's status is not TicketValid.
+	TicketNotValid Outcome = 204
+	// TicketInside: the ticket has entered, and has not left.
+	TicketInside Outcome = 205
+	// TransferPending: the ticket has an offer that is still open.
+	TransferPending Outcome = 206
+	// TransferLimit: the ticket was offered TransfersPerTicketMax times.
+	TransferLimit Outcome = 207
+	// ReturnTooEarly: the order's payment is not captured yet, so it could still fail.
+	ReturnTooEarly Outcome = 208
 
 	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -361,6 +379,14 @@ func Outcomes() []Outcome {
 		ScanNotFound,
 		ScanIDReused,
 		ScansFull,
+		TransferEnded,
+		TicketChanged,
+		TransferNotAllowed,
+		TicketNotValid,
+		TicketInside,
+		TransferPending,
+		TransferLimit,
+		ReturnTooEarly,
 		SeatTaken,
 	}
 }
@@ -596,6 +622,23 @@ var outcomeTexts = map[Outcome]outcomeText{
 	ReturnNotAllowed: {
 		"return_not_allowed",
 		"these tickets cannot be returned here; they stay valid: ask the organizer",
+	},
+	TransferEnded: {"transfer_ended", "this offer of a ticket is no longer open; nothing was changed"},
+	TicketChanged: {"ticket_changed", "the ticket was changed in the meantime; nothing was changed: open it again"},
+	TransferNotAllowed: {
+		"transfer_not_allowed",
+		"tickets of this event cannot be passed on, or the deadline has passed; the ticket stays with its holder",
+	},
+	TicketNotValid: {"ticket_not_valid", "the ticket is not valid; nothing was changed"},
+	TicketInside: {"ticket_inside", "the ticket was already used at the door; nothing was changed"},
+	TransferPending: {
+		"transfer_pending",
+		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",
+	},
+	TransferLimit: {"transfer_limit", "the ticket was offered too often; nothing was sent: ask the organizer"},
+	ReturnTooEarly: {
+		"return_too_early",
+		"the payment is not complete yet; the ticket stays valid: try again in a few minutes",
 	},
 	RefundTooLarge: {
 		"refund_too_large",

@@ -111,6 +111,14 @@ const pinnedOutcomes = `
 190 scan_unknown
 191 scan_id_reused
 192 scans_full
+201 transfer_ended
+202 ticket_changed
+203 transfer_not_allowed
+204 ticket_not_valid
+205 ticket_inside
+206 transfer_pending
+207 transfer_limit
+208 return_too_early
 60 seat_taken
 `
 

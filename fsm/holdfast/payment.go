@@ -227,10 +227,18 @@ const (
 	NotificationEventChanged NotificationReason = 11 // its doors, its end or its performers have changed
 
 	NotificationAddressChanged NotificationReason = 12 // the order has another mail address; sent to the previous one
+
+	NotificationTransferOffered NotificationReason = 13 // a ticket is offered; sent to the friend
+	NotificationTicketReceived  NotificationReason = 14 // the friend has accepted; sent to the friend
+	NotificationPassedOn        NotificationReason = 15 // the friend has accepted; sent to the previous holder
+	NotificationRecalled        NotificationReason = 16 // a ticket that was passed on is back with the buyer
+	NotificationReturned        NotificationReason = 17 // a ticket is returned for resale
+	NotificationReturnWithdrawn NotificationReason = 18 // a returned ticket is valid again
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
-	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed"}
+	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
+	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -21,8 +21,8 @@ type Ticket struct {
 	Amounts Amounts
 	TaxBps  uint16       `cbor:",omitzero"` // tax rate in basis points
 	Status  TicketStatus `cbor:",omitzero"`
-	// Version starts at 0, and rises when the ticket moves to another seat and when the order's mail address is
-	// corrected. A ticket code of a lower version is no longer valid.
+	// Version starts at 0, and rises when the ticket moves to another seat, when it changes hands, and when the mail
+	// address of a buyer who has it is corrected. A ticket code of a lower version is no longer valid.
 	Version      uint32 `cbor:",omitzero"`
 	Refunded     bool   `cbor:",omitzero"` // also true if Status is TicketEventCancelled and the refund is recorded
 	SeatReturned bool   `cbor:",omitzero"` // Seat went back on sale, and may belong to another order now
@@ -31,6 +31,10 @@ type Ticket struct {
 	Inside    bool      `cbor:",omitzero"`
 	Door      string    `cbor:",omitzero"`
 	ScannedAt time.Time `cbor:",omitzero"`
+	// Holder is the transfer by which a friend has the ticket; zero if the buyer has it. Only the holder may see its code.
+	Holder TransferID `cbor:",omitzero"`
+	// PassedOnVersion is the version that the ticket got when it was last passed on; 0 if it never was.
+	PassedOnVersion uint32 `cbor:",omitzero"`
 }
 
 // Valid reports whether the ticket can be used.
@@ -70,8 +74,9 @@ const (
 	TicketDisputed       TicketStatus = 3 // the buyer's bank disputes the payment, or has taken it back
 	TicketRefunded       TicketStatus = 4
 	TicketEventCancelled TicketStatus = 5
+	TicketReturned       TicketStatus = 6 // its seat is on sale again, and the refund follows when that is sold
 )
 
-var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled"}
+var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned"}
 
 func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }

@@ -55,6 +55,7 @@ type Group struct {
 	Refunded     int    `json:"refunded"` // tickets refunded, whether or not their seats are back on sale
 	OffSale      int    `json:"off_sale"` // refunded tickets whose seats are not back on sale; not in Days
 	Unpaid       int    `json:"unpaid"`   // tickets of orders that wait to be paid again; not in Sold, and not in Days
+	Returned     int    `json:"returned,omitempty"` // part of Sold: tickets that wait for their resale; not in Days
 	Held         int    `json:"held"`     // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
@@ -65,13 +66,14 @@ type Group struct {
 func (g Group) NetSold() int { return g.Sold - g.Refunded }
 
 // Taken returns the number of units that belong to orders, whether their tickets are refunded, unpaid or neither.
-func (g Group) Taken() int { return g.NetSold() + g.OffSale + g.Unpaid }
+func (g Group) Taken() int { return g.NetSold() + g.OffSale + g.Unpaid - g.Returned }
 
 func (g *Group) add(other Group) {
 	g.Sold += other.Sold
 	g.Refunded += other.Refunded
 	g.OffSale += other.OffSale
 	g.Unpaid += other.Unpaid
+	g.Returned += other.Returned
 	g.Held += other.Held
 	g.RevenueMinor += other.RevenueMinor
 	g.FeesMinor += other.FeesMinor
@@ -247,6 +249,9 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		t.OpenInvoicesMinor += o.InvoiceDueMinor()
 	}
 	for _, ticket := range o.Tickets {
+		if ticket.SeatReturned && !ticket.Refunded && o.State != holdfast.OrderCancelled {
+			t.addToTier(ticket.Tier, ticket.Type, soldAtMs, Group{Returned: 1})
+		}
 		if ticket.SeatReturned {
 			continue
 		}

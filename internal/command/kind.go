@@ -82,6 +82,12 @@ var table = [256]row{
 
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
 	101: define[UndoScan]("undo_scan", owners|role.BoxOffice|role.CheckIn, priority|audited),
+	105: define[OfferTicket]("offer_ticket", frontends, 0),
+	106: define[WithdrawOffer]("withdraw_offer", frontends, 0),
+	107: define[AcceptTicket]("accept_ticket", frontends, 0),
+	113: define[RecallTicket]("recall_ticket", owners|role.BoxOffice|role.Support, audited),
+	108: define[ReturnTicket]("return_ticket", frontends, 0),
+	109: define[WithdrawReturn]("withdraw_return", frontends, 0),
 
 	78: define[PutPerson]("put_person", frontends, preparatory),
 	79: define[ErasePerson]("erase_person", settlement, audited),

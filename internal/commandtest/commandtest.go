@@ -49,6 +49,9 @@ func fill(v reflect.Value, random *rand.Rand, empty float64) {
 	case *holdfast.Currency:
 		*p = oneOf[holdfast.Currency](random, "eur", "jpy")
 		return
+	case *holdfast.TransferID:
+		*p = holdfast.NewTransferID(7, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
+		return
 	case *holdfast.HoldID:
 		if random.IntN(3) == 0 {
 			*p = holdfast.NewOfferID(7, time.Unix(7, 0), [6]byte{byte(random.Uint32())})

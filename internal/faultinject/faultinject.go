@@ -51,6 +51,7 @@ const (
 	QueueEntryLost   Fault = "place-lost"
 	Overtaking       Fault = "overtaking"
 	MapOrder         Fault = "map-order"
+	OldCodeValid     Fault = "old-code-valid"
 )
 
 // FaultDescription says what a fault does and which invariant it breaks.
@@ -91,5 +92,6 @@ func All() []FaultDescription {
 		{QueueEntryLost, "I9", "queue entries are recorded on the leader only"},
 		{Overtaking, "I9", "a visitor who joins after the draw is called together with those in the draw"},
 		{MapOrder, "I10", "holds that expire at the same time expire in map order"},
+		{OldCodeValid, "I18", "the door takes the code that a ticket had before it was passed on"},
 	}
 }

@@ -28,7 +28,7 @@ func TestEveryFaultHasASite(t *testing.T) {
 			t.Errorf("%s is in the list, but no code injects it", d.Fault)
 		}
 		if !regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`).MatchString(string(d.Fault)) ||
-			!regexp.MustCompile(`^I([1-9]|1[01])$`).MatchString(d.Invariant) ||
+			!regexp.MustCompile(`^I([1-9]|1[0-8])$`).MatchString(d.Invariant) ||
 			d.What == "" {
 			t.Errorf("%+v has no description", d)
 		}

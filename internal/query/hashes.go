@@ -27,6 +27,9 @@ func (c *Call) HideHashes(answer any) {
 	case *holdfast.Order:
 		if c.Role&readsOrderHashes == 0 {
 			a.Promo, a.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
+			for i := range a.Transfers {
+				a.Transfers[i].MailHash = holdfast.MailHash{}
+			}
 		}
 	case *[]holdfast.Order:
 		for i := range *a {

@@ -44,10 +44,10 @@ var (
 )
 
 // What staff need at the order desk. An order code is short enough to be guessed, so a public frontend cannot look one
-// up.
+// up. It does show a buyer what a return would bring.
 var (
 	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
-	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", trusted|office, 0)
+	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", programs|office, 0)
 )
 
 // Check-in. These reads have no personal data.

@@ -68,7 +68,10 @@ func (q *RefundRequest) Command(event holdfast.EventID) *command.Refund {
 func (q *RefundRequest) Validate() error { return q.Command(0).Validate() }
 
 // OrdersOfRequest asks for the orders that were placed with one email address.
-type OrdersOfRequest struct{ MailHash holdfast.MailHash }
+type OrdersOfRequest struct {
+	MailHash holdfast.MailHash
+	AsHolder bool `cbor:",omitzero"` // instead, the orders with a ticket that was passed on to the address
+}
 
 // Validate refuses the zero hash, which would match the orders of all buyers who gave no address.
 func (q *OrdersOfRequest) Validate() error {
@@ -85,6 +88,14 @@ type OrdersRequest struct{ Code *holdfast.AccessCode }
 type OrderPage struct {
 	Orders  []holdfast.Order
 	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
+	// Holders has the encrypted personal data of the friends who hold tickets of these orders, if requested.
+	Holders []Holder `cbor:",omitempty"`
+}
+
+// Holder is the encrypted personal data of someone to whom a ticket was passed on.
+type Holder struct {
+	Transfer holdfast.TransferID
+	Person   []byte
 }
 
 // ScansRequest asks for all scans, or only for the entries too many.

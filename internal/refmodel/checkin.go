@@ -108,6 +108,8 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 		return holdfast.ScanVoucher, t
 	case !t.Extra && c.Vouchers:
 		return holdfast.ScanNotVoucher, t
+	case hasCode && code.Version < t.PassedOnVersion:
+		return holdfast.ScanPassedOn, t
 	case hasCode && code.Version < t.Version:
 		return holdfast.ScanReplaced, t
 	case c.Out && t.Inside:
@@ -116,6 +118,8 @@ func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *mo
 		return holdfast.ScanRefunded, t
 	case status == holdfast.TicketEventCancelled:
 		return holdfast.ScanCancelled, t
+	case status == holdfast.TicketReturned:
+		return holdfast.ScanOnResale, t
 	case status == holdfast.TicketDisputed:
 		return holdfast.ScanDisputed, t
 	case status == holdfast.TicketUnpaid:

@@ -95,6 +95,13 @@ var generators = []generator{
 	{command.KindFor[command.UndoScan](), "orders", 1, (*driver).undoScan},
 	{command.KindFor[command.ErasePerson](), "orders", 1, (*driver).erasePerson},
 
+	{command.KindFor[command.OfferTicket](), "tickets", 6, (*driver).offerTicket},
+	{command.KindFor[command.WithdrawOffer](), "tickets", 1, (*driver).withdrawOffer},
+	{command.KindFor[command.AcceptTicket](), "tickets", 5, (*driver).acceptTicket},
+	{command.KindFor[command.RecallTicket](), "tickets", 1, (*driver).recallTicket},
+	{command.KindFor[command.ReturnTicket](), "tickets", 6, (*driver).returnTicket},
+	{command.KindFor[command.WithdrawReturn](), "tickets", 2, (*driver).withdrawReturn},
+
 	{command.KindFor[command.OpenQueue](), "queue", 1, (*driver).openQueue},
 	{command.KindFor[command.JoinBatch](), "queue", 1, (*driver).joinBatch},
 	{command.KindFor[command.Draw](), "queue", 2, (*driver).draw},

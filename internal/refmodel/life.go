@@ -145,17 +145,19 @@ func (h *modelHold) returnUntilMs() (until int64) {
 
 func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outcome {
 	h := m.findOrder(e, c.Order)
-	switch {
-	case h == nil:
+	if h == nil {
 		return holdfast.OrderUnknown
+	}
+	tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() })
+	switch {
 	case len(h.order.openTickets()) == 0:
 		return holdfast.OK
-	case h.returnUntilMs() <= m.wallMs, h.order.payment == nil && h.order.remaining > 0:
+	case h.returnUntilMs() <= m.wallMs, len(tickets) == 0, h.order.payment == nil && h.order.remaining > 0:
 		return holdfast.ReturnNotAllowed
 	case h.order.payment.isDisputed():
 		return holdfast.OrderDisputed
 	}
-	tickets, gets := m.refundAll(h)
+	gets := m.refundInFull(h, tickets)
 	m.tellOfVoidTickets(h, tickets, gets)
 	m.returnSeats(h, tickets)
 	m.afterRefund(h)
@@ -255,7 +257,8 @@ func (m *model) sweepOrders(e *modelEvent) {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				if tickets, gets := m.refundAll(h); h.order.payment == nil && !h.order.onCredit {
+				tickets := h.order.openTickets()
+				if gets := m.refundInFull(h, tickets); h.order.payment == nil && !h.order.onCredit {
 					h.order.dueByHand, h.order.unsentTickets = gets, numbersOf(tickets)
 				}
 				m.afterRefund(h)

@@ -167,7 +167,8 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		r.Effect = m.newEffect
 		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
 		defer m.offerWaitlists()
-		if r.Outcome == holdfast.CommandReused { // the id of an offer is in use
+		defer m.refundResales(e)
+		if r.Outcome == holdfast.CommandReused { // the id of an offer or a transfer is in use
 			break
 		}
 		m.dedupTable[id] = modelOutcome{contents, r.Outcome}

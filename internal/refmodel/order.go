@@ -25,6 +25,7 @@ type modelOrder struct {
 
 	bill      modelBill
 	tickets   []*modelTicket
+	transfers []*holdfast.Transfer
 	orderFee  holdfast.Amounts
 	remaining int64
 	kept      taxedSum
@@ -40,6 +41,7 @@ type modelTicket struct {
 	holdfast.Ticket       // without its Status
 	feeTax          int64 // the part of the tax that is on the fees
 	withEvent       bool  // it was refunded after the event had been cancelled
+	returns int // how often it was returned for resale
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
@@ -48,6 +50,8 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 		return holdfast.TicketRefunded
 	case h.event.isCancelled():
 		return holdfast.TicketEventCancelled
+	case h.awaitsResale(t):
+		return holdfast.TicketReturned
 	case o.payment.isDisputed(), o.payment != nil && o.payment.dispute == holdfast.DisputeLost:
 		return holdfast.TicketDisputed
 	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
@@ -56,9 +60,9 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 	return holdfast.TicketValid
 }
 
-// ticketFor returns the ticket that has a seat, or nil.
+// ticketFor returns the ticket that has a seat, or waits for its resale; nil if there is none.
 func (o *modelOrder) ticketFor(seat holdfast.SeatIndex) *modelTicket {
-	return first(o.tickets, func(t *modelTicket) bool { return t.Seat == seat && !t.SeatReturned })
+	return first(o.tickets, func(t *modelTicket) bool { return t.Seat == seat && (!t.SeatReturned || !t.Refunded && o.state != holdfast.OrderCancelled) })
 }
 
 func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {
@@ -160,7 +164,10 @@ func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome 
 	if given && h.hasAddress() && o.mail != c.MailHash {
 		o.corrections++
 		for _, t := range o.tickets {
-			t.Version++
+			if t.Holder.IsZero() {
+				t.Version++
+				h.endOffer(t)
+			}
 		}
 		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
 	}
@@ -195,7 +202,7 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	var tickets, moved []*modelTicket
 	for _, seat := range c.From {
 		t := h.order.ticketFor(seat)
-		if t == nil || t.Refunded {
+		if t == nil || t.Refunded || t.SeatReturned {
 			return holdfast.SeatNotInOrder
 		}
 		tickets = append(tickets, t)
@@ -224,7 +231,8 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 			h.units = append(h.units, t.Seat)
 		}
 	}
-	m.notify(h, modelEffect{reason: holdfast.NotificationMoved, tickets: numbersOf(moved)})
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationMoved, tickets: numbersOf(moved)})
+	m.tellHolders(h, moved, holdfast.NotificationMoved)
 	return holdfast.OK
 }
 

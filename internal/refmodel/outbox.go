@@ -26,6 +26,7 @@ type modelEffect struct {
 	payment *modelPayment // nil for a mail or a webhook
 	order   *modelHold
 	offer   holdfast.HoldID
+	transfer holdfast.TransferID // of the friend who gets a mail
 	reason  holdfast.NotificationReason
 	amount  int64
 	tickets []holdfast.TicketNumber
@@ -160,7 +161,7 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectRefund:
 		p.ledger.Owed, p.ledger.Refunded = p.ledger.Owed-x.amount, p.ledger.Refunded+x.amount
 		if p.order != nil {
-			m.notify(p.order, modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets})
+			m.notifyBuyer(p.order, modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets})
 		}
 		m.refundEnded(p)
 	}
@@ -245,6 +246,12 @@ func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdf
 // notify adds a mail to the order's buyer, if there is an address, and a call of the organizer's webhook, if the event
 // wants one.
 func (m *model) notify(h *modelHold, message modelEffect) {
+	m.notifyBuyer(h, message)
+	m.tellHolders(h, h.order.tickets, message.reason)
+}
+
+// notifyBuyer is like notify, but leaves out the friends who hold tickets.
+func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
 	if message.order = h; h.hasAddress() {
 		message.kind = holdfast.EffectReceipt
 		m.addEffect(h.event, message)

@@ -22,6 +22,7 @@ const (
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
 		seat_orphaned extra_unavailable wheelchair_limit companion_alone `
 	ofQueue = ofEvent + " queue_not_open queue_ended "
+	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
 )
 
 // possibleOutcomes lists the further outcomes of each kind. TestMachineAgainstTheModel must reach all of them, and no
@@ -64,6 +65,12 @@ var possibleOutcomes = map[string]string{
 
 	"scan":      ofEvent + "scan_id_reused scans_full",
 	"undo_scan": ofEvent + "scan_unknown",
+	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_inside",
+	"withdraw_offer":  ofEvent + "order_unknown transfer_ended",
+	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_inside",
+	"recall_ticket":   ofTicket + "ticket_inside",
+	"return_ticket":   ofTicket + "return_not_allowed ticket_changed return_too_early ticket_inside",
+	"withdraw_return": ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
 	"publish_event":  ofEvent + "event_conflict event_invalid",

@@ -22,6 +22,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
+	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
 	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
 		if seed == runs && !filtered {
@@ -88,13 +89,15 @@ func randomRun(t *dice, reached reachedPairs) {
 func (d *driver) step(t *dice, e *modelEvent) {
 	switch action := word(t, "action", `holds holds holds holds payments payments payments orders orders orders orders
 		queue queue event event mixed mixed purchases purchases purchases purchases everything crowd shortage idle idle
-		rare rare`); action {
+		handovers handovers rare rare`); action {
 	case "mixed":
 		d.do(t, drawStep(t), between(t, "commands", 0, 12), func() command.Command {
 			return d.command(t, one(t, "event", d.events...), one(t, "topic", generators...).topic)
 		})
 	case "purchases":
 		d.purchases(t, e)
+	case "handovers":
+		d.handovers(t, e)
 	case "everything":
 		d.everyKind(t, e)
 	case "crowd":

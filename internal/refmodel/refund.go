@@ -49,7 +49,7 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 			o.payment.ledger.ManuallyRefunded += total
 		}
 		m.noteManualRefund(o, total, reference)
-		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
 	} else {
 		o.owe(gets, fresh)
 		m.tellOfVoidTickets(h, fresh, gets)
@@ -64,7 +64,7 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 // tellOfVoidTickets notifies of refunded tickets at once, unless a refund at the provider will do so.
 func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int64) {
 	if o := h.order; len(tickets) > 0 && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
-		m.notify(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
 	}
 }
 
@@ -86,6 +86,9 @@ func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, 
 // refundTickets refunds open tickets, an amount, or both, and returns what the buyer gets.
 func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool) (gets int64) {
 	o := h.order
+	if !h.event.isCancelled() {
+		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
+	}
 	last := len(tickets) > 0 && len(tickets) == len(o.openTickets())
 	_, lines := o.lines(tickets, last)
 	value := min(lines.sum, o.remaining)
@@ -141,12 +144,11 @@ func (m *model) afterRefund(h *modelHold) {
 	}
 }
 
-// refundAll refunds the open tickets, with their fees.
-func (m *model) refundAll(h *modelHold) (tickets []*modelTicket, gets int64) {
-	tickets = h.order.openTickets()
+// refundInFull refunds open tickets, with their fees.
+func (m *model) refundInFull(h *modelHold, tickets []*modelTicket) (gets int64) {
 	gets = m.refundTickets(h, tickets, 0, false)
 	h.order.owe(gets, tickets)
-	return tickets, gets
+	return gets
 }
 
 func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string) {

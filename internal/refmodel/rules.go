@@ -40,6 +40,12 @@ var ruleOf = byKind(
 
 	forLiveEvent((*model).scan),
 	forLiveEvent((*model).undoScan),
+	forShard((*model).offerTicket),
+	forEvent((*model).withdrawOffer),
+	forEvent((*model).acceptTicket),
+	forEvent((*model).recallTicket),
+	forEvent((*model).returnTicket),
+	forEvent((*model).withdrawReturn),
 
 	forShard((*model).putEvent),
 	forLiveEvent((*model).publishEvent),

@@ -273,6 +273,9 @@ func orderView(h *modelHold) holdfast.Order {
 	for i, t := range o.tickets {
 		v.Tickets[i].Status = h.statusOf(t)
 	}
+	for _, x := range o.transfers {
+		v.Transfers = append(v.Transfers, *x)
+	}
 	if p == nil {
 		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum}
 		for _, r := range o.manualRefunds {
@@ -326,7 +329,7 @@ func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
 func effectView(x *modelEffect) holdfast.Effect {
 	e := x.event
 	v := holdfast.Effect{ID: x.id, Event: holdfast.EventRef{ID: e.id}, Kind: x.kind, State: holdfast.EffectPending,
-		Reason: x.reason, Hold: x.offer, Amount: e.money(x.amount), Tickets: x.tickets, Mode: e.spec.PaymentRules.Mode,
+		Transfer: x.transfer, Reason: x.reason, Hold: x.offer, Amount: e.money(x.amount), Tickets: x.tickets, Mode: e.spec.PaymentRules.Mode,
 		Account: e.spec.PaymentRules.Account, NotBefore: x.notBefore, Deadline: holdfast.WallTime(x.deadlineMs),
 		BlocksSeats: x.urgent, Tries: x.tries, Code: x.code}
 	if x.dead {

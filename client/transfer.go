@@ -1,0 +1,111 @@
+package client
+
+import (
+	"context"
+	"crypto/rand"
+	"iter"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+// This file passes tickets on, and returns them for resale. docs/concepts/money.md has the rules. The caller checks that
+// the person who asks holds the ticket: see holdfast.Ticket.Holder.
+
+// TicketRequest names a ticket as its holder has seen it.
+type TicketRequest struct {
+	Event  holdfast.EventRef
+	Ticket holdfast.TicketID
+	// Version is the ticket's version at that time. If it has another now, the request is refused with
+	// holdfast.TicketChanged, because the ticket may have changed hands.
+	Version uint32
+}
+
+// OfferRequest offers a ticket to a friend.
+type OfferRequest struct {
+	TicketRequest
+	Transfer holdfast.TransferID // optional; see NewTransferID
+	// MailHash and Person are optional: the hash of the friend's address, and the address encrypted for Transfer. With
+	// them, holdfast mails the offer. Without them, the caller tells the friend.
+	MailHash holdfast.MailHash
+	Person   []byte
+}
+
+// NewTransferID returns an unused id for an offer of a ticket of this event.
+func NewTransferID(event holdfast.EventID) holdfast.TransferID {
+	var random [6]byte
+	rand.Read(random[:])
+	return holdfast.NewTransferID(event, time.Now(), random)
+}
+
+// OfferTicket offers a ticket to a friend, and returns the id that AcceptTicket needs. The ticket stays valid for its
+// holder until then. It is refused with holdfast.TransferNotAllowed unless the event allows transfers now, and with
+// holdfast.TransferPending while the ticket has another offer.
+func (c *Client) OfferTicket(ctx context.Context, req OfferRequest) (holdfast.TransferID, error) {
+	if req.Transfer.IsZero() {
+		req.Transfer = NewTransferID(req.Ticket.Order.Event())
+	}
+	_, err := c.conn().Submit(ctx, "offer ticket", req.Event, &command.OfferTicket{Order: req.Ticket.Order,
+		Ticket: req.Ticket.Number, Version: req.Version, Transfer: req.Transfer, MailHash: req.MailHash,
+		Person: req.Person})
+	return req.Transfer, err
+}
+
+// WithdrawOffer ends an offer. It is refused with holdfast.TransferEnded if the friend has accepted it.
+func (c *Client) WithdrawOffer(ctx context.Context, event holdfast.EventRef, order holdfast.OrderID,
+	transfer holdfast.TransferID) error {
+	_, err := c.conn().Submit(ctx, "withdraw offer", event, &command.WithdrawOffer{Order: order, Transfer: transfer})
+	return err
+}
+
+// AcceptRequest accepts an offered ticket.
+type AcceptRequest struct {
+	Event    holdfast.EventRef
+	Order    holdfast.OrderID
+	Transfer holdfast.TransferID
+	Person   []byte // optional: the friend's name and address, encrypted for Transfer
+}
+
+// AcceptTicket makes the friend the ticket's holder, and raises its version, so that only a new code is valid. Repeating
+// it changes nothing. It is refused with holdfast.TransferEnded if the offer was withdrawn or has expired.
+func (c *Client) AcceptTicket(ctx context.Context, req AcceptRequest) error {
+	_, err := c.conn().Submit(ctx, "accept ticket", req.Event,
+		&command.AcceptTicket{Order: req.Order, Transfer: req.Transfer, Person: req.Person})
+	return err
+}
+
+// RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It is for
+// staff, and changes nothing if the buyer has the ticket.
+func (c *Client) RecallTicket(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
+	_, err := c.conn().
+		Submit(ctx, "recall ticket", event, &command.RecallTicket{Order: ticket.Order, Ticket: ticket.Number})
+	return err
+}
+
+// OrdersHeldBy returns the orders with a ticket that was passed on to the address that mailHash identifies. Their
+// Transfers are only those by which this address holds a ticket. The holder may see nothing else of the order.
+func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash,
+	opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
+	return conn.Items(ctx, c.conn(), event, query.OrdersOf,
+		query.OrdersOfRequest{MailHash: mailHash, AsHolder: true}, opts)
+}
+
+// ReturnTicket offers a ticket's seat to the waitlist, or else to all buyers. The ticket is no longer valid, and is
+// refunded when the seat is sold again. Repeating it changes nothing. It is refused with holdfast.ReturnNotAllowed unless
+// the event allows resale now, the buyer has the ticket, and it was free or paid through the provider.
+func (c *Client) ReturnTicket(ctx context.Context, req TicketRequest) error {
+	_, err := c.conn().Submit(ctx, "return ticket", req.Event,
+		&command.ReturnTicket{Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
+	return err
+}
+
+// WithdrawReturn makes a returned ticket valid again, with its old code. It is refused with holdfast.SeatTaken while
+// another buyer holds or has the seat, and with holdfast.TicketNotValid once the ticket is refunded.
+func (c *Client) WithdrawReturn(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
+	_, err := c.conn().
+		Submit(ctx, "withdraw return", event, &command.WithdrawReturn{Order: ticket.Order, Ticket: ticket.Number})
+	return err
+}

@@ -1,0 +1,374 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frame"
+)
+
+// This file passes tickets on. A ticket stays in its order, and the money with the buyer: only its holder and its
+// version change. docs/concepts/money.md has the rules in words.
+//
+//	offered ──AcceptTicket──▶ accepted ──the next AcceptTicket, or RecallTicket──▶ past
+//	   └──WithdrawOffer, a new offer, a return, a corrected address, RecallTicket──▶ withdrawn
+//
+// A ticket has at most one transfer that is offered, and one that is accepted.
+
+// transferRecord is an offer of a ticket to a friend. It is never deleted, so that offers can be counted. The friend's
+// personal data is in state.persons, under the transfer's id. Its size is 64 bytes.
+type transferRecord struct {
+	ID                    holdfast.TransferID
+	MailHash              holdfast.MailHash
+	OfferedMs, AcceptedMs int64  // wall clock
+	Version               uint32 // the ticket's version after it was accepted; 0: it never was
+	Older                 uint32 // slot in state.transfers of the order's previous transfer; 0: none
+	Index                 uint8  // of the ticket in its order
+	State                 holdfast.TransferState
+}
+
+// findTransfer returns the slot of the order's newest transfer that matches, or 0.
+func (s *state) findTransfer(details *orderDetails, matches func(*transferRecord) bool) uint32 {
+	slot := details.NewestTransfer
+	for slot != 0 && !matches(s.transfers.At(slot)) {
+		slot = s.transfers.At(slot).Older
+	}
+	return slot
+}
+
+// transferIn returns the slot of the ticket's transfer that is offered, or of the one that is accepted, or 0.
+func (s *state) transferIn(details *orderDetails, index int, state holdfast.TransferState) uint32 {
+	return s.findTransfer(details, func(x *transferRecord) bool { return int(x.Index) == index && x.State == state })
+}
+
+// transfersOf returns the transfers of an order, oldest first.
+func (s *state) transfersOf(details *orderDetails) (all []*transferRecord) {
+	for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
+		all = append(all, s.transfers.At(slot))
+	}
+	slices.Reverse(all)
+	return all
+}
+
+func (s *state) appendTransfer(details *orderDetails, x transferRecord) {
+	x.Older = details.NewestTransfer
+	details.NewestTransfer = s.transfers.Add(x)
+}
+
+// passedOn returns the tickets of an order that others hold.
+func (s *state) passedOn(details *orderDetails) (set ticketSet) {
+	for _, x := range s.transfersOf(details) {
+		if x.State == holdfast.TransferAccepted {
+			set |= 1 << x.Index
+		}
+	}
+	return set
+}
+
+// addHolderToView sets the fields of a ticket's view that its transfers decide.
+func (s *state) addHolderToView(details *orderDetails, index int, v *holdfast.Ticket) {
+	slot := s.findTransfer(details, func(x *transferRecord) bool { return int(x.Index) == index && x.Version != 0 })
+	if slot == 0 {
+		return
+	}
+	x := s.transfers.At(slot)
+	if v.PassedOnVersion = x.Version; x.State == holdfast.TransferAccepted {
+		v.Holder = x.ID
+	}
+}
+
+func (x *transferRecord) hasExpired(wallMs int64) bool {
+	return wallMs >= x.OfferedMs+holdfast.TransferOfferLife.Milliseconds()
+}
+
+// namedTicket is the ticket that a command is about. details is a copy.
+type namedTicket struct {
+	e           *event
+	order, slot uint32 // slots in state.orders and state.tickets
+	index       int
+	details     orderDetails
+	status      holdfast.TicketStatus
+}
+
+func (m *Machine) findNamedTicket(event holdfast.EventID, id holdfast.OrderID,
+	number holdfast.TicketNumber) (t namedTicket, _ holdfast.Outcome) {
+	e, hold, outcome := m.findOrder(event, id)
+	if outcome != holdfast.OK {
+		return t, outcome
+	}
+	t = namedTicket{e: e, order: m.state.holds.At(hold).Order, index: int(number) - 1}
+	o := m.state.orders.At(t.order)
+	t.slot = o.Tickets
+	for i := 0; i < t.index && t.slot != 0; i++ {
+		t.slot = m.state.tickets.At(t.slot).Next
+	}
+	if t.slot == 0 {
+		return t, holdfast.SeatNotInOrder
+	}
+	t.details = m.state.detailsOf(o)
+	t.status = m.state.ticketStatus(o, &t.details, t.index)
+	return t, holdfast.OK
+}
+
+// findNamedTransfer returns the slot of an order's transfer, and its ticket.
+func (m *Machine) findNamedTransfer(event holdfast.EventID, order holdfast.OrderID,
+	id holdfast.TransferID) (slot uint32, t namedTicket, outcome holdfast.Outcome) {
+	if t, outcome = m.findNamedTicket(event, order, 1); outcome != holdfast.OK {
+		return 0, t, outcome
+	}
+	if slot = m.state.findTransfer(&t.details, func(x *transferRecord) bool { return x.ID == id }); slot == 0 {
+		return 0, t, holdfast.TransferEnded
+	}
+	t, outcome = m.findNamedTicket(event, order, holdfast.TicketNumber(m.state.transfers.At(slot).Index+1))
+	return slot, t, outcome
+}
+
+// checkUsable returns OK if the ticket can change hands: it is valid, and is not inside.
+func (m *Machine) checkUsable(t *namedTicket) holdfast.Outcome {
+	switch {
+	case t.status != holdfast.TicketValid:
+		return holdfast.TicketNotValid
+	case t.e.isInside(m.state.tickets.At(t.slot)):
+		return holdfast.TicketInside
+	}
+	return holdfast.OK
+}
+
+// checkMayPassOn returns OK if the event's rules and the ticket's state allow a transfer now.
+func (m *Machine) checkMayPassOn(t *namedTicket) holdfast.Outcome {
+	if !t.e.spec.Transfers.IsOpen(t.e.spec, m.state.wallMs) {
+		return holdfast.TransferNotAllowed
+	}
+	return m.checkUsable(t)
+}
+
+// offerTicket records an offer, and mails it to the friend.
+func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
+	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
+	switch {
+	case m.findPerson(c.Transfer.Hold()) != 0:
+		return holdfast.CommandReused
+	case outcome != holdfast.OK:
+		return outcome
+	// The event in the id decides who may read and erase the friend's data, so another event's id counts as used.
+	case c.Transfer.Hold().Event() != c.Event,
+		m.state.findTransfer(&t.details, func(x *transferRecord) bool { return x.ID == c.Transfer }) != 0:
+		return holdfast.CommandReused
+	case m.state.tickets.At(t.slot).Version != c.Version:
+		return holdfast.TicketChanged
+	}
+	if outcome := m.checkMayPassOn(&t); outcome != holdfast.OK {
+		return outcome
+	}
+	offers := 0
+	for _, x := range m.state.transfersOf(&t.details) {
+		if int(x.Index) != t.index {
+			continue
+		}
+		if offers++; x.State == holdfast.TransferOffered && !x.hasExpired(m.state.wallMs) {
+			return holdfast.TransferPending
+		}
+	}
+	if offers >= holdfast.TransfersPerTicketMax {
+		return holdfast.TransferLimit
+	}
+
+	m.withdrawOffers(t.order, 1<<t.index)
+	x := transferRecord{ID: c.Transfer, MailHash: c.MailHash, OfferedMs: m.state.wallMs, Index: uint8(t.index),
+		State: holdfast.TransferOffered}
+	m.state.appendTransfer(m.editDetails(t.order), x)
+	if len(c.Person) > 0 {
+		m.setPerson(c.Transfer.Hold(), c.Person)
+	}
+	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
+	return holdfast.OK
+}
+
+// withdrawOffer ends an offer. It is too late for that once the friend has accepted.
+func (m *Machine) withdrawOffer(c *command.WithdrawOffer) holdfast.Outcome {
+	slot, t, outcome := m.findNamedTransfer(c.Event, c.Order, c.Transfer)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	switch m.state.transfers.At(slot).State {
+	case holdfast.TransferOffered:
+		m.withdrawOffers(t.order, 1<<t.index)
+	case holdfast.TransferAccepted, holdfast.TransferPast:
+		return holdfast.TransferEnded
+	}
+	return holdfast.OK
+}
+
+// withdrawOffers ends the offers of these tickets, and deletes the friends' addresses.
+func (m *Machine) withdrawOffers(order uint32, tickets ticketSet) {
+	details := m.state.detailsOf(m.state.orders.At(order))
+	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
+		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferOffered && tickets.has(int(x.Index)) {
+			m.state.transfers.Edit(slot).State = holdfast.TransferWithdrawn
+			m.deletePerson(x.ID.Hold())
+		}
+	}
+}
+
+// acceptTicket makes the friend the ticket's holder. A ticket that is passed on to the order's own address returns to
+// the order, so that its buyer can return it for a refund.
+func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
+	slot, t, outcome := m.findNamedTransfer(c.Event, c.Order, c.Transfer)
+	if outcome != holdfast.OK {
+		return outcome
+	}
+	switch x := m.state.transfers.At(slot); {
+	case x.Version != 0: // a repeated request
+		return holdfast.OK
+	case x.State != holdfast.TransferOffered || x.hasExpired(m.state.wallMs):
+		return holdfast.TransferEnded
+	}
+	if outcome := m.checkMayPassOn(&t); outcome != holdfast.OK {
+		return outcome
+	}
+
+	previous := m.takeFromHolder(&t)
+	x := m.state.transfers.Edit(slot)
+	x.State, x.AcceptedMs, x.Version = holdfast.TransferAccepted, m.state.wallMs, m.state.tickets.At(t.slot).Version
+	if len(c.Person) > 0 {
+		m.setPerson(c.Transfer.Hold(), c.Person)
+	}
+	if x.MailHash == t.details.MailHash && x.MailHash != (holdfast.MailHash{}) {
+		x.State = holdfast.TransferPast
+		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
+		m.notifyAbout(t.order, holdfast.NotificationRecalled, 1<<t.index, 0)
+		return holdfast.OK
+	}
+	m.mailFriend(t.order, x, holdfast.NotificationTicketReceived)
+	if previous == nil {
+		m.notifyAbout(t.order, holdfast.NotificationPassedOn, 1<<t.index, 0)
+	} else {
+		m.mailFriend(t.order, previous, holdfast.NotificationPassedOn)
+		m.callWebhook(t.order, holdfast.NotificationPassedOn, 1<<t.index, 0)
+	}
+	return holdfast.OK
+}
+
+// takeFromHolder raises a ticket's version, and ends the transfer of its holder. It returns that transfer, or nil if the
+// buyer had the ticket.
+func (m *Machine) takeFromHolder(t *namedTicket) *transferRecord {
+	m.state.tickets.Edit(t.slot).Version++
+	slot := m.state.transferIn(&t.details, t.index, holdfast.TransferAccepted)
+	if slot == 0 {
+		return nil
+	}
+	x := m.state.transfers.Edit(slot)
+	x.State = holdfast.TransferPast
+	return x
+}
+
+// recallTicket gives a ticket back to its buyer, whatever the event's deadline says.
+func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
+	t, outcome := m.findNamedTicket(c.Event, c.Order, c.Ticket)
+	if outcome != holdfast.OK || !m.state.passedOn(&t.details).has(t.index) {
+		return outcome
+	}
+	if outcome := m.checkUsable(&t); outcome != holdfast.OK {
+		return outcome
+	}
+
+	m.withdrawOffers(t.order, 1<<t.index)
+	m.mailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
+	m.notifyAbout(t.order, holdfast.NotificationRecalled, 1<<t.index, 0)
+	return holdfast.OK
+}
+
+// reissueTickets raises the versions of the tickets that the buyer holds, and ends their offers, after the order's
+// address was corrected. Tickets that were passed on stay as they are.
+func (m *Machine) reissueTickets(order uint32) {
+	own := ^m.state.passedOn(m.editDetails(order))
+	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
+		t := m.state.tickets.Edit(slot)
+		if slot = t.Next; own.has(index) {
+			t.Version++
+		}
+	}
+	m.withdrawOffers(order, own)
+}
+
+// mailFriend adds a mail to the friend of a transfer to the outbox. x may be nil.
+func (m *Machine) mailFriend(order uint32, x *transferRecord, reason holdfast.NotificationReason) {
+	if x != nil && x.MailHash != (holdfast.MailHash{}) {
+		m.addEffect(effectRecord{Kind: holdfast.EffectReceipt, State: holdfast.EffectPending, Reason: reason,
+			Order: order, Event: m.state.holds.At(m.state.orders.At(order).Hold).Event, Tickets: 1 << x.Index,
+			Offer: x.ID.Hold()})
+	}
+}
+
+// mailHolders tells the friends who hold some of these tickets of a change. Their tickets that the organizer has refunded
+// no longer concern them.
+func (m *Machine) mailHolders(order uint32, reason holdfast.NotificationReason, tickets ticketSet) {
+	slot := m.state.orders.At(order).Details
+	if slot == 0 {
+		return
+	}
+	details := m.state.orderDetails.At(slot)
+	tickets &^= details.Refunded &^ details.RefundedWithEvent
+	for _, x := range m.state.transfersOf(details) {
+		if x.State == holdfast.TransferAccepted && tickets.has(int(x.Index)) {
+			m.mailFriend(order, x, reason)
+		}
+	}
+}
+
+func (s *state) transferViews(details *orderDetails) (views []holdfast.Transfer) {
+	for _, x := range s.transfersOf(details) {
+		views = append(views, holdfast.Transfer{ID: x.ID, Ticket: holdfast.TicketNumber(x.Index + 1), State: x.State,
+			MailHash: x.MailHash, OfferedAt: holdfast.WallTime(x.OfferedMs), AcceptedAt: holdfast.WallTime(x.AcceptedMs)})
+	}
+	return views
+}
+
+// transferIDs returns the ids under which the state may have personal data of friends.
+func (s *state) transferIDs() map[holdfast.HoldID]bool {
+	ids := map[holdfast.HoldID]bool{}
+	for _, x := range s.transfers.All() {
+		if x.State != holdfast.TransferWithdrawn {
+			ids[x.ID.Hold()] = true
+		}
+	}
+	return ids
+}
+
+func (s *state) writeTransfers(details *orderDetails, f *frame.Writer) {
+	all := s.transfersOf(details)
+	f.U32(uint32(len(all)))
+	for _, x := range all {
+		f.Record()
+		f.Bytes(x.ID[:])
+		f.Bytes(x.MailHash[:])
+		writeAmounts(f, x.OfferedMs, x.AcceptedMs)
+		f.U32(x.Version)
+		f.U8(x.Index)
+		f.U8(uint8(x.State))
+	}
+}
+
+func (s *state) readTransfers(details *orderDetails, f *frame.Reader) {
+	for range f.Count("transfers", holdfast.UnitsPerHoldMax*holdfast.TransfersPerTicketMax) {
+		x := transferRecord{ID: f.ID(), MailHash: f.ID()}
+		readAmounts(f, &x.OfferedMs, &x.AcceptedMs)
+		if x.Version, x.Index, x.State = f.U32(), f.U8(), holdfast.TransferState(f.U8()); f.Failed() {
+			return
+		}
+		s.appendTransfer(details, x)
+	}
+}
+
+// validateTransfers checks that an order's transfers and returns are of its tickets.
+func (s *state) validateTransfers(o *orderRecord) error {
+	details, all := s.detailsOf(o), s.allTickets(o)
+	for _, x := range s.transfersOf(&details) {
+		if !all.has(int(x.Index)) || x.State < holdfast.TransferOffered || x.State > holdfast.TransferPast {
+			return fmt.Errorf("invalid transfer: %+v", *x)
+		}
+	}
+	return nil
+}
