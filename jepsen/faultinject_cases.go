@@ -263,6 +263,7 @@ func faultCases() []faultCase {
 			fault:  faultinject.OldCodeValid,
 			checks: []string{"linearizable"},
 			tests:  []testSuite{fsmTests("TestOnlyTheHoldersCodeEnters"), modelSuite},
+			processes: &processTarget{workloads: []string{"door"}},
 		},
 	}
 }

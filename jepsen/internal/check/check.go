@@ -71,6 +71,7 @@ func Check(h *history.History) []Violation {
 		Durable(h.Operations, h.Final),
 		Feeds(h),
 		PersonalData(h),
+		Tickets(h),
 	)
 	if h.Final.Logged {
 		found = append(found, Replay(h)...)

@@ -53,6 +53,7 @@ type line struct {
 	Charge       *Charge         `json:"charge,omitempty"`
 	Refund       *Refund         `json:"refund,omitempty"`
 	PersonalData *PersonalDataOp `json:"private,omitempty"`
+	Ticket *TicketOp `json:"ticket,omitempty"`
 	Draw         *Draw           `json:"draw,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`
@@ -213,6 +214,9 @@ func (h *History) Write(to io.Writer) error {
 	}
 	for i := range h.PersonalData {
 		put(line{PersonalData: &h.PersonalData[i]})
+	}
+	for i := range h.Tickets {
+		put(line{Ticket: &h.Tickets[i]})
 	}
 	if h.Draw != nil {
 		put(line{Draw: h.Draw})
@@ -375,6 +379,8 @@ func (h *History) addLine(n int, l *line) error {
 		h.Charges = append(h.Charges, *l.Charge)
 	case l.Refund != nil:
 		h.Refunds = append(h.Refunds, *l.Refund)
+	case l.Ticket != nil:
+		h.Tickets = append(h.Tickets, *l.Ticket)
 	case l.PersonalData != nil:
 		h.PersonalData = append(h.PersonalData, *l.PersonalData)
 	case l.Draw != nil:

@@ -173,6 +173,7 @@ type History struct {
 	Charges      []Charge
 	Refunds      []Refund
 	PersonalData []PersonalDataOp
+	Tickets []TicketOp
 	Draw         *Draw // nil if the waiting room had no draw
 	Faults       []Fault
 	Final        Final
@@ -370,5 +371,5 @@ type Order struct {
 // Count is the number of recorded operations.
 func (h *History) Count() int {
 	return h.Steps + len(h.Operations) + len(h.FullReads) + len(h.Changes) + len(h.Visits) + len(h.Polls) +
-		len(h.WebHolds) + len(h.PersonalData)
+		len(h.WebHolds) + len(h.PersonalData) + len(h.Tickets)
 }

@@ -60,6 +60,7 @@ func All() []Workload {
 		checkout,
 		boxOffice,
 		directSale,
+		door,
 		eventLife,
 		wholeShards,
 	}
