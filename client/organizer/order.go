@@ -112,6 +112,10 @@ type OrderTicket struct {
 	Label     string             `json:"label"`
 	PriceType string             `json:"price_type,omitempty"`
 	Refunded  bool               `json:"refunded,omitempty"`
+	PassedOn bool `json:"passed_on,omitempty"` // a friend of the buyer holds it
+	// HolderName and HolderMail are those of that friend. They are set where the buyer's are, but not in webhooks.
+	HolderName string `json:"holder_name,omitempty"`
+	HolderMail string `json:"holder_mail,omitempty"`
 	Extra     bool               `json:"extra,omitempty"`
 	TaxBps    uint16             `json:"tax_bps"`
 	Amounts

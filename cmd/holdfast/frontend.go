@@ -571,6 +571,8 @@ func (f *frontendFlags) effectHandlers(
 			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
 				return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 			},
+			FriendLinks: f.Secret,
+PublicURL: f.PublicURL,
 			OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 				return f.PublicURL + f.Secret.OfferPath(event, offer)
 			},

@@ -96,6 +96,8 @@ func paymentOf(a *accessTest, o *seatOwner) any {
 	}
 }
 
+var onlyWithOrderLink = access{stranger: refused(401), token: refused(401), other: refused(404), signedIn: refused(404)}
+
 // accessTable lists the expected responses for every route that the server registers.
 var accessTable = map[string]access{
 	"GET /api/v1/openapi.json":   everybody(public(200)),
@@ -184,6 +186,11 @@ var accessTable = map[string]access{
 		other:    refused(404),
 		signedIn: refused(404),
 	},
+	"POST /api/v1/orders/{order}/tickets/{number}/offer": onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/tickets/{number}/offer": onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/tickets/{number}/return": onlyWithOrderLink,
+	"DELETE /api/v1/orders/{order}/tickets/{number}/return": onlyWithOrderLink,
+	"POST /api/v1/orders/{order}/accept": everybody(refused(401)),
 	"POST /api/v1/orders/{order}/pay": {
 		stranger: refused(401),
 		token:    refused(401),
@@ -236,6 +243,10 @@ var accessTable = map[string]access{
 	"GET /o/{order}/pass":         {stranger: refused(401), other: refused(404), signedIn: refused(404)},
 	"GET /o/offline.js":           everybody(public(200)),
 	"GET /o/{order}/pay":          {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"GET /o/{order}/tickets/{number}": {stranger: refused(401), other: refused(404), signedIn: refused(404)},
+	"POST /o/{order}/tickets/{number}": {stranger: refused(401), other: refused(404), signedIn: refused(404), form: url.Values{"action": {"return"}}},
+	"GET /o/{order}/accept": everybody(refused(401)),
+	"POST /o/{order}/accept": {stranger: refused(401), other: refused(401), signedIn: refused(401), form: noFields},
 	"POST /o/{order}/mail": {
 		stranger: refused(401),
 		other:    refused(404),

@@ -13,26 +13,26 @@ import (
 // encryptAddress encrypts a mail address for storage in a link or cookie. Only decryptAddress with the same account can
 // decrypt it.
 func (s *Server) encryptAddress(a account, address string) string {
-	return s.encrypt(a.hash[:], []byte(address))
+	return s.cfg.Secret.encrypt(a.hash[:], []byte(address))
 }
 
 func (s *Server) decryptAddress(a account, text string) (string, bool) {
-	address, ok := s.decrypt(a.hash[:], text)
+	address, ok := s.cfg.Secret.decrypt(a.hash[:], text)
 	return string(address), ok
 }
 
 // encrypt encrypts data for a link or cookie. Only decrypt with the same purpose can decrypt it.
-func (s *Server) encrypt(purpose, data []byte) string {
-	aead := addressCipher(s.cfg.Secret.keys(forAddresses, 0)[0])
+func (s *Secrets) encrypt(purpose, data []byte) string {
+	aead := addressCipher(s.keys(forAddresses, 0)[0])
 	return b64.EncodeToString(aead.Seal(nil, nil, data, purpose))
 }
 
-func (s *Server) decrypt(purpose []byte, text string) ([]byte, bool) {
+func (s *Secrets) decrypt(purpose []byte, text string) ([]byte, bool) {
 	raw, err := b64.DecodeString(text)
 	if err != nil || len(raw) == 0 {
 		return nil, false
 	}
-	for _, key := range s.cfg.Secret.keys(forAddresses, 0) {
+	for _, key := range s.keys(forAddresses, 0) {
 		if data, err := addressCipher(key).Open(nil, nil, raw, purpose); err == nil {
 			return data, true
 		}

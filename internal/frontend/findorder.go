@@ -81,6 +81,16 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(order.ID, token)))
 			}
 		}
+		for order, err := range s.cfg.Client.OrdersHeldBy(ctx, e.EventRef, contact, client.AllowStale()) {
+			if err != nil {
+				return err
+			}
+			for _, t := range order.Transfers[:min(len(order.Transfers), foundLinksMax-len(links))] {
+				id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
+				path := s.cfg.Secret.holderPathUntil(id, t.ID, s.now().Add(foundLinkLife))
+				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+path))
+			}
+		}
 	}
 	if len(links) == 0 {
 		return nil

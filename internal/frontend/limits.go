@@ -61,6 +61,7 @@ const (
 	mailFoundOrders
 	mailTickets
 	mailAddressChange
+	mailTransfer
 )
 
 // mailKey is what a limit on mails counts.

@@ -262,6 +262,57 @@ paths:
       responses:
         "200": {description: The file, content: {application/pdf: {}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/offer:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postOffer
+      summary: Offer a ticket to a friend
+      description: The friend gets a mail with the link that accepts it. A repeated request fails with 409 `transfer_pending`.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offer"}}}}
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteOffer
+      summary: Withdraw a ticket's offer
+      description: Once the friend has accepted, it fails with 409 or 410.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/return:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postReturn
+      summary: Return a ticket for resale
+      description: Its seat goes on sale at once. The refund follows when the seat is sold again.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteReturn
+      summary: Take a returned ticket back
+      description: While another buyer holds the seat, it fails with 409 `seat_taken`.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/accept:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postAccept
+      summary: Accept an offered ticket
+      description: Needs the token of the link in the offer's mail. From now on only the new holder's code is valid.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Accept"}}}}
+      responses:
+        "200": {description: Accepted, content: {application/json: {schema: {$ref: "#/components/schemas/Accepted"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/pay:
     parameters:
       - {$ref: "#/components/parameters/order"}
@@ -339,7 +390,8 @@ components:
   parameters:
     event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
     hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
-    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits", schema: {type: string}}
+    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
+    number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
     link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
     idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
   responses:

@@ -58,6 +58,7 @@ var bodies = []namedBody{
 	{"PriceTypes", priceTypesRequest{}}, {"SeatSelection", createHoldRequest{}}, {"Seat", seatResponse{}},
 	{"Hold", holdResponse{}}, {"Buyer", checkoutRequest{}}, {"Checkout", checkoutResponse{}},
 	{"Confirmation", paymentStatusResponse{}}, {"Order", orderResponse{}}, {"Tickets", ticketsResponse{}},
+	{"Offer", offerRequest{}}, {"Accept", acceptRequest{}}, {"Accepted", acceptResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},

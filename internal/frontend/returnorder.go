@@ -1,6 +1,8 @@
 package frontend
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -11,7 +13,10 @@ import (
 func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
 	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
-	if !summary.TicketsValid() || summary.PaidExternally || !p.s.now().Before(o.ReturnUntil) {
+	returnable := func(t holdfast.Ticket) bool {
+		return t.Valid() && t.Holder.IsZero() || t.Status == holdfast.TicketReturned
+	}
+	if !slices.ContainsFunc(o.Tickets, returnable) || summary.PaidExternally || !p.s.now().Before(o.ReturnUntil) {
 		return "", ""
 	}
 	action = "/o/" + o.ID.String() + "/return?t=" + p.s.linkToken(p.request, o)

@@ -37,6 +37,7 @@ func (s *Server) ticketList(p *pageRequest, link ticketLink) (page.TicketList, e
 	for _, t := range set.Tickets {
 		shown := page.Ticket{Seat: p.seat(t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.locale), Holder: t.Holder}
 		shown.Price = t.Price
+		shown.Change = p.changeLink(link, t.Ticket.Ticket)
 		for _, a := range t.Answers {
 			shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})
 		}

@@ -40,14 +40,30 @@ func (s *Server) buyersLink(r *request, order holdfast.Order) ticketLink {
 		permanent: token == r.FormValue("t") && !isTemporaryToken(token)}
 }
 
-// withTickets wraps a handler that gives out tickets.
+// withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the friend
+// who holds that ticket. A friend may see nothing else of the link's order.
 func (s *Server) withTickets(next func(*request, ticketLink) error) handler {
-	return s.withOrder(func(r *request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	forBuyer := s.withOrder(func(r *request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	return func(r *request) error {
+		id, err := holdfast.ParseTicketID(r.PathValue("order"))
+		if err != nil {
+			return forBuyer(r)
+		}
+		link, err := s.holdersLink(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, link)
+	}
 }
 
 // path returns the path of the link's page, or of something below it.
 func (l ticketLink) path(below string) string {
-	return "/o/" + l.order.ID.String() + below + "?t=" + l.token
+	id := l.order.ID.String()
+	if l.only != 0 {
+		id = holdfast.TicketID{Order: l.order.ID, Number: l.only}.String()
+	}
+	return "/o/" + id + below + "?t=" + l.token
 }
 
 func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
@@ -70,6 +86,10 @@ type ticketResponse struct {
 	Reason  string       `json:"reason,omitempty"` // why it is not valid
 	Code    string       `json:"code,omitempty"`
 	QR      string       `json:"qr,omitempty"` // an SVG document
+	// An offer to a friend is open until this time. The ticket stays valid until they accept.
+	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
+	CanPassOn bool `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
+	CanReturn bool `json:"can_return,omitempty"` // likewise, for resale
 	// The links that add the ticket to a wallet, if the organizer offers that.
 	ApplePass  string `json:"apple_pass,omitempty"`
 	GooglePass string `json:"google_pass,omitempty"`
@@ -93,6 +113,11 @@ func (s *Server) getTickets(r *request, link ticketLink) error {
 			Valid:  t.Code != "",
 			Reason: t.Reason,
 			Code:   t.Code,
+		}
+		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
+		choices := s.choicesFor(r, link, t.Ticket.Ticket)
+		if shown.CanPassOn, shown.CanReturn = choices.passOn, choices.canReturn; !choices.offer.ID.IsZero() {
+			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
 		}
 		if shown.Valid {
 			var svg strings.Builder
@@ -136,11 +161,19 @@ func (s *Server) ticketsOf(
 
 // holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets
 // are shown without a name.
-func (s *Server) holderOf(r *request, link ticketLink) (holder person.Person) {
-	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
-		holder, _, _ = s.cfg.Persons.Lookup(r.Context(), plumbing.Of(s.cfg.Client), r.event.Ref, link.order.ID.Hold())
+func (s *Server) holderOf(r *request, link ticketLink) person.Person {
+	if link.only != 0 {
+		return s.personOf(r, link.order.Tickets[link.only-1].Holder.Hold())
 	}
-	return holder
+	return s.personOf(r, link.order.ID.Hold())
+}
+
+// personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
+func (s *Server) personOf(r *request, id holdfast.HoldID) (p person.Person) {
+	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
+		p, _, _ = s.cfg.Persons.Lookup(r.Context(), plumbing.Of(s.cfg.Client), r.event.Ref, id)
+	}
+	return p
 }
 
 // TicketSigner returns the signer of ticket codes. Scanners verify a code offline, with the public key. The key is derived

@@ -44,7 +44,7 @@ func (s *Server) mailWaitlistLink(r *request, wish waitlistWish) error {
 	}
 	l, title := s.locale(r), r.event.Spec().Title
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/waitlist?" + waitlistLinkField + "=" +
-		s.encrypt(waitlistLinkPurpose(r), plain)
+		s.cfg.Secret.encrypt(waitlistLinkPurpose(r), plain)
 	text := l.Text("Open this link to get offers for {title} from the waitlist:", "title", title) + "\n\n" + link +
 		"\n\n" + l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.") + "\n"
 	return s.sendMailNow(r, email{wish.Mail, l.Text("Confirm your address for the waitlist"), text})
@@ -59,7 +59,7 @@ func (s *Server) confirmWaitlistPage(p *pageRequest) error {
 // confirmWaitlistForm puts the visitor who asked for the link on the waitlist, whichever browser opens it.
 func (s *Server) confirmWaitlistForm(p *pageRequest) error {
 	var wish waitlistWish
-	plain, ok := s.decrypt(waitlistLinkPurpose(p.request), p.PostFormValue(waitlistLinkField))
+	plain, ok := s.cfg.Secret.decrypt(waitlistLinkPurpose(p.request), p.PostFormValue(waitlistLinkField))
 	if !ok || json.Unmarshal(plain, &wish) != nil || s.now().Unix() > wish.Until || !s.canMailTickets() {
 		return p.redirectError(errWaitlistLink, "/waitlist")
 	}

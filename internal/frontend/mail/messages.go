@@ -135,6 +135,29 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 			locale.Message("The times or the performers of the event have changed. Your tickets stay valid."),
 		},
 	},
+	holdfast.NotificationPassedOn: {
+		subject:  locale.Message("Your ticket for {title} was passed on"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid.")},
+	},
+	holdfast.NotificationRecalled: {
+		subject:  locale.Message("Your ticket for {title} is back"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("A ticket that you had passed on is yours again. It has a new code.")},
+	},
+	holdfast.NotificationReturned: {
+		subject:  locale.Message("You have returned a ticket for {title}"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("Your seat is on sale again. We refund you when it is sold."),
+			locale.Message("If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat."),
+		},
+	},
+	holdfast.NotificationReturnWithdrawn: {
+		subject:  locale.Message("Your ticket for {title} is back"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The ticket is yours again.")},
+	},
 	holdfast.NotificationOffered: {
 		subject:  locale.Message("Tickets for {title} are available for you"),
 		linkText: locale.Message("Buy these seats"),
@@ -154,27 +177,33 @@ func (t templates) compose(
 	if !ok {
 		return Message{}, false, nil
 	}
-	tr, link := t.locale, data.link
-	v := messageView{
-		Locale:   tr,
-		Greeting: tr.Text("Hello,"),
-		Title:    data.Title,
-		Order:    data.Code.String(),
-		Total:    tr.Money(data.Total),
-		Link:     link,
-		LinkText: tr.Text(texts.linkText),
-		Footnote: tr.Text(
-			"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
-		),
-	}
-	if name != "" {
-		v.Greeting = tr.Text("Hello {name},", "name", name)
-	}
+	tr := t.locale
+	v := newMessageView(data, name, tr)
+	v.Order, v.Total, v.Link, v.LinkText = data.Code.String(), tr.Money(data.Total), data.link, tr.Text(texts.linkText)
+	v.Footnote = tr.Text(
+		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
+	)
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
 	v.addDetails(data, reason)
 	v.addTicketsAndAmounts(data)
+	message, err = t.finish(v, data, reason, texts.subject)
+	return message, true, err
+}
+
+func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
+	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title}
+	if name != "" {
+		v.Greeting = tr.Text("Hello {name},", "name", name)
+	}
+	return v
+}
+
+// finish adds the event's details to a mail, and renders it.
+func (t templates) finish(v messageView, data *messageData, reason holdfast.NotificationReason,
+	subject string) (message Message, err error) {
+	tr := t.locale
 	v.When, v.Doors, v.Where = eventinfo.When(
 		data.Spec,
 		tr,
@@ -187,27 +216,27 @@ func (t templates) compose(
 	)
 	d := &data.Spec.Details
 	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
-	if reason == holdfast.NotificationPaid {
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
 		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
 	}
 	site := ""
-	if u, err := url.Parse(link); err == nil && u.Host != "" {
+	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
 		site = u.Scheme + "://" + u.Host
 	}
 	if d.Picture.Width > 0 && site != "" {
 		v.Picture = site + eventinfo.PicturePath(data.Spec)
 	}
 	if message, err = t.render(v); err != nil {
-		return message, true, err
+		return message, err
 	}
-	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationPostponed ||
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived || reason == holdfast.NotificationPostponed ||
 		reason == holdfast.NotificationVenueChanged || reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
 		// access to the tickets.
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
-	message.Subject = oneLine(tr.Text(texts.subject, "title", data.Title))
-	return message, true, nil
+	message.Subject = oneLine(tr.Text(subject, "title", data.Title))
+	return message, nil
 }
 
 // addressChanged returns the notice to an order's previous address. That may be a stranger's, so the notice has no
@@ -240,6 +269,12 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 			label += " (" + tr.Text("refunded") + ")"
 		case holdfast.TicketEventCancelled:
 			label += " (" + tr.Text("cancelled") + ")"
+		case holdfast.TicketReturned:
+			label += " (" + tr.Text("returned for resale") + ")"
+		default:
+			if !t.Holder.IsZero() {
+				label += " (" + tr.Text("passed on") + ")"
+			}
 		}
 		v.Seats = append(v.Seats, label)
 	}
@@ -289,6 +324,11 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			add(tr.Text("These tickets are no longer valid: {tickets}.", "tickets", strings.Join(labels, "; ")))
 		} else if data.TicketsValid() {
 			add(tr.Text("This refund does not change your tickets."))
+		}
+	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,
+		holdfast.NotificationReturnWithdrawn:
+		for _, number := range data.about {
+			add(data.Tickets[number-1].LabelIn(tr))
 		}
 	case holdfast.NotificationOffered:
 		add(

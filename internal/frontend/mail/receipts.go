@@ -27,6 +27,9 @@ type ReceiptsConfig struct {
 	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
 	// mailed.
 	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
+	// FriendLinks makes the links for people to whom tickets are passed on, below PublicURL. If nil, they get no mails.
+	FriendLinks FriendLinks
+	PublicURL string
 	// Signer signs the tickets that are attached. If nil, none are.
 	Signer  *ticketcode.Signer
 	Printer *ticket.Printer // nil means one of its own
@@ -58,7 +61,7 @@ func (r *Receipts) Handle(ctx context.Context, e holdfast.Effect) error {
 	return r.Send(ctx, ordersummary.NotificationFor(e))
 }
 
-// Send mails a notification to an order's buyer. It does nothing if the buyer gave no address or their personal data
+// Send mails a notification to an order's buyer, or to a friend of theirs. It does nothing if they gave no address or their personal data
 // was erased.
 func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
 	if r.cfg.Sender == (noSender{}) {
@@ -68,7 +71,8 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	if err != nil || data == nil {
 		return err
 	}
-	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, notification.Order.Hold())
+	recipient := cmp.Or(notification.Transfer.Hold(), notification.Order.Hold())
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
 	if notification.Reason == holdfast.NotificationAddressChanged {
 		to = person.Person{Mail: to.PreviousMail, Language: to.Language}
 	}
@@ -96,14 +100,13 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 		return err
 	}
 	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
-	message, ok, err := r.templates[language].compose(data, notification.Reason, to.Name)
+	compose := r.composeForBuyer
+	if !notification.Transfer.IsZero() {
+		compose = r.composeForFriend
+	}
+	message, ok, err := compose(ctx, notification, data, to, language)
 	if err != nil || !ok {
 		return err
-	}
-	if slices.Contains(reasonsWithTickets, notification.Reason) {
-		if err := r.attachTickets(&message, data.Summary, ticket.Holder{Person: to}, language); err != nil {
-			return err
-		}
 	}
 	message.To, message.ID = to, messageID(notification)
 	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
@@ -121,10 +124,21 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	return nil
 }
 
+// composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
+func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notification, data *messageData,
+	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
+	message, ok, err = r.templates[l].compose(data, n.Reason, to.Name)
+	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
+		err = r.attachTickets(&message, data.Summary, ticket.Holder{Person: to}, l)
+	}
+	return message, ok, err
+}
+
 // reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
 var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationMoved, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
+	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled,
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.

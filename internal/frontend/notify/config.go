@@ -80,6 +80,10 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged,
 	holdfast.NotificationEventChanged,
+	holdfast.NotificationPassedOn,
+	holdfast.NotificationRecalled,
+	holdfast.NotificationReturned,
+	holdfast.NotificationReturnWithdrawn,
 }
 
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.

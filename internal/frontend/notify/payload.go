@@ -21,7 +21,7 @@ type payload struct {
 type dataPayload struct {
 	Event eventPayload `json:"event"`
 	Order orderPayload `json:"order"`
-	// Tickets names the tickets that were refunded or moved, and RefundMinor is what the buyer got back this time.
+	// Tickets names the tickets that were refunded, moved, passed on or returned, and RefundMinor is what the buyer got back this time.
 	Tickets     []string      `json:"tickets,omitempty"`
 	RefundMinor int64         `json:"refund_minor,omitempty"`
 	Buyer       *buyerPayload `json:"buyer,omitempty"` // set only if Endpoint.IncludePersonalData is true

@@ -39,6 +39,7 @@ type Summary struct {
 	ReturnUntil    time.Time // see holdfast.Order
 	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
 	Tickets  []Ticket
+	Transfers []holdfast.Transfer
 	OrderFee holdfast.Amounts
 	Amounts  holdfast.Amounts
 	Total    holdfast.Money
@@ -171,6 +172,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		OrderFee:      o.OrderFee,
 		Amounts:       o.Amounts,
 		Entries:       o.Entries,
+		Transfers: o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
 		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
@@ -198,16 +200,19 @@ type Notification struct {
 	Event  holdfast.EventRef // Event.ID and Event.Shard must be set
 	Order  holdfast.OrderID
 	Reason holdfast.NotificationReason
-	// Tickets are the tickets that were refunded or moved, and Amount is what the buyer got back. A refund may have no
+	// Tickets are the tickets that were refunded, moved, passed on or returned, and Amount is what the buyer got back. A refund may have no
 	// tickets. Both are zero if the notification is about the whole order.
 	Tickets []holdfast.TicketNumber
 	Amount  holdfast.Money
+	// Transfer is set if the notification is a mail to the friend of that transfer.
+	Transfer holdfast.TransferID
 }
 
 // NotificationFor returns the notification that an effect (a task in the shard's outbox) asks for. The effect must be
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
-	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets}
+	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
+ Transfer: e.Transfer}
 	if e.Reason == holdfast.NotificationRefunded {
 		n.Amount = e.Amount
 	}

@@ -2,6 +2,7 @@ package ordersummary
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -48,4 +49,12 @@ func (t Ticket) suffix() string {
 		return ""
 	}
 	return " (" + t.PriceType + ")"
+}
+
+// AcceptUntil returns when an offer of a ticket expires, or the event's deadline for transfers if that comes first.
+func AcceptUntil(offer holdfast.Transfer, spec *eventspec.Spec) time.Time {
+	if ms, dated := spec.Transfers.DeadlineMs(spec); dated && ms < offer.ExpiresAt().UnixMilli() {
+		return time.UnixMilli(ms)
+	}
+	return offer.ExpiresAt()
 }

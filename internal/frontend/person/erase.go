@@ -13,8 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// FindByMail returns the holds and orders of an event whose buyer gave this email address. Most orders are found by
-// their MailHash, a hash of the address. Open holds lack that hash, so their addresses are decrypted and compared.
+// FindByMail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
+// tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
+// Open holds lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(
 	ctx context.Context,
 	c *client.Client,
@@ -32,6 +33,11 @@ func (v *Vault) FindByMail(
 		}
 		if o.MailHash == want {
 			found = append(found, o.ID.Hold())
+		}
+		for _, t := range o.Transfers {
+			if hasContact[t.ID.Hold()] = t.MailHash != (holdfast.MailHash{}); t.MailHash == want {
+				found = append(found, t.ID.Hold())
+			}
 		}
 		if o.MailHash != (holdfast.MailHash{}) {
 			hasContact[o.ID.Hold()] = true
@@ -64,14 +70,15 @@ func (v *Vault) FindByMail(
 }
 
 // AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
-// order, and no pending payment could still create one. It examines at most max holds.
+// order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
+// too. It examines at most max holds.
 func AbandonedHolds(
 	ctx context.Context,
 	c *client.Client,
 	event holdfast.EventRef,
 	max int,
 ) (abandoned []holdfast.HoldID, err error) {
-	sold := map[holdfast.HoldID]bool{}
+	sold, offered := map[holdfast.HoldID]bool{}, map[holdfast.HoldID]holdfast.OrderID{}
 	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
 		return nil, err
@@ -81,6 +88,9 @@ func AbandonedHolds(
 			return nil, err
 		}
 		sold[o.ID.Hold()] = true
+		for _, t := range o.Transfers {
+			sold[t.ID.Hold()], offered[t.ID.Hold()] = needsFriend(t), o.ID
+		}
 	}
 	for _, hold := range holds {
 		if sold[hold] {
@@ -93,6 +103,15 @@ func AbandonedHolds(
 		}
 		if max--; max < 0 {
 			break
+		}
+		if hold.IsTransfer() {
+			ended, err := offerHasEnded(ctx, c, event, holdfast.TransferID(hold), offered[hold])
+			if err != nil {
+				return nil, err
+			} else if ended {
+				abandoned = append(abandoned, hold)
+			}
+			continue
 		}
 		// Look for the hold first and then for its order. Both reads are linearizable, so if the hold is sold at this
 		// moment, one of the two reads finds it.
@@ -108,6 +127,24 @@ func AbandonedHolds(
 		}
 	}
 	return withoutPayments(ctx, c, event, abandoned)
+}
+
+// needsFriend reports whether a transfer's personal data must be kept. The margin allows for clocks that differ.
+func needsFriend(t holdfast.Transfer) bool {
+	return !t.AcceptedAt.IsZero() || t.IsOpen(time.Now().Add(-sweepEvery))
+}
+
+// offerHasEnded reports, from linearizable reads, whether the offer of a ticket was refused or has ended without being
+// accepted. order is zero if a stale read did not show the offer.
+func offerHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRef, id holdfast.TransferID,
+	order holdfast.OrderID) (bool, error) {
+	if order == (holdfast.OrderID{}) {
+		blob, err := plumbing.Of(c).Person(ctx, event, id.Hold())
+		return len(blob) == 0 && time.Since(id.CreatedAt()) > sweepEvery, err
+	}
+	o, err := c.GetOrder(ctx, event, order)
+	t, _ := o.Transfer(id)
+	return !needsFriend(t), err
 }
 
 // onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the

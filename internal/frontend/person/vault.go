@@ -112,22 +112,63 @@ func (v *Vault) Decrypt(
 // DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero
 // Person if the order has no personal data, or its key was erased or lost in a restore.
 func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page query.OrderPage) ([]Person, error) {
+	ids := make([]holdfast.HoldID, len(page.Orders))
+	for i := range ids {
+		ids[i] = page.Orders[i].ID.Hold()
+	}
+	return v.decryptAll(ctx, c, page, ids, page.Persons)
+}
+
+// DecryptHolders is like DecryptPage, for the friends who hold tickets of the page's orders.
+func (v *Vault) DecryptHolders(ctx context.Context, c *client.Client,
+	page query.OrderPage) (map[holdfast.TransferID]Person, error) {
+	if len(page.Holders) == 0 {
+		return nil, nil
+	}
+	var ids []holdfast.HoldID
+	var blobs [][]byte
+	for _, h := range page.Holders {
+		ids, blobs = append(ids, h.Transfer.Hold()), append(blobs, h.Person)
+	}
+	persons, err := v.decryptAll(ctx, c, page, ids, blobs)
+	holders := make(map[holdfast.TransferID]Person, len(persons))
+	for i, p := range persons {
+		holders[page.Holders[i].Transfer] = p
+	}
+	return holders, err
+}
+
+// LookupHolders is like Lookup, for the friends who hold tickets of an order.
+func (v *Vault) LookupHolders(ctx context.Context, from CiphertextReader, event holdfast.EventRef,
+	order *holdfast.Order) (holders map[holdfast.TransferID]Person, err error) {
+	holders = map[holdfast.TransferID]Person{}
+	for _, t := range order.Tickets {
+		if !t.Holder.IsZero() && err == nil {
+			holders[t.Holder], _, err = v.Lookup(ctx, from, event, t.Holder.Hold())
+		}
+	}
+	return holders, err
+}
+
+// decryptAll decrypts blobs[i], which belongs to ids[i] and to the event of the page.
+func (v *Vault) decryptAll(ctx context.Context, c *client.Client, page query.OrderPage, ids []holdfast.HoldID,
+	blobs [][]byte) ([]Person, error) {
 	var keys []holdfast.PersonKey
-	var orders []int // for each key, the index of its order
-	for i, blob := range page.Persons {
+	var places []int // for each key, the index of its blob
+	for i, blob := range blobs {
 		if len(blob) == 0 {
 			continue
 		}
-		key, err := keyRefOf(page.Orders[i].ID.Hold(), blob)
+		key, err := keyRefOf(ids[i], blob)
 		if err != nil {
 			return nil, err
 		}
-		keys, orders = append(keys, key), append(orders, i)
+		keys, places = append(keys, key), append(places, i)
 	}
-	persons, err := make([]Person, len(page.Orders)), plumbing.Of(c).FillPersonKeys(ctx, keys)
-	for k, i := range orders {
+	persons, err := make([]Person, len(ids)), plumbing.Of(c).FillPersonKeys(ctx, keys)
+	for k, i := range places {
 		if err == nil && keys[k].Event != 0 {
-			persons[i], err = v.open(page.Orders[i].Event.ID, keys[k], page.Persons[i])
+			persons[i], err = v.open(page.Orders[0].Event.ID, keys[k], blobs[i])
 		}
 	}
 	return persons, err

@@ -29,6 +29,8 @@ import (
 type Order struct {
 	holdfast.Order
 	Person person.Person // zero if not requested, never provided, or erased
+	// Holders has the friends who hold tickets of the order, under the same conditions. It may have others too.
+	Holders map[holdfast.TransferID]person.Person
 }
 
 // Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
@@ -47,13 +49,17 @@ func Orders(
 			if err == nil && vault != nil {
 				persons, err = vault.DecryptPage(ctx, c, page)
 			}
+			var holders map[holdfast.TransferID]person.Person
+			if err == nil && vault != nil {
+				holders, err = vault.DecryptHolders(ctx, c, page)
+			}
 			if err != nil {
 				yield(Order{}, err)
 				return
 			}
 			for i := range page.Orders {
 				pacer.Step()
-				if !yield(Order{page.Orders[i], persons[i]}, nil) {
+				if !yield(Order{page.Orders[i], persons[i], holders}, nil) {
 					return
 				}
 			}
@@ -183,7 +189,7 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 				e.Spec.Tiers[t.Tier].Name,
 				priceType,
 			)
-			rows = append(rows, o.appendAnswers(cells, e, seats))
+			rows = append(rows, o.appendAnswers(append(cells, o.holderCells(t)...), e, seats))
 		}
 		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
 			var sold holdfast.Amounts
@@ -192,13 +198,22 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			}
 			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
 				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
-				rows = append(rows, o.appendAnswers(cells, e, nil))
+				rows = append(rows, o.appendAnswers(append(cells, "", "", ""), e, nil))
 			}
 		}
 		return rows
 	})
-	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, answerColumns(e))
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, answerColumns(e))
 	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+var holderColumns = []string{"holder", "holder_name", "holder_mail"}
+
+func (o *Order) holderCells(t holdfast.Ticket) []any {
+	if t.Holder.IsZero() {
+		return []any{"buyer", o.Person.Name, o.Person.Mail}
+	}
+	return []any{"friend", o.Holders[t.Holder].Name, o.Holders[t.Holder].Mail}
 }
 
 // AnswerColumn returns the name of the column with the answers to a question of the checkout.
@@ -237,7 +252,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		var tiers []string
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Refunded {
+			if t.Refunded || t.Status == holdfast.TicketReturned {
 				continue
 			}
 			seats = append(seats, t.Seat)
@@ -273,22 +288,28 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 
 // GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
 // amounts. Orders without a name come last, except that orders of the box office are listed under their reference.
+// A ticket that was passed on has a row of its own, under its holder's name.
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
-	unsorted := rowsOf(e, orders, func(o *Order) [][]any {
+	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
+		add := func(name string, seats ...holdfast.SeatIndex) {
+			rows = append(rows, []any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()})
+		}
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Valid() {
+			if t.Valid() && t.Holder.IsZero() {
 				seats = append(seats, t.Seat)
+			} else if t.Valid() {
+				add(o.Holders[t.Holder].Name, t.Seat)
 			}
 		}
 		name := o.Person.Name
-		if len(seats) == 0 {
-			return nil
-		}
 		if o.SaleKind.ByStaff() {
 			name = cmp.Or(name, o.Payment)
 		}
-		return [][]any{{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()}}
+		if len(seats) > 0 {
+			add(name, seats...)
+		}
+		return rows
 	})
 	sorted := func(yield func([]any, error) bool) {
 		var rows [][]any

@@ -1,6 +1,7 @@
 package ticket
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -45,10 +46,11 @@ var reasons = map[holdfast.TicketStatus]string{
 	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
 	holdfast.TicketRefunded:       locale.Message("refunded"),
 	holdfast.TicketEventCancelled: locale.Message("cancelled"),
+	holdfast.TicketReturned: locale.Message("returned for resale"),
 }
 
-// For returns the tickets of an order that a holder may see, also those that are no longer valid. codes has an element
-// for each of order.Tickets: see Codes.
+// For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code
+// for a ticket that was passed on. codes has an element for each of order.Tickets: see Codes.
 func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 	set := Set{Spec: order.Spec, Order: order.Order, Code: order.Code}
 	count := map[bool]int{} // of extras and of admissions
@@ -64,6 +66,9 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		}
 		if !t.SeatReturned {
 			p.Answers = answers(order.Spec.Questions, holder.Person.Answers, t.Seat)
+		}
+		if holder.Only == 0 && !t.Holder.IsZero() {
+			p.Code, p.Reason, p.Holder, p.Answers = "", cmp.Or(p.Reason, locale.Message("passed on")), "", nil
 		}
 		set.Tickets = append(set.Tickets, p)
 	}

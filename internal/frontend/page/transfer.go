@@ -1,0 +1,57 @@
+package page
+
+import (
+	"io"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// ChangeTicketView is the page on which a ticket is passed on or returned: /o/ORDER/tickets/NUMBER. Its deadlines are
+// in words, and empty if there is none.
+type ChangeTicketView struct {
+	Frame
+	Event   EventHead
+	Seat    Seat
+	Action  string // where the forms are posted
+	Tickets string // the page from which the visitor came
+
+	CanPassOn   bool
+	PassOnUntil string
+	Mail        string            // as it was entered
+	Errors      map[string]string // by the field's name
+	// OfferedUntil is set while an offer is open. OfferedTo is its address, if this frontend may read that.
+	OfferedUntil, OfferedTo string
+
+	CanReturn    bool
+	ReturnUntil  string
+	Returned     bool           // it waits for its resale, and can be taken back
+	Refund, Kept holdfast.Money // what the resale gives back, and the fees that it does not
+}
+
+// AcceptView is the page on which a friend accepts a ticket: /o/ORDER/accept.
+type AcceptView struct {
+	Frame
+	Event  EventHead
+	Seat   Seat
+	Action string
+	Until  string // the deadline in words
+	Name   string // as it was entered
+	Errors map[string]string
+}
+
+// HolderView is a ticket as the friend sees it to whom it was passed on: /o/TICKET.
+type HolderView struct {
+	Frame
+	TicketList
+}
+
+// ChangeTicket renders the page on which a ticket is passed on or returned.
+func (p *Pages) ChangeTicket(w io.Writer, v ChangeTicketView) error {
+	return p.write(w, "change-ticket", &v.Frame, v)
+}
+
+// Accept renders the page on which a friend accepts a ticket.
+func (p *Pages) Accept(w io.Writer, v AcceptView) error { return p.write(w, "accept", &v.Frame, v) }
+
+// Holder renders a ticket for the friend who holds it.
+func (p *Pages) Holder(w io.Writer, v HolderView) error { return p.write(w, "holder", &v.Frame, v) }
