@@ -208,6 +208,7 @@ func (m *Machine) withdrawOffers(order uint32, tickets ticketSet) {
 		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferOffered && tickets.has(int(x.Index)) {
 			m.state.transfers.Edit(slot).State = holdfast.TransferWithdrawn
 			m.deletePerson(x.ID.Hold())
+			m.orderChanged(order)
 		}
 	}
 }
@@ -255,6 +256,7 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 // buyer had the ticket.
 func (m *Machine) takeFromHolder(t *namedTicket) *transferRecord {
 	m.state.tickets.Edit(t.slot).Version++
+	m.orderChanged(t.order)
 	slot := m.state.transferIn(&t.details, t.index, holdfast.TransferAccepted)
 	if slot == 0 {
 		return nil

@@ -113,7 +113,7 @@ type OrderTicket struct {
 	PriceType string             `json:"price_type,omitempty"`
 	Refunded  bool               `json:"refunded,omitempty"`
 	PassedOn bool `json:"passed_on,omitempty"` // a friend of the buyer holds it
-	// HolderName and HolderMail are those of that friend. They are set where the buyer's are, but not in webhooks.
+	// HolderName and HolderMail are those of that friend. Webhooks, searches and paged lists lack them.
 	HolderName string `json:"holder_name,omitempty"`
 	HolderMail string `json:"holder_mail,omitempty"`
 	Extra     bool               `json:"extra,omitempty"`

@@ -187,6 +187,9 @@ func (o figuresOutput) Table(w io.Writer) {
 		fmt.Fprintf(w, "! %s. %s %s\n", alert.Title, alert.Text, strings.Join(alert.Orders, " "))
 	}
 	fmt.Fprintf(w, "%d of %d tickets sold, ", o.Total.NetSold(), o.Capacity())
+	if o.Total.Returned > 0 {
+		fmt.Fprintf(w, "%d returned and on sale again, ", o.Total.Returned)
+	}
 	if o.Total.OffSale > 0 {
 		fmt.Fprintf(w, "%d refunded and off sale, ", o.Total.OffSale)
 	}

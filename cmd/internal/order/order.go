@@ -46,6 +46,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.orderTakings(),
 		a.orderResend(),
 		a.orderChange(),
+		a.orderRecall(),
 		a.orderTickets(),
 	)
 	return c
@@ -242,6 +243,9 @@ func (o orderOutput) Table(w io.Writer) {
 			fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
 				strings.ReplaceAll(t.Status, "_", " ")),
 		)
+		if t.PassedOn {
+			console.Row(w, "  passed on to", cmp.Or(strings.Trim(t.HolderName+", "+t.HolderMail, ", "), "a friend"))
+		}
 	}
 	if o.OrderFee != nil {
 		money("order fee", o.OrderFee.TotalMinor)

@@ -152,6 +152,7 @@ func (d *Dashboard) routes() []route {
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
 		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
 		{"POST /events/{event}/orders/{order}/move", orderEditors, orderForm(reseat)},
+		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},
 		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},

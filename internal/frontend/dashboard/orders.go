@@ -186,6 +186,13 @@ func reseat(req *request, id holdfast.OrderID) (string, error) {
 	return "The tickets were moved.", req.desk().Reseat(req.Context(), id, from, to, req.PostFormValue("block") != "")
 }
 
+func recallTicket(req *request, id holdfast.OrderID) (string, error) {
+	number, _ := strconv.Atoi(req.PostFormValue("ticket")) // the operation refuses 0
+	_, err := organizer.RecallTicket.Call(req.Context(), req.caller(),
+		organizer.RecallRequest{Event: req.Event.Name, Order: id.String(), Ticket: number})
+	return "The buyer has the ticket again, with a new code.", err
+}
+
 func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
 	effect, err := holdfast.ParseEffectID(req.PostFormValue("effect"))
 	if err != nil {

@@ -49,6 +49,9 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 		Code:             o.Code.String(),
 		Records:          ordersummary.New(o.Order, e.Spec, e.Layout).Records(),
 	}
+	for i, t := range o.Tickets {
+		out.Tickets[i].HolderName, out.Tickets[i].HolderMail = o.Holders[t.Holder].Name, o.Holders[t.Holder].Mail
+	}
 	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})
 	}

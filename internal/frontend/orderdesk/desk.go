@@ -44,6 +44,9 @@ var errNoVault = invalid("master-keys-file", "names, addresses and answers need 
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.DataClient.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
 		o.Person, _, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, id.Hold())
+		if err == nil {
+			o.Holders, err = d.Vault.LookupHolders(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, &o.Order)
+		}
 	}
 	return o, err
 }
@@ -198,7 +201,7 @@ func TicketSeats(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex,
 				len(o.Tickets),
 				name,
 			)
-		case o.Tickets[at].SeatReturned:
+		case o.Tickets[at].SeatReturned && o.Tickets[at].Status != holdfast.TicketReturned:
 			return nil, invalid("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}
 		seats = append(seats, o.Tickets[at].Seat)

@@ -51,7 +51,7 @@ func (d Desk) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, erro
 				return
 			}
 			for _, t := range o.Tickets {
-				if g := (Guest{o.Person.Name, t.AtDoor(o.TicketRef(t))}); matches(g) && !yield(g, nil) {
+				if g := (Guest{o.HolderOf(t).Name, t.AtDoor(o.TicketRef(t))}); matches(g) && !yield(g, nil) {
 					return
 				}
 			}

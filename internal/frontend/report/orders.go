@@ -67,6 +67,14 @@ func Orders(
 	}
 }
 
+// HolderOf returns the person who has one of the order's tickets: its buyer, or a friend to whom it was passed on.
+func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
+	if t.Holder.IsZero() {
+		return o.Person
+	}
+	return o.Holders[t.Holder]
+}
+
 // DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
 // indicates a problem, such as a failed refund.
 func (o *Order) DisplayState() string {
@@ -210,10 +218,11 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 var holderColumns = []string{"holder", "holder_name", "holder_mail"}
 
 func (o *Order) holderCells(t holdfast.Ticket) []any {
+	who := "friend"
 	if t.Holder.IsZero() {
-		return []any{"buyer", o.Person.Name, o.Person.Mail}
+		who = "buyer"
 	}
-	return []any{"friend", o.Holders[t.Holder].Name, o.Holders[t.Holder].Mail}
+	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Mail}
 }
 
 // AnswerColumn returns the name of the column with the answers to a question of the checkout.
@@ -299,7 +308,7 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if t.Valid() && t.Holder.IsZero() {
 				seats = append(seats, t.Seat)
 			} else if t.Valid() {
-				add(o.Holders[t.Holder].Name, t.Seat)
+				add(o.HolderOf(t).Name, t.Seat)
 			}
 		}
 		name := o.Person.Name

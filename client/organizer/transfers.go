@@ -1,0 +1,15 @@
+package organizer
+
+// RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes
+// nothing if the buyer has the ticket.
+var RecallTicket = define[RecallRequest, Order](Row{Name: "recallTicket",
+	Route: "POST /events/{event}/orders/{order}/recall", Roles: OrderEditors, Command: "order recall",
+	Summary: "Give a ticket that was passed on back to its buyer"})
+
+// RecallRequest names one ticket of an order.
+type RecallRequest struct {
+	Event          string `json:"-" path:"event"`
+	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	Ticket         int    `json:"ticket"` // its number in the order, from 1
+}
