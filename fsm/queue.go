@@ -247,6 +247,8 @@ func (m *Machine) leaveQueue(c *command.LeaveQueue) holdfast.Outcome {
 		return holdfast.QueueEntryUsed
 	case slot != 0 && m.state.buyers.At(slot).NewestHold != 0:
 		return holdfast.BuyerHasHold
+	case !hasEntry && e.purgesEntries(m.state.wallMs): // it may have had one, which must not be counted twice
+		return holdfast.OK
 	}
 
 	slot = m.ensureQueueEntry(e, &c.Proof)

@@ -442,6 +442,11 @@ func (m *Machine) sweepBuyers(commandCount int) {
 // entryRetentionMs is how long queue entries can be read after the sale was closed.
 const entryRetentionMs = 24 * 60 * 60 * 1000
 
+// purgesEntries reports whether the time for which the event's queue keeps its entries is over.
+func (e *event) purgesEntries(wallMs int64) bool {
+	return e.closedForGood() && wallMs-e.queue.saleClosedMs >= entryRetentionMs
+}
+
 // purgeQueueEntry reports whether a buyer's queue entry is no longer needed. If so, it subtracts the entry from the
 // queue's counters, and the caller deletes the record.
 func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
@@ -450,8 +455,7 @@ func (m *Machine) purgeQueueEntry(b *buyerRecord) bool {
 		return true
 	}
 	e := m.state.events[b.Event]
-	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.closedForGood() ||
-		m.state.wallMs-e.queue.saleClosedMs < entryRetentionMs {
+	if state == holdfast.EntryAdmitted || b.WaitlistSlot != 0 || !e.purgesEntries(m.state.wallMs) {
 		return false
 	}
 	e.queue.entriesByState[state]--

@@ -276,8 +276,7 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 		return h == nil || p.unmatched || h.attempt != p.attempt ||
 			h.order != nil && h.order.state != holdfast.OrderUnpaid
 	})
-	if q := e.queue; q != nil && e.sale == holdfast.SaleClosed && (!e.over || e.saleAtEnd == holdfast.SaleClosed) &&
-		q.closedMs+dayMs <= m.wallMs {
+	if q := e.queue; q != nil && m.deletesVisitors(e) {
 		for buyer, v := range q.visitors {
 			if v.state != holdfast.EntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
 				e.coolDownUntil[buyer] <= m.clock {
@@ -286,4 +285,10 @@ func (m *model) deleteOldRecords(e *modelEvent) {
 			}
 		}
 	}
+}
+
+// deletesVisitors reports whether the sale of an event with a queue has been closed for good for a day.
+func (m *model) deletesVisitors(e *modelEvent) bool {
+	return e.sale == holdfast.SaleClosed && (!e.over || e.saleAtEnd == holdfast.SaleClosed) &&
+		e.queue.closedMs+dayMs <= m.wallMs
 }

@@ -375,6 +375,8 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 		return holdfast.QueueEntryUsed
 	case len(m.unsoldHolds(e, c.Key.Buyer())) > 0:
 		return holdfast.BuyerHasHold
+	case v == nil && m.deletesVisitors(e):
+		return holdfast.OK
 	}
 	v = m.ensureVisitor(e, &c.Proof)
 	if v.state == holdfast.EntryAdmitted {
