@@ -324,7 +324,12 @@ func sendWithPersons(orders []holdfast.Order, personOf func(holdfast.HoldID) []b
 				continue
 			}
 			if holder := personOf(t.Holder.Hold()); holder != nil {
-				page.Holders, size = append(page.Holders, query.Holder{Transfer: t.Holder, Person: holder}), size+len(holder)
+				page.Holders, size = append(
+					page.Holders,
+					query.Holder{Transfer: t.Holder, Person: holder},
+				), size+len(
+					holder,
+				)
 			}
 		}
 	}

@@ -58,8 +58,8 @@ const (
 	RulePrice        = "I13 one price"              // tickets add up to their order, and its ledger to its payment
 	RuleEntitled     = "I14 entitled"               // code, turn, phase and limits allow each ticket and its price
 	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
-	RuleHolder       = "I18 one holder"              // a ticket has one holder, whose version no earlier holder had
-	RuleResale       = "I18 returns are refunded"    // a returned ticket is refunded as soon as its seat is sold again
+	RuleHolder       = "I18 one holder"             // a ticket has one holder, whose version no earlier holder had
+	RuleResale       = "I18 returns are refunded"   // a returned ticket is refunded as soon as its seat is sold again
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

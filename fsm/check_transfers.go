@@ -50,8 +50,16 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 	withOthers := count[holdfast.TransferOffered]+count[holdfast.TransferAccepted] > 0
 	if !ok || version > t.Version || offers > holdfast.TransfersPerTicketMax ||
 		withOthers && details.ForResale.has(index) {
-		c.require(false, RuleHolder, "ticket %d of %s has the version %d, and transfers up to version %d in the states %v",
-			index+1, c.state.holds.At(o.Hold).ID.Order(), t.Version, version, count)
+		c.require(
+			false,
+			RuleHolder,
+			"ticket %d of %s has the version %d, and transfers up to version %d in the states %v",
+			index+1,
+			c.state.holds.At(o.Hold).ID.Order(),
+			t.Version,
+			version,
+			count,
+		)
 	}
 }
 
@@ -60,9 +68,15 @@ func (c *checker) checkResale(order uint32, details *orderDetails, index int, t 
 	o := c.state.orders.At(order)
 	h := c.state.holds.At(o.Hold)
 	e := c.state.events[h.Event]
-	c.require(details.Returned.has(index) && !details.Refunded.has(index) && o.State == holdfast.OrderPaid &&
-		(o.Payment != 0 || details.RemainingMinor == 0), RuleResale,
-		"ticket %d of %s is returned, but has its seat or its refund, or the order is %s", index+1, h.ID.Order(), o.State)
+	c.require(
+		details.Returned.has(index) && !details.Refunded.has(index) && o.State == holdfast.OrderPaid &&
+			(o.Payment != 0 || details.RemainingMinor == 0),
+		RuleResale,
+		"ticket %d of %s is returned, but has its seat or its refund, or the order is %s",
+		index+1,
+		h.ID.Order(),
+		o.State,
+	)
 	c.require(c.resales[resaleSeat{h.Event, t.Seat}] == order, RuleResale,
 		"seat %d was returned by %s, but the index has another order or none", t.Seat, h.ID.Order())
 	c.require(!c.state.isResold(e, t.Seat), RuleResale,

@@ -92,8 +92,8 @@ type Machine struct {
 	paymentByProviderPaymentID container.Index
 	paymentByAttempt           container.Index // by hold and attempt number
 	effectByID                 container.Index
-	promoByCode                container.Index // by event and promotion code
-	personByHold               container.Index // the personal data of a hold or order
+	promoByCode                container.Index       // by event and promotion code
+	personByHold               container.Index       // the personal data of a hold or order
 	resales                    map[resaleSeat]uint32 // the order that has returned a seat, and waits for its refund
 
 	// Timers and counters. They are rebuilt from the state when a snapshot is loaded.

@@ -53,7 +53,8 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		}
 	}
 	latePayment := m.findLateCapture(c.Hold)
-	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id || latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
+	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
+		latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
 		if m.findPerson(c.Hold) != 0 {
 			m.personChanged(c.Hold)
 		}

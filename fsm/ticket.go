@@ -14,15 +14,15 @@ import (
 // is in orderDetails. Tickets are never deleted.
 type ticketRecord struct {
 	eventspec.Line
-	Seat  holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
-	Next  uint32             // slot in state.tickets of the order's next ticket; 0: none
-	Version uint32 // see holdfast.Ticket
+	Seat    holdfast.SeatIndex // the current seat or, if that is back on sale, the last one
+	Next    uint32             // slot in state.tickets of the order's next ticket; 0: none
+	Version uint32             // see holdfast.Ticket
 	// LastScan is the slot in event.scans of its scan that arrived last; 0: none. It is derived from the scans.
 	LastScan uint32
 	Tier     holdfast.TierIndex // the tier in which it was sold
 	Type     holdfast.PriceTypeIndex
 	Extra    bool
-	Returns uint8 // how often it was returned for resale
+	Returns  uint8 // how often it was returned for resale
 }
 
 // ticketSet is a set of tickets of one order. Bit i stands for the ticket with the number i+1.

@@ -322,8 +322,14 @@ func (m *Machine) mailHolders(order uint32, reason holdfast.NotificationReason, 
 
 func (s *state) transferViews(details *orderDetails) (views []holdfast.Transfer) {
 	for _, x := range s.transfersOf(details) {
-		views = append(views, holdfast.Transfer{ID: x.ID, Ticket: holdfast.TicketNumber(x.Index + 1), State: x.State,
-			MailHash: x.MailHash, OfferedAt: holdfast.WallTime(x.OfferedMs), AcceptedAt: holdfast.WallTime(x.AcceptedMs)})
+		views = append(views, holdfast.Transfer{
+			ID:         x.ID,
+			Ticket:     holdfast.TicketNumber(x.Index + 1),
+			State:      x.State,
+			MailHash:   x.MailHash,
+			OfferedAt:  holdfast.WallTime(x.OfferedMs),
+			AcceptedAt: holdfast.WallTime(x.AcceptedMs),
+		})
 	}
 	return views
 }

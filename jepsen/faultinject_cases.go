@@ -260,9 +260,9 @@ func faultCases() []faultCase {
 			processes: &processTarget{workloads: []string{"expiry"}},
 		},
 		{
-			fault:  faultinject.OldCodeValid,
-			checks: []string{"linearizable"},
-			tests:  []testSuite{fsmTests("TestOnlyTheHoldersCodeEnters"), modelSuite},
+			fault:     faultinject.OldCodeValid,
+			checks:    []string{"linearizable"},
+			tests:     []testSuite{fsmTests("TestOnlyTheHoldersCodeEnters"), modelSuite},
 			processes: &processTarget{workloads: []string{"door"}},
 		},
 	}

@@ -112,12 +112,12 @@ type OrderTicket struct {
 	Label     string             `json:"label"`
 	PriceType string             `json:"price_type,omitempty"`
 	Refunded  bool               `json:"refunded,omitempty"`
-	PassedOn bool `json:"passed_on,omitempty"` // a friend of the buyer holds it
+	PassedOn  bool               `json:"passed_on,omitempty"` // a friend of the buyer holds it
 	// HolderName and HolderMail are those of that friend. Webhooks, searches and paged lists lack them.
 	HolderName string `json:"holder_name,omitempty"`
 	HolderMail string `json:"holder_mail,omitempty"`
-	Extra     bool               `json:"extra,omitempty"`
-	TaxBps    uint16             `json:"tax_bps"`
+	Extra      bool   `json:"extra,omitempty"`
+	TaxBps     uint16 `json:"tax_bps"`
 	Amounts
 }
 

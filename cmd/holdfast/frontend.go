@@ -572,7 +572,7 @@ func (f *frontendFlags) effectHandlers(
 				return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 			},
 			FriendLinks: f.Secret,
-PublicURL: f.PublicURL,
+			PublicURL:   f.PublicURL,
 			OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
 				return f.PublicURL + f.Secret.OfferPath(event, offer)
 			},

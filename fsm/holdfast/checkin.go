@@ -121,7 +121,7 @@ var statusVerdicts = map[TicketStatus]Verdict{
 	TicketDisputed:       ScanDisputed,
 	TicketRefunded:       ScanRefunded,
 	TicketEventCancelled: ScanCancelled,
-	TicketReturned: ScanOnResale,
+	TicketReturned:       ScanOnResale,
 }
 
 // DoorTicket is what a door needs to know about a ticket. It has no personal data.

@@ -630,7 +630,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"tickets of this event cannot be passed on, or the deadline has passed; the ticket stays with its holder",
 	},
 	TicketNotValid: {"ticket_not_valid", "the ticket is not valid; nothing was changed"},
-	TicketInside: {"ticket_inside", "the ticket was already used at the door; nothing was changed"},
+	TicketInside:   {"ticket_inside", "the ticket was already used at the door; nothing was changed"},
 	TransferPending: {
 		"transfer_pending",
 		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",

@@ -33,7 +33,9 @@ func NewTransferID(event EventID, now time.Time, random [6]byte) TransferID {
 }
 
 // ParseTransferID is the inverse of TransferID.String.
-func ParseTransferID(s string) (TransferID, error) { return parseHexID[TransferID]("tr_", "transfer", s) }
+func ParseTransferID(s string) (TransferID, error) {
+	return parseHexID[TransferID]("tr_", "transfer", s)
+}
 
 func (id TransferID) String() string { return "tr_" + hex.EncodeToString(id[:]) }
 
@@ -44,7 +46,9 @@ func (id TransferID) IsZero() bool { return id == TransferID{} }
 func (id TransferID) Hold() HoldID { return HoldID(id) }
 
 // CreatedAt returns the time that was passed to NewTransferID, in whole seconds.
-func (id TransferID) CreatedAt() time.Time { return time.Unix(int64(binary.BigEndian.Uint32(id[2:])), 0) }
+func (id TransferID) CreatedAt() time.Time {
+	return time.Unix(int64(binary.BigEndian.Uint32(id[2:])), 0)
+}
 
 // IsTransfer reports whether id comes from TransferID.Hold.
 func (id HoldID) IsTransfer() bool { return [2]byte(id[:]) == transferPrefix }
@@ -64,7 +68,9 @@ type Transfer struct {
 func (t Transfer) ExpiresAt() time.Time { return t.OfferedAt.Add(TransferOfferLife) }
 
 // IsOpen reports whether the offer waits for the friend at the given time.
-func (t Transfer) IsOpen(now time.Time) bool { return t.State == TransferOffered && now.Before(t.ExpiresAt()) }
+func (t Transfer) IsOpen(now time.Time) bool {
+	return t.State == TransferOffered && now.Before(t.ExpiresAt())
+}
 
 // TransferState says what became of an offer.
 type TransferState uint8
@@ -79,7 +85,9 @@ const (
 
 var transferStateNames = []string{"", "offered", "withdrawn", "accepted", "past"}
 
-func (s TransferState) String() string { return enumName(transferStateNames, "transfer_state_", uint8(s)) }
+func (s TransferState) String() string {
+	return enumName(transferStateNames, "transfer_state_", uint8(s))
+}
 
 // Transfer returns the order's transfer with this id, and false if there is none.
 func (o *Order) Transfer(id TransferID) (Transfer, bool) {

@@ -51,12 +51,12 @@ type Figures struct {
 // Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
-	Sold         int    `json:"sold"`     // tickets sold, less those whose capture failed or whose invoice was cancelled
-	Refunded     int    `json:"refunded"` // tickets refunded, whether or not their seats are back on sale
-	OffSale      int    `json:"off_sale"` // refunded tickets whose seats are not back on sale; not in Days
-	Unpaid       int    `json:"unpaid"`   // tickets of orders that wait to be paid again; not in Sold, and not in Days
+	Sold         int    `json:"sold"`               // tickets sold, less those whose capture failed or whose invoice was cancelled
+	Refunded     int    `json:"refunded"`           // tickets refunded, whether or not their seats are back on sale
+	OffSale      int    `json:"off_sale"`           // refunded tickets whose seats are not back on sale; not in Days
+	Unpaid       int    `json:"unpaid"`             // tickets of orders that wait to be paid again; not in Sold, and not in Days
 	Returned     int    `json:"returned,omitempty"` // part of Sold: tickets that wait for their resale; not in Days
-	Held         int    `json:"held"`     // includes seats in payment
+	Held         int    `json:"held"`               // includes seats in payment
 	RevenueMinor int64  `json:"revenue_minor"`
 	FeesMinor    int64  `json:"fees_minor"` // fees included in RevenueMinor
 	TaxMinor     int64  `json:"tax_minor"`  // tax in RevenueMinor, whether added to prices or included in them

@@ -53,7 +53,10 @@ func (s *Server) holdersLink(r *request, id holdfast.TicketID) (link ticketLink,
 		return link, errHolderLinkMissing
 	}
 	expiry := body[copy(transfer[:], body):]
-	if link.permanent = len(expiry) == 0; !link.permanent && s.now().Unix() >= int64(binary.LittleEndian.Uint64(expiry)) {
+	if link.permanent = len(
+		expiry,
+	) == 0; !link.permanent &&
+		s.now().Unix() >= int64(binary.LittleEndian.Uint64(expiry)) {
 		return link, errLinkExpired
 	}
 	switch link.order, err = s.cfg.Client.GetOrder(r.Context(), r.event.Ref, id.Order); {

@@ -822,7 +822,7 @@ components:
         price_type: {type: string, description: 'such as child, if the event has price types'}
         extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
         price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
-        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled]}
+        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned]}
       additionalProperties: false
       type: object
       required: [index, label, section, tier, price_minor]
@@ -930,6 +930,9 @@ components:
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}
+              offered_until_ms: {type: integer, description: An offer to a friend is open until this time. The ticket stays valid until they accept.}
+              can_pass_on: {type: boolean, description: 'the event allows it now, and the ticket is unused'}
+              can_return: {type: boolean, description: 'likewise, for resale'}
               apple_pass: {type: string, description: 'The links that add the ticket to a wallet, if the organizer offers that.'}
               google_pass: {type: string}
             additionalProperties: false
@@ -939,6 +942,26 @@ components:
       additionalProperties: false
       type: object
       required: [order, state, tickets]
+    Offer:
+      properties:
+        mail: {type: string, description: gets the link that accepts the ticket}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: Offer offers a ticket to a friend.
+    Accept:
+      properties:
+        name: {type: string, description: is printed on the ticket}
+      additionalProperties: false
+      type: object
+      required: [name]
+      description: Accept accepts an offered ticket.
+    Accepted:
+      properties:
+        url: {type: string, description: The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to the order's buyer.}
+      additionalProperties: false
+      type: object
+      description: Accepted says where the new holder finds the ticket.
     DeviceLogin:
       properties:
         device: {type: string, description: opaque state that the client sends back while it waits}

@@ -88,8 +88,8 @@ type ticketResponse struct {
 	QR      string       `json:"qr,omitempty"` // an SVG document
 	// An offer to a friend is open until this time. The ticket stays valid until they accept.
 	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
-	CanPassOn bool `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
-	CanReturn bool `json:"can_return,omitempty"` // likewise, for resale
+	CanPassOn      bool  `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
+	CanReturn      bool  `json:"can_return,omitempty"`  // likewise, for resale
 	// The links that add the ticket to a wallet, if the organizer offers that.
 	ApplePass  string `json:"apple_pass,omitempty"`
 	GooglePass string `json:"google_pass,omitempty"`

@@ -61,14 +61,21 @@ func (s *Server) offerTicket(r *request, t heldTicket, address string) error {
 	wait, ok := s.linksPerNetwork.Take(
 		mailKey{topic: mailTransfer, to: s.cfg.Secret.contactHash(friend.Mail), network: overload.Widest(r.address)})
 	if ok {
-		wait, ok = s.perMailbox.Take(mailKey{topic: mailTransfer, to: t.link.order.ID, browser: [32]byte{byte(t.Number)}})
+		wait, ok = s.perMailbox.Take(
+			mailKey{topic: mailTransfer, to: t.link.order.ID, browser: [32]byte{byte(t.Number)}},
+		)
 	}
 	if !ok {
 		return s.limitExceeded(wait, "many offers were just sent; try again later")
 	}
 	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.event.Ref.ID),
 		MailHash: s.cfg.Persons.MailHash(r.event.Ref.ID, friend.Mail)}
-	if offer.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, offer.Transfer.Hold(), friend); err == nil {
+	if offer.Person, err = s.cfg.Persons.Encrypt(
+		r.Context(),
+		r.event.Ref.ID,
+		offer.Transfer.Hold(),
+		friend,
+	); err == nil {
 		_, err = s.cfg.Client.OfferTicket(r.Context(), offer)
 	}
 	return err
@@ -102,7 +109,12 @@ func (s *Server) acceptTicket(r *request, link offerLink, name string) (path str
 			return "", apierror.Invalid("name", "a name of one line is required")
 		}
 		accept := client.AcceptRequest{Event: r.event.Ref, Order: link.order.ID, Transfer: link.transfer.ID}
-		if accept.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.event.Ref.ID, accept.Transfer.Hold(), friend); err != nil {
+		if accept.Person, err = s.cfg.Persons.Encrypt(
+			r.Context(),
+			r.event.Ref.ID,
+			accept.Transfer.Hold(),
+			friend,
+		); err != nil {
 			return "", err
 		}
 		if err := s.cfg.Client.AcceptTicket(r.Context(), accept); err != nil {

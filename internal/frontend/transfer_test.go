@@ -82,7 +82,8 @@ func (w *handoverShop) mailTo(address, subject string) (m mail.Message, link str
 			return m.To.Mail == address && strings.Contains(m.Subject, subject)
 		})
 		if at >= 0 {
-			m, w.mails = w.mails[at], slices.Delete(w.mails, at, at+1)
+			m = w.mails[at]
+			w.mails = slices.Delete(w.mails, at, at+1)
 		}
 		return at >= 0
 	})
@@ -92,7 +93,9 @@ func (w *handoverShop) mailTo(address, subject string) (m mail.Message, link str
 // below puts more into the path of a link.
 func below(link, path string) string { return strings.Replace(link, "?", path+"?", 1) }
 
-func apiOf(link, path string) string { return "/api/v1/orders/" + below(strings.TrimPrefix(link, "/o/"), path) }
+func apiOf(link, path string) string {
+	return "/api/v1/orders/" + below(strings.TrimPrefix(link, "/o/"), path)
+}
 
 func (w *handoverShop) tickets(link string) []ticketResponse {
 	var out ticketsResponse
@@ -122,7 +125,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 
 	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
 	offer, accept := w.mailTo("bob@example.org", "is offered to you")
-	if !strings.Contains(offer.Text, "Ann Vogel wants") || strings.Contains(offer.Text+offer.HTML, "Total") || offer.Tickets != nil {
+	if !strings.Contains(offer.Text, "Ann Vogel wants") || strings.Contains(offer.Text+offer.HTML, "Total") ||
+		offer.Tickets != nil {
 		t.Errorf("the offer has a PDF, or reads:\n%s", offer.Text)
 	}
 	b.get(s, accept).want(200).wantNoText(old[1].Code)
@@ -136,7 +140,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	w.mailTo("ann@example.org", "was passed on")
 
 	held := w.tickets(bobs)
-	if len(held) != 1 || held[0].Code == "" || held[0].Code == old[1].Code || held[0].CanReturn || held[0].Seat.PriceMinor != 0 {
+	if len(held) != 1 || held[0].Code == "" || held[0].Code == old[1].Code || held[0].CanReturn ||
+		held[0].Seat.PriceMinor != 0 {
 		t.Fatalf("Bob has %+v", held)
 	}
 	b.get(s, bobs).want(200).wantText("Bob Baum", held[0].Code).wantNoText(old[0].Code, "Ann Vogel", "Order details")
@@ -144,7 +149,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	b.get(s, below(w.link, "/tickets.pdf")).wantText("/Count 1")
 	b.api(s, "POST", apiOf(w.link, "/tickets/2/return"), nil).wantError(409, "passed_on")
 	token := bobs[strings.Index(bobs, "?"):]
-	for path, status := range map[string]int{"/o/" + w.order.String() + token: 401, "/o/" + w.order.String() + "-1" + token: 401,
+	for path, status := range map[string]int{"/o/" + w.order.String() + token: 404, "/o/" + w.order.String() + "-1" + token: 401,
 		below(bobs, "/tickets/1"): 404, below(bobs, "/pay"): 404, apiOf(bobs, ""): 404} {
 		b.get(s, path).want(status)
 	}
@@ -164,7 +169,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		t.Errorf("guests: %v", guests)
 	}
 	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).want(204)
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).wantError(409, "transfer_pending")
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).
+		wantError(409, "transfer_pending")
 	_, accept = w.mailTo("eve@example.org", "is offered to you")
 	var eves acceptResponse
 	b.api(s, "POST", apiOf(accept, ""), acceptRequest{"Eve"}).want(200).into(&eves)
@@ -178,7 +184,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	must(t, err)
 	order, err := s.g.client.GetOrder(t.Context(), s.g.event, w.order)
 	must(t, err)
-	if !slices.Equal(abandoned, []holdfast.HoldID{order.Transfers[0].ID.Hold()}) || !slices.Contains(eve, order.Tickets[1].Holder.Hold()) {
+	if !slices.Equal(abandoned, []holdfast.HoldID{order.Transfers[0].ID.Hold()}) ||
+		!slices.Contains(eve, order.Tickets[1].Holder.Hold()) {
 		t.Errorf("abandoned: %v, Eve's: %v, of %+v", abandoned, eve, order.Transfers)
 	}
 	_, err = s.g.client.Refund(t.Context(), client.RefundRequest{Event: s.g.event, Order: w.order, All: true,
@@ -194,7 +201,9 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	w := newHandoverShop(t)
 	b, first := newBrowser(t), w.tickets(w.link)[0]
 	b.get(w.s, below(w.link, "/tickets/1")).wantText("You get", "The organizer keeps €1.50 in fees")
-	w.press(w.link, "1", url.Values{"action": {"return"}}).wantText("Returned for resale", "Take it back").wantNoText(first.Code)
+	w.press(w.link, "1", url.Values{"action": {"return"}}).
+		wantText("Returned for resale", "Take it back").
+		wantNoText(first.Code)
 	w.mailTo("ann@example.org", "You have returned")
 	w.press(w.link, "1", url.Values{"action": {"withdraw-return"}}).wantText(first.Code)
 

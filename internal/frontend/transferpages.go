@@ -19,7 +19,7 @@ import (
 
 // ticketChoices is what the pages offer for a ticket. The shard may still refuse it.
 type ticketChoices struct {
-	offer                          holdfast.Transfer // zero unless one is open
+	offer                       holdfast.Transfer // zero unless one is open
 	passOn, canReturn, returned bool
 }
 
@@ -124,7 +124,11 @@ func (s *Server) changeTicketForm(r *request, t heldTicket) error {
 	switch r.PostFormValue("action") {
 	case "offer":
 		if err = s.offerTicket(r, t, r.PostFormValue("mail")); isInvalid(err, "mail") {
-			return s.writeChangeTicket(s.pageRequest(r), t, map[string]string{"mail": l.Text("This is not a mail address.")})
+			return s.writeChangeTicket(
+				s.pageRequest(r),
+				t,
+				map[string]string{"mail": l.Text("This is not a mail address.")},
+			)
 		}
 		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")
 	case "withdraw-offer":
@@ -177,11 +181,19 @@ func (s *Server) redirectToAccepted(r *request, link offerLink) error {
 	path, err := s.acceptTicket(r, link, r.PostFormValue("name"))
 	switch {
 	case isInvalid(err, "name"):
-		return s.writeAccept(s.pageRequest(r), link, map[string]string{"name": s.locale(r).Text("Please enter your name.")})
+		return s.writeAccept(
+			s.pageRequest(r),
+			link,
+			map[string]string{"name": s.locale(r).Text("Please enter your name.")},
+		)
 	case err != nil:
 		return err
 	case path == "":
-		s.setNotice(r.w, page.NoticeSuccess, s.locale(r).Text("The ticket is back in your order. We have emailed you its link."))
+		s.setNotice(
+			r.w,
+			page.NoticeSuccess,
+			s.locale(r).Text("The ticket is back in your order. We have emailed you its link."),
+		)
 		return r.seeOther("/e/" + r.event.Ref.Name)
 	}
 	return r.seeOther(path)

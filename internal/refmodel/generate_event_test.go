@@ -26,8 +26,8 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 		Currency:        "eur",
 		HoldRules:       drawRules(t),
 		WaitlistOfferMs: one[uint32](t, "offer", 0, 2000),
-		Transfers: drawHandover(t),
-		Resale: drawHandover(t),
+		Transfers:       drawHandover(t),
+		Resale:          drawHandover(t),
 	}
 	for i := range between(t, "tiers", 2, 3) {
 		s.Tiers = append(s.Tiers, eventspec.Tier{Name: fmt.Sprint(i), PriceMinor: drawPrice(t)})

@@ -14,7 +14,10 @@ import (
 // This file generates the commands that pass tickets on and return them.
 
 func drawHandover(t *dice) eventspec.Handover {
-	return eventspec.Handover{Enabled: often(t, "allowed", 7, 8), HoursBefore: one[uint16](t, "hours", 0, 0, 0, 0, 1, 48)}
+	return eventspec.Handover{
+		Enabled:     often(t, "allowed", 7, 8),
+		HoursBefore: one[uint16](t, "hours", 0, 0, 0, 0, 1, 48),
+	}
 }
 
 // ticketOf picks a ticket: usually one of the event for which suits is true. It may make one up.
@@ -44,7 +47,11 @@ func (d *driver) newTransfer(event holdfast.EventID) holdfast.TransferID {
 // transferOf picks a transfer: usually one of the event that is offered.
 func (d *driver) transferOf(t *dice, e *modelEvent) (holdfast.OrderID, holdfast.TransferID) {
 	offered := func(x *holdfast.Transfer) bool { return x.State == holdfast.TransferOffered }
-	held := d.holdOf(t, e, func(h *modelHold) bool { return isOrder(h) && slices.ContainsFunc(h.order.transfers, offered) })
+	held := d.holdOf(
+		t,
+		e,
+		func(h *modelHold) bool { return isOrder(h) && slices.ContainsFunc(h.order.transfers, offered) },
+	)
 	if isOrder(held) {
 		if x, ok := preferring(t, held.order.transfers, offered); ok {
 			return held.id.Order(), x.ID
@@ -73,7 +80,12 @@ func (d *driver) withdrawOffer(t *dice, h command.Header, e *modelEvent) command
 
 func (d *driver) acceptTicket(t *dice, h command.Header, e *modelEvent) command.Command {
 	order, transfer := d.transferOf(t, e)
-	return &command.AcceptTicket{Header: h, Order: order, Transfer: transfer, Person: one(t, "name", nil, drawPerson(t))}
+	return &command.AcceptTicket{
+		Header:   h,
+		Order:    order,
+		Transfer: transfer,
+		Person:   one(t, "name", nil, drawPerson(t)),
+	}
 }
 
 func (d *driver) recallTicket(t *dice, h command.Header, e *modelEvent) command.Command {
@@ -141,7 +153,10 @@ func directedHandovers(t *dice, reached reachedPairs) {
 
 	offer := func(want holdfast.Outcome, ticket holdfast.TicketNumber, version uint32) holdfast.TransferID {
 		id := d.newTransfer(1)
-		send(want, &command.OfferTicket{Order: order, Ticket: ticket, Version: version, Transfer: id, Person: []byte{1}})
+		send(
+			want,
+			&command.OfferTicket{Order: order, Ticket: ticket, Version: version, Transfer: id, Person: []byte{1}},
+		)
 		return id
 	}
 	for range holdfast.TransfersPerTicketMax - 1 {

@@ -41,7 +41,7 @@ type modelTicket struct {
 	holdfast.Ticket       // without its Status
 	feeTax          int64 // the part of the tax that is on the fees
 	withEvent       bool  // it was refunded after the event had been cancelled
-	returns int // how often it was returned for resale
+	returns         int   // how often it was returned for resale
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
@@ -62,7 +62,9 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 
 // ticketFor returns the ticket that has a seat, or waits for its resale; nil if there is none.
 func (o *modelOrder) ticketFor(seat holdfast.SeatIndex) *modelTicket {
-	return first(o.tickets, func(t *modelTicket) bool { return t.Seat == seat && (!t.SeatReturned || !t.Refunded && o.state != holdfast.OrderCancelled) })
+	return first(o.tickets, func(t *modelTicket) bool {
+		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && o.state != holdfast.OrderCancelled)
+	})
 }
 
 func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {

@@ -20,17 +20,17 @@ const (
 
 // modelEffect is a task for a worker.
 type modelEffect struct {
-	id      holdfast.EffectID
-	event   *modelEvent
-	kind    holdfast.EffectKind
-	payment *modelPayment // nil for a mail or a webhook
-	order   *modelHold
-	offer   holdfast.HoldID
+	id       holdfast.EffectID
+	event    *modelEvent
+	kind     holdfast.EffectKind
+	payment  *modelPayment // nil for a mail or a webhook
+	order    *modelHold
+	offer    holdfast.HoldID
 	transfer holdfast.TransferID // of the friend who gets a mail
-	reason  holdfast.NotificationReason
-	amount  int64
-	tickets []holdfast.TicketNumber
-	urgent  bool // seats wait for it
+	reason   holdfast.NotificationReason
+	amount   int64
+	tickets  []holdfast.TicketNumber
+	urgent   bool // seats wait for it
 
 	dead      bool // dead-lettered
 	tries     int
@@ -161,7 +161,10 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectRefund:
 		p.ledger.Owed, p.ledger.Refunded = p.ledger.Owed-x.amount, p.ledger.Refunded+x.amount
 		if p.order != nil {
-			m.notifyBuyer(p.order, modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets})
+			m.notifyBuyer(
+				p.order,
+				modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets},
+			)
 		}
 		m.refundEnded(p)
 	}

@@ -21,7 +21,7 @@ const (
 	ofSeats   = notOnSale + ` event_changed session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
 		seat_orphaned extra_unavailable wheelchair_limit companion_alone `
-	ofQueue = ofEvent + " queue_not_open queue_ended "
+	ofQueue  = ofEvent + " queue_not_open queue_ended "
 	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
 )
 
@@ -63,8 +63,8 @@ var possibleOutcomes = map[string]string{
 	"put_person":   ofHold,
 	"erase_person": ofEvent,
 
-	"scan":      ofEvent + "scan_id_reused scans_full",
-	"undo_scan": ofEvent + "scan_unknown",
+	"scan":            ofEvent + "scan_id_reused scans_full",
+	"undo_scan":       ofEvent + "scan_unknown",
 	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_inside",
 	"withdraw_offer":  ofEvent + "order_unknown transfer_ended",
 	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_inside",

@@ -133,7 +133,12 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 	if outcome := h.mayChangeHands(t); outcome != holdfast.OK {
 		return outcome
 	}
-	from, about := h.takeBack(t), modelEffect{reason: holdfast.NotificationPassedOn, tickets: []holdfast.TicketNumber{t.Number}}
+	from, about := h.takeBack(
+		t,
+	), modelEffect{
+		reason:  holdfast.NotificationPassedOn,
+		tickets: []holdfast.TicketNumber{t.Number},
+	}
 	if x.AcceptedAt, t.PassedOnVersion = holdfast.WallTime(m.wallMs), t.Version; len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
@@ -202,8 +207,11 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 	switch {
 	case t == nil || h.awaitsResale(t):
 		return outcome
-	case !m.allows(e, e.spec.Resale), e.sale == holdfast.SaleClosed, h.order.payment == nil && h.order.remaining+h.order.kept.sum > 0,
-		!t.Holder.IsZero(), t.returns == holdfast.ReturnsPerTicketMax:
+	case !m.allows(e, e.spec.Resale),
+		e.sale == holdfast.SaleClosed,
+		h.order.payment == nil && h.order.remaining+h.order.kept.sum > 0,
+		!t.Holder.IsZero(),
+		t.returns == holdfast.ReturnsPerTicketMax:
 		return holdfast.ReturnNotAllowed
 	case t.Version != c.Version:
 		return holdfast.TicketChanged
@@ -268,8 +276,9 @@ func (m *model) refundResales(e *modelEvent) {
 	var due []resale
 	for _, h := range e.orders {
 		for _, t := range h.order.tickets {
-			if at := &e.units[t.Seat]; h.awaitsResale(t) && (at.state == holdfast.Blocked || at.state == holdfast.Sold &&
-				at.hold.order.state != holdfast.OrderCapturing && at.hold.order.state != holdfast.OrderUnpaid) {
+			if at := &e.units[t.Seat]; h.awaitsResale(t) &&
+				(at.state == holdfast.Blocked || at.state == holdfast.Sold &&
+					at.hold.order.state != holdfast.OrderCapturing && at.hold.order.state != holdfast.OrderUnpaid) {
 				due = append(due, resale{h, t})
 			}
 		}

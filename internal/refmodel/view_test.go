@@ -328,10 +328,24 @@ func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
 
 func effectView(x *modelEffect) holdfast.Effect {
 	e := x.event
-	v := holdfast.Effect{ID: x.id, Event: holdfast.EventRef{ID: e.id}, Kind: x.kind, State: holdfast.EffectPending,
-		Transfer: x.transfer, Reason: x.reason, Hold: x.offer, Amount: e.money(x.amount), Tickets: x.tickets, Mode: e.spec.PaymentRules.Mode,
-		Account: e.spec.PaymentRules.Account, NotBefore: x.notBefore, Deadline: holdfast.WallTime(x.deadlineMs),
-		BlocksSeats: x.urgent, Tries: x.tries, Code: x.code}
+	v := holdfast.Effect{
+		ID:          x.id,
+		Event:       holdfast.EventRef{ID: e.id},
+		Kind:        x.kind,
+		State:       holdfast.EffectPending,
+		Transfer:    x.transfer,
+		Reason:      x.reason,
+		Hold:        x.offer,
+		Amount:      e.money(x.amount),
+		Tickets:     x.tickets,
+		Mode:        e.spec.PaymentRules.Mode,
+		Account:     e.spec.PaymentRules.Account,
+		NotBefore:   x.notBefore,
+		Deadline:    holdfast.WallTime(x.deadlineMs),
+		BlocksSeats: x.urgent,
+		Tries:       x.tries,
+		Code:        x.code,
+	}
 	if x.dead {
 		v.State = holdfast.EffectDeadLettered
 	}

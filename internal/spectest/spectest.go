@@ -96,7 +96,10 @@ func Any(t *rapid.T) eventspec.Spec {
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
 	for _, h := range []*eventspec.Handover{&s.Transfers, &s.Resale} {
-		h.Enabled, h.HoursBefore = rapid.Bool().Draw(t, "on"), rapid.Uint16Max(eventspec.HoursBeforeMax).Draw(t, "hours")
+		h.Enabled, h.HoursBefore = rapid.Bool().
+			Draw(t, "on"),
+			rapid.Uint16Max(eventspec.HoursBeforeMax).
+				Draw(t, "hours")
 	}
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
 	if from := rapid.Int64Range(0, eventspec.InstantMsMax).

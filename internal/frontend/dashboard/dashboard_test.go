@@ -70,7 +70,7 @@ var allowed = map[string]string{
 	"GET /orders/{order}":                 readOrders,
 	"POST /orders/{order}/buyer":          "owner box-office support",
 	"POST /orders/{order}/move":           "owner box-office support",
-	"POST /orders/{order}/recall": "owner box-office support",
+	"POST /orders/{order}/recall":         "owner box-office support",
 	"POST /orders/{order}/refund":         "owner box-office support",
 	"POST /orders/{order}/refund/preview": "owner box-office support",
 	"POST /orders/{order}/failed-refund":  "owner support",

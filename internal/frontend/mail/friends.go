@@ -26,8 +26,12 @@ type FriendLinks interface {
 type friendText struct{ subject, paragraph string }
 
 var (
-	notValidNow = friendText{locale.Message("Your ticket for {title} is not valid at present"), locale.Message(
-		"There is a problem with the payment of the order that your ticket belongs to. Please ask the person who bought it.")}
+	notValidNow = friendText{
+		locale.Message("Your ticket for {title} is not valid at present"),
+		locale.Message(
+			"There is a problem with the payment of the order that your ticket belongs to. Please ask the person who bought it.",
+		),
+	}
 	notValid = friendText{locale.Message("Your ticket for {title} is no longer valid"),
 		locale.Message("The ticket was refunded to its buyer, or its order was cancelled.")}
 	received = friendText{locale.Message("Your ticket for {title}"), locale.Message("Your ticket is ready.")}
@@ -49,8 +53,12 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 	holdfast.NotificationDisputed:  notValidNow,
 	holdfast.NotificationMoved: {locale.Message("Your new seat for {title}"),
 		locale.Message("We have changed your seat. Please use your new ticket: the old one is no longer valid.")},
-	holdfast.NotificationEventCancelled: {locale.Message("{title} is cancelled"),
-		locale.Message("We are sorry: the event does not take place. Any refund goes to the person who bought your ticket.")},
+	holdfast.NotificationEventCancelled: {
+		locale.Message("{title} is cancelled"),
+		locale.Message(
+			"We are sorry: the event does not take place. Any refund goes to the person who bought your ticket.",
+		),
+	},
 	holdfast.NotificationPostponed: {locale.Message("New date for {title}"),
 		locale.Message("The event has a new date. Your ticket stays valid.")},
 	holdfast.NotificationVenueChanged: {locale.Message("New venue for {title}"),
@@ -82,8 +90,16 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 		v.Paragraphs = slices.Insert(v.Paragraphs, 0,
 			tr.Text("{name} wants to pass a ticket on to you. You can accept it until {time}.",
 				"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until))
-		v.Link, v.LinkText = r.cfg.PublicURL+r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Mail), tr.Text("Accept the ticket")
-		v.Footnote = tr.Text("You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.")
+		v.Link, v.LinkText = r.cfg.PublicURL+r.cfg.FriendLinks.AcceptPath(
+			n.Order,
+			n.Transfer,
+			to.Mail,
+		), tr.Text(
+			"Accept the ticket",
+		)
+		v.Footnote = tr.Text(
+			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.",
+		)
 	case n.Reason == holdfast.NotificationPassedOn || n.Reason == holdfast.NotificationRecalled:
 	case holds && n.Reason != holdfast.NotificationTransferOffered:
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}

@@ -138,11 +138,13 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 	holdfast.NotificationPassedOn: {
 		subject:  locale.Message("Your ticket for {title} was passed on"),
 		linkText: locale.Message("View my order"),
-		paragraphs: []string{locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid.")},
+		paragraphs: []string{
+			locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid."),
+		},
 	},
 	holdfast.NotificationRecalled: {
-		subject:  locale.Message("Your ticket for {title} is back"),
-		linkText: locale.Message("View my tickets"),
+		subject:    locale.Message("Your ticket for {title} is back"),
+		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("A ticket that you had passed on is yours again. It has a new code.")},
 	},
 	holdfast.NotificationReturned: {
@@ -150,12 +152,14 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
 			locale.Message("Your seat is on sale again. We refund you when it is sold."),
-			locale.Message("If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat."),
+			locale.Message(
+				"If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat.",
+			),
 		},
 	},
 	holdfast.NotificationReturnWithdrawn: {
-		subject:  locale.Message("Your ticket for {title} is back"),
-		linkText: locale.Message("View my tickets"),
+		subject:    locale.Message("Your ticket for {title} is back"),
+		linkText:   locale.Message("View my tickets"),
 		paragraphs: []string{locale.Message("The ticket is yours again.")},
 	},
 	holdfast.NotificationOffered: {
@@ -229,8 +233,10 @@ func (t templates) finish(v messageView, data *messageData, reason holdfast.Noti
 	if message, err = t.render(v); err != nil {
 		return message, err
 	}
-	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived || reason == holdfast.NotificationPostponed ||
-		reason == holdfast.NotificationVenueChanged || reason == holdfast.NotificationEventChanged {
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived ||
+		reason == holdfast.NotificationPostponed ||
+		reason == holdfast.NotificationVenueChanged ||
+		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
 		// access to the tickets.
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)

@@ -29,7 +29,7 @@ type ReceiptsConfig struct {
 	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
 	// FriendLinks makes the links for people to whom tickets are passed on, below PublicURL. If nil, they get no mails.
 	FriendLinks FriendLinks
-	PublicURL string
+	PublicURL   string
 	// Signer signs the tickets that are attached. If nil, none are.
 	Signer  *ticketcode.Signer
 	Printer *ticket.Printer // nil means one of its own

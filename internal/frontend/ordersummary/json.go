@@ -29,7 +29,7 @@ func (s Summary) Records() organizer.Records {
 				PriceType: t.PriceType,
 				Refunded:  t.Refunded,
 				Extra:     t.Extra,
-PassedOn: !t.Holder.IsZero(),
+				PassedOn:  !t.Holder.IsZero(),
 				TaxBps:    t.TaxBps,
 				Amounts:   amountsJSON(t.Amounts),
 			},

@@ -38,13 +38,13 @@ type Summary struct {
 	SoldAt         time.Time
 	ReturnUntil    time.Time // see holdfast.Order
 	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
-	Tickets  []Ticket
+	Tickets   []Ticket
 	Transfers []holdfast.Transfer
-	OrderFee holdfast.Amounts
-	Amounts  holdfast.Amounts
-	Total    holdfast.Money
-	Entries  []holdfast.LedgerEntry // the order's ledger, oldest first
-	Bill     Bill
+	OrderFee  holdfast.Amounts
+	Amounts   holdfast.Amounts
+	Total     holdfast.Money
+	Entries   []holdfast.LedgerEntry // the order's ledger, oldest first
+	Bill      Bill
 	// The amounts charged, being refunded, and already refunded.
 	Captured, RefundPending, Refunded holdfast.Money
 	LogIndex                          uint64 // shard log index at which the order was read
@@ -172,7 +172,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		OrderFee:      o.OrderFee,
 		Amounts:       o.Amounts,
 		Entries:       o.Entries,
-		Transfers: o.Transfers,
+		Transfers:     o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
 		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
@@ -212,7 +212,7 @@ type Notification struct {
 // of kind EffectReceipt or EffectNotify.
 func NotificationFor(e holdfast.Effect) Notification {
 	n := Notification{Effect: e.ID, Event: e.Event, Order: e.Hold.Order(), Reason: e.Reason, Tickets: e.Tickets,
- Transfer: e.Transfer}
+		Transfer: e.Transfer}
 	if e.Reason == holdfast.NotificationRefunded {
 		n.Amount = e.Amount
 	}

@@ -404,7 +404,7 @@ type Ticket struct {
 	InvalidReason string
 	// The links that add the ticket to a wallet; empty if that is not offered.
 	ApplePass, GooglePass string
-	Change *Link // to the page on which it is passed on or returned; may be nil
+	Change                *Link // to the page on which it is passed on or returned; may be nil
 }
 
 // TicketList is what the template "tickets" shows. A page with it loads tickets.js.

@@ -301,7 +301,10 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		add := func(name string, seats ...holdfast.SeatIndex) {
-			rows = append(rows, []any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()})
+			rows = append(
+				rows,
+				[]any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()},
+			)
 		}
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {

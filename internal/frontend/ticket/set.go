@@ -46,7 +46,7 @@ var reasons = map[holdfast.TicketStatus]string{
 	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
 	holdfast.TicketRefunded:       locale.Message("refunded"),
 	holdfast.TicketEventCancelled: locale.Message("cancelled"),
-	holdfast.TicketReturned: locale.Message("returned for resale"),
+	holdfast.TicketReturned:       locale.Message("returned for resale"),
 }
 
 // For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code

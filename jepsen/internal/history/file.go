@@ -53,7 +53,7 @@ type line struct {
 	Charge       *Charge         `json:"charge,omitempty"`
 	Refund       *Refund         `json:"refund,omitempty"`
 	PersonalData *PersonalDataOp `json:"private,omitempty"`
-	Ticket *TicketOp `json:"ticket,omitempty"`
+	Ticket       *TicketOp       `json:"ticket,omitempty"`
 	Draw         *Draw           `json:"draw,omitempty"`
 	Difference   *string         `json:"differs,omitempty"`
 	Fault        *Fault          `json:"fault,omitempty"`

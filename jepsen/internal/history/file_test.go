@@ -154,7 +154,9 @@ func fullHistory() *History {
 		Refunds: []Refund{
 			{Order: holdfast.OrderID{5}, Seats: seats, ReturnSeats: true, Call: 1, Return: 2, Answer: AnswerOK},
 		},
-		Tickets: []TicketOp{{Client: 1, Ticket: "ord_1-1", Kind: ScanIn, Version: 1, ID: "s", Call: 1, Return: 2, Answer: "welcome"}},
+		Tickets: []TicketOp{
+			{Client: 1, Ticket: "ord_1-1", Kind: ScanIn, Version: 1, ID: "s", Call: 1, Return: 2, Answer: "welcome"},
+		},
 		PersonalData: []PersonalDataOp{
 			{
 				Client:    1,

@@ -173,7 +173,7 @@ type History struct {
 	Charges      []Charge
 	Refunds      []Refund
 	PersonalData []PersonalDataOp
-	Tickets []TicketOp
+	Tickets      []TicketOp
 	Draw         *Draw // nil if the waiting room had no draw
 	Faults       []Fault
 	Final        Final

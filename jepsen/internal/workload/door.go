@@ -85,13 +85,23 @@ func (load *doorLoad) step(lc *loadClient) {
 	case n < 37 && known.entry != (holdfast.ScanID{}):
 		op.Kind, op.ID, cmd = history.UndoScan, known.entry.String(), &command.UndoScan{Scan: known.entry}
 	case n < 49:
-		id := holdfast.NewTransferID(load.event.ID, load.Began, [6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())))
+		id := holdfast.NewTransferID(
+			load.event.ID,
+			load.Began,
+			[6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())),
+		)
 		op.Kind, op.ID = history.OfferTicket, id.String()
 		cmd = &command.OfferTicket{Order: order, Ticket: number, Version: op.Version, Transfer: id}
 	case n < 60 && !known.offer.IsZero():
-		op.Kind, op.ID, cmd = history.AcceptTicket, known.offer.String(), &command.AcceptTicket{Order: order, Transfer: known.offer}
+		op.Kind, op.ID, cmd = history.AcceptTicket, known.offer.String(), &command.AcceptTicket{
+			Order:    order,
+			Transfer: known.offer,
+		}
 	case n < 63 && !known.offer.IsZero():
-		op.Kind, op.ID, cmd = history.WithdrawOffer, known.offer.String(), &command.WithdrawOffer{Order: order, Transfer: known.offer}
+		op.Kind, op.ID, cmd = history.WithdrawOffer, known.offer.String(), &command.WithdrawOffer{
+			Order:    order,
+			Transfer: known.offer,
+		}
 	case n < 63:
 		return
 	case n < 68:
@@ -185,7 +195,10 @@ func (load *doorLoad) add(client int, t *doorTicket, op history.TicketOp) {
 
 // buy buys seats if they are free, and gives the clients their tickets. resale is true for a seat that was sold before.
 func (load *doorLoad) buy(lc *loadClient, resale bool, seats ...holdfast.SeatIndex) {
-	hold := &command.Hold{Buyer: lc.newBuyer(), Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}}
+	hold := &command.Hold{
+		Buyer:      lc.newBuyer(),
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}},
+	}
 	if r, _ := load.send(hold); r.Outcome != holdfast.OK {
 		return
 	}

@@ -25,7 +25,9 @@ const (
 )
 
 // All returns all sample pages, in the order in which a buyer would see them.
-func All() []State { return slices.Concat(shop(), waitingRoom(), buying(), orders(), transfers(), otherPages()) }
+func All() []State {
+	return slices.Concat(shop(), waitingRoom(), buying(), orders(), transfers(), otherPages())
+}
 
 // state returns a named sample page, which is rendered by passing v to the given method of page.Pages.
 func state[V any](name string, write func(*page.Pages, io.Writer, V) error, v V) State {
