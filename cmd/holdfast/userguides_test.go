@@ -91,6 +91,16 @@ func TestCurlGuide(t *testing.T) {
 	mustContain(t, r.run("holdfast order list jazz -o json"), `"amount_minor":1800`, "Ada Lovelace")
 }
 
+// The box office sells Hamlet before its sale opens.
+func TestBoxOfficeGuide(t *testing.T) {
+	r := newGuideReader(t)
+	r.setUp(newSurfer(t))
+	writeFile(t, r.home, "hamlet.yaml", find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
+	r.run("holdfast event apply -f hamlet.yaml; holdfast event publish hamlet")
+	r.follow("organizers/box-office.md")
+	mustContain(t, r.run("holdfast report orders hamlet -o csv; head -c 4 tickets.pdf"), ",cash,", ",card,", "%PDF")
+}
+
 // The guides begin where docs/start.md ends, with an order of three seats for Hamlet.
 func TestOrganizerGuides(t *testing.T) {
 	r, owner := newGuideReader(t), newSurfer(t)
@@ -105,7 +115,7 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 3 {
+	if len(pages) != 4 {
 		t.Fatalf("this test does not know all of %v: %v", pages, err)
 	}
 	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")
