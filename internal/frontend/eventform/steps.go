@@ -269,7 +269,7 @@ var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
 		}},
 }}
 
-// Checkout is the step for limits, extras and questions.
+// Checkout is the step for limits, passing on and returning tickets, extras and questions.
 var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 	{title: "Limits", fields: []field{
 		{key: "rules.seats_per_hold", label: "Tickets per order", kind: number,
@@ -282,6 +282,14 @@ var Checkout = &Step{Path: "checkout", Title: "Checkout", groups: []group{
 			example: inMinutes(eventspec.HoldTTLMsDefault),
 		},
 		{key: "rules.no_orphans", label: "Buyers must not leave single seats free", kind: tick, width: 12},
+	}},
+	{title: "After the purchase", fields: []field{
+		{key: "transfers.enabled", label: "People can pass a ticket on to a friend", kind: tick, width: 6},
+		{key: "transfers.until_hours_before", label: "Passing on ends, in hours before the start", kind: number,
+			width: 6, example: "At the start"},
+		{key: "resale.enabled", label: "Buyers can return tickets for resale", kind: tick, width: 6},
+		{key: "resale.until_hours_before", label: "Returns end, in hours before the start", kind: number,
+			width: 6, example: "At the start"},
 	}},
 	{title: "Extras", list: "extras", add: "Add an extra",
 		intro: "Things that buyers can add to their tickets, such as parking or a programme.", fields: []field{

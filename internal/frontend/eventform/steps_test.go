@@ -1,6 +1,7 @@
 package eventform
 
 import (
+	"net/url"
 	"strings"
 	"testing"
 
@@ -38,5 +39,20 @@ func TestEveryFieldIsInTheEventFile(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestPassingOnAndResaleCanBeSet(t *testing.T) {
+	stored, err := eventfile.Parse("test", []byte("name: a\ncurrency: eur\ntiers: [{name: t, price: 1}]\n"+
+		"sections: [{name: S, tier: t, capacity: 1}]\ncheckout: {mode: test, account: acct_test}\n"+
+		"starts: 2041-01-01T20:00:00Z\ntransfers: {enabled: true}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f, _ := New(Checkout, &stored.Spec)
+	f.Read(url.Values{"saved": {f.Saved()}, "resale.enabled": {ticked}, "resale.until_hours_before": {"24"}})
+	file, ok := f.Build()
+	if s := &file.Spec; !ok || s.Transfers.Enabled || !s.Resale.Enabled || s.Resale.HoursBefore != 24 {
+		t.Errorf("%v: transfers %+v, resale %+v", f.Mistakes(), s.Transfers, s.Resale)
 	}
 }
