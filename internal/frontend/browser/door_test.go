@@ -51,6 +51,7 @@ func newVenue(t *testing.T) *venue {
 	}
 	spec := moonlight()
 	spec.Organization, spec.Queue, spec.PaymentRules.AllowInvoices = "acme", eventspec.QueueRules{}, true
+	spec.Transfers.Enabled = true
 	spec.TimeZone.Name = "UTC"
 	spec.Details.Starts.UnixMs = time.Now().Add(time.Hour).Truncate(30 * time.Minute).UnixMilli()
 	v := &venue{
@@ -98,6 +99,19 @@ func (v *venue) read(id holdfast.OrderID) (o holdfast.Order, codes []string) {
 		codes = append(codes, ticket.Code(signer, &o, t))
 	}
 	return o, codes
+}
+
+// passOn gives a ticket to a friend, and returns its new code.
+func (v *venue) passOn(order holdfast.OrderID, number holdfast.TicketNumber, friend string) string {
+	ctx := v.Context()
+	transfer, err := v.client.OfferTicket(ctx, client.OfferRequest{
+		TicketRequest: client.TicketRequest{Event: v.event, Ticket: holdfast.TicketID{Order: order, Number: number}}})
+	must(v, err)
+	blob, err := v.vault.Encrypt(ctx, v.event.ID, transfer.Hold(), person.Person{Name: friend, Mail: "friend@example.org"})
+	must(v, err)
+	must(v, v.client.AcceptTicket(ctx, client.AcceptRequest{Event: v.event, Order: order, Transfer: transfer, Person: blob}))
+	_, codes := v.read(order)
+	return codes[number-1]
 }
 
 // scanner is a phone at a door, with a network of its own.
@@ -226,6 +240,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	_, err := v.client.Refund(t.Context(), client.RefundRequest{Event: v.event, Order: order.ID,
 		Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{96}})
 	must(t, err)
+	ofFriend := v.passOn(order.ID, 3, "Charles Babbage")
 	s := v.openScanner("North", "127.0.0.1")
 	s.check("scanner-ready")
 
@@ -236,6 +251,8 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.film(codes[1])
 	s.says("Refunded", "bad")
 	s.check("scanner-refunded")
+	s.film(codes[2])
+	s.says("Passed on", "bad")
 	s.film(codes[0])
 	s.says("Already in", "warn", "Entered at North")
 	screens = append(screens, s.picture("body"))
@@ -252,13 +269,18 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.press(others[0][:60]+codes[0][60:], american)
 	s.says("Not a valid code", "bad")
 
+	s.eval("scan in", `void document.querySelector('#in').click()`)
+	s.press(ofFriend, american)
+	s.says("Welcome", "good", "row B, seat 6")
+
 	s.find("hopper")
 	s.eval(
 		"let the guest in",
-		`void(document.querySelector('#in').click(), document.querySelector('#guests li button').click())`,
+		`void document.querySelector('#guests li button').click()`,
 	)
 	s.says("Welcome", "good", "seat 7")
-	s.find("ada")
+	s.find(order.Code.String())
+	s.untilText("the friend is named", "#guests", "Charles Babbage")
 	screens = append(screens, s.picture("body"))
 	s.check("scanner-search")
 	s.wellBehaved()
@@ -272,6 +294,7 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
 	must(t, v.client.ReseatOrder(t.Context(), client.ReseatRequest{Event: v.event, Order: order.ID,
 		From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
+	v.passOn(order.ID, 3, "Charles Babbage")
 	north, south := v.openScanner("North", "127.0.0.1"), v.openScanner("South", plainHost)
 	north.until("the page is stored", `navigator.serviceWorker.controller`)
 	south.until("the page warns of plain HTTP", `!insecure.hidden && camera.hidden`)
@@ -290,6 +313,8 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	north.says("Already in", "warn", "Entered at North")
 	north.press(codes[1], german)
 	north.says("Replaced", "bad")
+	north.press(codes[2], american)
+	north.says("Passed on", "bad")
 	north.press(codes[2][:60]+codes[3][60:], american)
 	north.says("Not a valid code", "bad")
 	north.press(later[0], german)
