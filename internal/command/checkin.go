@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"encoding/binary"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -65,16 +64,15 @@ func (r *reader) scan() *holdfast.Scan {
 	s.Out, s.Offline, s.Undone, s.Conflict, s.Known = r.bool(), r.bool(), r.bool(), r.bool(), r.bool()
 	t.Order, t.Event, t.Version = holdfast.OrderCode(r.u32()), holdfast.EventID(r.u32()), r.u32()
 	s.Seat, t.Check = holdfast.SeatIndex(r.u32()), r.u16()
-	s.Door, s.At = string(r.take(int(r.u8()))), r.wallTime()
-	s.OtherDoor, s.OtherAt = string(r.take(int(r.u8()))), r.wallTime()
+	s.Door, s.At = string(r.take(int(r.u8()))), holdfast.WallTime(r.wallMs())
+	s.OtherDoor, s.OtherAt = string(r.take(int(r.u8()))), holdfast.WallTime(r.wallMs())
 	return s
 }
 
-func (r *reader) wallTime() time.Time {
+func (r *reader) wallMs() int64 {
 	ms := int64(r.u64())
-	at := holdfast.WallTime(ms)
-	if holdfast.WallMs(at) != ms {
+	if holdfast.WallMs(holdfast.WallTime(ms)) != ms {
 		r.fail("result", "the time %d is out of range", ms)
 	}
-	return at
+	return ms
 }
