@@ -115,9 +115,11 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 4 {
+	if len(pages) != 5 {
 		t.Fatalf("this test does not know all of %v: %v", pages, err)
 	}
+	r.follow("organizers/door.md", "K7M3QXA", code)
+	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
 	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
 	r.follow("organizers/phases.md")

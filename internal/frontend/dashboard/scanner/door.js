@@ -77,6 +77,7 @@ export class Door extends EventTarget {
     const response = asked && await this.#call("POST", "/scans", request);
     if (response?.ok) {
       Object.assign(scan, { answer: response.body, sentAt: this.now() });
+      if (scan.answer.passes && this.attendance && !request.vouchers) this.attendance.inside += request.out ? -1 : 1;
     } else if (response) {
       return { ...scan, answer: { verdict: "error", message: response.body.error.message } };
     } else {
