@@ -50,10 +50,16 @@ func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) comman
 // The offered helper checks that the visitor on the waitlist has been offered two seats.
 func (q *queue) offered() {
 	q.Helper()
-	h, ok := q.m.Hold(offerID(theEvent, 1))
+	h, ok := q.firstOffer()
 	if !ok || h.Buyer != queueKey(1).Buyer() || len(h.Seats) != 2 {
 		q.Errorf("the offer is %+v (found: %t)", h, ok)
 	}
+}
+
+func (q *queue) firstOffer() (holdfast.Hold, bool) {
+	id := offerID(theEvent, 1)
+	id[6] = byte(q.m.state.restoreEpoch)
+	return q.m.Hold(id)
 }
 
 // TestSeatsOfFailedPaymentsAreOffered: seats that become free after a failed payment or a refund are offered to the
@@ -99,7 +105,7 @@ func TestNoOffersWhileSuspended(t *testing.T) {
 	q.must(holdfast.EventPaused, &command.AdvanceQueue{Count: 1})
 	q.must(holdfast.OK, &command.CancelPayment{Hold: r.Hold, Buyer: queueKey(0).Buyer()})
 	q.must(holdfast.OK, &command.Release{Hold: r.Hold, Buyer: queueKey(0).Buyer()})
-	if h, ok := q.m.Hold(offerID(theEvent, 1)); ok {
+	if h, ok := q.firstOffer(); ok {
 		t.Errorf("seats were offered while payments are suspended: %+v", h)
 	}
 	q.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})

@@ -136,6 +136,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/attendance:
+    get:
+      operationId: getAttendance
+      summary: "Count who is in, and the scans of each door"
+      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin status."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Attendance"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/audit:
     get:
       operationId: listEventAudit
@@ -234,6 +245,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/door-list:
+    get:
+      operationId: getDoorList
+      summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip"
+      description: "It returns a DoorList as JSON, compressed with gzip: see ReadDoorList. Roles: owner, box-office, check-in. Command: holdfast checkin export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/file:
     get:
       operationId: exportEvent
@@ -243,6 +265,18 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ExportedEvent"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/guests/search:
+    post:
+      operationId: findGuests
+      summary: "Find tickets by a guest's name or an order code"
+      description: "It uses POST to keep names out of URLs. Roles: owner, box-office, support, auditor, check-in. Command: holdfast checkin find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GuestSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Guests"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/open:
@@ -281,6 +315,18 @@ paths:
         - {name: limit, in: query, required: false, schema: {type: integer}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: sellTickets
+      summary: "Sell tickets for cash, by card or by invoice, or give them away"
+      description: "It takes seats and sells them in one call, past the waiting room and the limits for buyers. Roles: owner, box-office. Command: holdfast order sell."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey makes a repeat within 24 hours return the first order.", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SellRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/export:
@@ -335,6 +381,30 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/invoice/cancel:
+    post:
+      operationId: cancelInvoice
+      summary: "Cancel an order whose invoice is open, and put its seats back on sale"
+      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. Roles: owner, box-office. Command: holdfast order cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/invoice/paid:
+    post:
+      operationId: markInvoicePaid
+      summary: "Record that the money of an open invoice has arrived"
+      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. Roles: owner, box-office. Command: holdfast order mark-paid."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/mail:
     post:
       operationId: mailOrder
@@ -344,6 +414,20 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/recall:
+    post:
+      operationId: recallTicket
+      summary: "Give a ticket that was passed on back to its buyer"
+      description: "It gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecallRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -416,6 +500,31 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReseatRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/tickets:
+    get:
+      operationId: getOrderTickets
+      summary: "Read the codes of an order's valid tickets, and the link to its page"
+      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is left out. Roles: owner, box-office, support. Command: holdfast order tickets."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Tickets"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/tickets.pdf:
+    get:
+      operationId: printOrderTickets
+      summary: "Download an order's valid tickets as a PDF, one to a page"
+      description: "It returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket. Roles: owner, box-office, support. Command: holdfast order tickets."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/pause:
@@ -612,6 +721,43 @@ paths:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/scans:
+    get:
+      operationId: listScans
+      summary: "List scans or conflicts, the last to arrive first"
+      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: conflicts, in: query, required: false, description: "only the entries too many", schema: {type: boolean}}
+        - {name: after, in: query, required: false, description: "Scans.Next of the page before", schema: {type: string}}
+        - {name: limit, in: query, required: false, description: "at most 10,000; 0 means 100", schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scans"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: scanTicket
+      summary: "Check a ticket in or out"
+      description: "It checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes. Roles: owner, box-office, check-in. Command: holdfast checkin scan."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ScanRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/scans/{scan}/undo:
+    post:
+      operationId: undoScan
+      summary: "Take a scan back"
+      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, check-in. Command: holdfast checkin undo."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: scan, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/unblock:
     post:
       operationId: unblockSeats
@@ -636,6 +782,17 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/takings:
+    get:
+      operationId: getTakings
+      summary: "Read what each cashier has sold and paid out on one day"
+      description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order takings."
+      parameters:
+        - {name: day, in: query, required: false, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Takings"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/users:
@@ -751,6 +908,17 @@ components:
       type: object
       required: [question, answer]
       description: Answer is the buyer's answer to a question of the checkout, which may have been removed since.
+    Attendance:
+      properties:
+        tickets: {type: integer, description: 'valid tickets, without vouchers'}
+        arrived: {type: integer, description: tickets that have entered at least once}
+        inside: {type: integer, description: tickets that are inside now}
+        conflicts: {type: integer, description: entries too many}
+        doors: {items: {$ref: '#/components/schemas/DoorCount'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [tickets, arrived, inside, conflicts, doors]
+      description: Attendance counts who is in.
     AuditList:
       properties:
         items: {items: {$ref: '#/components/schemas/AuditRecord'}, type: array}
@@ -786,6 +954,19 @@ components:
       additionalProperties: false
       type: object
       description: Cancellation cannot be undone.
+    CashierTotal:
+      properties:
+        cashier: {type: string, description: as in holdfast.Order.cashier}
+        by: {type: string, description: 'the name of a holdfast.SaleKind, such as cash'}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        orders: {type: integer}
+        tickets: {type: integer}
+        sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.'}
+        refunded_minor: {type: integer, description: 'paid out by this cashier, no matter who sold the orders, or when'}
+      additionalProperties: false
+      type: object
+      required: [cashier, by, currency, orders, tickets, sold_minor, refunded_minor]
+      description: CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
     Check:
       properties:
         check: {type: string}
@@ -873,6 +1054,17 @@ components:
       type: object
       required: [field]
       description: Difference is a field whose value differs between two versions of an event.
+    DoorCount:
+      properties:
+        name: {type: string}
+        in: {type: integer}
+        out: {type: integer}
+        refused: {type: integer}
+        last_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [name, in, out, refused, last_at]
+      description: DoorCount counts the scans of one door.
     Event:
       properties:
         event: {type: string}
@@ -1000,6 +1192,38 @@ components:
       type: object
       required: [error]
       description: Failure is the JSON body of every error response.
+    Guest:
+      properties:
+        name: {type: string}
+        ticket: {type: string}
+        check: {type: integer, description: as in the ticket's code}
+        version: {type: integer, description: a code with a lower version was replaced}
+        passed_on_version: {type: integer, description: a code with a lower version was passed on}
+        refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
+        voucher: {type: boolean}
+        seat: {type: string}
+        price_type: {type: string}
+        door: {type: string, description: where it entered; empty unless it is inside}
+        since: {type: integer, description: 'when it entered, in Unix seconds, rounded down to a minute'}
+      additionalProperties: false
+      type: object
+      required: [ticket, check, seat]
+      description: Guest is a ticket with the name of its holder.
+    GuestSearch:
+      properties:
+        text: {type: string, description: 'parts of a name, an order code, or the name of a ticket'}
+      additionalProperties: false
+      type: object
+      required: [text]
+      description: GuestSearch asks for the tickets of a guest.
+    Guests:
+      properties:
+        guests: {items: {$ref: '#/components/schemas/Guest'}, type: array}
+        more: {type: boolean, description: others match too}
+      additionalProperties: false
+      type: object
+      required: [guests]
+      description: Guests has the first tickets that match.
     Impact:
       properties:
         field: {type: string}
@@ -1069,6 +1293,8 @@ components:
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         amount: {$ref: '#/components/schemas/Money'}
         kind: {type: string}
+        cashier: {type: string, description: who sold it at the box office}
+        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
         payment: {type: string}
         attempt: {type: integer}
         sold_at: {type: string, description: 'RFC 3339, in UTC'}
@@ -1126,6 +1352,9 @@ components:
         label: {type: string}
         price_type: {type: string}
         refunded: {type: boolean}
+        passed_on: {type: boolean, description: a friend of the buyer holds it}
+        holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
+        holder_mail: {type: string}
         extra: {type: boolean}
         tax_bps: {type: integer}
         price_minor: {type: integer}
@@ -1242,6 +1471,13 @@ components:
       type: object
       required: [text]
       description: QueueMessage is a message for visitors.
+    RecallRequest:
+      properties:
+        ticket: {type: integer, description: 'its number in the order, from 1'}
+      additionalProperties: false
+      type: object
+      required: [ticket]
+      description: RecallRequest names one ticket of an order.
     RefundPreview:
       properties:
         amount: {$ref: '#/components/schemas/Money', description: for the buyer}
@@ -1290,6 +1526,49 @@ components:
       type: object
       required: [from, to]
       description: ReseatRequest has one new seat for each old one.
+    Scan:
+      properties:
+        id: {type: string}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled or invalid.'}
+        passes: {type: boolean, description: the guest may go through the door}
+        message: {type: string, description: the verdict in a few words of English}
+        ticket: {type: string}
+        seat: {type: string}
+        price_type: {type: string}
+        door: {type: string}
+        out: {type: boolean}
+        at: {type: string, format: date-time}
+        offline: {type: boolean}
+        undone: {type: boolean}
+        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, or an offline door has admitted it although it is not valid.'}
+        other_door: {type: string, description: 'other_door and other_at name the ticket''s other entry, if it is already in or has entered twice.'}
+        other_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [verdict, passes, message, door]
+      description: Scan is the answer to a scan.
+    ScanRequest:
+      properties:
+        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. Without an id, every request is a new scan.'}
+        code: {type: string, description: the text of the QR code}
+        alternative: {type: string, description: alternative is another reading of the same keystrokes of a hand scanner. It is used if code has no valid signature.}
+        ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
+        door: {type: string, description: at most 32 bytes}
+        out: {type: boolean, description: 'the guest leaves, and may enter again'}
+        vouchers: {type: boolean, description: the door takes vouchers for extras instead of tickets}
+        offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
+      additionalProperties: false
+      type: object
+      required: [door]
+      description: ScanRequest reports a ticket that is shown at a door.
+    Scans:
+      properties:
+        scans: {items: {$ref: '#/components/schemas/Scan'}, type: array}
+        next: {type: string, description: empty on the last page}
+      additionalProperties: false
+      type: object
+      required: [scans]
+      description: Scans is one page of scans.
     Seat:
       properties:
         seat: {type: integer}
@@ -1321,6 +1600,57 @@ components:
       type: object
       required: [name, tier, general, capacity, free, held, paying, sold, blocked]
       description: SectionCounts counts the seats of a section.
+    SellRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: such as 104/A/10}
+        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general'}
+        tier: {type: string, description: for best and wheelchair}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
+        hold: {type: string, description: 'an open hold to sell, instead of a selection'}
+        by: {type: string, description: 'cash, card, invoice or complimentary'}
+        paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
+        reference: {type: string, description: 'such as an invoice''s number; it is kept for good, so use no name'}
+        total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
+        name: {type: string}
+        mail: {type: string, description: gets the tickets}
+        answers: {additionalProperties: {items: {type: string}, type: array}, type: object, description: 'answers has the answers to the event''s questions, by name: one, or one for each ticket.'}
+        skip_questions: {type: boolean, description: 'sell without answers, even required ones'}
+      additionalProperties: false
+      type: object
+      required: [by]
+      description: SellRequest is a sale at the box office.
+    Takings:
+      properties:
+        day: {type: string}
+        totals: {items: {$ref: '#/components/schemas/CashierTotal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [day, totals]
+      description: Takings has one total for each cashier, currency and way of payment.
+    TicketCode:
+      properties:
+        name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+        seat: {type: string, description: 'such as "Stalls, row C, seat 12"'}
+        code: {type: string, description: the text of the QR code}
+      additionalProperties: false
+      type: object
+      required: [name, seat, code]
+      description: TicketCode is a valid ticket.
+    Tickets:
+      properties:
+        order: {type: string}
+        page: {type: string, description: the buyer's link}
+        tickets: {items: {$ref: '#/components/schemas/TicketCode'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [order, page, tickets]
+      description: Tickets gives access to an event.
     TierCounts:
       properties:
         name: {type: string}
