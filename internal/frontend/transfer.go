@@ -62,7 +62,7 @@ func (s *Server) offerTicket(r *request, t heldTicket, address string) error {
 		mailKey{topic: mailTransfer, to: s.cfg.Secret.contactHash(friend.Mail), network: overload.Widest(r.address)})
 	if ok {
 		wait, ok = s.perMailbox.Take(
-			mailKey{topic: mailTransfer, to: t.link.order.ID, browser: [32]byte{byte(t.Number)}},
+			mailKey{topic: mailTransfer, to: t.link.order.ID, browser: [32]byte{byte(t.Number), byte(t.Version)}},
 		)
 	}
 	if !ok {
