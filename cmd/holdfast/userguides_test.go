@@ -115,9 +115,11 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 5 {
+	if len(pages) != 7 { // tickets.md is not followed: its settings need a wallet's keys
 		t.Fatalf("this test does not know all of %v: %v", pages, err)
 	}
+	r.follow("organizers/transfers.md")
+	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	r.follow("organizers/door.md", "K7M3QXA", code)
 	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
 	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")

@@ -383,6 +383,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"link":   {"none"},
 			"scan":   {holdfast.ScanID{1}.String()},
 			"action": {"look"},
+			"number": {"1"},
 			"$":      {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")
