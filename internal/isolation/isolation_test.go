@@ -383,6 +383,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"link":   {"none"},
 			"scan":   {holdfast.ScanID{1}.String()},
 			"action": {"look"},
+			"step":   {"details"},
 			"number": {"1"},
 			"$":      {""},
 		}
@@ -469,11 +470,14 @@ func (tr *trial) tryRoutes(own *tenant) {
 		if !forStaff || !ofEvent {
 			continue
 		}
-		got, _ := try(max, pattern, v, v)
-		if want, _ := try(checkIn, pattern, v, v); got != want {
-			tr.Errorf("%s answers Max with %d, and others who check tickets for acme with %d", pattern, got, want)
+		// Those who check tickets for acme may undo its scans, and its audit log rightly shows the attempt.
+		if pattern != organizer.UndoScan.Pattern() {
+			got, _ := try(max, pattern, v, v)
+			if want, _ := try(checkIn, pattern, v, v); got != want {
+				tr.Errorf("%s answers Max with %d, and others who check tickets for acme with %d", pattern, got, want)
+			}
 		}
-		got, body = try(max, pattern, own, v)
+		got, body := try(max, pattern, own, v)
 		tr.lacks(pattern, body, append(hidden, v.spec.Title)...)
 		if want, _ := try(max, pattern, own, nobody); ofObject && got != want {
 			tr.Errorf("%s answers %d for acme's objects, and %d for none", pattern, got, want)
