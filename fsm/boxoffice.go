@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -173,6 +174,24 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	return holdfast.OK
 }
 
+// invoiceReductions returns the time and the amount of each ledger entry that took back a part of an invoice without a
+// payout, because it was still open: a refund, or its cancellation. Those entries come before any that is paid out.
+func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64] {
+	return func(yield func(atMs, minor int64) bool) {
+		left := details.Quote.TotalMinor - details.RemainingMinor - details.Kept.Minor - details.ManuallyRefunded -
+			details.ManualRefundDue
+		for _, entry := range s.entriesOf(details) {
+			minor := min(entry.AmountMinor, left)
+			if minor <= 0 || entry.Kind != holdfast.LedgerRefund && entry.Kind != holdfast.LedgerInvoiceCancelled {
+				continue
+			}
+			if left -= minor; !yield(entry.AtMs, minor) {
+				return
+			}
+		}
+	}
+}
+
 // Takings adds up what each cashier has sold and paid out for an event, which must exist, from fromMs until before
 // untilMs on the wall clock.
 func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sales.Takings) {
@@ -181,6 +200,15 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sa
 		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff() && s.holds.At(o.Hold).Event == e.index
 	}
 	for _, o := range s.orders.All() {
+		if o.Kind == holdfast.SoldByInvoice {
+			details := s.detailsOf(o)
+			for atMs, minor := range s.invoiceReductions(&details) {
+				if counts(o, atMs) {
+					all.Add(sales.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(),
+						Currency: e.spec.Currency, RefundedMinor: minor})
+				}
+			}
+		}
 		if !counts(o, o.SoldAtMs) {
 			continue
 		}

@@ -94,7 +94,7 @@ func TestEachCashierHasATotal(t *testing.T) {
 		"[{ann card eur 1 1 5100 0} {ann cash eur 1 2 8200 0} {bob complimentary eur 1 2 0 0}]")
 	equal(t, "the next day", s.takings(nextDay, math.MaxInt64), "[{bob cash eur 0 0 0 3000}]")
 	equal(t, "figures", fmt.Sprint(s.figures().SaleKinds),
-		"[{card 1 0 0 0 0 5100 100 0} {cash 2 1 0 0 0 5200 200 0} {complimentary 2 0 0 0 0 0 0 0}]")
+		"[{card 1 0 0 0 0 0 5100 100 0} {cash 2 1 0 0 0 0 5200 200 0} {complimentary 2 0 0 0 0 0 0 0 0}]")
 
 	// After a cancellation, the money counts when a cashier pays it out.
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
@@ -131,9 +131,14 @@ func TestOpenInvoices(t *testing.T) {
 	equal(t, "a cancelled ticket", s.orderOf(cancelled).Tickets[0].Status, holdfast.TicketUnpaid)
 	equal(t, "its seats", fmt.Sprint(s.states(1, 11)), "[free free]")
 	equal(t, "revenue", s.figures().Total.RevenueMinor, 5200+5100)
+	equal(t, "takings", s.takings(0, math.MaxInt64), "[{ann invoice eur 3 5 21500 11200}]")
+	nextDay := s.m.state.wallMs + 1
 
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	equal(t, "owed for a paid invoice", s.orderOf(paid).Ledger.Owed, 5100)
 	equal(t, "owed for an open one", s.orderOf(forgotten).Ledger.Owed, 0)
 	equal(t, "still open", s.figures().OpenInvoices.Count, 0)
+	s.authored([]string{"bob"}, &command.Refund{Order: paid, Reason: holdfast.RefundBuyer, ManualReference: "SEPA 2"})
+	equal(t, "takings after the event is cancelled", s.takings(nextDay, math.MaxInt64),
+		"[{ann invoice eur 0 0 0 5100} {bob invoice eur 0 0 0 5100}]")
 }

@@ -69,10 +69,10 @@ func (e *event) scansAround(t *ticketRecord, slot uint32) (before, after *scanRe
 	return before, after
 }
 
-// isInside reports whether a ticket has entered and not left.
-func (e *event) isInside(t *ticketRecord) bool {
+// wasUsed reports whether a ticket has a scan in or out that counts.
+func (e *event) wasUsed(t *ticketRecord) bool {
 	last, _ := e.scansAround(t, 0)
-	return last != nil && !last.Out
+	return last != nil
 }
 
 // addScansToView sets the fields of a ticket's view that its scans decide.

@@ -125,13 +125,13 @@ func (m *Machine) findNamedTransfer(event holdfast.EventID, order holdfast.Order
 	return slot, t, outcome
 }
 
-// checkUsable returns OK if the ticket can change hands: it is valid, and is not inside.
+// checkUsable returns OK if the ticket can change hands: it is valid, and was not used at a door.
 func (m *Machine) checkUsable(t *namedTicket) holdfast.Outcome {
 	switch {
 	case t.status != holdfast.TicketValid:
 		return holdfast.TicketNotValid
-	case t.e.isInside(m.state.tickets.At(t.slot)):
-		return holdfast.TicketInside
+	case t.e.wasUsed(m.state.tickets.At(t.slot)):
+		return holdfast.TicketUsed
 	}
 	return holdfast.OK
 }

@@ -253,8 +253,28 @@ func TestOnlyTheHoldersCodeEnters(t *testing.T) {
 	after, _ := s.m.Order(order)
 	equalAll(t, "verdicts", []holdfast.Verdict{scan(before, 1), scan(after, 1), scan(after, 2)},
 		holdfast.ScanPassedOn, holdfast.ScanWelcome, holdfast.ScanOnResale)
-	s.must(holdfast.TicketInside, s.offerTo(8, order, 1))
+	s.must(holdfast.TicketUsed, s.offerTo(8, order, 1))
 	s.must(holdfast.OK, &command.WithdrawReturn{Order: order, Ticket: 2})
 	equal(t, "the old code of a ticket that was taken back", scan(before, 2), holdfast.ScanWelcome)
-	s.must(holdfast.TicketInside, &command.ReturnTicket{Order: order, Ticket: 2})
+	s.must(holdfast.TicketUsed, &command.ReturnTicket{Order: order, Ticket: 2})
+}
+
+func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
+	s := newHandovers(t)
+	order := s.paidOrder("pi_1", 10)
+	o, _ := s.m.Order(order)
+	offer := s.offerTo(7, order, 1)
+	s.must(holdfast.OK, offer)
+	in, out, ticket := holdfast.ScanID{1}, holdfast.ScanID{2}, o.TicketRef(o.Tickets[0])
+	s.must(holdfast.OK, &command.Scan{Scan: in, Door: "north", Ticket: ticket})
+	left := s.must(holdfast.OK, &command.Scan{Scan: out, Door: "north", Ticket: ticket, Out: true})
+	equal(t, "verdict", left.Scan.Verdict, holdfast.ScanGoodbye)
+
+	s.must(holdfast.TicketUsed, &command.AcceptTicket{Order: order, Transfer: offer.Transfer})
+	s.must(holdfast.TicketUsed, s.offerTo(8, order, 1))
+	s.must(holdfast.TicketUsed, &command.ReturnTicket{Order: order, Ticket: 1})
+
+	s.must(holdfast.OK, &command.UndoScan{Scan: out})
+	s.must(holdfast.OK, &command.UndoScan{Scan: in})
+	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 }

@@ -4,9 +4,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// GetOrder reads an order. Viewers and check-in staff do not get its buyer.
+// GetOrder reads an order. Viewers do not get its buyer.
 var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events/{event}/orders/{order}",
-	Roles: AllStaff, Command: "order show",
+	Roles: FigureReaders, Command: "order show",
 	Summary: "Read an order with its buyer, its tickets and its ledger"})
 
 // OrderRef names an order.

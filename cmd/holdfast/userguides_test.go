@@ -115,9 +115,11 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 7 { // tickets.md is not followed: its settings need a wallet's keys
+	if len(pages) != 7 {
 		t.Fatalf("this test does not know all of %v: %v", pages, err)
 	}
+	r.follow("organizers/tickets.md", "K7M3QXA", code) // its settings are not used: they need a wallet's keys
+	mustContain(t, r.run("head -c 4 tickets.pdf"), "%PDF")
 	r.follow("organizers/transfers.md")
 	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	r.follow("organizers/door.md", "K7M3QXA", code)

@@ -266,8 +266,8 @@ const (
 	TransferNotAllowed Outcome = 203
 	// TicketNotValid: the ticket's status is not TicketValid.
 	TicketNotValid Outcome = 204
-	// TicketInside: the ticket has entered, and has not left.
-	TicketInside Outcome = 205
+	// TicketUsed: the ticket has entered, even if it has left again. Scans that were undone do not count.
+	TicketUsed Outcome = 205
 	// TransferPending: the ticket has an offer that is still open.
 	TransferPending Outcome = 206
 	// TransferLimit: the ticket was offered TransfersPerTicketMax times.
@@ -383,7 +383,7 @@ func Outcomes() []Outcome {
 		TicketChanged,
 		TransferNotAllowed,
 		TicketNotValid,
-		TicketInside,
+		TicketUsed,
 		TransferPending,
 		TransferLimit,
 		ReturnTooEarly,
@@ -630,7 +630,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"tickets of this event cannot be passed on, or the deadline has passed; the ticket stays with its holder",
 	},
 	TicketNotValid: {"ticket_not_valid", "the ticket is not valid; nothing was changed"},
-	TicketInside:   {"ticket_inside", "the ticket was already used at the door; nothing was changed"},
+	TicketUsed:     {"ticket_used", "the ticket was already used at the door; nothing was changed"},
 	TransferPending: {
 		"transfer_pending",
 		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",

@@ -115,7 +115,7 @@ const pinnedOutcomes = `
 202 ticket_changed
 203 transfer_not_allowed
 204 ticket_not_valid
-205 ticket_inside
+205 ticket_used
 206 transfer_pending
 207 transfer_limit
 208 return_too_early

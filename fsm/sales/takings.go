@@ -15,8 +15,10 @@ type CashierTotal struct {
 	Orders   int               `json:"orders"`
 	Tickets  int               `json:"tickets"`
 	// SoldMinor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.
-	SoldMinor     int64 `json:"sold_minor"`
-	RefundedMinor int64 `json:"refunded_minor"` // paid out by this cashier, no matter who sold the orders, or when
+	SoldMinor int64 `json:"sold_minor"`
+	// RefundedMinor is what this cashier paid out, no matter who sold the orders, or when. It includes what was cancelled
+	// or refunded of the open invoices that this cashier sold.
+	RefundedMinor int64 `json:"refunded_minor"`
 }
 
 // NetMinor returns what was sold less what was paid out. For cash, that is how much the drawer has gained.

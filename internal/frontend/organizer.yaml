@@ -359,7 +359,7 @@ paths:
     get:
       operationId: getOrder
       summary: "Read an order with its buyer, its tickets and its ledger"
-      description: "It reads an order. Viewers and check-in staff do not get its buyer. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast order show."
+      description: "It reads an order. Viewers do not get its buyer. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order show."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
@@ -962,7 +962,7 @@ components:
         orders: {type: integer}
         tickets: {type: integer}
         sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.'}
-        refunded_minor: {type: integer, description: 'paid out by this cashier, no matter who sold the orders, or when'}
+        refunded_minor: {type: integer, description: 'refunded_minor is what this cashier paid out, no matter who sold the orders, or when. It includes what was cancelled or refunded of the open invoices that this cashier sold.'}
       additionalProperties: false
       type: object
       required: [cashier, by, currency, orders, tickets, sold_minor, refunded_minor]

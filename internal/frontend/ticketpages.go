@@ -27,14 +27,15 @@ const (
 	keptMax        = 2 * 365 * 24 * time.Hour
 )
 
-// ticketList returns the tickets of a link for a page.
+// ticketList returns the tickets of a link for a page, the usable ones first.
 func (s *Server) ticketList(p *pageRequest, link ticketLink) (page.TicketList, error) {
 	list := page.TicketList{Event: p.eventHead()}
 	set, wallets, err := s.ticketsOf(p.request, link, s.holderOf(p.request, link))
 	if err != nil {
 		return list, err
 	}
-	for _, t := range set.Tickets {
+	unusable := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" })
+	for _, t := range append(set.Usable(), unusable...) {
 		shown := page.Ticket{Seat: p.seat(t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.locale), Holder: t.Holder}
 		shown.Price = t.Price
 		shown.Change = p.changeLink(link, t.Ticket.Ticket)

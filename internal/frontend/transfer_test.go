@@ -220,3 +220,28 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	}
 	b.api(w.s, "DELETE", apiOf(w.link, "/tickets/1/return"), nil).wantError(409, "ticket_not_valid")
 }
+
+func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {
+	w := newHandoverShop(t)
+	tickets, b := w.tickets(w.link), newBrowser(t)
+	w.press(w.link, "1", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	b.form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303)
+	if first := b.get(w.s, w.link).find(`Ticket number</span> <strong>(.*?)<`); first != tickets[1].Name {
+		t.Errorf("the page begins with %s, not with %s", first, tickets[1].Name)
+	}
+
+	ref, err := holdfast.ParseTicketName(tickets[1].Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, out := range []bool{false, true} {
+		scan := client.ScanRequest{Event: w.s.cachedEvent().Ref, Ticket: ref, Door: "North", Out: out}
+		if _, err := w.s.cfg.Client.Scan(t.Context(), scan); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if left := w.tickets(w.link)[1]; left.CanPassOn || left.CanReturn {
+		t.Error("the page offers to pass on or return a ticket that has entered and left")
+	}
+}

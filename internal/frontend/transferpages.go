@@ -28,7 +28,7 @@ func (s *Server) choicesFor(r *request, link ticketLink, t holdfast.Ticket) (c t
 		return c
 	}
 	event, now := r.event.Settings(), s.now()
-	spec, usable := &event.Spec, t.Valid() && !t.Inside
+	spec, usable := &event.Spec, t.Valid() && t.ScannedAt.IsZero()
 	if t.Valid() {
 		c.offer, _ = link.order.OpenOffer(t.Number, now)
 	}

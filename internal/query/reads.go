@@ -32,9 +32,9 @@ var (
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
 // all.
 var (
-	Hold     = define[HoldRequest, HoldAnswer]("hold", anyone, Short)
+	Hold     = define[HoldRequest, HoldAnswer]("hold", programs|office, Short)
 	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, Short)
-	Order    = define[OrderRequest, holdfast.Order]("order", anyone, Short)
+	Order    = define[OrderRequest, holdfast.Order]("order", programs|office, Short)
 	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
 	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
 	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)

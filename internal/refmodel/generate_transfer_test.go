@@ -173,14 +173,17 @@ func directedHandovers(t *dice, reached reachedPairs) {
 		ticket := holdfast.TicketRef{Order: d.model.holds[order.Hold()].shortCode(), Number: 1 + number}
 		send(ok, &command.Scan{Scan: holdfast.ScanID{1, byte(number)}, Ticket: ticket, Door: "north"})
 	}
-	offer(holdfast.TicketInside, 1, 0)
-	send(holdfast.TicketInside, &command.AcceptTicket{Order: order, Transfer: next})
-	send(holdfast.TicketInside, &command.RecallTicket{Order: order, Ticket: 2})
+	offer(holdfast.TicketUsed, 1, 0)
+	send(holdfast.TicketUsed, &command.AcceptTicket{Order: order, Transfer: next})
+	send(holdfast.TicketUsed, &command.RecallTicket{Order: order, Ticket: 2})
 	last := hold(people[2], 3)
 	send(ok, &command.Sell{Hold: last, SaleKind: holdfast.SoldWithoutCharge, Amount: d.events[0].money(0)})
 	send(ok, &command.Scan{Scan: holdfast.ScanID{2}, Door: "north",
 		Ticket: holdfast.TicketRef{Order: d.model.holds[last].shortCode(), Number: 1}})
-	send(holdfast.TicketInside, &command.ReturnTicket{Order: last.Order(), Ticket: 1})
+	send(holdfast.TicketUsed, &command.ReturnTicket{Order: last.Order(), Ticket: 1})
+	send(ok, &command.Scan{Scan: holdfast.ScanID{3}, Door: "north", Out: true,
+		Ticket: holdfast.TicketRef{Order: d.model.holds[last].shortCode(), Number: 1}})
+	send(holdfast.TicketUsed, &command.ReturnTicket{Order: last.Order(), Ticket: 1})
 	send(ok, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
 	send(holdfast.TicketNotValid, &command.AcceptTicket{Order: order, Transfer: next})
 	send(holdfast.TicketNotValid, &command.RecallTicket{Order: order, Ticket: 2})

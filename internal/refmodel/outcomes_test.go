@@ -65,11 +65,11 @@ var possibleOutcomes = map[string]string{
 
 	"scan":            ofEvent + "scan_id_reused scans_full",
 	"undo_scan":       ofEvent + "scan_unknown",
-	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_inside",
+	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
 	"withdraw_offer":  ofEvent + "order_unknown transfer_ended",
-	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_inside",
-	"recall_ticket":   ofTicket + "ticket_inside",
-	"return_ticket":   ofTicket + "return_not_allowed ticket_changed return_too_early ticket_inside",
+	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
+	"recall_ticket":   ofTicket + "ticket_used",
+	"return_ticket":   ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used",
 	"withdraw_return": ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
 
 	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",

@@ -38,13 +38,13 @@ func (m *model) allows(e *modelEvent, setting eventspec.Handover) bool {
 		(!starts.IsSet() || m.wallMs+int64(setting.HoursBefore)*3_600_000 < starts.UnixMs)
 }
 
-// mayChangeHands returns OK if the ticket is valid and is not inside.
+// mayChangeHands returns OK if the ticket is valid and has no scan that counts.
 func (h *modelHold) mayChangeHands(t *modelTicket) holdfast.Outcome {
 	switch {
 	case h.statusOf(t) != holdfast.TicketValid:
 		return holdfast.TicketNotValid
-	case t.Inside:
-		return holdfast.TicketInside
+	case t.Door != "":
+		return holdfast.TicketUsed
 	}
 	return holdfast.OK
 }

@@ -26,6 +26,10 @@ func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
 	call(b, "/guests/search", `{"text": " "}`).want(400, "text")
 	call(b, "/guests/search", `{"text": "`+name+`"}`).want(200, name).lacks(order.Code.String() + "-2")
 
+	for _, ref := range []string{order.ID.String(), order.Code.String()} {
+		b.get("/dashboard/api/events/gala/orders/" + ref).want(http.StatusForbidden)
+	}
+
 	call(b, "/scans", `{"ticket": "`+name+`"}`).want(400, "door")
 	call(b, "/scans", `{"ticket": "`+name+`", "door": "North"}`).want(200, "welcome", "Stalls, row A, seat 1")
 	call(b, "/scans", `{"ticket": "`+name+`", "door": "South", "offline_at": "2099-01-01T00:00:00Z"}`).

@@ -133,8 +133,8 @@ func (s ticketState) unusable() string {
 	switch {
 	case s.status != "valid":
 		return "ticket_not_valid"
-	case s.inside():
-		return "ticket_inside"
+	case s.scans != "":
+		return "ticket_used"
 	}
 	return ""
 }

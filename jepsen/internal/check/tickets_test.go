@@ -21,7 +21,7 @@ func ticketHistory() *history.History {
 	add(history.ScanIn, "s2", 0, "passed_on")
 	add(history.ScanIn, "s3", 1, "welcome")
 	add(history.ScanIn, "s4", 1, "already_in")
-	add(history.OfferTicket, "b", 1, "ticket_inside")
+	add(history.OfferTicket, "b", 1, "ticket_used")
 	add(history.UndoScan, "s3", 0, "ok")
 	add(history.RecallTicket, "", 0, "ok")
 	add(history.ReturnTicket, "", 2, "ok")
@@ -56,6 +56,15 @@ func TestEveryMutationOfATicketHistoryIsCaught(t *testing.T) {
 		mutate(h.Tickets)
 		if !slices.ContainsFunc(Check(h), func(v Violation) bool { return v.Check == "linearizable" }) {
 			t.Errorf("%s: not found", name)
+		}
+	}
+}
+
+func TestATicketThatHasLeftIsStillUsed(t *testing.T) {
+	left := ticketState{status: "valid", scans: " s1+ s2-"}
+	for _, kind := range []string{history.OfferTicket, history.ReturnTicket} {
+		if answer, _ := left.apply(history.TicketOp{Kind: kind}); answer != "ticket_used" {
+			t.Errorf("%s: %s", kind, answer)
 		}
 	}
 }
