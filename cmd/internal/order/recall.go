@@ -9,7 +9,7 @@ import (
 
 func (a *app) orderRecall() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "recall EVENT ORDER --ticket NUMBER",
+		Use:   "recall EVENT ORDER --ticket N",
 		Short: "Give a ticket that was passed on back to its buyer",
 		Long: `Give a ticket that has reached the wrong person back to the order's buyer. It gets a new code, and both people get a
 mail.`,

@@ -15,7 +15,7 @@ import (
 func init() {
 	handle(organizer.PreviewRefund, previewRefund)
 	handleChange(organizer.Refund, func(c *Call, in *organizer.RefundRequest) error {
-		_, refund, err := c.refundOf(in)
+		refund, err := c.refundOf(in)
 		if err == nil {
 			_, err = c.Client.Refund(c, refund)
 		}
@@ -37,12 +37,16 @@ func init() {
 	}, showOrder)
 }
 
-// refundOf returns the order that a request names, and the request in the terms of the client.
-func (c *Call) refundOf(in *organizer.RefundRequest) (o report.Order, q client.RefundRequest, err error) {
-	if o, err = c.Order(in.Order); err != nil {
-		return o, q, err
-	}
+// refundOf returns the request in the terms of the client. It reads the order only to find the tickets or seats that
+// the request names. Otherwise the shard says whether the order exists.
+func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, err error) {
+	var o report.Order
 	named := len(in.Seats)+len(in.Tickets) > 0
+	if o.ID, err = holdfast.ParseOrderID(in.Order); err != nil || named {
+		if o, err = c.Order(in.Order); err != nil {
+			return q, err
+		}
+	}
 	q = client.RefundRequest{
 		Event:          c.Event.EventRef,
 		Order:          o.ID,
@@ -76,11 +80,15 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (o report.Order, q client.R
 	}
 	slices.Sort(q.Seats)
 	q.Seats = slices.Compact(q.Seats)
-	return o, q, err
+	return q, err
 }
 
 func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPreview, err error) {
-	o, refund, err := c.refundOf(in)
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return out, err
+	}
+	refund, err := c.refundOf(in)
 	if err != nil {
 		return out, err
 	}
