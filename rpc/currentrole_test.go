@@ -70,6 +70,7 @@ func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
 			must(t, err)
 			_, err = watch.Recv()
 			must(t, err)
+			time.Sleep(100 * time.Millisecond) // until the server has accepted the stream of commands too
 
 			end(g)
 			time.AfterFunc(2*time.Second, cancel)

@@ -184,6 +184,8 @@ func testBatches(t *testing.T, w *wire) {
 	for f, in := range rounds[batch] {
 		// Results come from the leader of the event's shard, so they are never stale.
 		in.LogPosition.Shard, in.LogPosition.Stale = in.Event.Shard, 0
+		possible(&in.Results[0])
+		possible(&in.Results[1])
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)

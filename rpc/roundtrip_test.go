@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -72,10 +73,17 @@ const concurrent = "only for concurrent reads: see TestConcurrentReadsGetTheirOw
 
 const byName = "set only from names, which need a real event: see selection_test.go of the client"
 
-// notTraced lists the fields of requests that these tests clear.
+// notTraced lists the fields of requests and results that these tests clear.
 var notTraced = []exempt{
 	field(func(q *client.PaymentRequest) any { return &q.Person }, "a second command; the checkout's tests follow it"),
 	field(func(q *client.SellRequest) any { return &q.Person }, "the same"),
 	field(func(v *client.HoldRequest) any { return &v.Allocation }, byName),
 	field(func(v *client.SwapRequest) any { return &v.Allocation }, byName),
+	field(func(v *holdfast.Ticket) any { return &v.Door }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.ScannedAt }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Inside }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.Holder }, notInBill),
+	field(func(v *holdfast.Ticket) any { return &v.PassedOnVersion }, notInBill),
 }
+
+const notInBill = "a result has only the tickets of a bill; reads carry this field"

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
@@ -198,6 +199,17 @@ type decided struct {
 	LogPosition holdfast.LogPosition
 }
 
+// possible changes a generated result into one that a shard can give.
+func possible(r *command.Result) {
+	for i := range r.Tickets { // those of a bill have been at no door, and with no friend
+		b := &r.Tickets[i]
+		b.Door, b.ScannedAt, b.Inside, b.Holder, b.PassedOnVersion = "", time.Time{}, false, holdfast.TransferID{}, 0
+	}
+	if r.Scan != nil {
+		r.Scan.At, r.Scan.OtherAt = r.Scan.At.UTC(), r.Scan.OtherAt.UTC()
+	}
+}
+
 // The claims helper tests a client method, passed as ask, with generated requests and generated server replies. For
 // each request, sent returns the command that the client must send, and want returns the result that it must return.
 func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Context, Q) (A, error),
@@ -209,6 +221,7 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 	}
 	for f, in := range rounds[exchange] {
 		in.Decided.Result.Outcome = holdfast.OK
+		possible(&in.Decided.Result)
 		// A repeated result with a payment attempt makes the client send an extra read, which this test cannot answer.
 		if in.Decided.Result.Repeated {
 			in.Decided.Result.Attempt = 0

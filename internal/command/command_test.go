@@ -21,7 +21,7 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 		command.SelectBest,
 		command.SelectGeneral,
 		fmt.Sprintf(
-			"%d",
+			" %d ",
 			[]holdfast.SaleKind{holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice,
 				holdfast.SoldForCash, holdfast.SoldByCard, holdfast.SoldComplimentary},
 		),

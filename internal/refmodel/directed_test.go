@@ -130,6 +130,11 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(1, holdfast.BuyerHasHold, &command.StartSession{Proof: command.Proof{Key: join.Key}})
 	send(1, holdfast.BuyerHasHold, &command.LeaveQueue{Proof: command.Proof{Key: join.Key}})
 
+	// A queue that has ended before its draw leads to no waitlist.
+	send(2, ok, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
+	send(2, ok, &command.SetQueue{Change: holdfast.QueueClose})
+	send(2, holdfast.QueueEnded, &command.JoinWaitlist{Proof: command.Proof{Key: join.Key}, Count: 1})
+
 	// An order has one wheelchair space here, and a code for these places gives no other seats.
 	spec = eventspec.Spec{Name: "third", Currency: "eur", Tiers: spec.Tiers, Sections: spec.Sections,
 		HoldRules: eventspec.HoldRules{HoldTTLMs: 1000, PayWindowMs: 1000}}

@@ -193,23 +193,6 @@ func TestAuditDetectsEachError(t *testing.T) {
 		}
 	}
 
-	// Some checks run only under conditions, so they are counted in the source, not in a report.
-	var calls []string
-	files, _ := filepath.Glob("*.go")
-	for _, name := range files {
-		if source, err := os.ReadFile(name); err != nil {
-			t.Fatal(err)
-		} else if !strings.HasSuffix(name, "_test.go") {
-			calls = append(calls, regexp.MustCompile(`\.check\([^,]+`).FindAllString(string(source), -1)...)
-		}
-	}
-	if len(calls) != len(seenToFail) {
-		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
-			strings.Join(calls, "\n"))
-	}
-}
-
-func TestAuditOfTheDoorFindsEachFault(t *testing.T) {
 	for want, spoil := range map[string]func(*doorReport){
 		"":                                func(*doorReport) {},
 		"every guest entered once":        func(r *doorReport) { r.Inside++ },
@@ -229,6 +212,23 @@ func TestAuditOfTheDoorFindsEachFault(t *testing.T) {
 		report.checkDoor(&door)
 		if got, _, _ := strings.Cut(report.failedChecks(), " ("); got != want {
 			t.Errorf("the audit finds %q, want %q", got, want)
+		} else if want != "" {
+			seenToFail[want] = true
 		}
+	}
+
+	// Some checks run only under conditions, so they are counted in the source, not in a report.
+	var calls []string
+	files, _ := filepath.Glob("*.go")
+	for _, name := range files {
+		if source, err := os.ReadFile(name); err != nil {
+			t.Fatal(err)
+		} else if !strings.HasSuffix(name, "_test.go") {
+			calls = append(calls, regexp.MustCompile(`\.check\([^,]+`).FindAllString(string(source), -1)...)
+		}
+	}
+	if len(calls) != len(seenToFail) {
+		t.Errorf("%d of %d checks were seen to fail; plant an error for each of:\n%s", len(seenToFail), len(calls),
+			strings.Join(calls, "\n"))
 	}
 }
