@@ -29,8 +29,9 @@ const (
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
-	cpuGoal   = 0.85 // share of time in which the frontends' machines should work
-	busyFloor = 20   // arrivals a second that are allowed however busy they are, since other programs may be the cause
+	cpuGoal = 0.95 // share of time in which the frontends' machines should work
+	// However busy they are, the gain and the arrivals a second stay above these, since other programs may be the cause.
+	busyGain, busyFloor = 0.9, 20
 
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
@@ -125,7 +126,7 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	floor := c.floor
 	if in.CPUBusy > 0 {
 		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
-		g = min(g, cpuGoal/in.CPUBusy)
+		g = min(g, max(math.Pow((1-in.CPUBusy)/(1-cpuGoal), 0.25), busyGain))
 		floor = min(floor, max(initialRate*(1-in.CPUBusy/cpuGoal), busyFloor))
 	}
 	c.Rate = max(c.throughput*g, floor)

@@ -43,7 +43,7 @@ func TestRateFollowsLatency(t *testing.T) {
 		"slow checkouts":       {Report{CheckoutLatency: 20 * time.Second}, 1, 3, holdfast.LimitedByLatency},
 		"ordinary checkouts":   {Report{CheckoutLatency: time.Second}, 2000, 1e5, holdfast.LimitedByRampUp},
 		"nodes that are far":   {Report{HoldLatency: 100 * ms, FastestHold: 80 * ms}, 150, 500, holdfast.LimitedByRampUp},
-		"half-busy machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 0.6}, 100, 500, holdfast.LimitedByRampUp},
+		"half-busy machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 0.8}, 40, 200, holdfast.LimitedByRampUp},
 		"saturated machines":   {Report{HoldLatency: 3 * ms, CPUBusy: 1}, busyFloor, busyFloor + 3, holdfast.LimitedByLatency},
 		"saturated and slow":   {Report{HoldLatency: time.Second, CPUBusy: 1}, 1, 3, holdfast.LimitedByLatency},
 		"the provider's limit": {Report{OrdersPerSecondMax: 25}, 25, 28, holdfast.LimitedByProvider},
@@ -92,7 +92,7 @@ func TestAdmissionRecoversAfterOverload(t *testing.T) {
 
 // A new leader has only the replicated part of the controller.
 func TestNewLeaderNeitherBurstsNorStalls(t *testing.T) {
-	for _, latency := range []time.Duration{20 * time.Millisecond, HoldGoal, 80 * time.Millisecond} {
+	for _, latency := range []time.Duration{20 * time.Millisecond, HoldGoal, HoldGoal * 4 / 3} {
 		s := newShop(Report{HoldLatency: latency})
 		before := s.run(15)
 		s.in.Report = Report{} // the frontends have not reported to the new leader yet

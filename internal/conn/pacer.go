@@ -22,14 +22,12 @@ func (p *pacer) observe(took time.Duration) {
 	p.roundTrip.Store(smoothed + (int64(min(took, p.intervalMax))-smoothed)/8)
 }
 
-// interval returns the longest of intervalMax, its half, its quarter and its eighth that is at most two round trips,
-// or else the eighth.
+// interval returns intervalMax if that is at most two round trips, or else its half.
 func (p *pacer) interval() time.Duration {
-	interval := p.intervalMax
-	for interval > p.intervalMax/8 && interval > 2*time.Duration(p.roundTrip.Load()) {
-		interval /= 2
+	if p.intervalMax > 2*time.Duration(p.roundTrip.Load()) {
+		return p.intervalMax / 2
 	}
-	return interval
+	return p.intervalMax
 }
 
 // next returns the earliest time for the next batch after one that is sent now: the next multiple of the interval on
