@@ -214,7 +214,7 @@ sections:
 				if h, errs[i] = c.StaffHold(ctx, client.StaffHoldRequest{
 					Event: e.EventRef,
 					Selections: []client.Selection{
-						client.Best{Count: min(seatsPerOrder, tickets-n)},
+						client.Best{Count: min(seatsPerOrder, tickets-n), AllowSplit: true},
 					},
 				}); errs[i] == nil {
 					_, errs[i] = c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID,
