@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -50,7 +51,7 @@ func (s *Server) newOperations() *operation.Service {
 // share one address, and the body is read only after the caller is known.
 func (s *Server) serveOperation(row *organizer.Row) http.HandlerFunc {
 	return s.withMetrics(row.Pattern(), s.guard(overload.Internal, func(r *request) error {
-		roles, err := s.staffRoles(r)
+		roles, err := s.rolesFor(r, row)
 		if err != nil {
 			return err
 		}
@@ -79,6 +80,18 @@ func (s *Server) serveOperation(row *organizer.Row) http.HandlerFunc {
 
 var errStaffToken = apierror.New(http.StatusUnauthorized, "unauthenticated",
 	`send "Authorization: Bearer" with a valid API key or session; nothing was changed`)
+
+// rolesFor is staffRoles, but scans share the roles of their sender for a second.
+func (s *Server) rolesFor(r *request, row *organizer.Row) ([]holdfast.User, error) {
+	if row != organizer.ScanTicket.Row {
+		return s.staffRoles(r)
+	}
+	if err := s.checkOrigin(r); err != nil {
+		return nil, err
+	}
+	return s.scannerRoles.Get(r.Header.Get("Authorization"), time.Now(),
+		func() ([]holdfast.User, error) { return s.staffRoles(r) })
+}
 
 // staffRoles returns the current roles of the request's sender: at least one, or an error.
 func (s *Server) staffRoles(r *request) ([]holdfast.User, error) {

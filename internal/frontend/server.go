@@ -78,8 +78,9 @@ type Server struct {
 	oidc          atomic.Pointer[oidcProvider] // nil until first used
 	discoveryLock chan struct{}                // serializes fetching the provider's OIDC discovery document
 
-	operations *operation.Service
-	dashboard  *dashboard.Dashboard // nil on edge frontends
+	operations   *operation.Service
+	scannerRoles operation.Recent[[]holdfast.User]
+	dashboard    *dashboard.Dashboard // nil on edge frontends
 
 	http          *http.Server
 	listener      *overload.Listener

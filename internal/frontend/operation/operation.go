@@ -49,6 +49,7 @@ type Service struct {
 	Reports, Searches Semaphore
 	clients           userClients
 	doorLists         doorListCache
+	scannedEvents     Recent[view.Event]
 	running           sync.Map // the idempotency keys of running requests
 }
 
@@ -128,7 +129,7 @@ var (
 func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
 	if strings.Contains(row.Route, "{event}") {
-		e, err := a.DataClient.Event(ctx, ParseEventRef(reflect.ValueOf(in).Elem().FieldByName("Event").String()))
+		e, err := a.event(ctx, row, reflect.ValueOf(in).Elem().FieldByName("Event").String())
 		if errors.Is(err, holdfast.NotFound) && !a.operator {
 			return errEvent
 		} else if err != nil {
@@ -154,6 +155,15 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 		}
 	}
 	return handlers[row](c, in, out)
+}
+
+// event reads the event of a call. A stadium's event costs ten times as much as a scan, so scans share it.
+func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (view.Event, error) {
+	read := func() (view.Event, error) { return s.DataClient.Event(ctx, ParseEventRef(name)) }
+	if row == organizer.ScanTicket.Row {
+		return s.scannedEvents.Get(name, time.Now(), read)
+	}
+	return read()
 }
 
 // userFor returns the caller's role in the organization that the call is about. e may be nil.
