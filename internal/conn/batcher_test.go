@@ -86,8 +86,8 @@ func TestABusyClientSendsAtIntervalsThatFollowTheRoundTrip(t *testing.T) {
 		const delayMax = 160 * time.Millisecond
 		d := newDoubler(t, WithBatchDelay(delayMax))
 		for _, c := range []struct{ roundTrip, interval time.Duration }{
-			{time.Millisecond, 20 * time.Millisecond}, {25 * time.Millisecond, 40 * time.Millisecond},
-			{time.Minute, delayMax}, {time.Millisecond, 20 * time.Millisecond},
+			{time.Millisecond, delayMax / 2}, {70 * time.Millisecond, delayMax / 2}, {90 * time.Millisecond, delayMax},
+			{time.Minute, delayMax}, {time.Millisecond, delayMax / 2},
 		} {
 			for range 50 {
 				d.conn.pacer.observe(c.roundTrip)

@@ -23,15 +23,11 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	)
 	changes, err := Diff(&before, &after)
 	if want := []Difference{
-		{
-			"rules.hold_ttl",
-			"",
-			"1m30s",
-		},
-		{"tiers[one].price", "49.00", "52.00"},
-		{"tiers[two].name", "", "two"},
-		{"tiers[two].price", "", "10.00"},
-		{"title", "Old", ""},
+		{Field: "rules.hold_ttl", Before: "", After: "1m30s"},
+		{Field: "tiers[one].price", Before: "49.00", After: "52.00"},
+		{Field: "tiers[two].name", Before: "", After: "two"},
+		{Field: "tiers[two].price", Before: "", After: "10.00"},
+		{Field: "title", Before: "Old", After: ""},
 	}; err != nil || !reflect.DeepEqual(changes, want) {
 		t.Errorf("got  %v, %v\nwant %v", changes, err, want)
 	}
@@ -50,9 +46,9 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	changes, err = Diff(&stale, &before)
 	if want := []Difference{
 		{
-			"queue.sale",
-			"2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z",
-			"2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z",
+			Field:  "queue.sale",
+			Before: "2026-12-15 10:00 in America/Vancouver = 2026-12-15T18:00:00Z",
+			After:  "2026-12-15 10:00 in America/Vancouver = 2026-12-15T17:00:00Z",
 		},
 	}; err != nil ||
 		!reflect.DeepEqual(changes, want) {

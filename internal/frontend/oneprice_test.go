@@ -395,8 +395,16 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 	}
 
 	page := o.browser.get(w.site, "/o/"+o.name).want(200).wantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
+	var usable, others []int64 // the page shows the usable tickets first
+	for _, l := range o.tickets {
+		if l.status == "valid" {
+			usable = append(usable, l.total)
+		} else {
+			others = append(others, l.total)
+		}
+	}
 	w.prints("the order's page", e, page.find(`(?s)(<ul class="tickets">.*?</section>)`),
-		append(o.ticketTotals(), o.printed()...)...)
+		slices.Concat(usable, others, o.printed())...)
 
 	if o.total > 0 {
 		payments := w.bank.Payments()
