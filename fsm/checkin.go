@@ -94,11 +94,8 @@ func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order, ti
 	if order = m.findOrderByCode(e.index, ref.Order); order == 0 || ref.Number == 0 {
 		return 0, 0
 	}
-	ticket = m.state.orders.At(order).Tickets
-	for range ref.Number - 1 {
-		if ticket = m.state.tickets.At(ticket).Next; ticket == 0 {
-			return 0, 0
-		}
+	if ticket = m.state.ticketSlot(m.state.orders.At(order), int(ref.Number)-1); ticket == 0 {
+		return 0, 0
 	}
 	return order, ticket
 }

@@ -55,6 +55,15 @@ func (s *state) ticketsOf(o *orderRecord) iter.Seq2[int, *ticketRecord] {
 	}
 }
 
+// ticketSlot returns the slot in state.tickets of the order's ticket with this index, or 0 if it has none.
+func (s *state) ticketSlot(o *orderRecord, index int) uint32 {
+	slot := o.Tickets
+	for ; index > 0 && slot != 0; index-- {
+		slot = s.tickets.At(slot).Next
+	}
+	return slot
+}
+
 // allTickets returns the set of all tickets of an order.
 func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 	for index := range s.ticketsOf(o) {

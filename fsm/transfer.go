@@ -100,11 +100,7 @@ func (m *Machine) findNamedTicket(event holdfast.EventID, id holdfast.OrderID,
 	}
 	t = namedTicket{e: e, order: m.state.holds.At(hold).Order, index: int(number) - 1}
 	o := m.state.orders.At(t.order)
-	t.slot = o.Tickets
-	for i := 0; i < t.index && t.slot != 0; i++ {
-		t.slot = m.state.tickets.At(t.slot).Next
-	}
-	if t.slot == 0 {
+	if t.slot = m.state.ticketSlot(o, t.index); t.slot == 0 {
 		return t, holdfast.SeatNotInOrder
 	}
 	t.details = m.state.detailsOf(o)
@@ -370,7 +366,7 @@ func (s *state) readTransfers(details *orderDetails, f *frame.Reader) {
 	}
 }
 
-// validateTransfers checks that an order's transfers and returns are of its tickets.
+// validateTransfers checks that an order's transfers are of its tickets.
 func (s *state) validateTransfers(o *orderRecord) error {
 	details, all := s.detailsOf(o), s.allTickets(o)
 	for _, x := range s.transfersOf(&details) {
