@@ -9,20 +9,22 @@ import (
 	"regexp"
 	"slices"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/accesscode"
-	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
 )
 
-// This file has the editor's steps. Package eventform turns a submitted form into an event file, which is then planned
-// and applied as by "holdfast event apply". A draft is saved at once. For a published event the page first shows what
-// would change.
+// This file has the editor's steps. Package eventform turns a submitted form into an event file, which goes to the
+// operations PlanEvent and UpdateEvent. A draft is saved at once. For a published event the page first shows what would
+// change.
 
 // editor is the data of a step's page.
 type editor struct {
@@ -95,7 +97,7 @@ func (d *Dashboard) editStep(req *request) error {
 	case eventform.Hall:
 		page.Hall = previewHall(form.Spec())
 	case eventform.Prices:
-		form.Accounts, err = paymentAccounts(req, req.Client, req.User.Organization)
+		form.Accounts, err = req.paymentAccounts(req.User)
 	case eventform.Allocations:
 		page.drawAllocations(req)
 	case eventform.Phases:
@@ -173,9 +175,6 @@ func (e *editor) submit(req *request) (saved bool) {
 // objection returns the field of the event file that an error of the cluster concerns, if any, and its message.
 func (req *request) objection(err error) (field, message string) {
 	e := req.explain(err)
-	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && len(refusal.Unavailable) > 0 {
-		return e.Field, e.Message + ". In the way: " + req.Event.Layout.Labels(refusal.Unavailable)
-	}
 	if e.Field == "checkout" {
 		return "checkout.account", e.Message
 	}
@@ -184,9 +183,9 @@ func (req *request) objection(err error) (field, message string) {
 
 // review is what a change would do. The page asks before it is applied.
 type review struct {
-	Changes  []eventplan.Difference // with the forms' labels as their fields
+	Changes  []organizer.Difference // with the forms' labels as their fields
 	More     int                    // changes that are not listed
-	Impacts  []view.Impact
+	Impacts  []organizer.Impact
 	Warnings []string
 	// Token identifies the version that was shown and all that would change, so that a confirmation holds only for that.
 	Token string
@@ -198,31 +197,61 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 // apply changes req.Event to match a file. It returns a review instead if the organizer should see the change first, and
 // has not confirmed exactly this one: for a published event, with side effects, or if always is set.
 func (req *request) apply(file eventfile.File, always bool) (*review, error) {
-	plan, err := eventplan.Make(req.Context(), req.Client, file.Spec)
+	in, err := fileRequest(&file)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := organizer.PlanEvent.Call(req.Context(), req.caller(), in)
 	switch {
 	case err != nil:
 		return nil, err
-	case plan.Current.ID != req.Event.ID || plan.Current.Version != req.Event.Version:
+	case plan.Version != req.Event.Version:
 		return nil, errSameMoment
+	case plan.Action == "refuse":
+		return nil, req.refusalOf(&plan)
 	}
-	if err := eventplan.Refusal(&plan); err != nil {
-		return nil, err
-	}
-	r := &review{Impacts: plan.Impacts, Warnings: eventplan.Warnings(&plan)}
-	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(plan.Next.Append(nil), plan.Current.Version, plan.RevokedCodes,
-		len(plan.Impacts))))
+	r := &review{Impacts: plan.Impacts, Warnings: plan.Warnings}
+	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, file.Spec.Details.Picture.Hash,
+		plan.Version, len(plan.Warnings), len(plan.Impacts))))
 	ask := always || !req.IsDraft() || len(r.Warnings)+len(r.Impacts) > 0
-	if ask && plan.Changes() && req.PostFormValue("confirm") != r.Token {
-		return r, r.listChanges(&plan)
+	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
+		if before := req.Event.Spec.WithoutRemoved(); before.Capacity() != file.Spec.Capacity() {
+			r.Changes = []organizer.Difference{
+				{Field: "Places", Before: count(before.Capacity()), After: count(file.Spec.Capacity())},
+			}
+		}
+		r.listChanges(plan.Changes)
+		return r, nil
 	}
-	options := []client.ChangeOption{client.IfVersion(plan.Current.Version)}
-	if len(plan.Impacts) > 0 {
-		options = append(options, client.Confirm())
-	}
-	if _, err = eventplan.Apply(req.Context(), req.Client, file, options...); errors.Is(err, holdfast.EventChanged) {
+	err = call(req, organizer.UpdateEvent, organizer.EventUpdate{Event: req.Event.Name, EventFile: in,
+		Version: plan.Version, Confirm: len(plan.Impacts) > 0})
+	if errors.Is(err, holdfast.EventChanged) {
 		return nil, errSameMoment
 	}
 	return nil, err
+}
+
+// fileRequest returns an event file as the operations take it.
+func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
+	described := eventfile.Describe(&file.Spec)
+	if file.Picture != nil {
+		described.Picture, in.Files = &eventfile.Picture{File: "picture"}, map[string][]byte{"picture": file.Picture}
+	}
+	text, err := yaml.Marshal(described)
+	in.File = string(text)
+	return in, err
+}
+
+func (req *request) refusalOf(plan *organizer.Plan) error {
+	message := plan.Refusal + "; nothing was changed"
+	var seats []holdfast.SeatIndex
+	for _, seat := range plan.Seats {
+		seats = append(seats, seat.Seat)
+	}
+	if seats != nil {
+		message += ". In the way: " + req.Event.Layout.Labels(seats)
+	}
+	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
 }
 
 // detail matches the fields that are too many and too small to list one by one.
@@ -230,14 +259,8 @@ var detail = regexp.MustCompile(
 	`^(shapes|picture|sections\[.*?\]\.rows|allocations\[.*?\]\.seats|checkout\.promos)[.\[].*`,
 )
 
-func (r *review) listChanges(plan *view.Plan) error {
+func (r *review) listChanges(all []organizer.Difference) {
 	const listedMax, charactersMax = 40, 160
-	all, err := eventplan.Diff(&plan.Current.Spec, &plan.Next)
-	if before, after := plan.Current.Spec.WithoutRemoved(), plan.Next.WithoutRemoved(); before.Capacity() != after.Capacity() {
-		r.Changes = []eventplan.Difference{
-			{Field: "Places", Before: count(before.Capacity()), After: count(after.Capacity())},
-		}
-	}
 	short := func(text string) string {
 		if characters := []rune(text); len(characters) > charactersMax {
 			return string(characters[:charactersMax]) + "…"
@@ -246,9 +269,9 @@ func (r *review) listChanges(plan *view.Plan) error {
 	}
 	for _, c := range all {
 		if field := detail.ReplaceAllString(c.Field, "$1"); field != c.Field {
-			c = eventplan.Difference{Field: field, Before: " ", After: "changed"}
+			c = organizer.Difference{Field: field, Before: " ", After: "changed"}
 		}
-		c = eventplan.Difference{
+		c = organizer.Difference{
 			Field:  capitalize(eventform.Label(c.Field)),
 			Before: short(c.Before),
 			After:  short(c.After),
@@ -259,16 +282,18 @@ func (r *review) listChanges(plan *view.Plan) error {
 			r.More++
 		}
 	}
-	return err
 }
 
-// paymentAccounts returns the accounts that an organization's events may name.
-func paymentAccounts(req *request, c *client.Client, organization string) ([]string, error) {
-	found, err := c.Organizations(req.Context(), organization)
-	if err != nil || len(found) == 0 {
-		return nil, err
-	}
-	return found[0].Organization.PaymentAccounts, nil
+// paymentAccounts returns the accounts that the events of a user's organization may name.
+func (req *request) paymentAccounts(user holdfast.User) (accounts []string, _ error) {
+	err := req.d.withClientOf(user, func(c *client.Client) error {
+		found, err := c.Organizations(req.Context(), user.Organization)
+		if len(found) > 0 {
+			accounts = found[0].Organization.PaymentAccounts
+		}
+		return err
+	})
+	return accounts, err
 }
 
 // newEvent shows and handles the form that creates a draft.
@@ -308,25 +333,27 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	if user.Role != holdfast.RoleOwner {
 		return apierror.Invalid("organization", "you are not an owner of %q", spec.Organization)
 	}
-	// Names are shared by all organizations, and a cluster without certificates would let the user change any event.
+	// The operation would also accept an event that exists and equals the file.
 	if _, err := d.Client.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
 		return cmp.Or[error](err, errNameTaken)
 	}
-	return d.withClientOf(user, func(c *client.Client) error {
-		accounts, err := paymentAccounts(req, c, user.Organization)
-		if err != nil {
-			return err
-		}
-		if rule, _ := spec.Currency.Rule(); addCheckout && len(accounts) > 0 && !rule.Unsupported {
-			spec.PaymentRules = eventspec.PaymentRules{Account: accounts[0], Mode: holdfast.ModeLive}
-			if d.TestMode {
-				spec.PaymentRules.Mode = holdfast.ModeTest
-			}
-		}
-		applied, err := eventplan.Apply(ctx, c, file)
-		if err == nil {
-			req.Event = &view.Event{EventRef: applied.EventRef}
-		}
+	accounts, err := req.paymentAccounts(user)
+	if err != nil {
 		return err
-	})
+	}
+	if rule, _ := spec.Currency.Rule(); addCheckout && len(accounts) > 0 && !rule.Unsupported {
+		spec.PaymentRules = eventspec.PaymentRules{Account: accounts[0], Mode: holdfast.ModeLive}
+		if d.TestMode {
+			spec.PaymentRules.Mode = holdfast.ModeTest
+		}
+	}
+	in, err := fileRequest(&file)
+	if err != nil {
+		return err
+	}
+	created, err := organizer.CreateEvent.Call(ctx, d.Operations.As(req.users, user.Organization), in)
+	if err == nil {
+		req.Event = &view.Event{EventRef: client.Named(created.Name)}
+	}
+	return err
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -188,6 +189,50 @@ func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 	b.file("the-keeper").want(200, want)
 	b.form(keeper+"prices").send("price_types[Adult].remove", "on").saved()
 	b.file("the-keeper").want(200, `name: Stalls price: "29.00" steps: - name: Early price: "20.00" seats: 9`)
+}
+
+func TestEarlyPrices(t *testing.T) {
+	b := newHamlet(t)
+	f := b.form(hamlet+"/edit/prices").send("add", "price_types").send("add", "price_steps").send("add", "price_steps")
+	f = f.send("price_steps[#1].name", "Early", "price_steps[#1].tier", "Balcony", "price_steps[#1].price", "x",
+		"price_steps[#1].seats", "20", "price_steps[#1].prices.#2", "5", "tiers[Balcony].name", "Circle",
+		"price_steps[#2].name", "Early", "price_steps[#2].price", "30", "price_steps[#2].until", "2041-01-01T10:00").
+		wrong("price_steps[#1].price", `"x"`, "price_steps[#2].tier", "Choose")
+	f.send("price_steps[#1].price", "15", "price_steps[#2].tier", "Stalls").saved()
+	b.file("hamlet").want(200, `steps: - name: Early price: "30.00" until: 2041-01-01 10:00 - name: Rear stalls`,
+		`name: Circle price: "25.00" steps: - name: Early price: "15.00" prices: Child: "5.00" seats: 20`)
+	b.form(hamlet+"/edit/prices").send("price_steps[Circle:Early].seats", "").
+		wrong("price_steps[Circle:Early].until", "")
+	b.form(hamlet+"/edit/prices").
+		send("price_steps[Stalls:Early].remove", "on", "price_steps[Circle:Early].tier", "Stalls").saved()
+	b.file("hamlet").want(200, `seats: 20 - name: Rear stalls`).lacks("until")
+}
+
+func TestInvitedAddresses(t *testing.T) {
+	b := newHamlet(t)
+	invited := func(addresses ...string) {
+		t.Helper()
+		spec := b.named("hamlet").Spec
+		for _, address := range addresses {
+			if !slices.Contains(spec.Phases[0].Addresses, eventspec.AddressCodeOf(address)) {
+				t.Errorf("%s is not invited", address)
+			}
+		}
+		if len(spec.Phases[0].Addresses) != len(addresses) || spec.Queue.Identity != eventspec.ByLink {
+			t.Errorf("%d addresses, identity %v", len(spec.Phases[0].Addresses), spec.Queue.Identity)
+		}
+	}
+	b.form(hamlet+"/edit/phases").send("add", "phases").
+		send("phases[#1].name", "Friends", "phases[#1].opens", "2041-01-10T10:00", "phases[#1].audience", "invited").
+		wrong("phases[#1].invite", "at least one").
+		send("phases[#1].invite", "ann@example.org\r\nbob").wrong("phases[#1].invite", `"bob"`).
+		send("phases[#1].invite", "ann@example.org, bob@example.org\r\nAnn@example.org").saved()
+	invited("ann@example.org", "bob@example.org")
+	first, second := b.form(hamlet+"/edit/phases").is(200, "2 addresses"), b.form(hamlet+"/edit/phases")
+	first.send("phases[Friends].uninvite", "eve@example.org").wrong("phases[Friends].uninvite", "not on the list").
+		send("phases[Friends].uninvite", "ann@example.org").saved()
+	second.send("phases[Friends].invite", "cat@example.org").saved()
+	invited("bob@example.org", "cat@example.org")
 }
 
 func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {

@@ -2,14 +2,12 @@ package dashboard
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"html/template"
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/accesscode"
 )
 
@@ -57,16 +55,16 @@ func (e *editor) createCodes(req *request) {
 		return
 	}
 	random := accesscode.Random(n)
-	stored, err := accesscode.Put(req.Context(), req.Client, req.Event.EventRef, eventspec.CodeScope{
-		UsesMax: uint32(uses), Phase: e.Typed("access.phase"), Allocation: e.Typed("access.allocation"),
-		PriceType: e.Typed("access.price_type")}, append(own, random...))
+	stored, err := organizer.PutCodes.Call(req.Context(), req.caller(), organizer.CodesRequest{Event: req.Event.Name,
+		Codes: append(own, random...), Uses: new(uint32(uses)), Phase: e.Typed("access.phase"),
+		Allocation: e.Typed("access.allocation"), PriceType: e.Typed("access.price_type")})
 	if err != nil {
 		e.Fail("", req.explain(err).Message)
 		return
 	}
-	req.Notice.Text = "Access codes created: " + count(stored) + "."
-	if skipped := len(own) + n - stored; skipped > 0 {
-		req.Notice.Text += " Codes that stay revoked: " + count(skipped) + "."
+	req.Notice.Text = "Access codes created: " + count(stored.Codes) + "."
+	if stored.Skipped > 0 {
+		req.Notice.Text += " Codes that stay revoked: " + count(stored.Skipped) + "."
 	}
 	if e.Clear("access.count", "access.own"); n > 0 {
 		text := strings.Join(random, "\n") + "\n"
@@ -75,17 +73,14 @@ func (e *editor) createCodes(req *request) {
 }
 
 func (e *editor) revokeCodes(req *request) {
-	var hashes []holdfast.AccessCode
-	for _, code := range e.readCodes("access.revoke") {
-		hashes = append(hashes, eventspec.AccessCodeOf(code))
+	codes := e.readCodes("access.revoke")
+	if len(codes) == 0 {
+		return
 	}
-	switch err := req.Client.RevokeCodes(req.Context(), req.Event.EventRef, hashes...); {
-	case errors.Is(err, holdfast.CodeInvalid):
-		e.Fail("access.revoke", "the event does not have one of these codes: correct it, and revoke them again")
-	case err != nil:
+	if err := call(req, organizer.RevokeCodes, organizer.CodeRevocation{Event: req.Event.Name, Codes: codes}); err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
-	case len(hashes) > 0:
-		e.Clear("access.revoke")
-		req.Notice.Text = "Access codes revoked: " + count(len(hashes)) + "."
+		return
 	}
+	e.Clear("access.revoke")
+	req.Notice.Text = "Access codes revoked: " + count(len(codes)) + "."
 }

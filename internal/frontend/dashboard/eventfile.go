@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"path"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"testing/fstest"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
 	"github.com/holdfast-db/holdfast/internal/frontend/photo"
 )
@@ -90,11 +92,11 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 }
 
 func (d *Dashboard) editFile(req *request) error {
-	text, err := eventfile.Format(&req.Event.Spec)
+	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
 	}
-	page := &filePage{Text: string(text), Version: req.Event.Version}
+	page := &filePage{Text: exported.File, Version: exported.Version}
 	if req.Method == http.MethodPost && page.submit(req) {
 		return req.redirectWithSuccess("/edit/file", "The event is as its file describes it.")
 	}
@@ -138,12 +140,12 @@ func (d *Dashboard) newFromFile(req *request) error {
 }
 
 func (d *Dashboard) downloadEventFile(req *request) error {
-	text, err := eventfile.Format(&req.Event.Spec)
+	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
 	}
 	req.w.Header().Set("Content-Type", "application/yaml")
 	req.w.Header().Set("Content-Disposition", "attachment; filename="+req.Event.Name+".yaml")
-	_, _ = req.w.Write(text) // fails only if the browser has disconnected
+	_, _ = io.WriteString(req.w, exported.File) // fails only if the browser has disconnected
 	return nil
 }

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"net/http"
 	"strings"
-	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
-	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
 )
 
@@ -20,7 +18,7 @@ var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "p
 	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases}
 
 type check struct {
-	eventcheck.Result
+	Check, Problem, Advice string
 	Step *eventform.Step // may be nil
 }
 
@@ -30,51 +28,51 @@ func (req *request) OpensByHand() bool {
 }
 
 func (d *Dashboard) publishPage(req *request) error {
-	e, err := req.Client.Event(req.Context(), req.Event.EventRef)
+	checks, err := organizer.CheckEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
 	}
-	written := e.Spec.WithoutRemoved()
+	written := req.Event.Spec.WithoutRemoved()
 	page := struct {
 		Checks   []check
 		Hall     *hallPreview
 		Timeline []milestone
 	}{Hall: previewHall(&written), Timeline: timeline(&written)}
-	for _, r := range eventcheck.Run(req.Context(), req.Client, &e, nil, nil, time.Now()) {
+	for _, r := range checks.Checks {
 		if strings.HasPrefix(r.Advice, "not checked") && r.Problem == "" {
 			continue // the operator's checks
 		}
 		r.Problem, _, _ = strings.Cut(r.Problem, `: see "holdfast code`)
 		r.Problem = strings.TrimSuffix(r.Problem, ": correct the event's file and apply it")
-		for _, field := range e.Spec.MissingFields() {
+		for _, field := range req.Event.Spec.MissingFields() {
 			if r.Check == "description" {
 				r.Problem = strings.Replace(r.Problem, field, "“"+eventform.Label(field)+"”", 1)
 			}
 		}
-		page.Checks = append(page.Checks, check{r, checkSteps[r.Check]})
+		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
 	}
 	return req.render("publish", page)
 }
 
 func (d *Dashboard) publish(req *request) error {
-	open := req.PostFormValue("open") != "" && req.OpensByHand()
-	e, err := eventplan.Publish(req.Context(), req.Client, req.Event.EventRef)
-	if err == nil && open {
-		err = req.Client.OpenSale(req.Context(), e.EventRef)
+	action := organizer.EventAction{Event: req.Event.Name}
+	e, err := organizer.PublishEvent.Call(req.Context(), req.caller(), action)
+	if err == nil && req.PostFormValue("open") != "" && req.OpensByHand() {
+		e, err = organizer.OpenSale.Call(req.Context(), req.caller(), action)
 	}
 	switch {
 	case err != nil:
 		field, message := req.objection(err)
 		return req.redirect("/edit/publish", notice{Failed: true,
 			Text: "Not done. " + capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
-	case open || e.Sale == holdfast.SaleOpen:
+	case e.Sale == holdfast.SaleOpen.String():
 		return req.redirectWithSuccess("/edit/publish", "The event is published and on sale.")
 	}
 	return req.redirectWithSuccess("/edit/publish", "The event is published. Its sale has not opened yet.")
 }
 
 func (d *Dashboard) deleteDraft(req *request) error {
-	if err := req.Client.DeleteEvent(req.Context(), req.Event.EventRef); err != nil {
+	if err := call(req, organizer.DeleteEvent, organizer.EventRef{Event: req.Event.Name}); err != nil {
 		return req.redirectWithError("/edit/publish", err)
 	}
 	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
@@ -92,15 +90,14 @@ func (d *Dashboard) preview(req *request) error {
 
 // picture serves the event's picture, which the shop does not while the event is a draft.
 func (d *Dashboard) picture(req *request) error {
-	data, err := d.Client.Picture(req.Context(), req.Event.EventRef)
+	file, err := organizer.GetPicture.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
 	}
-	kind := http.DetectContentType(data)
-	if !strings.HasPrefix(kind, "image/") {
+	if !strings.HasPrefix(file.ContentType, "image/") {
 		return apierror.NotFound("picture")
 	}
-	req.w.Header().Set("Content-Type", kind)
-	_, _ = req.w.Write(data) // fails only if the browser has disconnected
+	req.w.Header().Set("Content-Type", file.ContentType)
+	_ = file.Write(req.w) // fails only if the browser has disconnected
 	return nil
 }

@@ -5,12 +5,11 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
-	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 )
@@ -42,17 +41,14 @@ func (d *Dashboard) publishExample(req *request) error {
 	// Without its presale, waiting room and questions, a newcomer has a ticket at once.
 	f.Spec.Phases, f.Spec.Queue, f.Spec.Questions = nil, eventspec.QueueRules{}, nil
 	f.Spec.Name, f.Spec.Organization = req.User.Organization+"-example", req.User.Organization
-	if err := d.withClientOf(req.User, func(c *client.Client) error {
-		ctx := req.Context()
-		applied, err := eventplan.Apply(ctx, c, f)
-		if err == nil {
-			err = c.PublishEvent(ctx, applied.EventRef)
-		}
-		if err == nil {
-			err = c.OpenSale(ctx, applied.EventRef)
-		}
-		return err
-	}); err != nil {
+	in, err := fileRequest(&f)
+	if err == nil {
+		err = call(req, organizer.CreateEvent, in)
+	}
+	if err == nil {
+		err = call(req, organizer.OpenSale, organizer.EventAction{Event: f.Spec.Name})
+	}
+	if err != nil {
 		return err
 	}
 	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)

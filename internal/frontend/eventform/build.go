@@ -108,6 +108,7 @@ func (f *Form) write(skipped map[string]bool) object {
 		}
 	}
 	if f.Step.edit != nil {
+		f.skipped = skipped
 		f.Step.edit(f, file)
 	}
 	return file
@@ -222,6 +223,8 @@ func Label(path string) string {
 					key = g.fields[i].label
 				} else if key == "price" {
 					key = "Price"
+				} else if step, ok := strings.CutPrefix(key, "steps["); ok {
+					entry, key = entry+" › "+strings.Replace(strings.TrimSuffix(step, "]"), "].", " › ", 1), ""
 				}
 				return strings.TrimSuffix(g.title+" › "+entry+" › "+strings.TrimPrefix(key, typePrices), " › ")
 			}

@@ -257,7 +257,7 @@ func priceColumns(f *Form) []field {
 
 // promoteFirstType makes the prices of the first price type the normal ones. It has its own only if the type before it
 // was just removed.
-func promoteFirstType(_ *Form, file object) {
+func promoteFirstType(file object) {
 	types := file.names("price_types")
 	if len(types) == 0 {
 		return

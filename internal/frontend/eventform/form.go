@@ -38,6 +38,7 @@ type Form struct {
 	general      []string            // mistakes that belong to nothing on this form
 	focus        string              // the row that was just added
 	written      map[string]string   // for each path of the last file that was written, the name of its input or row
+	skipped map[string]bool // the inputs and rows that this file leaves out
 }
 
 const (
@@ -59,6 +60,9 @@ func Draft() *Form { return newForm(Create, object{"currency": "eur"}, nil) }
 func newForm(step *Step, file object, spec *eventspec.Spec) *Form {
 	f := &Form{Step: step, spec: spec, stored: file, saved: map[string]string{}, typed: map[string]string{},
 		rows: map[string][]string{}, errors: map[string]string{}}
+	if step.prepare != nil {
+		step.prepare(file)
+	}
 	for _, g := range f.groups() {
 		for _, entry := range file.list(g.list) {
 			f.rows[g.list] = append(f.rows[g.list], g.id(entry))

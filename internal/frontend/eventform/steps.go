@@ -17,6 +17,8 @@ import (
 type Step struct {
 	Path, Title string
 	groups      []group
+	// prepare, if set, rearranges the stored event file for the form. edit arranges it back.
+	prepare func(object)
 	// edit, if set, changes the event file after the fields have been written.
 	edit func(*Form, object)
 	// finish, if set, changes the valid event. The result is checked again.
@@ -137,10 +139,10 @@ var ReplaceHall = &Step{Path: "plan", Title: "Hall", edit: setHall, groups: []gr
 }}
 
 // Prices is the step for prices, fees, tax and the payment account.
-var Prices = &Step{Path: "prices", Title: "Prices", edit: promoteFirstType, groups: []group{
+var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edit: editPrices, groups: []group{
 	{title: "Price types", list: "price_types", add: "Add a price type", first: []string{"Adult", "Child"},
 		intro: "Different prices for different people, such as children. Buyers choose one for each seat.",
-		refs:  []string{"tiers.*.prices.?", "tiers.*.steps.*.prices.?"}, fields: []field{
+		refs:  []string{"tiers.*.prices.?", priceSteps + ".*.prices.?"}, fields: []field{
 			name,
 			{key: "per_order", label: "At most per order", kind: number, example: "No limit"},
 			{key: "needs_code", label: "Only with an access code", kind: tick},
@@ -148,6 +150,15 @@ var Prices = &Step{Path: "prices", Title: "Prices", edit: promoteFirstType, grou
 	{title: "Price categories", list: "tiers", add: "Add a price category", columns: priceColumns,
 		refs:   []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!"},
 		fields: []field{name}},
+	{title: "Early bird prices", list: priceSteps, key: "id", add: "Add an early price", columns: priceColumns,
+		intro: "An early price holds until its date, or until its seats are taken. Several follow each other in this order.",
+		fields: []field{
+			{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
+			{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
+				get: func(_ *Form, entry object) string { return entry.text("tier") }},
+			{key: "until", label: "Ends", kind: dateTime, width: 6},
+			{key: "seats", label: "Or after this many seats", kind: number, width: 6},
+		}},
 	{title: "Fees and tax", fields: []field{
 		{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
 		{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
@@ -178,7 +189,7 @@ var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: alloc
 }}
 
 // Phases is the step for the phases of the sale and their waiting rooms.
-var Phases = &Step{Path: "phases", Title: "Sale", edit: dropUnusedQueue, groups: []group{
+var Phases = &Step{Path: "phases", Title: "Sale", edit: editPhases, groups: []group{
 	{title: "Phases", list: "phases", add: "Add a phase", sortBy: "opens",
 		intro: "Who may buy, and when. Phases open and close by themselves. Without any, you open the sale by hand.",
 		fields: []field{
@@ -186,9 +197,13 @@ var Phases = &Step{Path: "phases", Title: "Sale", edit: dropUnusedQueue, groups:
 			{key: "opens", label: "Opens", kind: dateTime},
 			{key: "closes", label: "Closes", kind: dateTime, hint: "Empty: when the next phase begins."},
 			{key: "audience", label: "Who may buy", kind: audience,
-				options: options("", "Everyone", "codes", "People with an access code")},
+				options: options("", "Everyone", "codes", "People with an access code", invited, "Invited mail addresses")},
 			{key: "seats_per_order", label: "Tickets per order", kind: number, example: "As in the limits"},
 			{key: "seats_per_person", label: "Tickets per person", kind: number, example: "As in the limits"},
+			{key: inviteKey, label: "Invite these mail addresses", kind: lines, width: 6, get: always(""),
+				hint: "One on each line. Buyers prove theirs with a link in a mail. The shop sends no invitations."},
+			{key: uninviteKey, label: "Take these off the list", kind: lines, width: 6, get: always(""), shown: hasInvited},
+			{key: "invited", label: "On the list", kind: fixed, width: 12, get: countInvited, shown: hasInvited},
 			{key: "allocations", label: "Seats on sale", kind: ticks, options: allocationNames,
 				hint: "None: the public seats.", shown: eventHas("allocations")},
 			{key: "waiting_room", label: "With a waiting room", kind: tick},

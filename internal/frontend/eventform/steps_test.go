@@ -16,6 +16,8 @@ func TestEveryFieldIsInTheEventFile(t *testing.T) {
 		file, entry := object{}, object{}
 		if entry.set(strings.Split(key, "."), "x"); list == "" {
 			file = entry
+		} else if list == priceSteps {
+			file["tiers"] = []any{object{"steps": []any{entry}}}
 		} else {
 			file.set(strings.Split(list, "."), []any{entry})
 		}

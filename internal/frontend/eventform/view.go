@@ -104,8 +104,6 @@ func (f *Form) input(name string, x field) Input {
 	for value := range strings.SplitSeq(in.Value, "\n") {
 		if i := slices.IndexFunc(in.Options, func(o Option) bool { return o.Value == value }); i >= 0 {
 			in.Options[i].Chosen = true
-		} else if x.kind == audience && value == invited {
-			in.Options = append(in.Options, Option{Value: value, Text: "The invited mail addresses", Chosen: true})
 		} else if value != "" && x.kind != tiles {
 			in.Options = append(in.Options, Option{Value: value, Text: value, Chosen: true})
 		}
@@ -119,6 +117,7 @@ func friendly(message string) string {
 		"is missing":                        "fill this in",
 		"needs either name or names":        "fill this in",
 		"needs either price or price_minor": "fill this in",
+		"needs either until or seats": "give a date, a number of seats, or both",
 		"needs either code or hash":         "fill this in",
 	}[message], message)
 }

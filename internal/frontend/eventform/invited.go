@@ -1,0 +1,74 @@
+package eventform
+
+import (
+	"fmt"
+	"maps"
+	netmail "net/mail"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+)
+
+// This file edits the mail addresses that may buy in a phase. The event has only their hashes, so the form cannot show
+// the list. It adds addresses, and takes them off.
+
+const inviteKey, uninviteKey = "invite", "uninvite"
+
+func hasInvited(_ *Form, phase object) bool { return len(phase.list("audience")) > 0 }
+
+func countInvited(_ *Form, phase object) string {
+	n := len(phase.list("audience"))
+	return fmt.Sprintf("%d address%s. The shop keeps only their fingerprints.", n, map[bool]string{true: "es"}[n != 1])
+}
+
+func editPhases(f *Form, file object) {
+	dropUnusedQueue(f, file)
+	for i, phase := range file.list("phases") {
+		at := fmt.Sprintf("phases[%d]", i)
+		prefix := f.written[at] + "."
+		if f.typed[prefix+"audience"] != invited {
+			continue
+		}
+		list := map[string]bool{}
+		stored, _ := phase["audience"].([]any)
+		for _, hash := range stored {
+			list[fmt.Sprint(hash)] = true
+		}
+		for _, address := range f.addresses(prefix + uninviteKey) {
+			hash := eventspec.AddressCodeOf(address).String()
+			if _, known := list[hash]; !known {
+				f.Fail(prefix+uninviteKey, address+" is not on the list")
+			}
+			list[hash] = false
+		}
+		for _, address := range f.addresses(prefix + inviteKey) {
+			list[eventspec.AddressCodeOf(address).String()] = true
+		}
+		maps.DeleteFunc(list, func(_ string, stays bool) bool { return !stays })
+		f.written[at+".audience"] = prefix + inviteKey
+		if len(list) == 0 || f.skipped[prefix+inviteKey] {
+			f.Fail(prefix+inviteKey, "give at least one address")
+			delete(phase, "audience")
+			continue
+		}
+		phase["audience"] = slices.Sorted(maps.Keys(list))
+		if file.get("queue.identity") == nil {
+			file.set([]string{"queue", "identity"}, "link")
+		}
+	}
+}
+
+// addresses returns the mail addresses of an input.
+func (f *Form) addresses(input string) (all []string) {
+	apart := func(r rune) bool { return unicode.IsSpace(r) || r == ',' || r == ';' }
+	for text := range strings.FieldsFuncSeq(f.typed[input], apart) {
+		if address, err := netmail.ParseAddress(text); err != nil {
+			f.Fail(input, fmt.Sprintf("%q is not a mail address", text))
+		} else {
+			all = append(all, address.Address)
+		}
+	}
+	return all
+}
