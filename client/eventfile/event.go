@@ -41,6 +41,8 @@ type Event struct {
 	Performers []string `yaml:"performers,omitempty" spec:"Details.Performers" example:"[Ensemble]"`
 	// Whom buyers can ask: the organizer's name and mail address.
 	Contact Contact `yaml:"contact,omitempty" spec:"Details.Contact"`
+	// Up to 16 sites that may show the event's shop in a frame, or `any`. `https://*.example.org` means all subdomains.
+	Embed []string `yaml:"embed,omitempty" spec:"Embed" example:"[https://www.example.org]"`
 	// Currency of all prices: an ISO 4217 code in lower case.
 	Currency string `yaml:"currency,omitempty" spec:"Currency" jsonschema:"required" example:"eur"`
 	// Holds and limits.

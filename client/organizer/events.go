@@ -69,7 +69,7 @@ type EventUpdate struct {
 
 // ExportEvent returns the event as a file. Applying it changes nothing.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
-	Roles: AllStaff, Command: "event show",
+	Roles: AllStaff, Command: "event export",
 	Summary: "Read an event as its file"})
 
 // ExportedEvent is the file of an event.

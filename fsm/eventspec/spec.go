@@ -51,6 +51,8 @@ type Spec struct {
 	RemovedQuestions []Question `cbor:"22,keyasint,omitempty"`
 	// Send order notifications to the organizer's webhook.
 	Notify bool `cbor:"23,keyasint,omitzero"`
+	// Sites that may show the event's pages in a frame: at most EmbedSitesMax origins, or EmbedAnywhere.
+	Embed []string `cbor:"45,keyasint,omitempty"`
 	// Whether tickets can be passed on, and whether they can be returned for resale.
 	Transfers Handover `cbor:"30,keyasint,omitzero"`
 	Resale    Handover `cbor:"31,keyasint,omitzero"`
@@ -253,6 +255,7 @@ func (s *Spec) validateFields() error {
 		s.PaymentRules.validate(),
 		s.validateTimes(),
 		s.validateRemoved(),
+		s.validateEmbed(),
 		s.Details.validate(),
 	); err != nil {
 		return err

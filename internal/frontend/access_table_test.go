@@ -239,6 +239,7 @@ var accessTable = map[string]access{
 	"POST /e/{event}/release":  {stranger: refused(403), other: own(303), signedIn: own(303), form: noFields},
 	"GET /e/{event}/checkout":  everybody(own(200)),
 	"POST /e/{event}/checkout": {stranger: refused(403), other: own(303), signedIn: own(303), form: payForm},
+	"POST /e/{event}/tab":      {stranger: refused(403), other: refused(403), signedIn: refused(403), form: noFields},
 	"GET /e/{event}/waitlist":  everybody(own(200)),
 	"POST /e/{event}/waitlist": {
 		stranger: refused(403),

@@ -116,6 +116,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 			}
 		}
 	}
+	v.NewTab = p.newTabForm(h, "/e/"+p.event.Ref.Name+"/checkout")
 	p.policy.Pay, v.Frame = v.Pay, p.frame
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
@@ -332,6 +333,7 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 		),
 		Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token,
 	}
+	v.NewTab = p.newTabForm(h, payAgainPath(order.ID, token))
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 

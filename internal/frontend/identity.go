@@ -83,23 +83,18 @@ func (s *Server) ensureSecret(r *request) {
 	s.setCookie(r.w, cookieVisitor, b64.EncodeToString(v.secret[:]), visitorLife)
 }
 
+// setCookie sets a cookie, or deletes it if life is negative.
 func (s *Server) setCookie(w http.ResponseWriter, name, value string, life time.Duration) {
-	http.SetCookie(w, &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: int(life / time.Second), HttpOnly: true,
-		Secure: s.cfg.usesHTTPS(), SameSite: http.SameSiteLaxMode})
+	c := &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: int(life / time.Second), HttpOnly: true,
+		Secure: s.cfg.usesHTTPS(), SameSite: http.SameSiteLaxMode}
+	if frame, ok := w.(*partitionedWriter); ok {
+		frame.partition(c)
+	}
+	http.SetCookie(w, c)
 }
 
 func (s *Server) dropCookie(w http.ResponseWriter, name string) {
-	http.SetCookie(
-		w,
-		&http.Cookie{
-			Name:     name,
-			Path:     "/",
-			MaxAge:   -1,
-			HttpOnly: true,
-			Secure:   s.cfg.usesHTTPS(),
-			SameSite: http.SameSiteLaxMode,
-		},
-	)
+	s.setCookie(w, name, "", -time.Second)
 }
 
 func tokenCookie(event holdfast.EventID) string {
@@ -134,6 +129,9 @@ func (s *Server) dropToken(r *request) {
 		visitorLife,
 	)
 	s.dropCookie(r.w, tokenCookie(event))
+	if _, ok := s.tabKey(r); ok {
+		s.dropCookie(r.w, cookieTab)
+	}
 }
 
 // queueTokenText returns the queue token that came with the request, from Authorization or the event's cookie.
@@ -181,6 +179,9 @@ func errIdentityRequired(kind eventspec.Identity) error {
 
 // queueKey returns the key that identifies the visitor in the event's queue.
 func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
+	if key, ok := s.tabKey(r); ok {
+		return key, nil
+	}
 	v, event := &r.visitor, r.event
 	kind := event.Spec().Queue.Identity
 	if kind != eventspec.Anonymous {

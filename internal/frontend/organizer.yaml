@@ -260,7 +260,7 @@ paths:
     get:
       operationId: exportEvent
       summary: "Read an event as its file"
-      description: "It returns the event as a file. Applying it changes nothing. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      description: "It returns the event as a file. Applying it changes nothing. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:

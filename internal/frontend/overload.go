@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
@@ -58,8 +59,8 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 		return refusal
 	}
 	status, body := httpError(refusal)
-	l := s.locale(r)
-	out, err := s.overloadPages.Get(l.Tag+c.String(), func() (httpcache.Response, error) {
+	l, ancestors := s.locale(r), s.errorAncestors(r)
+	out, err := s.overloadPages.Get(l.Tag+c.String()+strings.Join(ancestors, " "), func() (httpcache.Response, error) {
 		var b bytes.Buffer
 		err := s.pages.Error(&b, page.ErrorView{
 			Frame:  page.Frame{Locale: l, CSRF: page.SharedCSRF},
@@ -73,7 +74,7 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 		})
 		return httpcache.Response{
 			Body:   b.Bytes(),
-			Policy: s.pages.Policy(page.PolicyOptions{Ancestors: s.cfg.Origins}),
+			Policy: s.pages.Policy(page.PolicyOptions{Ancestors: ancestors}),
 		}, err
 	})
 	if err != nil {

@@ -16,7 +16,7 @@ func (s *Server) previewEvent(w http.ResponseWriter, from *http.Request, e view.
 	r.event = eventcache.Snapshot(e, s.now())
 	r.event.Challenger = s.challenger(e.ID)
 	p := s.pageRequest(r)
-	p.frame.Languages = nil
+	p.frame.Languages, p.frame.Embeddable, p.policy.Ancestors = nil, false, nil
 	p.frame.Notice = &page.Notice{Text: "This is a preview. Its buttons and links work once the event is published."}
 	v := p.completeEventView(p.personalEventView(), p.frame)
 	if v.Event.Picture != nil {

@@ -166,8 +166,9 @@ func (s *Server) sharedPage(
 				Languages: s.languages(blank),
 				CSRF:      page.SharedCSRF,
 			},
-			policy: page.PolicyOptions{Ancestors: s.cfg.Origins},
+			policy: page.PolicyOptions{Ancestors: s.ancestors(r)},
 		}
+		p.frame.Embeddable = len(p.policy.Ancestors) > 0
 		var b bytes.Buffer
 		err := render(p, &b)
 		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err

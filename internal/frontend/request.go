@@ -53,7 +53,7 @@ type request struct {
 const idempotencyKeyMax = 128
 
 func (s *Server) newRequest(w http.ResponseWriter, from *http.Request) *request {
-	r := &request{Request: from, w: w, address: s.address(from), visitor: s.visitor(from)}
+	r := &request{Request: from, w: partitioned(w, from), address: s.address(from), visitor: s.visitor(from)}
 	if isPage(from) {
 		r.visitor.token = "" // pages ignore tokens in the Authorization header
 	} else {

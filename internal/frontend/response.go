@@ -95,7 +95,8 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 	if back, err := s.redirectTarget(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
 		p.frame.Back = &page.Link{Text: p.locale.Text("Back to the shop"), URL: back}
 	}
-	p.policy = page.PolicyOptions{Nonce: nonce, Ancestors: s.cfg.Origins}
+	p.policy = page.PolicyOptions{Nonce: nonce, Ancestors: s.ancestors(r)}
+	p.frame.Embeddable = len(p.policy.Ancestors) > 0
 	return p
 }
 
@@ -240,6 +241,8 @@ var errorTitles = map[int]string{
 func (s *Server) errorPage(r *request, status int, body errorBody) error {
 	p := s.pageRequest(r)
 	p.frame.Languages = nil // error pages have no language switcher
+	p.policy.Ancestors = s.errorAncestors(r)
+	p.frame.Embeddable = len(p.policy.Ancestors) > 0
 	title := cmp.Or(errorTitles[status], locale.Message("Something went wrong"))
 	v := page.ErrorView{
 		Frame:        p.frame,

@@ -117,6 +117,7 @@ func (s *Server) pageRoutes() []route {
 		{"POST /e/{event}/release", overload.Buyer, s.form(s.releaseForm)},
 		{"GET /e/{event}/checkout", overload.Buyer, s.page(s.checkoutPage)},
 		{"POST /e/{event}/checkout", overload.Buyer, s.form(s.checkoutForm)},
+		{"POST /e/{event}/tab", overload.Buyer, s.continueInTab},
 		{"GET /e/{event}/waitlist", overload.Waiter, s.page(s.waitlistPage)},
 		{"POST /e/{event}/waitlist", overload.Waiter, s.form(s.waitlistForm)},
 		{"GET /e/{event}/offer", overload.Waiter, s.page(s.offerPage)},

@@ -87,6 +87,8 @@ func Any(t *rapid.T) eventspec.Spec {
 	phases(t, &s)
 	s.PaymentRules, s.Notify = paymentRules(t), rapid.Bool().Draw(t, "notify")
 	s.Details = details(t)
+	s.Embed = rapid.SampledFrom([][]string{nil, {"any"}, {"https://*.a.example", "http://b.example:81"}}).
+		Draw(t, "embed")
 	s.Prices = prices(t, len(s.Tiers))
 	extras(t, &s)
 	if holdfast.CurrencyDecimals(s.Currency) == 3 && s.PaymentRules.Enabled() {

@@ -71,7 +71,7 @@ question at a terminal, or give --yes.`,
 			return err
 		}
 		fmt.Fprintln(a.Err, times)
-		a.Progress(`Write the new date into the event's file too: see "event show %s -o yaml".`, e.Name)
+		a.Progress(`Write the new date into the event's file too: see "event export %s".`, e.Name)
 		return nil
 	})
 }

@@ -39,6 +39,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.eventSchema(),
 		a.eventList(),
 		a.eventShow(),
+		a.eventExport(),
 		a.eventWatch(),
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", organizer.BlockSeats),
@@ -131,22 +132,16 @@ func (o eventListOutput) Table(w io.Writer) {
 
 func (a *app) eventShow() *cobra.Command {
 	return &cobra.Command{
-		Use:   "show EVENT",
-		Short: "Show the sale of an event, and its seats by state, section, tier and allocation",
-		Example: `  holdfast event show harbour-arena-last-night
-  holdfast event show evt_1 -o yaml > event.yaml    # the current state as an event file`,
+		Use:         "show EVENT",
+		Short:       "Show the sale of an event, and its seats by state, section, tier and allocation",
+		Example:     "  holdfast event show harbour-arena-last-night",
 		Annotations: map[string]string{console.SupportsYAML: "yes"},
 		Args:        cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			event := organizer.EventRef{Event: args[0]}
 			if a.Format == console.FormatYAML {
-				exported, err := cli.Call(a.App, cmd, organizer.ExportEvent, event)
-				if err == nil {
-					_, err = io.WriteString(a.Out, exported.File)
-				}
-				return err
+				return a.export(cmd, args)
 			}
-			e, err := cli.Call(a.App, cmd, organizer.GetEvent, event)
+			e, err := cli.Call(a.App, cmd, organizer.GetEvent, organizer.EventRef{Event: args[0]})
 			if err != nil {
 				return err
 			}
@@ -154,6 +149,32 @@ func (a *app) eventShow() *cobra.Command {
 		},
 	}
 }
+
+func (a *app) eventExport() *cobra.Command {
+	return &cobra.Command{
+		Use:     "export EVENT",
+		Short:   "Print an event as its file; applying that changes nothing",
+		Example: "  holdfast event export hamlet > hamlet.yaml",
+		Args:    cobra.ExactArgs(1),
+		RunE:    a.export,
+	}
+}
+
+func (a *app) export(cmd *cobra.Command, args []string) error {
+	exported, err := cli.Call(a.App, cmd, organizer.ExportEvent, organizer.EventRef{Event: args[0]})
+	switch {
+	case err != nil:
+		return err
+	case a.Format == console.FormatJSON:
+		return a.Print(exportOutput(exported))
+	}
+	_, err = io.WriteString(a.Out, exported.File)
+	return err
+}
+
+type exportOutput organizer.ExportedEvent
+
+func (o exportOutput) Table(w io.Writer) { _, _ = io.WriteString(w, o.File) }
 
 type eventOutput organizer.Event
 

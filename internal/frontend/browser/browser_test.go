@@ -72,6 +72,7 @@ func TestMain(m *testing.M) {
 		chromedp.Flag("use-fake-ui-for-media-stream", true),
 		chromedp.Flag("use-fake-device-for-media-stream", true),
 		chromedp.Flag("use-file-for-fake-video-capture", cameraFile),
+		chromedp.Flag("test-third-party-cookie-phaseout", true), // blocks third-party cookies, as Safari does
 		chromedp.Flag("host-resolver-rules", "MAP "+plainHost+" 127.0.0.1"),
 	)
 	if *proxy != "" {
@@ -243,6 +244,15 @@ func (v *tab) do(what string, actions ...chromedp.Action[chromedp.Void]) {
 func (v *tab) open(path string) {
 	v.t.Helper()
 	v.do("open "+path, chromedp.Navigate(v.base+path), chromedp.WaitReady(chromedp.CSS("main")))
+}
+
+// toFront shows the tab again after another one was opened. A hidden tab draws nothing.
+func (v *tab) toFront() {
+	v.t.Helper()
+	v.do("come back", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := cdp.Call(ctx, tab, page.BringToFront, cdp.Empty{})
+		return err
+	}))
 }
 
 // beforeEveryPage runs a script before the scripts of every page that the tab loads from now on.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -161,10 +160,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	preview.until("the picture", `document.querySelector('.hero img').naturalWidth`)
 	preview.check("editor-8-preview")
 	preview.open("/")
-	o.do("come back", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(ctx, tab, page.BringToFront, cdp.Empty{})
-		return err
-	}))
+	o.toFront()
 	o.press("#publish", "published and on sale")
 	t.Logf("from the list of events to the published event: %d clicks and %d fields", o.clicks, o.fields)
 

@@ -16,7 +16,7 @@ import (
 // stripeStub is a fake Stripe.js. Its confirmPayment exposes the form's options in window.confirming, and stays pending
 // until the test calls done.
 const stripeStub = `window.Stripe = key => ({
-  elements: options => ({ options, create: () => ({ mount() {} }), submit: async () => ({}) }),
+  elements: options => ({ options, create: () => ({ mount() {}, on(_, changed) { window.choose = changed; } }), submit: async () => ({}) }),
   confirmPayment: ({ elements, clientSecret }) => new Promise(done => {
     window.confirming = { key, clientSecret, options: elements.options, done };
   }),

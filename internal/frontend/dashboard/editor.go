@@ -57,6 +57,7 @@ func (req *request) Steps() (links []stepLink) {
 	links = append(
 		links,
 		stepLink{Path: "publish", Title: map[bool]string{true: "Publish", false: "Checks"}[req.IsDraft()]},
+		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
 		stepLink{Path: "file", Title: "Event file"},
 	)
 	for i, link := range links {
@@ -78,7 +79,14 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps, path := append(slices.Clip(eventform.Steps), eventform.ReplaceHall), cmp.Or(req.PathValue("step"), "details")
+	steps, path := append(
+		slices.Clip(eventform.Steps),
+		eventform.ReplaceHall,
+		eventform.Website,
+	), cmp.Or(
+		req.PathValue("step"),
+		"details",
+	)
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
@@ -126,7 +134,7 @@ func nextStep(req *request, saved *eventform.Step) string {
 	switch at := slices.Index(eventform.Steps, saved); {
 	case saved == eventform.ReplaceHall:
 		return eventform.Hall.Path
-	case !req.IsDraft() || req.PostFormValue("stay") != "":
+	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
 		return saved.Path
 	case at+1 < len(eventform.Steps):
 		return eventform.Steps[at+1].Path

@@ -191,6 +191,29 @@ func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 	b.file("the-keeper").want(200, `name: Stalls price: "29.00" steps: - name: Early price: "20.00" seats: 9`)
 }
 
+func TestWebsiteAndItsSnippet(t *testing.T) {
+	b := newHamlet(t)
+	f := b.form(hamlet + "/edit/website")
+	f.lacks("embed.js")
+	f.send("embed", "a.example; script-src").wrong("embed", "neither any nor a site").
+		send("embed", "WWW.theatre.example\r\nhttp://old.example:81/tickets?a").saved().
+		is(200, `/static/embed.js" data-event="hamlet"`, "<iframe src=")
+	b.file("hamlet").want(200, "embed: - https://www.theatre.example - http://old.example:81 ")
+	b.form(hamlet+"/edit/website").send("embed", "any").saved()
+	for _, path := range []string{"", "/edit", "/preview", "/scanner"} {
+		if policy := b.get(
+			hamlet + path,
+		).Header.Get(
+			"Content-Security-Policy",
+		); !strings.Contains(
+			policy,
+			"frame-ancestors 'none'",
+		) {
+			t.Errorf("%s can be framed: %s", path, policy)
+		}
+	}
+}
+
 func TestEarlyPrices(t *testing.T) {
 	b := newHamlet(t)
 	f := b.form(hamlet+"/edit/prices").send("add", "price_types").send("add", "price_steps").send("add", "price_steps")

@@ -77,7 +77,11 @@ func (e *editor) revokeCodes(req *request) {
 	if len(codes) == 0 {
 		return
 	}
-	if err := call(req, organizer.RevokeCodes, organizer.CodeRevocation{Event: req.Event.Name, Codes: codes}); err != nil {
+	if err := call(
+		req,
+		organizer.RevokeCodes,
+		organizer.CodeRevocation{Event: req.Event.Name, Codes: codes},
+	); err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
 		return
 	}

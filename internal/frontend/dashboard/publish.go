@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
+	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
 // This file has the editor's last page, with the checks of "holdfast event check", and the preview for buyers.
@@ -19,7 +21,7 @@ var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "p
 
 type check struct {
 	Check, Problem, Advice string
-	Step *eventform.Step // may be nil
+	Step                   *eventform.Step // may be nil
 }
 
 // OpensByHand reports whether the sale has not opened, and has no schedule that would open it.
@@ -82,6 +84,20 @@ func (d *Dashboard) deleteDraft(req *request) error {
 // ShopURL returns the address of the event's page for buyers.
 func (req *request) ShopURL() string {
 	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + req.Event.Name
+}
+
+// Snippets returns the HTML that puts the event's shop on another site: with a script, and as a plain frame.
+func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
+	shop, name := req.ShopURL(), req.Event.Name
+	snippets.Script = fmt.Sprintf(
+		"<script src=%q data-event=%q async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
+		strings.TrimSuffix(shop, "/e/"+name)+page.EmbedScriptPath,
+		name,
+		shop,
+	)
+	snippets.Frame = fmt.Sprintf(
+		`<iframe src=%q title="Tickets" allow="payment" style="width: 100%%; height: 90vh; border: 0"></iframe>`, shop)
+	return snippets
 }
 
 func (d *Dashboard) preview(req *request) error {

@@ -210,7 +210,7 @@ func Label(path string) string {
 	if key = strings.TrimPrefix(key, "."); !inList {
 		key = path
 	}
-	for _, step := range Steps {
+	for _, step := range append(slices.Clip(Steps), Website) {
 		for _, g := range step.groups {
 			i := slices.IndexFunc(g.fields, func(x field) bool { return x.key == key })
 			switch {

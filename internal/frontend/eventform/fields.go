@@ -27,6 +27,7 @@ const (
 	text kind = iota
 	paragraphs
 	lines // a list of texts
+	sites // a list of origins
 	mail
 	address // the event's name
 	number
@@ -46,10 +47,26 @@ const (
 )
 
 // controls says how each kind is rendered: see Input.Control. The others are one line of text.
-var controls = map[kind]string{paragraphs: "paragraphs", lines: "lines", mail: "email", dateTime: "datetime-local",
-	number: "numeric", minutes: "numeric", price: "decimal", percent: "decimal", tick: "tick", block: "tick",
-	ticks:  "ticks",
-	choice: "select", audience: "select", tiles: "tiles", fixed: "fixed", picture: "picture", planFile: "file"}
+var controls = map[kind]string{
+	paragraphs: "paragraphs",
+	lines:      "lines",
+	sites:      "lines",
+	mail:       "email",
+	dateTime:   "datetime-local",
+	number:     "numeric",
+	minutes:    "numeric",
+	price:      "decimal",
+	percent:    "decimal",
+	tick:       "tick",
+	block:      "tick",
+	ticks:      "ticks",
+	choice:     "select",
+	audience:   "select",
+	tiles:      "tiles",
+	fixed:      "fixed",
+	picture:    "picture",
+	planFile:   "file",
+}
 
 const (
 	ticked  = "yes"
@@ -93,7 +110,10 @@ func (k kind) show(value any, zone string) string {
 	return s
 }
 
-var decimalComma = regexp.MustCompile(`^(\d+),(\d\d?)$`)
+var (
+	decimalComma = regexp.MustCompile(`^(\d+),(\d\d?)$`)
+	pageAddress  = regexp.MustCompile(`^(\w+://)?([^/?#]*)`)
+)
 
 // parse is the inverse of show. It returns nil for an empty input. It passes on what it cannot convert, for package
 // eventfile to refuse.
@@ -113,6 +133,16 @@ func (k kind) parse(s string) any {
 		return decimalComma.ReplaceAllString(s, "$1.$2")
 	case k == dateTime:
 		return strings.Replace(s, "T", " ", 1)
+	case k == sites:
+		var all []any
+		for site := range strings.FieldsSeq(strings.ToLower(s)) {
+			if site != eventspec.EmbedAnywhere { // people paste the address of a page, or type only the host
+				parts := pageAddress.FindStringSubmatch(site)
+				site = cmp.Or(parts[1], "https://") + parts[2]
+			}
+			all = append(all, site)
+		}
+		return all
 	case k == lines, k == ticks:
 		var all []any
 		for line := range strings.Lines(s) {

@@ -38,7 +38,7 @@ type Form struct {
 	general      []string            // mistakes that belong to nothing on this form
 	focus        string              // the row that was just added
 	written      map[string]string   // for each path of the last file that was written, the name of its input or row
-	skipped map[string]bool // the inputs and rows that this file leaves out
+	skipped      map[string]bool     // the inputs and rows that this file leaves out
 }
 
 const (

@@ -150,15 +150,21 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 	{title: "Price categories", list: "tiers", add: "Add a price category", columns: priceColumns,
 		refs:   []string{"sections.*.tier", "sections.*.rows.*.tier", "sections.*.rows.*.seat_tiers.!"},
 		fields: []field{name}},
-	{title: "Early bird prices", list: priceSteps, key: "id", add: "Add an early price", columns: priceColumns,
-		intro: "An early price holds until its date, or until its seats are taken. Several follow each other in this order.",
+	{
+		title:   "Early bird prices",
+		list:    priceSteps,
+		key:     "id",
+		add:     "Add an early price",
+		columns: priceColumns,
+		intro:   "An early price holds until its date, or until its seats are taken. Several follow each other in this order.",
 		fields: []field{
 			{key: "name", label: "Name", width: 6, example: "Early bird", standIn: anyName},
 			{key: "tier", label: "Price category", kind: choice, width: 6, options: tierRows,
 				get: func(_ *Form, entry object) string { return entry.text("tier") }},
 			{key: "until", label: "Ends", kind: dateTime, width: 6},
 			{key: "seats", label: "Or after this many seats", kind: number, width: 6},
-		}},
+		},
+	},
 	{title: "Fees and tax", fields: []field{
 		{key: "checkout.fees.per_seat", label: "Fee per ticket", kind: price},
 		{key: "checkout.fees.per_order", label: "Fee per order", kind: price},
@@ -196,13 +202,31 @@ var Phases = &Step{Path: "phases", Title: "Sale", edit: editPhases, groups: []gr
 			{key: "name", label: "Name", example: "General sale", standIn: anyName},
 			{key: "opens", label: "Opens", kind: dateTime},
 			{key: "closes", label: "Closes", kind: dateTime, hint: "Empty: when the next phase begins."},
-			{key: "audience", label: "Who may buy", kind: audience,
-				options: options("", "Everyone", "codes", "People with an access code", invited, "Invited mail addresses")},
+			{
+				key:   "audience",
+				label: "Who may buy",
+				kind:  audience,
+				options: options(
+					"",
+					"Everyone",
+					"codes",
+					"People with an access code",
+					invited,
+					"Invited mail addresses",
+				),
+			},
 			{key: "seats_per_order", label: "Tickets per order", kind: number, example: "As in the limits"},
 			{key: "seats_per_person", label: "Tickets per person", kind: number, example: "As in the limits"},
 			{key: inviteKey, label: "Invite these mail addresses", kind: lines, width: 6, get: always(""),
 				hint: "One on each line. Buyers prove theirs with a link in a mail. The shop sends no invitations."},
-			{key: uninviteKey, label: "Take these off the list", kind: lines, width: 6, get: always(""), shown: hasInvited},
+			{
+				key:   uninviteKey,
+				label: "Take these off the list",
+				kind:  lines,
+				width: 6,
+				get:   always(""),
+				shown: hasInvited,
+			},
 			{key: "invited", label: "On the list", kind: fixed, width: 12, get: countInvited, shown: hasInvited},
 			{key: "allocations", label: "Seats on sale", kind: ticks, options: allocationNames,
 				hint: "None: the public seats.", shown: eventHas("allocations")},
@@ -281,6 +305,20 @@ var Codes = &Step{Path: "codes", Title: "Codes", groups: []group{
 			{key: "percent", label: "Discount", kind: percent, width: 3},
 			{key: "amount", label: "Or an amount", kind: price, width: 3},
 			{key: "uses", label: "Orders at most", kind: number, width: 3, example: "No limit"},
+		}},
+}}
+
+// Website is the form for the sites that may embed the shop.
+var Website = &Step{Path: "website", Title: "Your website", groups: []group{
+	{title: "Sell on your own website", intro: "Buyers wait, choose seats and pay without leaving your site.",
+		fields: []field{
+			{
+				key:   "embed",
+				label: "Sites that may show the shop",
+				kind:  sites,
+				width: 12,
+				hint:  "One on each line, such as www.example.org. The word any allows every site, which most site builders need.",
+			},
 		}},
 }}
 

@@ -33,7 +33,7 @@ func TestEveryFieldIsInTheEventFile(t *testing.T) {
 	if !unknown("phases", "open") {
 		t.Fatal("a wrong key is not noticed")
 	}
-	for _, step := range append([]*Step{Create, ReplaceHall}, Steps...) {
+	for _, step := range append([]*Step{Create, ReplaceHall, Website}, Steps...) {
 		for _, g := range step.groups {
 			for _, x := range g.fields {
 				if x.get == nil && unknown(g.list, x.key) {

@@ -117,7 +117,7 @@ func friendly(message string) string {
 		"is missing":                        "fill this in",
 		"needs either name or names":        "fill this in",
 		"needs either price or price_minor": "fill this in",
-		"needs either until or seats": "give a date, a number of seats, or both",
+		"needs either until or seats":       "give a date, a number of seats, or both",
 		"needs either code or hash":         "fill this in",
 	}[message], message)
 }

@@ -22,6 +22,9 @@ var staticFiles embed.FS
 
 const staticPath = "/static/"
 
+// EmbedScriptPath is where other sites load the script that puts the shop on their pages. It has no hash.
+const EmbedScriptPath = staticPath + "embed.js"
+
 // assets holds the style sheet and the scripts, translated into one language. Each file is served under a name that
 // contains its content hash, so that browsers and caches may keep it forever.
 type assets struct {
@@ -113,7 +116,10 @@ func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler
 		h, name := w.Header(), strings.TrimPrefix(r.URL.Path, staticPath)
 		h.Set("Cache-Control", httpcache.Never)
 		file, found := served[name]
-		if found {
+		if staticPath+name == EmbedScriptPath {
+			file, found = served[path.Base(p.assets[locale.English].urls[name])]
+			httpcache.Share(h, "public, max-age=300")
+		} else if found {
 			httpcache.Share(h, httpcache.Forever)
 		} else if parts := hashedName.FindStringSubmatch(name); parts != nil {
 			if try, _ := strconv.ParseUint(r.FormValue("try"), 10, 8); try < redirectsMax {

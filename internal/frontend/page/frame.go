@@ -21,6 +21,8 @@ type Frame struct {
 	CSRF string
 	// Notice is a message about the result of the buyer's last request. Screen readers announce it.
 	Notice *Notice
+	// Embeddable is true if another site may show the page in a frame.
+	Embeddable bool
 	// Back is a link to the external shop that sent the buyer here. It may be nil.
 	Back *Link
 	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0 means never.
@@ -35,6 +37,9 @@ type LanguageLink struct {
 
 // Link is a hyperlink. html/template filters out URLs with a scheme other than http, https or mailto.
 type Link struct{ Text, URL string }
+
+// NewTab is the form with which a buyer in a frame continues the payment in a new tab. Pass identifies the buyer.
+type NewTab struct{ Action, Pass string }
 
 // NoticeKind selects how a notice looks: its label, symbol and colour.
 type NoticeKind uint8

@@ -300,9 +300,10 @@ const (
 // CheckoutView is the checkout: /e/EVENT/checkout.
 type CheckoutView struct {
 	Frame
-	Event EventHead
-	State CheckoutState
-	Hold  Hold
+	NewTab *NewTab // nil outside a frame
+	Event  EventHead
+	State  CheckoutState
+	Hold   Hold
 	Bill
 	Extras    []Extra
 	Questions []QuestionGroup

@@ -11,6 +11,14 @@ addEventListener("beforeunload", (event) => unsaved && event.preventDefault());
 const steps = document.querySelector(".steps nav");
 if (steps) steps.scrollLeft = steps.querySelector("[aria-current]").offsetLeft - steps.clientWidth / 3;
 
+for (const button of document.querySelectorAll("[data-copy]")) {
+  button.hidden = !navigator.clipboard;
+  button.addEventListener("click", async () => {
+    await navigator.clipboard.writeText(document.getElementById(button.dataset.copy).value);
+    button.textContent = "Copied";
+  });
+}
+
 // A new event is most likely where its organizer is.
 const zone = document.querySelector('.alone [name="venue.time_zone"]');
 const here = Intl.DateTimeFormat().resolvedOptions().timeZone;

@@ -4,14 +4,25 @@ import { $, $$, announce, api, errorMessage, newKey, pause, retryAfter, t, undec
 const root = $('#checkout'), data = root?.dataset, hold = data && `/api/v1/holds/${data.hold}`;
 const form = $('#pay'), direct = $('#pay-again'), secret = direct?.elements.client_secret.value;
 const returnURL = () => new URL(data.return || location.href, location.href).href;
-let stripe, elements, started, idempotencyKey;
+const newTab = $('#new-tab');
+let leavesPage, stripe, elements, started, idempotencyKey;
 
 if (data?.provider === 'stripe' && (form || direct) && window.Stripe) {
   stripe = window.Stripe(data.key);
   const appearance = { theme: matchMedia('(prefers-color-scheme: dark)').matches ? 'night' : 'stripe' };
   elements = stripe.elements(direct ? { clientSecret: secret, appearance }
     : { mode: 'payment', amount: Number(data.amount), currency: data.currency, captureMethod: data.capture, paymentMethodTypes: data.methods.split(','), appearance });
-  elements.create('payment').mount('#payment-element');
+  const field = elements.create('payment');
+  if (newTab) field.on('change', e => { leavesPage = !['card', 'link', 'sepa_debit'].includes(e.value.type); });
+  field.mount('#payment-element');
+}
+
+// In a frame, a payment that leaves the page continues in a new tab. The form shows, in case the browser blocks the tab.
+function openTab(bank = '') {
+  newTab.elements.bank.value = bank;
+  newTab.hidden = false;
+  $('button', newTab).focus();
+  newTab.submit();
 }
 
 function showError(text) {
@@ -48,6 +59,7 @@ async function start() {
 }
 
 async function confirmStripe(clientSecret) {
+  if (leavesPage) return openTab();
   const { error } = await stripe.confirmPayment({
     elements, clientSecret: direct ? undefined : clientSecret, confirmParams: { return_url: returnURL() }, redirect: 'if_required',
   });
@@ -59,7 +71,8 @@ async function confirmSandbox(secret, method) {
   try {
     const r = await fetch(`${data.sandbox}/v1/payment_intents/${secret.split('_secret_')[0]}/confirm`, { method: 'POST', body: form });
     const result = await r.json(), next = result.next_action?.redirect_to_url?.url;
-    if (next) location.assign(next);
+    if (next && newTab) openTab(next);
+    else if (next) location.assign(next);
     return r.status === 402 || r.status === 400 ? result.error.message : '';
   } catch {
     return ''; // a missing response is not a decline; the server checks the result

@@ -56,8 +56,9 @@ async function update() {
   if (isCopy() && await refresh()) keep();
 }
 
-// Browsers have no service workers without HTTPS, and some none in private windows.
-if (navigator.serviceWorker) {
+// Browsers have no service workers without HTTPS, and some none in private windows. A frame's copy could not be
+// opened without the site around it.
+if (top === self && navigator.serviceWorker) {
   keep();
   update();
   addEventListener('online', update);
