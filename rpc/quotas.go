@@ -28,6 +28,7 @@ var usesQuota = func() (kinds [256]bool) {
 	kinds[command.KindFor[command.PutEvent]()] = true
 	kinds[command.KindFor[command.PutCodes]()] = true
 	kinds[command.KindFor[command.PutUser]()] = true
+	kinds[command.KindFor[command.PutInvitation]()] = true
 	return kinds
 }()
 
@@ -99,10 +100,8 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		decoded, err := command.Decode(cmd)
 		var name string
 		switch c := decoded.(type) {
-		case *command.AssignEvent:
-			name = c.Spec.Organization
-		case *command.PutUser:
-			name = c.User.Organization
+		case *command.AssignEvent, *command.PutUser, *command.PutInvitation:
+			name = command.OrganizationOf(c)
 		case *command.PutEvent, *command.PutCodes:
 			_, err = s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 				if a, ok := m.ByID(c.Head().Event); ok {
@@ -157,7 +156,7 @@ func specOf(c command.Command) *eventspec.Spec {
 type holdings struct {
 	holdfast.Organization
 	events []*heldEvent
-	users  map[string]bool // by mail address
+	users  map[string]bool // by mail address; invited people included
 }
 
 type heldEvent struct {
@@ -174,6 +173,9 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 	var users []holdfast.User
 	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		h.Organization, assignments, users = m.Organization(name), m.Assignments(), m.Users()
+		for _, i := range m.Invitations(name) {
+			h.users[i.User.Mail] = true
+		}
 	}); err != nil {
 		return nil, err
 	}
@@ -225,6 +227,10 @@ func (s *Server) propose(ctx context.Context, h *holdings, c command.Command) (e
 	e := h.byID(c.Head().Event)
 	switch c := c.(type) {
 	case *command.PutUser:
+		if c.User.Role != holdfast.NoRole {
+			h.users[c.User.Mail] = true
+		}
+	case *command.PutInvitation:
 		if c.User.Role != holdfast.NoRole {
 			h.users[c.User.Mail] = true
 		}

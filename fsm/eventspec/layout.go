@@ -72,6 +72,9 @@ func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 	return l, nil
 }
 
+// WithNames returns the same numbering for a spec that differs from the layout's only in its texts.
+func (l *Layout) WithNames(spec *Spec) *Layout { return &Layout{spec: spec, ranges: l.ranges} }
+
 // SeatLocation identifies a seat or standing place by section, row and position.
 type SeatLocation struct {
 	Section holdfast.SectionIndex

@@ -73,6 +73,14 @@ const (
 	UsersFull Outcome = 131
 	// NotAnOwner: the user who sent the command was no longer an owner of the organization when it was executed.
 	NotAnOwner Outcome = 139
+	// ProfileChanged: the command edits an outdated version of an organization's profile.
+	ProfileChanged Outcome = 171
+	// InvitationUnknown: the address has no invitation, or it has expired.
+	InvitationUnknown Outcome = 172
+	// WebhookUnknown: the organization has no such webhook.
+	WebhookUnknown Outcome = 173
+	// OrganizationFull: there is no room for more of an organization's translations, invitations or webhooks.
+	OrganizationFull Outcome = 174
 	// PicturesFull: the shard stores the maximum number of event pictures.
 	PicturesFull Outcome = 133
 	// CodesFull: the event has the maximum number of access codes, which admit buyers to a presale.
@@ -300,6 +308,10 @@ func Outcomes() []Outcome {
 		EventsFull,
 		KeysFull,
 		NotAnOwner,
+		ProfileChanged,
+		InvitationUnknown,
+		WebhookUnknown,
+		OrganizationFull,
 		UsersFull,
 		PicturesFull,
 		CodesFull,
@@ -455,6 +467,19 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the shard stores the maximum number of different pictures; the event has none now: use the picture of another event",
 	},
 	NotAnOwner: {"not_an_owner", "you are no longer an owner of the organization; nothing was changed"},
+	ProfileChanged: {
+		"profile_changed",
+		"someone else has changed the organization's profile in the meantime; nothing was changed: read it again",
+	},
+	InvitationUnknown: {
+		"invitation_unknown",
+		"this invitation has expired, or was withdrawn; ask an owner for a new one",
+	},
+	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
+	OrganizationFull: {
+		"organization_full",
+		"the organization has no room for more of these; nothing was changed: remove those that it no longer needs",
+	},
 	UsersFull: {
 		"users_full",
 		"the maximum number of users is reached; nothing was changed: remove users who have left",

@@ -32,6 +32,10 @@ const pinnedOutcomes = `
 16 events_full
 130 keys_full
 139 not_an_owner
+171 profile_changed
+172 invitation_unknown
+173 webhook_unknown
+174 organization_full
 131 users_full
 133 pictures_full
 132 codes_full

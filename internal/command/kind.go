@@ -99,6 +99,13 @@ var table = [256]row{
 	61: define[PutTicketSalt]("put_ticket_salt", settlement, directory),
 	67: define[AddShard]("add_shard", role.Operator, directory|audited),
 
+	62: define[PutProfile]("put_profile", owners, directory|long|audited),
+	58: define[PutTranslations]("put_translations", owners, directory|long|audited),
+	63: define[PutInvitation]("put_invitation", owners, directory|audited),
+	69: define[AnswerInvitation]("answer_invitation", settlement, directory|audited),
+	84: define[PutWebhook]("put_webhook", owners, directory|audited),
+	59: define[RecordDelivery]("record_delivery", settlement, directory),
+
 	25: define[MoveEvent]("move_event", role.Operator, long|audited),
 	68: define[ReassignEvent]("reassign_event", role.Operator, directory),
 	32: define[HashState]("hash_state", role.Operator, 0),

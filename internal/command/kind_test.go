@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/commandtest"
+	"github.com/holdfast-db/holdfast/internal/organization"
 )
 
 func TestEveryRowHasRolesAndItsOwnNameAndStruct(t *testing.T) {
@@ -76,7 +77,11 @@ func TestEveryTextAndListIsChecked(t *testing.T) {
 				var bad []reflect.Value
 				switch v.Kind() {
 				case reflect.String:
-					bad = append(bad, reflect.ValueOf("a\xFF"), reflect.ValueOf(strings.Repeat("a", 5000)))
+					n := 5000
+					if kind == command.KindFor[command.PutTranslations]() {
+						n = organization.TranslationBytesMax + 1
+					}
+					bad = append(bad, reflect.ValueOf("a\xFF"), reflect.ValueOf(strings.Repeat("a", n)))
 				case reflect.Slice:
 					n := map[bool]int{false: 5000, true: holdfast.SpecBytesMax}[v.Type().Elem().Size() == 1]
 					if kind == command.KindFor[command.Allocate]() {

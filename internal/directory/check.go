@@ -27,6 +27,7 @@ const (
 	ruleKeys          = "keys"          // the keys are valid, ordered and unique
 	ruleUsers         = "users"         // the users are valid, ordered and unique
 	ruleOrganizations = "organizations" // the organizations are valid, ordered and unique
+	ruleRecords       = "records"       // what owners have set is valid, ordered and within its limits
 	ruleShards        = "shards"        // each added shard has a valid list of initial members
 	ruleLimits        = "limits"
 )
@@ -83,5 +84,6 @@ func (m *Machine) Check() []Violation {
 	m.checkKeys(broken)
 	m.checkUsers(broken)
 	m.checkOrganizations(broken)
+	m.checkRecords(broken)
 	return found
 }

@@ -48,6 +48,8 @@ type Machine struct {
 
 	organizations []holdfast.Organization // sorted by name; copied on every change
 	ticketSalt    [32]byte                // see command.PutTicketSalt; zero until it is set
+	records       []*records              // sorted by organization; views copy the slice
+	recordsBytes  int                     // the sum of their sizes
 
 	// The next three fields are derived from the list of events and their shards (assignments).
 	byName         map[string]holdfast.EventID
@@ -119,6 +121,12 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 func (m *Machine) execute(cmd []byte, author string) command.Result {
 	decoded, err := m.decoder.Decode(cmd)
 	invariant.Require(err == nil, "%v", err)
+	switch decoded.(type) {
+	case *command.PutUser, *command.PutProfile, *command.PutTranslations, *command.PutInvitation, *command.PutWebhook:
+		if !m.isOwnerOrProgram(author) {
+			return command.Result{Outcome: holdfast.NotAnOwner}
+		}
+	}
 	switch c := decoded.(type) {
 	case *command.AssignEvent:
 		if c.Spec.Status == eventspec.StatusDeleted {
@@ -128,10 +136,19 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	case *command.PutKey:
 		return m.putKey(c.Key)
 	case *command.PutUser:
-		if !m.mayChangeUsers(author) {
-			return command.Result{Outcome: holdfast.NotAnOwner}
-		}
 		return m.putUser(c.User)
+	case *command.PutProfile:
+		return command.Result{Outcome: m.putProfile(c)}
+	case *command.PutTranslations:
+		return command.Result{Outcome: m.putTranslations(c)}
+	case *command.PutInvitation:
+		return command.Result{Outcome: m.putInvitation(c, author)}
+	case *command.AnswerInvitation:
+		return command.Result{Outcome: m.answerInvitation(c)}
+	case *command.PutWebhook:
+		return command.Result{Outcome: m.putWebhook(c)}
+	case *command.RecordDelivery:
+		return command.Result{Outcome: m.recordDelivery(c)}
 	case *command.PutOrganization:
 		return command.Result{Outcome: m.putOrganization(c.Organization)}
 	case *command.PutTicketSalt:

@@ -49,6 +49,7 @@ type StateView struct {
 
 	organizations []holdfast.Organization
 	ticketSalt    [32]byte
+	records       []*records
 }
 
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
@@ -67,6 +68,7 @@ func (m *Machine) StateView() *StateView {
 
 		organizations: m.organizations,
 		ticketSalt:    m.ticketSalt,
+		records:       slices.Clone(m.records),
 	}
 }
 
@@ -118,7 +120,7 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	tables := codec.Append(
 		nil,
 		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
-			Organizations: v.organizations, TicketSalt: v.ticketSalt},
+			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records},
 	)
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
@@ -227,11 +229,12 @@ type snapshotTables struct {
 
 	Organizations []holdfast.Organization `cbor:"20,keyasint,omitempty"`
 	TicketSalt    [32]byte                `cbor:"21,keyasint,omitzero"`
+	Records       []*records              `cbor:"22,keyasint,omitempty"`
 }
 
 // tablesBytesMax is more than the tables can take. A key, a user, an organization and a shard's member each take less
 // than 1 KiB.
-const tablesBytesMax = auditlog.AllBytesMax +
+const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax +
 	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
 
 func (m *Machine) restoreTables(in *checksumReader) error {
@@ -248,11 +251,17 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	}
 	var tables snapshotTables
 	// An author's name may have been cut in the middle of a character.
-	if err := codec.DecodeRawText(b, &tables); err != nil || slices.Contains(tables.Audit, nil) {
+	if err := codec.DecodeRawText(b, &tables); err != nil || slices.Contains(tables.Audit, nil) ||
+		slices.Contains(tables.Records, nil) {
 		return damaged("its tables cannot be decoded: %v", err)
 	}
 	m.keys, m.users, m.addedShards = tables.Keys, tables.Users, tables.AddedShards
 	m.organizations, m.ticketSalt = tables.Organizations, tables.TicketSalt
+	m.records = tables.Records
+	for _, r := range m.records {
+		r.bytes = r.size()
+		m.recordsBytes += r.bytes
+	}
 	for _, r := range tables.Audit {
 		m.audit.Add(r)
 	}
@@ -260,6 +269,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.checkKeys(broken)
 	m.checkUsers(broken)
 	m.checkOrganizations(broken)
+	m.checkRecords(broken)
 	m.checkShards(broken)
 	return err
 }

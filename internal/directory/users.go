@@ -25,13 +25,14 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 		users = slices.Insert(users, at, u)
 	}
 	m.users = users
+	m.dropInvitations(u.Organization, u.Mail)
 	return command.Result{Outcome: holdfast.OK}
 }
 
-// mayChangeUsers reports whether the author of a command is a program, or a user who is still an owner. The node has
+// isOwnerOrProgram reports whether the author of a command is a program, or a user who is still an owner. The node has
 // checked the role too, but before the command was in the log. Without this check, an owner could undo their own removal
 // with a command that is already on its way.
-func (m *Machine) mayChangeUsers(author string) bool {
+func (m *Machine) isOwnerOrProgram(author string) bool {
 	organization := auditlog.OrganizationOf(author)
 	return organization == "" || m.Role(organization, author[len(organization)+1:]) == holdfast.RoleOwner
 }
@@ -59,8 +60,11 @@ func (m *Machine) undoCommand(cmd []byte) (undo []byte, organization string) {
 	case *command.PutOrganization:
 		old := m.Organization(c.Organization.Name)
 		return command.Encode(&command.PutOrganization{Organization: old}), old.Name
+	case *command.PutProfile:
+		old := m.recordsOf(c.Organization).Public.Profile
+		undo = command.Encode(&command.PutProfile{Organization: c.Organization, Profile: old})
 	}
-	return nil, ""
+	return undo, command.OrganizationOf(decoded)
 }
 
 // Audit returns the latest audit records in a new slice, oldest first. The caller must not modify them.

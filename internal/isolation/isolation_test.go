@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/commandtest"
 	"github.com/holdfast-db/holdfast/internal/frontend"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
+	"github.com/holdfast-db/holdfast/internal/organization"
 	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/role"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -98,6 +99,7 @@ func (tr *trial) stateSeenBy(owner caller) map[string]string {
 
 // plainTypes are the arrays and the types called …ID that name no object.
 var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect.TypeFor[holdfast.ShardID](),
+	reflect.TypeFor[organization.Secret](),
 	reflect.TypeFor[holdfast.ScanID]()} // each event has its own table of scans
 
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields

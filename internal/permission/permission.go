@@ -183,28 +183,17 @@ func checkOrganization(
 	d *command.Decoder,
 	cmd []byte,
 	organizationOf func(holdfast.EventID) (string, error),
-) (err error) {
-	var organization string
-	switch command.KindOf(cmd) {
-	case command.KindFor[command.PutUser]():
-		c, err := command.DecodeAs[command.PutUser](d, cmd)
-		if err != nil {
-			return err
+) error {
+	if command.KindOf(cmd).ForDirectory() {
+		c, err := d.Decode(cmd)
+		if err == nil && command.OrganizationOf(c) != caller.User.Organization {
+			err = denied(caller, "change other organizations")
 		}
-		if c.User.Organization != caller.User.Organization {
-			return denied(caller, "change users of other organizations")
-		}
-		return nil
-	case command.KindFor[command.AssignEvent]():
-		c, err := command.DecodeAs[command.AssignEvent](d, cmd)
-		if err != nil {
-			return err
-		}
-		organization = c.Spec.Organization
-	default:
-		if organization, err = organizationOf(command.EventOf(cmd)); err != nil {
-			return err
-		}
+		return err
+	}
+	organization, err := organizationOf(command.EventOf(cmd))
+	if err != nil {
+		return err
 	}
 	return CheckEvent(caller, organization)
 }

@@ -58,8 +58,7 @@ func TestBatchIsRefusedForOneForbiddenCommand(t *testing.T) {
 	var d command.Decoder
 	for _, row := range Commands() {
 		kind := kindNamed(t, row.Name)
-		if kind == command.KindSell || kind == command.KindFor[command.PutUser]() ||
-			kind == command.KindFor[command.AssignEvent]() {
+		if kind == command.KindSell || kind.ForDirectory() && kind.Roles()&role.AnyUser != 0 {
 			// Skip these kinds: their access check reads the command's body, and the test's commands have only a
 			// header.
 			continue

@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/organization"
 	"github.com/holdfast-db/holdfast/internal/role"
 )
 
@@ -96,6 +97,14 @@ var (
 		role.Operator|role.Owner|role.Auditor, OfDirectory|NeverStale)
 	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
 	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+)
+
+// What an organization's owners have set.
+var (
+	Profile     = define[ProfileRequest, organization.Public]("profile", anyone, OfDirectory)
+	Invitations = define[UsersRequest, []organization.Invitation]("invitations", trusted|role.Owner,
+		OfDirectory|NeverStale)
+	Webhooks = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)
 )
 
 // The files of offloaded events, for backups. The pages of ColdFile are the parts of one compressed file.

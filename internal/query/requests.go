@@ -150,6 +150,19 @@ type VisitorRequest struct{ Buyer holdfast.BuyerID }
 // UsersRequest asks for the users that match both fields. An empty field matches all.
 type UsersRequest struct{ Organization, Mail string }
 
+// ProfileRequest asks for an organization's profile. An empty name stands for the cluster's only organization, if it
+// has just one.
+type ProfileRequest struct {
+	Organization string
+	Known        uint64 // if this is the current revision, the answer leaves out the logo and the translations
+}
+
+// WebhooksRequest asks for an organization's webhooks, with or without their deliveries.
+type WebhooksRequest struct {
+	Organization string
+	Deliveries   bool
+}
+
 // OrganizationsRequest asks for one organization or, if Name is empty, for all.
 type OrganizationsRequest struct{ Name string }
 

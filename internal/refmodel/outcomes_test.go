@@ -110,6 +110,10 @@ var notOfAShard = []holdfast.Outcome{
 	holdfast.KeysFull,
 	holdfast.UsersFull,
 	holdfast.NotAnOwner,
+	holdfast.ProfileChanged,
+	holdfast.InvitationUnknown,
+	holdfast.WebhookUnknown,
+	holdfast.OrganizationFull,
 	holdfast.UpgradePending,
 }
 

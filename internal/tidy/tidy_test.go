@@ -48,7 +48,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 }
 
 // machines matches the packages whose code runs in a state machine.
-const machines = `fsm(/.*)?|internal/(codec|role|command|query|container|directory|auditlog|frame|invariant|seating|suggest|faultinject|refmodel)`
+const machines = `fsm(/.*)?|internal/(codec|role|command|query|container|directory|organization|auditlog|frame|invariant|seating|suggest|faultinject|refmodel)`
 
 // testSupport matches the packages that only tests import, and that may therefore start a whole cluster.
 const testSupport = `.*test|internal/testcluster`

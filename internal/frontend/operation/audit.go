@@ -29,7 +29,7 @@ func init() {
 func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (organizer.AuditList, error) {
 	own := func(yield func(plumbing.AuditRecord, error) bool) {
 		for r, err := range plumbing.Of(c.Client).Audit(c, event) {
-			if (err != nil || c.Event != nil || c.owns(organizationOf(r.Command))) && !yield(r, err) {
+			if (err != nil || c.Event != nil || c.owns(command.OrganizationOf(r.Command))) && !yield(r, err) {
 				return
 			}
 		}
@@ -52,17 +52,6 @@ func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (org
 // has no certificates.
 func (c *Call) owns(organization string) bool {
 	return c.User.Organization == "" || c.User.Organization == organization
-}
-
-// organizationOf returns the organization that a command of the directory is about.
-func organizationOf(c command.Command) string {
-	switch c := c.(type) {
-	case *command.PutUser:
-		return c.User.Organization
-	case *command.PutOrganization:
-		return c.Organization.Name
-	}
-	return ""
 }
 
 // authorLabel names an API key that is the author of a change. It returns any other author as it is.

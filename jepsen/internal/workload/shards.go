@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/organization"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
@@ -30,6 +32,7 @@ var wholeShards = Workload{
 				_, err := plumbing.Of(s.Client).TicketSalt(ctx)
 				return err
 			})
+			s.setUpOrganization()
 			s.create(s.scriptSpec("shards", seats))
 			s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 			for n := 1; s.err == nil && n < seats && (n == 1 || !s.shouldStop()); n++ {
@@ -49,6 +52,28 @@ func (s *script) addShards() {
 		return err
 	})
 	s.expect("the shard was added", len(s.shards()) >= s.Shards, true)
+}
+
+// setUpOrganization sends the commands of an organization's owners. Each must bear a repeat after a lost answer.
+func (s *script) setUpOrganization() {
+	const name, mail = "acme", "invited@example.org"
+	for _, cmd := range []command.Command{
+		&command.PutProfile{Organization: name, Profile: organization.Profile{Name: "Acme"}},
+		&command.PutTranslations{Organization: name,
+			Translations: []organization.Translation{{Language: "de", Original: "Child", Text: "Kind"}}},
+		&command.PutInvitation{User: holdfast.User{Organization: name, Mail: mail, Role: holdfast.RoleViewer},
+			ExpiresMs: math.MaxInt64},
+		&command.AnswerInvitation{Organization: name, Mail: mail, Accept: true},
+		&command.PutWebhook{Organization: name, Secret: organization.Secret{1},
+			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
+		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
+		&command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: "hook"}},
+	} {
+		s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
+			*cmd.Head() = command.Header{}
+			return plumbing.Of(s.Client).SubmitToDirectory(ctx, cmd)
+		})
+	}
 }
 
 // pauseAndResume raises the restore epoch while a capture is pending. Until the shard resumes it must sell nothing, and

@@ -1,0 +1,144 @@
+// Package organization has what an organization's owners set for all of its events: its profile, translations,
+// invitations and webhooks. The directory stores these records, and commands and reads carry them.
+//
+// The directory checks only sizes and characters. Code that uses a colour, an address or a logo must not trust its form.
+package organization
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Profile is how an organization appears to buyers. Every field may be empty.
+type Profile struct {
+	Name   string `cbor:"1,keyasint,omitzero" audit:"display_name"`
+	Colour string `cbor:"2,keyasint,omitzero"` // #rrggbb
+	Mail   string `cbor:"3,keyasint,omitzero"` // where replies to mails go
+
+	Welcome   string `cbor:"4,keyasint,omitzero"` // above the list of events
+	OrderNote string `cbor:"5,keyasint,omitzero"` // with the tickets, on their page and in their mail
+	Signature string `cbor:"6,keyasint,omitzero"` // ends every mail
+	Footer    string `cbor:"7,keyasint,omitzero"` // below every page and mail
+
+	ImprintURL string `cbor:"8,keyasint,omitzero"`
+	PrivacyURL string `cbor:"9,keyasint,omitzero"`
+	TermsURL   string `cbor:"10,keyasint,omitzero"`
+
+	Logo Logo `cbor:"11,keyasint,omitzero" audit:"-"`
+}
+
+// Logo describes a picture, whose bytes are stored beside the profile. The zero value means no logo.
+type Logo struct {
+	Hash string `cbor:"1,keyasint,omitzero"` // changes with the bytes
+	// Width and Height are in pixels. They are 0 for an SVG file.
+	Width  uint16 `cbor:"2,keyasint,omitzero"`
+	Height uint16 `cbor:"3,keyasint,omitzero"`
+	Ink    Ink    `cbor:"4,keyasint,omitzero"`
+}
+
+// Ink says on which grounds a logo can be seen.
+type Ink uint8
+
+// The kinds of ink.
+const (
+	AnyInk   Ink = 0 // on all, for example because the logo is not transparent
+	DarkInk  Ink = 1 // only on a light ground
+	LightInk Ink = 2 // only on a dark ground
+)
+
+// Translation replaces one of the organizer's own texts, wherever a buyer of one language would read it.
+type Translation struct {
+	Language string `cbor:"1,keyasint,omitzero"` // such as de
+	Original string `cbor:"2,keyasint,omitzero"`
+	Text     string `cbor:"3,keyasint,omitzero"`
+}
+
+// Compare orders translations by language and original.
+func (t Translation) Compare(other Translation) int {
+	if t.Language != other.Language {
+		return strings.Compare(t.Language, other.Language)
+	}
+	return strings.Compare(t.Original, other.Original)
+}
+
+// Bytes returns how much the translation counts against TranslationsBytesMax.
+func (t Translation) Bytes() int { return 32 + len(t.Original) + len(t.Text) }
+
+// Public is what visitors may know of an organization.
+type Public struct {
+	Organization string  `cbor:"1,keyasint,omitzero"`
+	Profile      Profile `cbor:"2,keyasint,omitzero"`
+	// Version counts the changes of the profile, and Revision those of the profile and the translations.
+	Version      uint32        `cbor:"3,keyasint,omitzero"`
+	Revision     uint64        `cbor:"4,keyasint,omitzero"`
+	Logo         []byte        `cbor:"5,keyasint,omitempty"`
+	Translations []Translation `cbor:"6,keyasint,omitempty"` // ordered by Translation.Compare
+}
+
+// Invitation offers a role to the person with a mail address. It has no secret: the person signs in to accept it.
+type Invitation struct {
+	User      holdfast.User `cbor:"1,keyasint,omitzero"`
+	ExpiresMs int64         `cbor:"2,keyasint,omitzero"` // Unix milliseconds
+	Author    string        `cbor:"3,keyasint,omitzero"` // as in the audit log
+}
+
+// Webhook is an address to which the changes of the organization's orders are posted.
+type Webhook struct {
+	ID           string   `cbor:"1,keyasint,omitzero"`
+	URL          string   `cbor:"2,keyasint,omitzero"`
+	Topics       []string `cbor:"3,keyasint,omitempty"` // names of holdfast.NotificationReason; empty means all
+	PersonalData bool     `cbor:"4,keyasint,omitzero"`  // with the buyer's name, address and answers
+}
+
+// Wants reports whether the webhook subscribes to a topic.
+func (w *Webhook) Wants(topic holdfast.NotificationReason) bool {
+	return len(w.Topics) == 0 || slices.Contains(w.Topics, topic.String())
+}
+
+// Secret signs the requests of one webhook.
+type Secret [32]byte
+
+// Endpoint is a stored webhook.
+type Endpoint struct {
+	Webhook    Webhook    `cbor:"1,keyasint,omitzero"`
+	Secret     Secret     `cbor:"2,keyasint,omitzero"`
+	Deliveries []Delivery `cbor:"3,keyasint,omitempty"` // the one that was tried last comes first
+}
+
+// Delivery is one message to a webhook, with the result of its last try. It has what is needed to send the message
+// again, and no personal data.
+type Delivery struct {
+	Message string `cbor:"1,keyasint,omitzero"` // the header webhook-id
+	// The next fields are those of the effect that asked for the message.
+	Event       holdfast.EventID            `cbor:"2,keyasint,omitzero"`
+	Order       holdfast.OrderID            `cbor:"3,keyasint,omitzero"`
+	Topic       holdfast.NotificationReason `cbor:"4,keyasint,omitzero"`
+	Tickets     []holdfast.TicketNumber     `cbor:"5,keyasint,omitempty"`
+	RefundMinor int64                       `cbor:"6,keyasint,omitzero"`
+	// EventName and OrderCode are for people.
+	EventName string `cbor:"7,keyasint,omitzero"`
+	OrderCode string `cbor:"8,keyasint,omitzero"`
+
+	AtMs      int64  `cbor:"9,keyasint,omitzero"` // Unix milliseconds
+	Delivered bool   `cbor:"10,keyasint,omitzero"`
+	Result    string `cbor:"11,keyasint,omitzero"` // an HTTP status, or a word such as timeout
+	Tries     uint32 `cbor:"12,keyasint,omitzero"` // counted by the directory
+}
+
+// Limits for one organization.
+const (
+	NameBytesMax         = 100
+	TextBytesMax         = 1000
+	URLBytesMax          = 1000
+	LogoBytesMax         = 128 << 10
+	TranslationBytesMax  = 24 << 10 // of an original, and of its translation; an event's description must fit
+	TranslationsBytesMax = 512 << 10
+	InvitationsMax       = 100
+	WebhooksMax          = 5
+	TopicsMax            = 64
+	// DeliveriesMax is how many deliveries of a webhook are kept. Up to FailuresKept failed ones outlast newer successes.
+	DeliveriesMax = 200
+	FailuresKept  = 150
+)
