@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/conn"
 )
 
-// Selection is one item of a request for tickets: a Best, Seats, SeatIndexes, General, Wheelchair or Extra.
+// Selection is one item of a request for tickets: a Best, Seats, SeatIndexes, General, Wheelchair, Wish, Choice or
+// Extra.
 //
 // Names are those of the event's description, in any letter case. An unknown name is an error of kind holdfast.Invalid,
 // which lists the valid ones. So is a name that fits several things. The client caches each event's names and notices
@@ -152,7 +153,7 @@ func resolve(e *view.Event, allocation string, selections []Selection) (out sele
 		if out.selections[i], err = s.indexes(e); err != nil {
 			return out, err
 		}
-		if out.selections[i].Kind == command.SelectWheelchair {
+		if s := &out.selections[i]; s.Kind == command.SelectWheelchair || s.Wish != nil && s.Wish.Wheelchairs > 0 {
 			out.allocation = cmp.Or(out.allocation, e.Spec.Accessible.Allocation)
 		}
 	}

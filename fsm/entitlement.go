@@ -25,6 +25,7 @@ type ticketPlan struct {
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
 	ticketsBefore   uint32
+	skippedTiers    seating.TierSet      // tiers that a wish has found too dear
 	units           []holdfast.SeatIndex // the hold's units after the command
 	types           [holdfast.UnitsPerHoldMax]holdfast.PriceTypeIndex
 	prices          [holdfast.UnitsPerHoldMax]int64 // set by checkPlan, like the fields below
@@ -38,7 +39,7 @@ func (m *Machine) beginPlan(e *event, buyerSlot, holdSlot, codeSlot uint32,
 	requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
 	p.buyer, p.hold, p.code, p.requested = buyerSlot, holdSlot, codeSlot, requested
-	p.oldCode, p.before, p.ticketsBefore = 0, p.before[:0], 0
+	p.oldCode, p.before, p.ticketsBefore, p.skippedTiers = 0, p.before[:0], 0, 0
 	if holdSlot != 0 {
 		h := m.state.holds.At(holdSlot)
 		p.oldCode, p.before, p.ticketsBefore = m.accessCodeOf(holdSlot), e.unitsOf(h, p.before), e.ticketCount(h)
@@ -76,9 +77,18 @@ func (p *ticketPlan) countType(t holdfast.PriceTypeIndex) (count int) {
 
 // planSelections picks the units of m.plan, gives them their price types, and checks the plan.
 func (m *Machine) planSelections(e *event, selections []command.SeatSelection) holdfast.Outcome {
+	if wish := command.WishIn(selections); wish != nil {
+		return m.planWish(e, selections, wish.Wish.PriceMaxMinor)
+	}
+	return m.planAtAnyPrice(e, selections)
+}
+
+// planAtAnyPrice is planSelections without the highest price of a wish.
+func (m *Machine) planAtAnyPrice(e *event, selections []command.SeatSelection) holdfast.Outcome {
 	p := &m.plan
 	request := seating.Request{Allocation: m.allocationFor(e, p.requested, p.code), Selections: selections,
-		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before}
+		NoOrphans: e.rules.NoOrphans, CurrentUnits: p.before, SkippedTiers: p.skippedTiers,
+		Ordinary: m.allocationFor(e, holdfast.Public, p.code)}
 	if p.code != 0 && !(m.chooseCodeSeats(e, p.code, &request) && m.codeAllowsSeats(e, request.Selections)) {
 		return holdfast.SeatRestricted
 	}

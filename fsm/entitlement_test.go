@@ -290,8 +290,15 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 func TestChangingAHoldAllocatesNothing(t *testing.T) {
 	s := newRichSale(t)
 	h := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: seatsWanted(pressSeat), Code: pressCode})
-	swaps := []command.Swap{{Selections: append(seatsWanted(wheelchair, companion), parking(1)), Allocation: 1},
-		{Selections: seatsWanted(pressSeat, pressSeat+1)}}
+	swaps := []command.Swap{
+		{Selections: append(seatsWanted(wheelchair, companion), parking(1)), Allocation: 1},
+		{
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectWish, Count: 1, Wish: &command.Wish{PriceMaxMinor: 1e6}},
+			},
+		},
+		{Selections: seatsWanted(pressSeat, pressSeat+1)},
+	}
 	allocations := testing.AllocsPerRun(20, func() {
 		for i := range swaps {
 			swaps[i].Event, swaps[i].Buyer, swaps[i].Hold = theEvent, buyerNo(1), h.Hold

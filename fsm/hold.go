@@ -91,6 +91,7 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans},
 			outcome,
 		)
+		m.addChoicesToResult(e, c, outcome)
 	}
 }
 
@@ -273,6 +274,10 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 		case command.SelectGeneral:
 			if int(selection.Section) >= len(e.spec.Sections) || !e.spec.Sections[selection.Section].General() ||
 				e.spec.IsExtra(selection.Section) {
+				return false
+			}
+		case command.SelectWish:
+			if !e.validWish(allocation, selection.Wish) {
 				return false
 			}
 		case command.SelectExtra:

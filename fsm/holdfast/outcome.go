@@ -181,6 +181,8 @@ const (
 	NotEnough Outcome = 44
 	// SoldOut: not enough matching seats are left, and none can become free, because none is held or in payment.
 	SoldOut Outcome = 45
+	// WishUnmet: no free seats fit the wish. Refusal.Choices has the nearest things that are available.
+	WishUnmet Outcome = 193
 	// SeatOrphaned: the selection would leave a single free seat between taken ones, although other seats are available
 	// that leave no such gap.
 	SeatOrphaned Outcome = 46
@@ -356,6 +358,7 @@ func Outcomes() []Outcome {
 		SeatHeld,
 		NotEnough,
 		SoldOut,
+		WishUnmet,
 		SeatOrphaned,
 		ExtraUnavailable,
 		WheelchairLimit,
@@ -533,7 +536,8 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"not_enough",
 		"no matching seats are free now, but some may become free; no seats were taken",
 	},
-	SoldOut: {"sold_out", "no matching seats are left; no seats were taken"},
+	SoldOut:   {"sold_out", "no matching seats are left; no seats were taken"},
+	WishUnmet: {"wish_unmet", "no free seats fit the wish; no seats were taken: choose other seats"},
 	SeatOrphaned: {
 		"seat_orphaned",
 		"the choice would leave a single seat between taken ones; no seats were taken: take the alternative or choose other seats",

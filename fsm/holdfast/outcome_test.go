@@ -80,6 +80,7 @@ const pinnedOutcomes = `
 43 seat_held
 44 not_enough
 45 sold_out
+193 wish_unmet
 46 seat_orphaned
 140 extra_unavailable
 48 wheelchair_limit

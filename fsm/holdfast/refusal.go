@@ -13,6 +13,7 @@ type Refusal struct {
 	Hold           HoldID        // for BuyerHasHold: the buyer's open hold
 	Unavailable    []SeatIndex   // requested seats that are not available
 	Alternatives   []SeatIndex   // free seats near the requested ones, as many as were requested
+	Choices        []WishChoice  // for a wish in a new hold: the nearest things that are available
 	RemainingLimit int           // how many more tickets the buyer may hold or buy
 	RetryAfter     time.Duration // how long to wait before trying again
 	Version        uint32        // for a refused change to an event: the current version of its spec

@@ -29,9 +29,12 @@ func (c *StaffHold) Validate() error {
 		inRange("price_types", len(c.Types), 0, holdfast.UnitsPerHoldMax)); err != nil {
 		return err
 	}
-	// Accept exactly the selections that a Hold can have.
+	if WishIn(c.Selections) != nil {
+		return malformed("selections", "staff cannot select a wish")
+	}
+	// Accept exactly the other selections that a Hold can have.
 	r := reader{b: appendSelections(nil, c.Selections)}
-	if selections, _ := r.selections(nil, nil); r.err == nil && !reflect.DeepEqual(selections, c.Selections) {
+	if selections, _ := r.selections(nil, nil, nil); r.err == nil && !reflect.DeepEqual(selections, c.Selections) {
 		return malformed("selections", "a selection has a wrong count, or a field that its kind does not use")
 	}
 	return r.err

@@ -19,6 +19,8 @@ const (
 	// SelectExtra sets the hold's quantity of an extra, such as parking, to Count, which may be 0. A hold cannot
 	// consist of extras alone.
 	SelectExtra SelectionKind = 5
+	// SelectWish takes the best Count tickets that fit Adjacent and Wish. Beside it, a command can select only extras.
+	SelectWish SelectionKind = 6
 )
 
 // SeatSelection is one item of a request for seats, such as a list of specific seats or a number of best available
@@ -33,8 +35,10 @@ type SeatSelection struct {
 	Tier holdfast.TierIndex `cbor:"4,keyasint,omitzero"`
 	// Count is the number of units to choose, at most UnitsPerHoldMax. SelectSeats does not need it.
 	Count uint8 `cbor:"5,keyasint,omitzero"`
-	// Adjacent makes SelectBest choose only seats that are side by side in one row.
+	// Adjacent makes SelectBest and SelectWish choose only seats that are side by side in one row.
 	Adjacent bool `cbor:"6,keyasint,omitzero"`
+	// Wish is set for SelectWish, and only for it. Only Hold and Swap can have one.
+	Wish *Wish `cbor:"7,keyasint,omitempty"`
 }
 
 // SelectionsMax is the maximum number of SeatSelections in one Hold command.

@@ -21,6 +21,7 @@ type Decoder struct {
 	sell         Sell
 
 	holdSeats, swapSeats []holdfast.SeatIndex // reused backing arrays for SeatSelection.Seats
+	holdWish, swapWish   Wish                 // reused for SeatSelection.Wish
 }
 
 // Decode decodes a command of any kind. cmd must not include the length prefix; see Split.

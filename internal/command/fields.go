@@ -187,22 +187,25 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 		case SelectGeneral, SelectExtra:
 			b = binary.LittleEndian.AppendUint16(b, uint16(selection.Section))
 			b = append(b, selection.Count)
+		case SelectWish:
+			b = appendWish(b, selection)
 		}
 	}
 	return b
 }
 
 // selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
-// points into the second buffer.
+// points into the second buffer. A wish is stored in the third argument.
 func (r *reader) selections(
 	selections []SeatSelection,
 	seats []holdfast.SeatIndex,
+	wish *Wish,
 ) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8() &^ specVersionFlag)
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
 	}
-	units := 0
+	units, ofTickets, wished := 0, 0, false
 	for range n {
 		if r.err != nil {
 			break
@@ -222,8 +225,15 @@ func (r *reader) selections(
 			), r.u8(), r.bool()
 		case SelectGeneral, SelectExtra:
 			selection.Section, selection.Count = holdfast.SectionIndex(r.u16()), r.u8()
+		case SelectWish:
+			selection, wished = r.wish(wish), true
 		default:
 			r.fail("selections", "selection kind %d", selection.Kind)
+		}
+		if selection.Kind != SelectExtra {
+			if ofTickets++; wished && ofTickets > 1 {
+				r.fail("selections", "beside a wish, only extras can be selected")
+			}
 		}
 		if selection.Count == 0 && selection.Kind != SelectExtra {
 			r.fail("selections", "a selection of no units")

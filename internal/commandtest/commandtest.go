@@ -111,5 +111,13 @@ func selections(random *rand.Rand) []command.SeatSelection {
 			s.Section = holdfast.SectionIndex(number(random))
 		}
 	}
+	if random.IntN(4) == 0 {
+		wish := &command.Wish{PriceMaxMinor: int64(number(random) >> 1), Wheelchairs: uint8(random.IntN(2))}
+		for range random.IntN(holdfast.WishSectionsMax + 1) {
+			wish.Sections = append(wish.Sections, holdfast.SectionIndex(number(random)))
+		}
+		return []command.SeatSelection{
+			{Kind: command.SelectWish, Count: all[0].Count, Adjacent: random.IntN(2) == 0, Wish: wish}}
+	}
 	return all
 }

@@ -23,8 +23,9 @@ func (r *Result) refusal(op string, cmd command.Command) error {
 		return nil
 	}
 	return &holdfast.Refusal{Op: op, Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
-		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, RemainingLimit: int(r.RemainingLimit),
-		RetryAfter: time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus(),
+		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, Choices: r.Choices,
+		RemainingLimit: int(r.RemainingLimit),
+		RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus(),
 		Field: r.Field, Reason: r.Reason}
 }
 

@@ -15,8 +15,18 @@ import (
 // choose returns what a hold would be with the selected seats and the access code.
 func (m *model) choose(h *modelHold, asked holdfast.AllocationIndex, code holdfast.AccessCode,
 	selections []command.SeatSelection) (*modelHold, holdfast.Outcome) {
+	if wish := command.WishIn(selections); wish != nil {
+		return m.chooseUpTo(wish.Wish.PriceMaxMinor, new([]holdfast.TierIndex), h, asked, code, selections)
+	}
+	return m.chooseWithout(nil, h, asked, code, selections)
+}
+
+// chooseWithout is choose with some tiers left out, and without the highest price of a wish.
+func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked holdfast.AllocationIndex,
+	code holdfast.AccessCode, selections []command.SeatSelection) (*modelHold, holdfast.Outcome) {
 	e := h.event
 	req := e.newSeatRequest(e.allocationFor(asked, code), selections, h.units)
+	req.tooDear, req.ordinary = tooDear, e.allocationFor(holdfast.Public, code)
 	tickets, extras := splitSelections(selections)
 	req.selections = tickets
 	if only := e.codes[code].Seats; len(only) > 0 && len(tickets) > 0 { // any n seats are the code's first free ones

@@ -11,19 +11,43 @@ import (
 // This file generates the commands for holds, access codes and blocked seats.
 
 func (d *driver) hold(t *dice, h command.Header, e *modelEvent) command.Command {
-	c := &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Selections: d.selections(t, e), Code: drawCode(t, e)}
+	c := &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Selections: d.buyersSelections(t, e), Code: drawCode(t, e)}
 	c.Allocation, c.SpecVersion = drawAllocation(t, e, c.Selections), d.specVersion(t, e)
 	return c
 }
 
+// buyersSelections returns a wish, sometimes with extras, or else what staff can select too.
+func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelection {
+	selections := d.selections(t, e)
+	if !often(t, "a wish", 1, 4) {
+		return selections
+	}
+	w, count := &command.Wish{}, one[uint8](t, "count", 1, 2, 2, 3, 4, 5, 10)
+	for range one(t, "sections", 0, 0, 1, 2, 3) {
+		section := d.section(t, e, often(t, "standing", 1, 3))
+		w.Sections = append(w.Sections, holdfast.SectionIndex(section)) // -1 is AnySection
+	}
+	if often(t, "up to a price", 2, 3) {
+		tier := drawTier(t, &e.spec)
+		price := e.spec.Price(tier, holdfast.PriceTypeIndex(below(t, "type", e.priceTypeCount())), d.model.wallMs, 0)
+		w.PriceMaxMinor = max(e.spec.FullPrice(tier, price)-one[int64](t, "less", 0, 0, 1), 0)
+	}
+	if e.spec.Accessible.Allocation != holdfast.Public && often(t, "wheelchairs", 1, 2) || often(t, "none", 1, 50) {
+		w.Wheelchairs = min(count, one[uint8](t, "wheelchairs", 1, 1, 2, 3))
+	}
+	_, extras := splitSelections(selections)
+	return append(extras,
+		command.SeatSelection{Kind: command.SelectWish, Count: count, Adjacent: often(t, "adjacent", 1, 2), Wish: w})
+}
+
 func (d *driver) swap(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, isOpen)
-	c := &command.Swap{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, Selections: d.selections(t, e)}
+	c := &command.Swap{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, Selections: d.buyersSelections(t, e)}
 	c.Allocation, c.SpecVersion = drawAllocation(t, e, c.Selections), d.specVersion(t, e)
 	if often(t, "with a code", 1, 2) {
 		c.Code = drawCode(t, e)
 	}
-	if len(held.units) > 0 && often(t, "keep seats", 1, 4) {
+	if len(held.units) > 0 && command.WishIn(c.Selections) == nil && often(t, "keep seats", 1, 4) {
 		kept := held.event.withoutExtras(held.units)
 		if kept = kept[:min(len(kept), between(t, "kept", 1, 4))]; len(kept) > 0 {
 			c.Selections = append(c.Selections[:1], command.SeatSelection{Kind: command.SelectSeats, Seats: kept})
@@ -95,7 +119,9 @@ func (d *driver) specVersion(t *dice, e *modelEvent) uint32 {
 }
 
 func drawAllocation(t *dice, e *modelEvent, selections []command.SeatSelection) holdfast.AllocationIndex {
-	wheelchair := func(s command.SeatSelection) bool { return s.Kind == command.SelectWheelchair }
+	wheelchair := func(s command.SeatSelection) bool {
+		return s.Kind == command.SelectWheelchair || s.Wish != nil && s.Wish.Wheelchairs > 0
+	}
 	switch {
 	case slices.ContainsFunc(selections, wheelchair) && often(t, "accessible", 9, 10):
 		return e.spec.Accessible.Allocation

@@ -20,7 +20,7 @@ const (
 	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
 	ofSeats   = notOnSale + ` event_changed session_required code_required code_invalid code_used_up selection_invalid
 		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
-		seat_orphaned extra_unavailable wheelchair_limit companion_alone `
+		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
 	ofQueue  = ofEvent + " queue_not_open queue_ended "
 	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
 )

@@ -37,6 +37,10 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 			if !known || e.spec.Sections[selection.Section].Capacity == 0 || e.spec.IsExtra(selection.Section) {
 				return false
 			}
+		case command.SelectWish:
+			if !e.validWish(allocation, selection.Wish) {
+				return false
+			}
 		case command.SelectExtra:
 			if !e.spec.IsExtra(selection.Section) || extras[selection.Section] ||
 				selection.Count > e.spec.Tiers[e.spec.Sections[selection.Section].Tier.Index()].PerOrderMax {
@@ -52,10 +56,12 @@ func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, select
 type seatRequest struct {
 	allocation holdfast.AllocationIndex
 	selections []command.SeatSelection
-	ownSeats   []holdfast.SeatIndex // for a Swap, the seats that the hold has now
-	released   bool                 // take only accessible seats that are on general sale
-	noOrphans  bool                 // avoid leaving single free seats (the event's NoOrphans rule)
-	byStaff    bool                 // named seats may be in any allocation
+	ownSeats   []holdfast.SeatIndex     // for a Swap, the seats that the hold has now
+	released   bool                     // take only accessible seats that are on general sale
+	noOrphans  bool                     // avoid leaving single free seats (the event's NoOrphans rule)
+	byStaff    bool                     // named seats may be in any allocation
+	tooDear    []holdfast.TierIndex     // for a wish, the tiers to leave out
+	ordinary   holdfast.AllocationIndex // for a wish, the buyer's allocation of ordinary seats
 }
 
 func (e *modelEvent) newSeatRequest(
@@ -63,7 +69,7 @@ func (e *modelEvent) newSeatRequest(
 	selections []command.SeatSelection,
 	own []holdfast.SeatIndex,
 ) seatRequest {
-	return seatRequest{allocation, selections, own, false, e.rules().NoOrphans, false}
+	return seatRequest{allocation: allocation, selections: selections, ownSeats: own, noOrphans: e.rules().NoOrphans}
 }
 
 func (req seatRequest) namedSeats() (units []holdfast.SeatIndex) {
@@ -90,6 +96,9 @@ func (e *modelEvent) pick(req seatRequest) modelPick {
 			continue
 		}
 		units := e.pickAny(req, selection, got.units)
+		if units == nil && selection.Kind == command.SelectWish {
+			return modelPick{outcome: holdfast.WishUnmet}
+		}
 		if units == nil {
 			return modelPick{outcome: e.shortageOutcome(req, selection, got.units)}
 		}
@@ -154,6 +163,7 @@ func (e *modelEvent) freeFor(req seatRequest, chosen []holdfast.SeatIndex) func(
 // not name specific seats. It does not check whether the seat is free.
 func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u holdfast.SeatIndex) bool {
 	return e.units[u].allocation == req.allocation && (!req.released || e.isReleased(u)) &&
+		!slices.Contains(req.tooDear, e.units[u].tier) &&
 		e.isGeneralAdmission(u) == (selection.Kind == command.SelectGeneral) &&
 		(selection.Section == holdfast.AnySection || int(selection.Section) == e.units[u].section) &&
 		(selection.Kind == command.SelectGeneral || selection.Tier == holdfast.AnyTier || selection.Tier == e.units[u].tier)
@@ -197,7 +207,9 @@ func (e *modelEvent) pickAny(
 			}
 		}
 	case command.SelectWheelchair:
-		units = e.pickWheelchair(req, selection, chosen)
+		units = e.pickWheelchair(req, selection, 0, chosen)
+	case command.SelectWish:
+		units = e.pickWish(req, selection)
 	default:
 		units = e.pickBest(req, selection, chosen)
 		if accessible := e.spec.Accessible.Allocation; units == nil && req.allocation == holdfast.Public &&
@@ -243,10 +255,11 @@ func (e *modelEvent) pickBest(
 }
 
 // pickWheelchair chooses adjacent seats with at least one wheelchair space: in the first section that has such, the
-// first of those with the fewest spaces.
+// first of those with the fewest spaces. If exactly is not 0, they must have that many.
 func (e *modelEvent) pickWheelchair(
 	req seatRequest,
 	selection command.SeatSelection,
+	exactly int,
 	chosen []holdfast.SeatIndex,
 ) []holdfast.SeatIndex {
 	spaces := func(run []holdfast.SeatIndex) int {
@@ -260,7 +273,7 @@ func (e *modelEvent) pickWheelchair(
 			runs = append(
 				runs,
 				filter(e.freeRuns(req, row.units, int(selection.Count), chosen), func(run []holdfast.SeatIndex) bool {
-					return spaces(run) > 0 && e.fits(req, selection, run[0])
+					return spaces(run) > 0 && (exactly == 0 || spaces(run) == exactly) && e.fits(req, selection, run[0])
 				})...)
 		}
 		if len(runs) > 0 {

@@ -354,6 +354,16 @@ var precedenceCases = map[string][]precedenceStep{
 		{holdfast.QueueNotOpen, "leave-waitlist ann", queuedEvent},
 		{holdfast.OK, "leave-waitlist ann", "open-queue s"},
 	},
+	"wish": {
+		{
+			holdfast.HoldTooLarge,
+			"hold ann wish 4 and extra 2 parking",
+			"put 0\n  tier std 1000\n  section stalls std\n  row A 2\n  extra parking 800 1 2\n  rules per-hold=3\nopen",
+		},
+		{holdfast.WishUnmet, "hold ann wish 3 and extra 2 parking", ""},
+		{holdfast.ExtraUnavailable, "hold ann wish 2 and extra 2 parking", ""},
+		{holdfast.OK, "hold ann wish 2 and extra 1 parking", ""},
+	},
 	"extras": {
 		{
 			holdfast.SelectionInvalid,

@@ -158,6 +158,28 @@ func (s *transcript) units(event holdfast.EventID, names []string) (units []hold
 	return units
 }
 
+// wish parses the words after "wish" in "wish 3 in circle in any upto 5000 wheelchairs 1 apart".
+func (s *transcript) wish(spec *eventspec.Spec, words []string) command.SeatSelection {
+	w := &command.Wish{}
+	selection := command.SeatSelection{Kind: command.SelectWish, Count: uint8(number(s.t, words[0])), Wish: w,
+		Adjacent: words[len(words)-1] != "apart"}
+	for words = words[1:]; len(words) > 1; words = words[2:] {
+		switch {
+		case words[0] == "in" && words[1] == "any":
+			w.Sections = append(w.Sections, holdfast.AnySection)
+		case words[0] == "in":
+			w.Sections = append(w.Sections, sectionNamed(spec, words[1]))
+		case words[0] == "upto":
+			w.PriceMaxMinor = int64(number(s.t, words[1]))
+		case words[0] == "wheelchairs":
+			w.Wheelchairs = uint8(number(s.t, words[1]))
+		default:
+			s.t.Fatalf("unknown option %q of a wish", words[0])
+		}
+	}
+	return selection
+}
+
 // wants parses a seat request, such as "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
 func (s *transcript) wants(
 	event holdfast.EventID,
@@ -191,6 +213,8 @@ func (s *transcript) wants(
 				}
 			}
 			selections = append(selections, selection)
+		case "wish":
+			selections = append(selections, s.wish(&spec, words[1:]))
 		case "wheelchair":
 			selections = append(
 				selections,

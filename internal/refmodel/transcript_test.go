@@ -224,6 +224,7 @@ func sameResult(a, b command.Result) bool {
 		}
 		r.Tickets, r.OrderFee = nil, holdfast.Amounts{} // TestTheResultOfAClaimHasTheBill compares them with the hold's view
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
+		r.Choices = slices.Concat(r.Choices)
 		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(
 			r.Seats,
 		), slices.Concat(
@@ -270,6 +271,16 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 	}{{"", r.Seats}, {"taken", r.Unavailable}, {"near", r.Alternatives}} {
 		if len(seats.list) > 0 {
 			b.WriteString(", " + strings.TrimSpace(seats.what+" "+s.seats(event, seats.list)))
+		}
+	}
+	for _, c := range r.Choices {
+		where := "any"
+		if c.Section != holdfast.AnySection {
+			where = s.specOf(event).Sections[c.Section].Name
+		}
+		fmt.Fprintf(&b, ", or %d in %s at %d", c.Count, where, c.PriceMinor)
+		if !c.Adjacent {
+			b.WriteString(" apart")
 		}
 	}
 	if r.Amount.Currency != "" {

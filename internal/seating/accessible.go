@@ -80,13 +80,18 @@ func (inv *Inventory) OnSale() (sum Counts) {
 	return sum
 }
 
+// anySpaces asks pickWheelchair for at least one wheelchair space.
+const anySpaces = 0
+
 // pickWheelchair finds sel.Count adjacent free seats that include a wheelchair space, and appends them to units. If
 // there are no such seats, it appends nothing. It uses the first section that has a match. Within that section it picks
-// the match with the fewest wheelchair spaces; on a tie, the one nearest the front.
+// the match with the fewest wheelchair spaces; on a tie, the one nearest the front. Unless spaces is anySpaces, a
+// match has exactly that many.
 func (inv *Inventory) pickWheelchair(
 	units []holdfast.SeatIndex,
 	req *Request,
 	sel *command.SeatSelection,
+	spaces uint32,
 ) []holdfast.SeatIndex {
 	g, count := inv.geometry, uint32(sel.Count)
 	// fewestWheelchairs starts at the impossible value count+1, which means that no seats have been found yet.
@@ -97,11 +102,11 @@ func (inv *Inventory) pickWheelchair(
 		if fewestWheelchairs <= count && z.section != bestSection {
 			break // an earlier section had a match, and earlier sections are preferred
 		}
-		if !z.matches(sel) {
+		if !z.matches(sel) || req.SkippedTiers.Has(z.tier) {
 			continue
 		}
 		for _, s := range g.searchOrder[z.from:z.to] {
-			first, wheelchairs := inv.wheelchairRun(s, count)
+			first, wheelchairs := inv.wheelchairRun(s, count, spaces)
 			if wheelchairs < fewestWheelchairs ||
 				wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
 				bestFirst, fewestWheelchairs, bestSection = first, wheelchairs, z.section
@@ -118,7 +123,7 @@ func (inv *Inventory) pickWheelchair(
 // wheelchairRun searches one stretch of a row (segment s) for count adjacent free seats that include a wheelchair
 // space. It prefers the group with the fewest wheelchair spaces, and returns that group's first seat and its number of
 // wheelchair spaces. If there is no such group, it returns wheelchairs = count+1.
-func (inv *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32) {
+func (inv *Inventory) wheelchairRun(s, count, spaces uint32) (first, wheelchairs uint32) {
 	wheelchairs = count + 1
 	end := inv.geometry.segmentEnd(s)
 	for u := inv.geometry.segments[s].first; u+count <= end; u++ {
@@ -132,7 +137,7 @@ func (inv *Inventory) wheelchairRun(s, count uint32) (first, wheelchairs uint32)
 				n++
 			}
 		}
-		if n > 0 && n < wheelchairs {
+		if n > 0 && n < wheelchairs && (spaces == anySpaces || n == spaces) {
 			first, wheelchairs = u, n
 		}
 	}

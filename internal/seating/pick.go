@@ -36,6 +36,10 @@ type Request struct {
 	CurrentUnits  []holdfast.SeatIndex     // for a swap, the hold's current units; they may be picked again
 	AnyAllocation bool                     // specific seats may be in any allocation
 
+	// The next two fields are for wishes: see wish.go.
+	SkippedTiers TierSet                  // tiers whose units are not picked by quantity
+	Ordinary     holdfast.AllocationIndex // where the rest of a wheelchair user's party may sit
+
 	onlyOnGeneralSale bool // search only accessible seats that are on general sale
 }
 
@@ -169,21 +173,33 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 	case command.SelectGeneral:
 		p.Units = inv.pickGeneral(p.Units, req.Allocation, sel.Section, uint32(sel.Count))
 	case command.SelectWheelchair:
-		p.Units = inv.pickWheelchair(p.Units, req, sel)
+		p.Units = inv.pickWheelchair(p.Units, req, sel, anySpaces)
+	case command.SelectWish:
+		return p.pickWish(inv, req, sel)
 	default:
-		p.Units = inv.pickBest(p.Units, req, sel)
-		if accessible := inv.geometry.accessible.Allocation; len(p.Units) == before &&
-			req.Allocation == holdfast.Public &&
-			accessible != holdfast.Public {
-			// No public seats match the request, so try the accessible seats that have gone on general sale.
-			fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, onlyOnGeneralSale: true}
-			p.Units = inv.pickBest(p.Units, &fallback, sel)
-		}
+		p.Units = inv.pickBestOnSale(p.Units, req, sel)
 	}
 	if len(p.Units)-before == int(sel.Count) {
 		return holdfast.OK
 	}
 	return inv.shortageOutcome(req, sel, p.Units[:before])
+}
+
+// pickBestOnSale is like pickBest. If no public seats match the request, it tries the accessible seats that have gone on
+// general sale.
+func (inv *Inventory) pickBestOnSale(
+	units []holdfast.SeatIndex,
+	req *Request,
+	sel *command.SeatSelection,
+) []holdfast.SeatIndex {
+	before, accessible := len(units), inv.geometry.accessible.Allocation
+	units = inv.pickBest(units, req, sel)
+	if len(units) > before || req.Allocation != holdfast.Public || accessible == holdfast.Public {
+		return units
+	}
+	fallback := Request{Allocation: accessible, NoOrphans: req.NoOrphans, SkippedTiers: req.SkippedTiers,
+		onlyOnGeneralSale: true}
+	return inv.pickBest(units, &fallback, sel)
 }
 
 // shortageOutcome returns the reason for refusing a selection that has too few free units. The reason is NotEnough if
@@ -279,6 +295,7 @@ func (inv *Inventory) pickBest(
 			runTarget{
 				allocation:      req.Allocation,
 				tier:            sel.Tier,
+				skippedTiers:    req.SkippedTiers,
 				count:           n,
 				doubledMidpoint: r.doubledMidpoint(),
 				noOrphans:       req.NoOrphans,
@@ -308,7 +325,7 @@ func (inv *Inventory) bestRow(
 		bestOfEarlierSections := best
 		for section := zones[from].section; from < to && zones[from].section == section; from++ {
 			if uint32(inv.free.zoneBounds[from]) <= bestOfEarlierSections || !zones[from].matches(sel) ||
-				req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
+				req.SkippedTiers.Has(zones[from].tier) || req.onlyOnGeneralSale && !inv.isOnGeneralSale(&zones[from]) {
 				continue
 			}
 			n, seg := inv.longestRunInZone(from, bestOfEarlierSections, maxLength)
@@ -328,6 +345,7 @@ func (r *row) doubledMidpoint() uint32 { return 2*r.first + uint32(r.count) - 1 
 type runTarget struct {
 	allocation      holdfast.AllocationIndex
 	tier            holdfast.TierIndex // the required tier, or AnyTier
+	skippedTiers    TierSet
 	count           uint32
 	doubledMidpoint uint32 // where the middle of the seats should be: see row.doubledMidpoint
 	noOrphans       bool   // prefer seats that leave no orphan
@@ -346,7 +364,7 @@ func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
 	g, f := inv.geometry, &inv.free
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
 		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation ||
-			target.tier != holdfast.AnyTier && target.tier != z.tier {
+			target.tier != holdfast.AnyTier && target.tier != z.tier || target.skippedTiers.Has(z.tier) {
 			continue
 		}
 		segmentEnd := g.segmentEnd(s)

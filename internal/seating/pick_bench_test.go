@@ -110,6 +110,23 @@ func BenchmarkBestOfManySections(b *testing.B) {
 	}
 }
 
+func wishFor(count uint8, sections ...holdfast.SectionIndex) *Request {
+	return &Request{Selections: []command.SeatSelection{
+		{Kind: command.SelectWish, Count: count, Adjacent: true, Wish: &command.Wish{Sections: sections}}}}
+}
+
+// BenchmarkWishUnmet searches seven sections and then all of 90,000 seats, of which only single ones are free.
+func BenchmarkWishUnmet(b *testing.B) {
+	inv := newInventory(b, stadium(180, 25))
+	inv.hold(func(u uint32) bool { return u%2 == 0 })
+	req := wishFor(2, 1, 2, 3, 4, 5, 6, 7, holdfast.AnySection)
+	b.ReportAllocs()
+	var c Picker
+	for b.Loop() {
+		c.Pick(inv, req)
+	}
+}
+
 // BenchmarkNear searches for alternatives to two taken seats in the first row, when only the last row has free seats.
 func BenchmarkNear(b *testing.B) {
 	inv := newInventory(b, stadium(1, 5000))

@@ -289,7 +289,7 @@ func TestGeneralAdmissionPicksTheFirstPlaces(t *testing.T) {
 func TestPickAllocatesNothing(t *testing.T) {
 	inv := newInventory(t, stadium(3, 200))
 	inv.hold(scattered(3))
-	asks := []*Request{bestOf(2, true), bestOf(7, false), bestOf(64, true)}
+	asks := []*Request{bestOf(2, true), bestOf(7, false), bestOf(64, true), wishFor(3, 2, 0), wishFor(20, 1, 2)}
 	for u := range holdfast.SeatIndex(100) {
 		asks = append(
 			asks,

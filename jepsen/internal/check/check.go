@@ -67,6 +67,7 @@ func Check(h *history.History) []Violation {
 		Clock(operations),
 		Linearizable(h),
 		Counters(h),
+		Wishes(h),
 		Sale(h),
 		Durable(h.Operations, h.Final),
 		Feeds(h),

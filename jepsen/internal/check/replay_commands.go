@@ -28,7 +28,11 @@ func specOf(h *history.History) eventspec.Spec {
 	if len(layout) == 0 { // the clients only asked for specific seats, so rows do not matter
 		layout = history.Layout{{Count: len(h.Final.Seats), General: true}}
 	}
-	return withUnits(spec, layout, h.Price)
+	spec = withUnits(spec, layout, h.Price)
+	for i, price := range h.TierPrices {
+		spec.Tiers[i].PriceMinor = price
+	}
+	return spec
 }
 
 // withUnits returns a copy of spec, extended by the rows and standing places that `added` lists. It sets every tier to

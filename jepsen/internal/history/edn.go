@@ -109,6 +109,9 @@ func ednRequest(o *Operation) (asked string) {
 			)
 		}
 		asked += ", :wants [" + strings.Join(wants, " ") + "]"
+		if w := o.Selection.Wish; w != nil {
+			asked += fmt.Sprintf(", :wish {:sections %d, :price-max %d}", w.Sections, w.PriceMaxMinor)
+		}
 	}
 	switch o.Kind {
 	case Swap:

@@ -91,6 +91,7 @@ type Selection struct {
 	Adjacent bool                  // only adjacent seats
 	General  bool                  // general admission
 	Seats    []holdfast.SeatIndex  `json:",omitempty"` // if not empty, exactly these seats are requested
+	Wish     *command.Wish         `json:",omitempty"` // if set, it replaces Section and Tier
 }
 
 // EventChange is an organizer's edit of an event. It takes effect only if the event's version equals Version.
@@ -123,6 +124,13 @@ func (o *Operation) SeatSelections() (all []command.SeatSelection) {
 		switch {
 		case selection.Seats != nil:
 			s = command.SeatSelection{Kind: command.SelectSeats, Seats: selection.Seats}
+		case selection.Wish != nil:
+			s = command.SeatSelection{
+				Kind:     command.SelectWish,
+				Count:    s.Count,
+				Adjacent: selection.Adjacent,
+				Wish:     selection.Wish,
+			}
 		case selection.General:
 			s.Kind = command.SelectGeneral
 		default:
@@ -195,6 +203,7 @@ type Head struct {
 	HoldTTL, PayWindow, CoolDown time.Duration
 	Extension                    time.Duration `json:",omitempty"` // time added when a hold is extended
 	Price                        int64         `json:",omitempty"` // price per ticket, in every tier
+	TierPrices                   []int64       `json:",omitempty"` // replaces Price if the tiers' prices differ
 	SeatsPerBuyer                int           // purchase limit; 0 means no limit
 	ManyHolds                    bool          // a buyer may have several open holds
 	// AwaitedSettlement is true if the workload gave payments time to settle before it read the final state.

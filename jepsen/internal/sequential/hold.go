@@ -106,6 +106,7 @@ var unrelatedToHold = map[holdfast.Outcome]bool{
 	holdfast.SeatRestricted:   true,
 	holdfast.NotEnough:        true,
 	holdfast.SoldOut:          true,
+	holdfast.WishUnmet:        true,
 	holdfast.BuyerHasHold:     true,
 	holdfast.BuyerCoolingDown: true,
 	holdfast.BuyerOverLimit:   true,

@@ -120,7 +120,7 @@ func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	case holdfast.SeatTaken:
 		return !requestsSeats && !needsHold &&
 			(!out.Unavailable || s.state != holdfast.Free && s.state != holdfast.Blocked)
-	case holdfast.NotEnough, holdfast.SoldOut, holdfast.EventPaused, holdfast.EventClosed:
+	case holdfast.NotEnough, holdfast.SoldOut, holdfast.WishUnmet, holdfast.EventPaused, holdfast.EventClosed:
 		// These refusals do not depend on this seat's state, so any request for seats can get them.
 		return requestsSeats
 	case holdfast.BuyerOverLimit:

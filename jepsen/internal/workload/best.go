@@ -6,11 +6,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
 // bestAvailable is a workload in which buyers ask for the best available seats, with or without requiring adjacent
-// ones. The event sells out, and seats become free again as holds are released.
+// ones, or send wishes. The event sells out, and seats become free again as holds are released.
 var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
@@ -21,16 +22,18 @@ var bestAvailable = Workload{
 			"best",
 			eventspec.Spec{
 				HoldRules: rulesWithoutExpiry(),
-				Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price}},
+				Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price / 2}},
 				Sections: []eventspec.Section{
 					{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)},
 					{Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)},
+					{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 12},
 				},
 			},
 		)
 		if err != nil {
 			return nil, err
 		}
+		c.head.TierPrices = []int64{price, price / 2}
 		c.startClients(3, func(lc *loadClient) {
 			lc.holdBest(func() history.Selection {
 				selection := history.Selection{
@@ -39,17 +42,28 @@ var bestAvailable = Workload{
 					Tier:     holdfast.AnyTier,
 					Adjacent: lc.random.IntN(2) == 0,
 				}
-				switch lc.random.IntN(3) {
+				switch lc.random.IntN(5) {
 				case 0:
 					selection.Section = holdfast.SectionIndex(lc.random.IntN(2))
 				case 1:
 					selection.Tier = holdfast.TierIndex(lc.random.IntN(2))
+				case 2, 3:
+					selection.Wish = lc.drawWish()
 				}
 				return selection
 			})
 		})
 		return c, nil
 	},
+}
+
+// drawWish returns the conditions of a wish for the event of bestAvailable.
+func (lc *loadClient) drawWish() *command.Wish {
+	w := &command.Wish{PriceMaxMinor: []int64{0, price, price - 1, price / 2, price/2 - 1}[lc.random.IntN(5)]}
+	for range lc.random.IntN(4) {
+		w.Sections = append(w.Sections, []holdfast.SectionIndex{0, 1, 2, holdfast.AnySection}[lc.random.IntN(4)])
+	}
+	return w
 }
 
 // generalAdmission is a workload in which buyers ask for tickets without assigned seats. The checker verifies that each

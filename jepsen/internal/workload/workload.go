@@ -174,7 +174,7 @@ func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*
 		PayWindow: milliseconds(r.PayWindowMs),
 		CoolDown:  milliseconds(r.CoolDownMs),
 		Extension: milliseconds(r.ExtensionMs),
-		Price:     spec.Tiers[0].PriceMinor, // all tiers have the same price
+		Price:     spec.Tiers[0].PriceMinor,
 	}}
 	if r.SkipCoolDown {
 		c.head.CoolDown = 0
