@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format test soak race fuzz browser pictures demo bench proto release clean
+.PHONY: help check format test soak race fuzz browser screenshots pictures demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -24,6 +24,9 @@ fuzz: ## every fuzz target, with 100,000 inputs
 
 browser: ## a real browser walks through the pages; pictures in dist/shots
 	.ci/browser -shots $(CURDIR)/dist/shots
+
+screenshots: ## every step of a purchase, on every screen; pictures in dist/screenshots
+	.ci/screenshots
 
 pictures: ## all pictures in docs/images again
 	.ci/pictures

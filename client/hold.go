@@ -129,7 +129,8 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
-// Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once.
+// Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once,
+// and not at all if the rules say so.
 func (c *Client) Extend(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
 	result, err := c.conn().
 		Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})

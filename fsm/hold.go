@@ -203,7 +203,7 @@ func (m *Machine) fillSwapResult(c *command.Swap, outcome holdfast.Outcome) {
 	m.addSeatConflictsToResult(e, &request, outcome)
 }
 
-// extend postpones the deadline of an open hold. Each hold can be extended only once.
+// extend postpones the deadline of an open hold. Each hold can be extended at most once.
 func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	e, slot, outcome := m.findCommandHold(c.Event, c.Hold)
 	if outcome != holdfast.OK {
@@ -213,7 +213,7 @@ func (m *Machine) extend(c *command.Extend) holdfast.Outcome {
 	if outcome := m.checkMayChange(h, c.Buyer); outcome != holdfast.OK {
 		return outcome
 	}
-	if h.Extended {
+	if !e.rules.MayExtend(h.Extended) {
 		return holdfast.HoldNotExtendable
 	}
 

@@ -99,7 +99,7 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	slot := m.findBuyer(e, c.Key.Buyer())
 	state, hasEntry := m.queueStateOf(slot)
 	if proven && hasEntry && state == holdfast.EntryAdmitted {
-		return holdfast.OK
+		return m.requireSession(e, slot) // counts as activity
 	}
 	switch {
 	case q.state == holdfast.QueueOver:

@@ -92,10 +92,10 @@ type HoldRules struct {
 	HoldTTL time.Duration `yaml:"hold_ttl,omitempty" spec:"HoldTTLMs" default:"HoldTTLMsDefault"`
 	// How long a payment may take.
 	PayWindow time.Duration `yaml:"pay_window,omitempty" spec:"PayWindowMs" default:"PayWindowMsDefault"`
-	// How much one extension adds to a hold.
-	Extension time.Duration `yaml:"extension,omitempty" spec:"ExtensionMs" default:"ExtensionMsDefault"`
+	// How much time a buyer gets who asks for more, once for each hold, or `none`.
+	Extension DurationOrNone `yaml:"extension,omitempty" default:"ExtensionMsDefault"`
 	// How long buyers must wait after they let a hold expire, or `none`.
-	CoolDown CoolDown `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
+	CoolDown DurationOrNone `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
 	// Largest hold, and so the largest order.
 	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" spec:"SeatsPerHold" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
 	// How many seats one buyer may hold and buy in total.
@@ -129,9 +129,8 @@ func (f *reader) readEvent(in *Event) {
 	f.readTimeZone(in.Venue.TimeZone)
 	f.readTagged(in, s, "")
 	f.readDetails(in)
-	if s.HoldRules.SkipCoolDown = in.Rules.CoolDown == NoCoolDown; !s.HoldRules.SkipCoolDown {
-		s.HoldRules.CoolDownMs = uint32(time.Duration(in.Rules.CoolDown).Milliseconds())
-	}
+	s.HoldRules.ExtensionMs, s.HoldRules.NoExtension = in.Rules.Extension.split()
+	s.HoldRules.CoolDownMs, s.HoldRules.SkipCoolDown = in.Rules.CoolDown.split()
 	for i, t := range in.Tiers {
 		f.readTier(t, fmt.Sprintf("tiers[%d]", i))
 	}
@@ -164,9 +163,8 @@ func Describe(spec *eventspec.Spec) Event {
 	formatQueue(&out, s)
 	formatPhases(out.Phases, s)
 	formatCheckout(out.Checkout, &s.PaymentRules)
-	if out.Rules.CoolDown = CoolDown(milliseconds(s.HoldRules.CoolDownMs)); s.HoldRules.SkipCoolDown {
-		out.Rules.CoolDown = NoCoolDown
-	}
+	out.Rules.Extension = durationOrNone(s.HoldRules.ExtensionMs, s.HoldRules.NoExtension)
+	out.Rules.CoolDown = durationOrNone(s.HoldRules.CoolDownMs, s.HoldRules.SkipCoolDown)
 	for i := range s.Tiers {
 		if !s.Tiers[i].Extra {
 			out.Tiers = append(out.Tiers, formatTier(s, i))

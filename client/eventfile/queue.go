@@ -25,7 +25,7 @@ type Queue struct {
 	Rate uint32 `yaml:"rate,omitempty" spec:"RatePerSecond" max:"RateMax" default:"no limit" example:"100"`
 	// Length of a session.
 	Session time.Duration `yaml:"session,omitempty" spec:"SessionMs" default:"SessionMsDefault"`
-	// A session without any request ends after this time.
+	// A session ends after this time without activity, such as using the seat map.
 	Idle time.Duration `yaml:"idle,omitempty" spec:"IdleMs" default:"IdleMsDefault"`
 	// How long a called buyer may take to come.
 	Call time.Duration `yaml:"call,omitempty" spec:"CallMs" default:"CallMsDefault"`

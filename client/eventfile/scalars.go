@@ -24,24 +24,36 @@ func checkDuration(text string) error {
 
 func milliseconds(ms uint32) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// CoolDown is a time.Duration, or NoCoolDown.
-type CoolDown time.Duration
+// DurationOrNone is a time.Duration, or None.
+type DurationOrNone time.Duration
 
-// NoCoolDown turns the cool-down off. A file writes it as "none".
-const NoCoolDown CoolDown = -1
+// None turns off what would otherwise take the default duration. A file writes it as "none".
+const None DurationOrNone = -1
+
+func durationOrNone(ms uint32, none bool) DurationOrNone {
+	if none {
+		return None
+	}
+	return DurationOrNone(milliseconds(ms))
+}
+
+// split is the inverse of durationOrNone.
+func (d DurationOrNone) split() (ms uint32, none bool) {
+	return uint32(time.Duration(d).Milliseconds()), d == None // None is less than a millisecond
+}
 
 // UnmarshalYAML implements yaml.Unmarshaler.
-func (d *CoolDown) UnmarshalYAML(n *yaml.Node) error {
+func (d *DurationOrNone) UnmarshalYAML(n *yaml.Node) error {
 	if n.Value == "none" {
-		*d = NoCoolDown
+		*d = None
 		return nil
 	}
 	return n.Decode((*time.Duration)(d))
 }
 
 // MarshalYAML implements yaml.Marshaler.
-func (d CoolDown) MarshalYAML() (any, error) {
-	if d == NoCoolDown {
+func (d DurationOrNone) MarshalYAML() (any, error) {
+	if d == None {
 		return "none", nil
 	}
 	return time.Duration(d), nil

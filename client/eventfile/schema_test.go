@@ -36,17 +36,17 @@ func TestSchemaIsCurrent(t *testing.T) {
 // valueSchemas has the schemas of the types that are no plain structs. YAML reads an unquoted 101 as a number, so text
 // may be one.
 var valueSchemas = map[reflect.Type]string{
-	reflect.TypeFor[string]():        `{"type": ["string", "number", "boolean"]}`,
-	reflect.TypeFor[Price]():         `{"type": ["string", "number"], "minLength": 1}`,
-	reflect.TypeFor[Percent]():       `{"type": ["string", "number"], "format": "percentage"}`,
-	reflect.TypeFor[Time]():          `{"type": ["string", "number"], "format": "time"}`,
-	reflect.TypeFor[time.Duration](): `{"type": ["string", "number"], "format": "time-span"}`,
-	reflect.TypeFor[CoolDown]():      `{"anyOf": [{"const": "none"}, {"$ref": "#/$defs/Duration"}]}`,
-	reflect.TypeFor[Labels]():        `{"type": ["string", "number", "array"], "items": {"$ref": "#/$defs/string"}}`,
-	reflect.TypeFor[Point]():         `{"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "number"}}`,
-	reflect.TypeFor[Audience]():      `{"type": ["string", "array"], "items": {"type": "string"}}`,
-	reflect.TypeFor[Rows]():          `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
-	reflect.TypeFor[PretixFields]():  `{}`,
+	reflect.TypeFor[string]():         `{"type": ["string", "number", "boolean"]}`,
+	reflect.TypeFor[Price]():          `{"type": ["string", "number"], "minLength": 1}`,
+	reflect.TypeFor[Percent]():        `{"type": ["string", "number"], "format": "percentage"}`,
+	reflect.TypeFor[Time]():           `{"type": ["string", "number"], "format": "time"}`,
+	reflect.TypeFor[time.Duration]():  `{"type": ["string", "number"], "format": "time-span"}`,
+	reflect.TypeFor[DurationOrNone](): `{"anyOf": [{"const": "none"}, {"$ref": "#/$defs/Duration"}]}`,
+	reflect.TypeFor[Labels]():         `{"type": ["string", "number", "array"], "items": {"$ref": "#/$defs/string"}}`,
+	reflect.TypeFor[Point]():          `{"type": "array", "minItems": 2, "maxItems": 2, "items": {"type": "number"}}`,
+	reflect.TypeFor[Audience]():       `{"type": ["string", "array"], "items": {"type": "string"}}`,
+	reflect.TypeFor[Rows]():           `{"type": ["array", "string"], "items": {"anyOf": [{"type": "string"}, {"$ref": "#/$defs/Row"}]}}`,
+	reflect.TypeFor[PretixFields]():   `{}`,
 }
 
 func generateSchema(t *testing.T) *jsonschema.Schema {

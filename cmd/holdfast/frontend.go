@@ -620,7 +620,10 @@ func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 				continue
 			}
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
-				public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
+				public.TestCards = append(
+					public.TestCards,
+					checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
+				)
 			}
 		}
 	}

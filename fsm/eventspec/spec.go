@@ -75,6 +75,7 @@ type HoldRules struct {
 	ManyOpenHolds bool `cbor:"8,keyasint,omitzero"` // allow several open holds per buyer
 	// Disable the cool-down; needed because a CoolDownMs of 0 means the default.
 	SkipCoolDown bool `cbor:"9,keyasint,omitzero"`
+	NoExtension  bool `cbor:"15,keyasint,omitzero"` // refuse Extend
 }
 
 // Defaults of HoldRules.
@@ -186,6 +187,9 @@ func (r HoldRules) WithDefaults() HoldRules {
 	}
 	return r
 }
+
+// MayExtend reports whether an open hold can get more time. extended says whether it already has.
+func (r HoldRules) MayExtend(extended bool) bool { return !extended && !r.NoExtension }
 
 // Validate checks the event description. The error names the invalid field.
 func (s *Spec) Validate() error {

@@ -151,7 +151,7 @@ const (
 	HoldInPayment Outcome = 26
 	// HoldAlreadySold: the hold has become an order.
 	HoldAlreadySold Outcome = 27
-	// HoldNotExtendable: the hold has already been extended, which is allowed only once.
+	// HoldNotExtendable: the hold has already been extended, or the event allows no extension.
 	HoldNotExtendable Outcome = 28
 
 	// BuyerHasHold: the buyer already has a hold for this event. The result contains its id.
@@ -509,7 +509,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the hold is in payment: cancel the payment to change or release its seats",
 	},
 	HoldAlreadySold:   {"hold_already_sold", "the hold has become an order"},
-	HoldNotExtendable: {"hold_not_extendable", "the hold was already extended once; its deadline stays"},
+	HoldNotExtendable: {"hold_not_extendable", "the hold cannot be extended any further; its deadline stays"},
 	BuyerHasHold: {
 		"buyer_has_hold",
 		"you already have an open hold for this event: release it, pay for it, or swap its seats",

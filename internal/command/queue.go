@@ -87,7 +87,7 @@ type Proof struct {
 func (p *Proof) validPath() error { return inRange("path", len(p.Path), 0, holdfast.MerklePathMax) }
 
 // StartSession lets a visitor enter the shop when their turn in the queue has come. Repeating it while the visitor is
-// still shopping returns OK.
+// still shopping returns OK, and counts as activity: the session's idle time starts again.
 type StartSession struct {
 	Header `cbor:"-"`
 	Proof  `cbor:"1,keyasint"`

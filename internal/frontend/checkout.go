@@ -158,7 +158,7 @@ func (s *Server) paymentStatusResponse(
 		response = paymentStatusResponse{State: "sold", Order: order.String(), URL: s.orderURL(order, linkToken)}
 	case status.State == checkout.PaymentFailed:
 		response.State, response.Message, response.NextPollMs = "failed", s.locale(r).
-			Text("The payment did not go through. Nothing was charged."),
+			Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way."),
 			0
 	case status.DeclineCode != "":
 		response.State, response.Message, response.NextPollMs = "declined", declinedText(
@@ -167,36 +167,6 @@ func (s *Server) paymentStatusResponse(
 		), 0
 	}
 	return response
-}
-
-// declineReasons explains the provider's most frequent decline codes to buyers. For other codes, buyers see no reason.
-var declineReasons = map[string]string{
-	"insufficient_funds": locale.Message(
-		"There is not enough money on the card.",
-	),
-	"expired_card": locale.Message("The card has expired."),
-	"incorrect_cvc": locale.Message(
-		"The security code is wrong.",
-	),
-	"incorrect_number":                      locale.Message("The card number is wrong."),
-	"payment_intent_authentication_failure": locale.Message("The bank could not confirm that it is you."),
-	"authentication_required":               locale.Message("The bank wants to confirm that it is you."),
-	"issuer_not_available": locale.Message(
-		"The bank did not answer.",
-	),
-	"try_again_later":  locale.Message("The bank did not answer."),
-	"processing_error": locale.Message("The bank did not answer."),
-}
-
-func declinedText(l *locale.Locale, code string) string {
-	if reason, known := declineReasons[code]; known {
-		return l.Text(
-			"The payment was declined. {reason} Nothing was charged. Try again, or pay in another way.",
-			"reason",
-			l.Text(reason),
-		)
-	}
-	return l.Text("The payment was declined. Nothing was charged. Pay in another way.")
 }
 
 // payAgain begins a new payment for an order whose earlier payment could not be captured.

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
@@ -26,14 +27,14 @@ func (s *Server) checkoutPage(p *pageRequest) error {
 		if order := p.lastOrder(); order != "" {
 			return p.seeOther(order)
 		}
-		v := page.CheckoutView{Frame: p.frame, Event: p.eventHead(), State: page.CheckoutExpired}
-		return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
+		return p.writeExpired(p.sessionOrNone(), true)
 	}
 	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
 	switch h.State {
 	case holdfast.HoldPaying:
 		v.State = page.CheckoutPaying
-		if p.checkPayment(h) {
+		var sold bool
+		if sold, v.Failure = p.checkPayment(h); sold {
 			return p.seeOther(s.cfg.Secret.OrderPath(p.event.Ref.ID, h.ID.Order(), 0))
 		}
 	case holdfast.HoldClosing, holdfast.HoldCancelling:
@@ -43,18 +44,15 @@ func (s *Server) checkoutPage(p *pageRequest) error {
 }
 
 // checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
-// If the payment has failed, it adds a notice to the page.
-func (p *pageRequest) checkPayment(h holdfast.Hold) (sold bool) {
+// If the payment has failed, it also returns what to tell the buyer.
+func (p *pageRequest) checkPayment(h holdfast.Hold) (sold bool, failure string) {
 	status, expires, err := p.s.checkout.Status(p.Context(), p.event, h.Buyer, h.ID)
 	if err != nil {
-		return false
+		return false, ""
 	}
 	p.s.paymentChecked(h.ID, status)
 	out := p.s.paymentStatusResponse(p.request, h.ID.Order(), "", status, expires)
-	if out.Message != "" {
-		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
-	}
-	return status.State == checkout.PaymentSold
+	return status.State == checkout.PaymentSold, out.Message
 }
 
 // lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
@@ -93,7 +91,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 	}
 	v.Event, v.Hold, v.Bill = p.eventHead(), *p.holdView(h), p.bill(quote)
 	if v.State == page.CheckoutDetails {
-		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v, h.Seats)
+		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v)
 		v.Hold.Seats = p.withPriceTypeChoices(
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }),
 		)
@@ -104,7 +102,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 		v.Bill = p.bill(checkout.AmountDue(p.event, h))
 	}
 	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
-		v.Pay = s.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
+		v.Pay = p.payView(s.cfg.PublicURL+"/e/"+p.event.Ref.Name+"/checkout", v.Total.Currency)
 		if v.State == page.CheckoutPaying {
 			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
 			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.checkout.CurrentAttempt(p.event, h))
@@ -117,6 +115,10 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 		}
 	}
 	v.NewTab = p.newTabForm(h, "/e/"+p.event.Ref.Name+"/checkout")
+	p.showTimer(h, queue.Status{})
+	if v.State == page.CheckoutDetails {
+		p.frame.Timer.Form = "pay"
+	}
 	p.policy.Pay, v.Frame = v.Pay, p.frame
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
@@ -140,14 +142,16 @@ func (s *Server) checkoutForm(p *pageRequest) error {
 		h, err = p.setExtras(h, extras)
 		changed = true
 	}
+	action := p.PostFormValue("action")
+	if err == nil && action == "time" {
+		h, err = p.extendOpenHold(h)
+	}
 	if err != nil {
 		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: errorText(p.locale, err)}
 	}
 	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
 	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
-	if action := p.PostFormValue(
-		"action",
-	); action == "promo" || action == "prices" || changed || err != nil ||
+	if action == "promo" || action == "prices" || action == "time" || changed || err != nil ||
 		h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
 		return p.writeCheckout(v, h)
 	}
@@ -234,7 +238,11 @@ func (p *pageRequest) answers(units []holdfast.SeatIndex) map[string]string {
 }
 
 // questions returns the fields for the event's questions, with what the buyer has entered so far.
-func (p *pageRequest) questions(v *page.CheckoutView, units []holdfast.SeatIndex) (groups []page.QuestionGroup) {
+func (p *pageRequest) questions(v *page.CheckoutView) (groups []page.QuestionGroup) {
+	var units []holdfast.SeatIndex
+	for _, seat := range v.Hold.Seats {
+		units = append(units, seat.Index)
+	}
 	for q, seat := range checkout.Questions(p.view.Event, units) {
 		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
 			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
@@ -309,18 +317,14 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 	if statusErr == nil && status.State != checkout.PaymentPending {
 		return r.seeOther(orderPath)
 	}
-	pay := s.payView(s.cfg.PublicURL+payAgainPath(order.ID, token), h.Amount.Currency)
-	if pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(
-		r.Context(),
-		s.checkout.PayAgainAttempt(r.event, h),
-	); err != nil {
+	secret, err := s.cfg.Payments.GetOrCreate(r.Context(), s.checkout.PayAgainAttempt(r.event, h))
+	if err != nil {
 		s.setErrorNotice(r, err)
 		return r.seeOther(orderPath)
 	}
 	p := s.pageRequest(r)
-	if out := s.paymentStatusResponse(r, order.ID, token, status, expires); statusErr == nil && out.Message != "" {
-		p.frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: out.Message}
-	}
+	pay := p.payView(s.cfg.PublicURL+payAgainPath(order.ID, token), h.Amount.Currency)
+	pay.ClientSecret = secret
 	p.policy.Pay = pay
 	v := page.CheckoutView{
 		Frame: p.frame,
@@ -334,12 +338,16 @@ func (s *Server) payAgainPage(r *request, order holdfast.Order) error {
 		Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token,
 	}
 	v.NewTab = p.newTabForm(h, payAgainPath(order.ID, token))
+	v.Timer = &page.Timer{RemainingMs: h.TimeLeft().Milliseconds()}
+	if statusErr == nil {
+		v.Failure = s.paymentStatusResponse(r, order.ID, token, status, expires).Message
+	}
 	return p.write(http.StatusOK, func(w io.Writer) error { return s.pages.Checkout(w, v) })
 }
 
 // payView returns what a page needs to know about the payment provider.
-func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay {
-	provider := s.cfg.Payments.ProviderInfo()
+func (p *pageRequest) payView(returnURL string, currency holdfast.Currency) page.Pay {
+	provider := p.s.cfg.Payments.ProviderInfo()
 	capture := provider.Methods.CaptureMethod(currency)
 	pay := page.Pay{
 		FormMethods:    provider.Methods.Usable(currency, capture),
@@ -352,7 +360,7 @@ func (s *Server) payView(returnURL string, currency holdfast.Currency) page.Pay 
 	}
 	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
 	for _, card := range provider.TestCards {
-		pay.Methods = append(pay.Methods, page.SandboxMethod{ID: card.ID, Text: card.Text})
+		pay.Methods = append(pay.Methods, testCard(p.locale, card))
 	}
 	return pay
 }

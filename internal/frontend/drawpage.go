@@ -18,7 +18,7 @@ var drawCaveats = []string{
 	),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),
 	locale.Message(
-		"People who joined after the draw are in order of arrival, as in the shard's log; the record does not show how fast requests reached it.",
+		"People who joined after the draw are in the order in which they reached the shop. The record does not show how long that took for each.",
 	),
 }
 

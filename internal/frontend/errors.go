@@ -68,7 +68,9 @@ type errorBody struct {
 	// The name of the outcome or the failure.
 	Code string `json:"code"`
 	// What happened to the seats and the money and what to do next.
-	Message      string `json:"message"`
+	Message string `json:"message"`
+	// The same in whole sentences without technical terms, to show to a buyer.
+	Text         string `json:"text,omitempty"`
 	Field        string `json:"field,omitempty"`
 	RetryAfterMs int64  `json:"retry_after_ms,omitempty" jsonschema:"minimum=1"`
 	// The buyer's hold that prevents another one.
@@ -180,6 +182,9 @@ func (s *Server) fail(r *request, err error) {
 	if isPage(r.Request) {
 		err = s.errorPage(r, status, body)
 	} else {
+		if !strings.HasPrefix(r.URL.Path, organizer.Path) {
+			body.Text = errorSentence(s.locale(r), status, body.Message)
+		}
 		body.Message = s.locale(r).Text(body.Message)
 		err = r.json(status, errorResponse{body})
 	}

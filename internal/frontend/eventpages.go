@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 )
 
 // This file serves the list of events, and an event's page.
@@ -130,6 +131,7 @@ func (p *pageRequest) personalEventView() page.EventView {
 	}
 	if h, ok := p.openHold(); ok {
 		v.Hold = p.holdView(h)
+		p.showTimer(h, queue.Status{})
 	}
 	return v
 }

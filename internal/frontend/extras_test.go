@@ -86,7 +86,7 @@ func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 		"answers.guest.0": {"Ben"},
 		"extra-1":         {"2"},
 	}
-	b.form(s, at, at, form).wantText("Not enough of this extra is left", `value="Ben"`)
+	b.form(s, at, at, form).wantText("have that many left", `value="Ben"`)
 	form.Set("extra-1", "1")
 	// The first submission of the form only adds parking and shows the new total. The second submission tries to pay.
 	b.form(s, at, at, form).wantText("Parking × 1", "€29.00")

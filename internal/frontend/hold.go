@@ -56,12 +56,14 @@ type holdResponse struct {
 	State string         `json:"state" jsonschema_extras:"enumOf=HoldState"`
 	Seats []seatResponse `json:"seats"`
 	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
-	OrderFeeMinor  int64          `json:"order_fee_minor,omitempty"`
-	Amount         holdfast.Money `json:"amount"` // with fees and tax
-	DeadlineMs     int64          `json:"deadline_ms"`
-	RemainingMs    int64          `json:"remaining_ms"`
-	Attempt        uint32         `json:"attempt,omitempty"`
-	RemainingLimit *int           `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
+	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
+	Amount        holdfast.Money `json:"amount"` // with fees and tax
+	DeadlineMs    int64          `json:"deadline_ms"`
+	RemainingMs   int64          `json:"remaining_ms"`
+	// The buyer can ask for more time. Set only when the hold is read or extended.
+	Extendable     bool   `json:"extendable,omitempty"`
+	Attempt        uint32 `json:"attempt,omitempty"`
+	RemainingLimit *int   `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
 	// LogIndex is the position in the shard's Raft log at which the hold had this state.
 	LogIndex uint64 `json:"log_index"`
 }
@@ -342,7 +344,9 @@ func (s *Server) getHold(r *request, ref client.HoldRef) error {
 	if err != nil {
 		return err
 	}
-	return r.json(http.StatusOK, s.holdResponse(r.event.Settings(), hold))
+	out := s.holdResponse(r.event.Settings(), hold)
+	out.Extendable = mayExtend(r, hold)
+	return r.json(http.StatusOK, out)
 }
 
 // changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.

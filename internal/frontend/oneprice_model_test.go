@@ -130,6 +130,7 @@ type billLine struct {
 	price, discount, fee int64
 	tax, taxOnFee        int64 // tax includes taxOnFee
 	total                int64
+	advertised           int64 // what the ticket alone would have cost
 	status               string
 }
 
@@ -171,6 +172,11 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 	for i, steps := range spread(discount/t.step, prices) {
 		o.tickets[i].price, o.tickets[i].discount = prices[i], steps*t.step
 		discounted = append(discounted, prices[i]-steps*t.step)
+		alone := prices[i] + rounded(prices[i], t.feeRate, 10_000)
+		if tickets[i].tier != 2 && prices[i] > 0 {
+			alone += t.perSeat + t.perOrder
+		}
+		o.tickets[i].advertised = alone + o.onTop(rounded(alone, t.taxRate, 10_000))
 	}
 	if sumOf(discounted) == 0 {
 		t.perSeat, t.perOrder = 0, 0
@@ -272,18 +278,22 @@ func (o *wantedOrder) books() books {
 	return books{open.fee + o.kept - o.onTop(o.keptTax), open.tax - creditTax + o.keptTax, o.remaining + o.kept}
 }
 
-// lineItems returns the amounts of the rows above the total of a bill.
+// lineItems returns the amounts of the rows above the total of a bill: the advertised prices, then what leads from them
+// to the total.
 func (o *wantedOrder) lineItems() (rows []int64) {
 	var groups [][2]int
+	orderFee := o.orderFee.total
 	for _, l := range o.tickets {
 		group := [2]int{l.tier, l.priceType}
 		if !slices.Contains(groups, group) {
 			groups, rows = append(groups, group), append(rows, 0)
 		}
-		rows[slices.Index(groups, group)] += l.price
+		rows[slices.Index(groups, group)] += l.advertised
+		if l.tier != 2 && l.price > 0 {
+			orderFee -= o.orderFee.total
+		}
 	}
-	all := o.sum("")
-	for _, row := range []int64{-all.discount, all.fee - o.orderFee.fee, o.orderFee.fee, o.onTop(all.tax)} {
+	for _, row := range []int64{o.total - sumOf(rows) - orderFee, orderFee} {
 		if row != 0 {
 			rows = append(rows, row)
 		}
@@ -291,11 +301,14 @@ func (o *wantedOrder) lineItems() (rows []int64) {
 	return rows
 }
 
-// printed returns every amount of a bill from top to bottom: its rows, the total, the tax in it, refunds and what is left.
+// printed returns the amounts of a bill from its total down: the total, the fees and the tax in it, refunds and what is
+// left.
 func (o *wantedOrder) printed() []int64 {
-	rows := append(o.lineItems(), o.total)
-	if tax := o.sum("").tax; tax != o.onTop(tax) {
-		rows = append(rows, tax)
+	rows, all := []int64{o.total}, o.sum("")
+	for _, included := range []int64{all.fee, all.tax} {
+		if included != 0 {
+			rows = append(rows, included)
+		}
 	}
 	for _, refund := range o.refunds {
 		rows = append(rows, -refund)

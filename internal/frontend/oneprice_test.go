@@ -2,6 +2,7 @@ package frontend
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/csv"
@@ -235,6 +236,23 @@ func (w *priceWorld) prints(what string, e *pricedEvent, text string, want ...in
 	w.same(what, got, e.written(want...))
 }
 
+// printsBill checks a text with the prices of tickets and then the bill of their order. Once the event's fees have
+// changed, the advertised prices are no longer known, and the line items only have to add up.
+func (w *priceWorld) printsBill(what string, e *pricedEvent, text string, o *followedOrder, tickets []int64) {
+	w.t.Helper()
+	rows, found := o.lineItems(), printedAmount.FindAllStringSubmatch(text, -1)
+	if end := len(found) - len(o.printed()); e.terms != o.terms && end > len(tickets) {
+		rows = nil
+		for _, m := range found[len(tickets):end] {
+			minor, err := strconv.ParseInt(strings.NewReplacer("−", "-", ",", "", ".", "").Replace(m[1]+m[2]), 10, 64)
+			must(w.t, err)
+			rows = append(rows, minor)
+		}
+		w.same(what+" adds up", sumOf(rows), o.total)
+	}
+	w.prints(what, e, text, slices.Concat(tickets, rows, o.printed())...)
+}
+
 func (t *terms) written(amounts ...int64) (texts []string) {
 	for _, minor := range amounts {
 		texts = append(texts, t.decimal(minor))
@@ -289,7 +307,8 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		o.wantedOrder, form.Promo = cheaper, "save"
 	}
 	page := b.get(w.site, "/e/"+e.name+"/checkout?promo="+form.Promo).want(200)
-	w.prints("the checkout page", e, page.find(`(?s)<div id="quote">(.*?)</div>`), o.printed()...)
+	w.prints("the checkout page", e, page.find(`(?s)<div id="quote">(.*?)</div>`),
+		append(o.lineItems(), o.printed()...)...)
 	c := b.checkout(w.site, h, form)
 	var rows []int64
 	for _, item := range c.Quote.LineItems {
@@ -396,15 +415,21 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 
 	page := o.browser.get(w.site, "/o/"+o.name).want(200).wantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
 	var usable, others []int64 // the page shows the usable tickets first
-	for _, l := range o.tickets {
+	bySeat := func(a, b billLine) int { return cmp.Compare(a.seat, b.seat) }
+	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		if l.status == "valid" {
 			usable = append(usable, l.total)
 		} else {
 			others = append(others, l.total)
 		}
 	}
-	w.prints("the order's page", e, page.find(`(?s)(<ul class="tickets">.*?</section>)`),
-		slices.Concat(usable, others, o.printed())...)
+	w.printsBill(
+		"the order's page",
+		e,
+		page.find(`(?s)(<ul class="tickets">.*?</section>)`),
+		o,
+		append(usable, others...),
+	)
 
 	if o.total > 0 {
 		payments := w.bank.Payments()
@@ -424,7 +449,7 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	text, hook := w.mails[o.address], w.webhooks[o.id.String()]
 	w.mu.Unlock()
 	letter, bill, _ := strings.Cut(text, "Order "+code)
-	w.prints("the mail's bill", e, bill, append(o.ticketTotals(), o.printed()...)...)
+	w.printsBill("the mail's bill", e, bill, o, o.ticketTotals())
 	if o.lastRefund > 0 || len(o.lastTickets) > 0 {
 		if o.lastRefund > 0 {
 			w.prints("the refund mail", e, letter, o.lastRefund)

@@ -142,6 +142,16 @@ paths:
       responses:
         "204": {description: The entry is given up}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/queue/activity:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    post:
+      operationId: postActivity
+      summary: Say that the visitor is still choosing seats; the session's idle time starts again
+      description: Send it at most twice a minute. It never moves the end of the session beyond `queue.session`.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "200": {description: The queue entry, content: {application/json: {schema: {$ref: "#/components/schemas/QueueEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/events/{event}/waitlist:
     parameters: [{$ref: "#/components/parameters/event"}]
     post:
@@ -195,6 +205,16 @@ paths:
       parameters: [{$ref: "#/components/parameters/idempotency"}]
       responses:
         "204": {description: The seats are released}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/extend:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: extendHold
+      summary: Add the event's extension to the hold's time; once, and not during a payment
+      responses:
+        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/holds/{hold}/price-types:
     parameters:
@@ -408,6 +428,7 @@ components:
           properties:
             code: {type: string, description: The name of the outcome or the failure.}
             message: {type: string, description: What happened to the seats and the money and what to do next.}
+            text: {type: string, description: 'The same in whole sentences without technical terms, to show to a buyer.'}
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
             hold: {type: string, description: The buyer's hold that prevents another one.}
@@ -747,6 +768,7 @@ components:
         tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array, description: 'The event''s price categories, in their order.'}
         call_remaining_ms: {type: integer, description: time left in the visitor's turn}
         session_remaining_ms: {type: integer}
+        session_extendable: {type: boolean, description: Activity would postpone the end of the session. Set only once the session has started.}
         hold: {type: string, description: 'the visitor''s open hold, or an offer from the waitlist'}
       additionalProperties: false
       type: object
@@ -836,6 +858,7 @@ components:
         amount: {$ref: '#/components/schemas/Money', description: with fees and tax}
         deadline_ms: {type: integer}
         remaining_ms: {type: integer}
+        extendable: {type: boolean, description: The buyer can ask for more time. Set only when the hold is read or extended.}
         attempt: {type: integer}
         remaining_limit: {type: integer, description: how many more seats the buyer may take}
         log_index: {type: integer, description: log_index is the position in the shard's Raft log at which the hold had this state.}
@@ -869,7 +892,9 @@ components:
               type: array
               description: they add up to the total
             total: {$ref: '#/components/schemas/Money'}
-            tax_included_minor: {type: integer, description: The tax that prices and fees already contain. Tax on top of them is a line item.}
+            fees_included_minor: {type: integer, description: 'The fees that the line items contain, without tax on top of them, and what the organizer calls them.'}
+            fee_name: {type: string}
+            tax_included_minor: {type: integer, description: The tax that the line items contain.}
           additionalProperties: false
           type: object
           required: [line_items, total]

@@ -205,7 +205,8 @@ func (p *pageRequest) seat(t holdfast.Ticket) page.Seat {
 }
 
 func (p *pageRequest) bill(b ordersummary.Bill) page.Bill {
-	out := page.Bill{Total: b.Total, TaxIncluded: p.money(b.TaxIncludedMinor)}
+	out := page.Bill{Total: b.Total, TaxIncluded: p.money(b.TaxIncludedMinor),
+		FeeName: p.locale.Text(b.FeeName), FeesIncluded: p.money(b.FeesIncludedMinor)}
 	for _, item := range b.LineItems {
 		out.LineItems = append(out.LineItems,
 			page.LineItem{Text: p.locale.Text(item.Text), Count: item.Count, Amount: p.money(item.AmountMinor)})
@@ -216,7 +217,7 @@ func (p *pageRequest) bill(b ordersummary.Bill) page.Bill {
 func (p *pageRequest) holdView(h holdfast.Hold) *page.Hold {
 	v := &page.Hold{ID: h.ID.String(), State: h.State, Total: h.Total(),
 		RemainingMs: h.TimeLeft().Milliseconds()}
-	for _, t := range h.Tickets {
+	for _, t := range ordersummary.InSeatOrder(p.view.Event.Layout, h.Tickets) {
 		v.Seats = append(v.Seats, p.seat(t))
 	}
 	return v
@@ -248,10 +249,11 @@ func (p *pageRequest) openHold() (holdfast.Hold, bool) {
 		return holdfast.Hold{}, false
 	}
 	h, ok := ifOpen(record.Holds[0])
-	if ok {
-		p.s.setCookie(p.w, cookieHold, h.ID.String(), visitorLife)
+	if !ok {
+		return holdfast.Hold{}, false
 	}
-	return h, ok
+	p.s.setCookie(p.w, cookieHold, h.ID.String(), visitorLife)
+	return h, true
 }
 
 // lastHold returns the hold id from the browser's cookie, if that hold belongs to this event.

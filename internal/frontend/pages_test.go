@@ -83,7 +83,7 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 		wantRedirect("/e/evening/checkout")
 	b.get(s, "/e/evening/checkout").want(200).wantText("Balcony, row A")
 	invalid := url.Values{"mail": {"nonsense"}, "name": {"Ann"}}
-	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("not a mail address")
+	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("Please enter an email address")
 	a := b.form(
 		s,
 		"/e/evening/checkout",
@@ -116,7 +116,7 @@ func TestReleaseForm(t *testing.T) {
 	b.get(s, "/e/evening/seats").want(200).wantText("Your seats were released")
 	b.get(s, "/e/evening/seats").want(200).wantNoText("Your seats were released") // a notice is shown once
 	b.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"64"}}).want(303)
-	b.get(s, "/e/evening/seats").want(200).wantText("Not possible.")
+	b.get(s, "/e/evening/seats").want(200).wantText("more tickets than one order may have")
 }
 
 // Forms require the visitor's own CSRF token, and cross-site requests are refused. A site listed in Config.Origins may
@@ -204,7 +204,7 @@ func TestLanguageOfPages(t *testing.T) {
 	}
 	reads("/e/evening/queue", "de", "Warteraum")
 	reads("/e/evening/queue", "de", `hreflang="en" href="/e/evening/queue?lang=en"`)
-	reads("/e/nothing", "de", "Diese Seite gibt es nicht")
+	reads("/e/nothing", "de", "Diese Seite finden wir nicht")
 	reads("/find?lang=en", "en", "Find my order")
 	reads("/e/evening/queue", "en", "Waiting room")
 	reads("/e/evening/queue?lang=xx", "en", "Waiting room")

@@ -311,7 +311,7 @@ func TestPayingWithoutJavaScript(t *testing.T) {
 		return b.form(s, at, at, fields)
 	}
 	submit("promo", "FRIENDS").wantText("93.00")
-	submit("pay", "NONE").want(200).wantText("no such promotion code")
+	submit("pay", "NONE").want(200).wantText("know this promo code")
 	submit("pay", "").wantRedirect(at)
 	secret := b.get(s, at).want(200).wantText(`action="http://bank/`).find(clientSecretField)
 	money.pay(secret, "pm_card_visa")

@@ -54,7 +54,12 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 		}
 		return fields
 	}
-	fields := checkout(b.get(s, "/e/family/checkout"), "Adult × 3 €60.00", "Booking fee €3.00", "Total €63.00")
+	fields := checkout(
+		b.get(s, "/e/family/checkout"),
+		"Adult × 3 €63.00",
+		"Booking fee included: €3.00",
+		"Total €63.00",
+	)
 	if len(fields) != 3 {
 		t.Fatalf("the checkout has the fields %v", fields)
 	}
@@ -66,12 +71,12 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 		fields[2]: {"1"},
 	}
 	page := b.form(s, "/e/family/checkout", "/e/family/checkout", children)
-	checkout(page, "Adult × 1 €20.00", "Child × 2 €24.00", "Booking fee €3.00", "Total €47.00")
+	checkout(page, "Adult × 1 €21.00", "Child × 2 €26.00", "Booking fee included: €3.00", "Total €47.00")
 	page.wantText(`value="ada@example.org"`)
 	children.Set(fields[0], "1")
 	checkout(
 		b.form(s, "/e/family/checkout", "/e/family/checkout", children),
-		"More tickets at this price than an order may have",
+		"An order cannot have that many tickets at this price",
 		"Total €47.00",
 	)
 

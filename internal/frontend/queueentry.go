@@ -95,9 +95,11 @@ type queueEntryResponse struct {
 	// The event's price categories, in their order.
 	Tiers []queue.TierStock `json:"tiers"`
 
-	CallRemainingMs    int64  `json:"call_remaining_ms,omitempty"` // time left in the visitor's turn
-	SessionRemainingMs int64  `json:"session_remaining_ms,omitempty"`
-	Hold               string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
+	CallRemainingMs    int64 `json:"call_remaining_ms,omitempty"` // time left in the visitor's turn
+	SessionRemainingMs int64 `json:"session_remaining_ms,omitempty"`
+	// Activity would postpone the end of the session. Set only once the session has started.
+	SessionExtendable bool   `json:"session_extendable,omitempty"`
+	Hold              string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
 
 	waitReasonCode queue.WaitReason // WaitReason as a code instead of translated text
 }
@@ -271,6 +273,7 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 	status.State, status.Position = record.State, record.Position
 	if record.Session != 0 {
 		status.Remaining = r.event.HoldClock(s.now()).Until(min(record.Session, record.SessionLimit))
+		status.Extendable = len(record.Holds) == 0 && record.Session < record.SessionLimit
 	}
 	if len(record.Holds) > 0 {
 		status.Hold = record.Holds[0]
@@ -328,7 +331,7 @@ func (s *Server) queueEntryResponse(r *request, entry *queueEntry, status queue.
 	case page.ScreenTurn:
 		response.CallRemainingMs = status.Remaining.Milliseconds()
 	case page.ScreenAdmitted:
-		response.SessionRemainingMs = status.Remaining.Milliseconds()
+		response.SessionRemainingMs, response.SessionExtendable = status.Remaining.Milliseconds(), status.Extendable
 	}
 	if !status.Hold.IsZero() {
 		response.Hold = status.Hold.String()

@@ -137,7 +137,7 @@ func (p *pageRequest) writeVariant(variant string, render func(io.Writer, page.F
 	if p.frame.Notice != nil || p.URL.RawQuery != "" {
 		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
 	}
-	key := p.Method + p.URL.EscapedPath() + " " + p.locale.Tag + " " + variant
+	key := p.Method + p.URL.EscapedPath() + " " + p.locale.Tag + " " + variant + p.timerVariant()
 	body, err := p.event.PersonalPages.Get(p.s.now(), key, func() ([]byte, error) {
 		var b bytes.Buffer
 		frame := p.frame
@@ -185,14 +185,14 @@ func errorSentence(l *locale.Locale, status int, message string) string {
 	switch {
 	case message == "":
 		return ""
-	case l.Has(message):
-		return capitalize(l.Text(message)) + "."
+	case locale.IsKnown(message):
+		return l.Sentences(message)
 	case status == http.StatusNotFound:
-		return l.Text("We can't find this page, event or order.")
+		return l.Text("The address may be mistyped, or the event is no longer offered.")
 	case status == http.StatusTooManyRequests:
 		return l.Text("The shop is very busy. Please try again in a moment.")
 	case status < http.StatusInternalServerError:
-		return l.Text("This is not possible. Please check what you entered.")
+		return l.Text("That did not work. Please check what you entered, and try again.")
 	}
 	return l.Text("Something went wrong. Please try again.")
 }
@@ -229,7 +229,7 @@ func capitalize(text string) string {
 }
 
 var errorTitles = map[int]string{
-	http.StatusNotFound:        locale.Message("This page does not exist"),
+	http.StatusNotFound:        locale.Message("We can't find this page"),
 	http.StatusTooManyRequests: locale.Message("One moment, please"),
 	http.StatusServiceUnavailable: locale.Message(
 		"One moment, please",

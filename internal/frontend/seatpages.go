@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -30,22 +29,21 @@ func (s *Server) codeForm(p *pageRequest) error {
 }
 
 func (s *Server) seatsPage(p *pageRequest) error {
-	v := page.SeatsView{ReadOnly: p.view.Event.Spec.Queue.Enabled, Request: seatRequest(p.request)}
-	if v.ReadOnly {
-		if q, ok := p.renewedEntry(); ok {
-			status, err := p.entryStatus(&q)
-			if err == nil && (status.State == holdfast.EntryAdmitted || status.State == holdfast.EntryOffered) {
-				// In whole seconds, so that visitors who have just arrived see the same page.
-				v.ReadOnly, v.SessionRemainingMs = false, max(status.Remaining.Truncate(time.Second).Milliseconds(), 1)
-			}
-		}
+	if p.URL.Query().Has("section") && p.view.Event.Spec.Queue.Enabled {
+		// This is how the map is used without JavaScript. The page is shown even if the shard does not hear of it.
+		_, _, _ = s.reportActivity(p.request)
 	}
+	session := p.sessionOrNone()
+	v := page.SeatsView{Request: seatRequest(p.request), ReadOnly: p.view.Event.Spec.Queue.Enabled &&
+		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
 	render := func(w io.Writer, frame page.Frame) error { return s.pages.Seats(w, p.completeSeatsView(v, frame)) }
-	if h, ok := p.openHold(); ok {
+	h, held := p.openHold()
+	p.showTimer(h, session)
+	if held {
 		v.Hold = p.holdView(h)
 		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
 	}
-	return p.writeVariant(fmt.Sprint(v.ReadOnly, v.SessionRemainingMs), render)
+	return p.writeVariant(fmt.Sprint(v.ReadOnly), render)
 }
 
 // completeSeatsView adds the frame, and what is the same for all visitors.

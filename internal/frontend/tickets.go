@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
 	"crypto/hkdf"
 	"crypto/sha256"
@@ -101,6 +102,7 @@ func (s *Server) getTickets(r *request, link ticketLink) error {
 		return err
 	}
 	out := ticketsResponse{Order: link.order.ID.String(), State: orderState(link.order)}
+	slices.SortFunc(set.Tickets, func(a, b ticket.Printable) int { return cmp.Compare(a.Number, b.Number) })
 	for _, t := range set.Tickets {
 		shown := ticketResponse{
 			ID:      link.order.TicketID(t.Ticket.Ticket).String(),

@@ -45,7 +45,7 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 }
 
 func TestDeclinedText(t *testing.T) {
-	for code, want := range map[string]string{"insufficient_funds": "not enough money", "payment_intent_authentication_failure": "that it is you", "generic_decline": "The payment was declined. "} {
+	for code, want := range map[string]string{"insufficient_funds": "not enough money", "payment_intent_authentication_failure": "that it is you", "generic_decline": "Try another card"} {
 		if said := declinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
 			t.Errorf("%s: %q", code, said)
 		}

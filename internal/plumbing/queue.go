@@ -64,8 +64,8 @@ func (c Client) JoinOnce(ctx context.Context, event holdfast.EventRef, codes []h
 }
 
 // StartSession starts the shopping session of a visitor whose turn has come. Repeating the call during the session
-// returns the same EntryStatus. If it is not yet the visitor's turn, the call is refused with holdfast.TurnPending and
-// returns the current position.
+// counts as activity, and starts its idle time again. If it is not yet the visitor's turn, the call is refused with
+// holdfast.TurnPending and returns the current position.
 func (c Client) StartSession(ctx context.Context, req QueueEntryRef) (holdfast.EntryStatus, error) {
 	result, err := c.conn().
 		Submit(ctx, "start session", req.Event, &command.StartSession{Header: command.Header{ID: req.CommandID}, Proof: req.Proof()})

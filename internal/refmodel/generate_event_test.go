@@ -331,6 +331,7 @@ func drawRules(t *dice) eventspec.HoldRules {
 		HoldTTLMs:     one[uint32](t, "ttl", 0, 0, 200, 2500, 20_000),
 		PayWindowMs:   one[uint32](t, "pay window", 0, 500, 3000),
 		ExtensionMs:   one[uint32](t, "extension", 0, 1, 700),
+		NoExtension:   often(t, "no extension", 1, 6),
 		CoolDownMs:    one[uint32](t, "cool-down", 0, 1, 1000, 5000),
 		SeatsPerHold:  one[uint8](t, "per hold", 0, 4, 64),
 		SeatsPerBuyer: one[uint16](t, "per buyer", 0, 0, 4, 9),

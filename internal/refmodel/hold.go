@@ -171,7 +171,7 @@ func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	if h.extended {
+	if h.extended || e.rules().NoExtension {
 		return holdfast.HoldNotExtendable
 	}
 	h.extended, h.deadline = true, h.deadline.Add(ms(e.rules().ExtensionMs))

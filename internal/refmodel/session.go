@@ -22,6 +22,7 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	v := q.visitors[buyer]
 	switch {
 	case proven && v != nil && v.state == holdfast.EntryAdmitted:
+		v.idleDeadline = max(v.idleDeadline, m.clock.Add(ms(e.queueRules().IdleMs)))
 		return holdfast.OK
 	case q.state == holdfast.QueueOver:
 		return holdfast.QueueEnded

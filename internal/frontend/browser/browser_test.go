@@ -171,16 +171,22 @@ func (v *tab) anotherTab() *tab {
 
 func (v *tab) openTab(parent context.Context, options ...chromedp.ContextOption) {
 	v.t.Helper()
-	t, s := v.t, v.screen
+	t := v.t
 	ctx, cancel := chromedp.NewContext(parent, append(options, chromedp.WithListener(v.listen))...)
 	v.ctx = ctx
 	t.Cleanup(cancel)
-	scheme := "light"
+	// Open the tab without a timeout, because chromedp closes a tab when the context of its first action ends.
+	must(t, chromedp.Do(ctx))
+	v.emulate()
+}
+
+// emulate makes the tab behave like the device v.screen.
+func (v *tab) emulate() {
+	v.t.Helper()
+	s, scheme := v.screen, "light"
 	if s.dark {
 		scheme = "dark"
 	}
-	// Open the tab without a timeout, because chromedp closes a tab when the context of its first action ends.
-	must(t, chromedp.Do(ctx))
 	v.do("set up the tab", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		_, err := cdp.Call(
 			ctx,

@@ -24,7 +24,7 @@ func TestBuyTicket(t *testing.T) {
 				"the seat is reserved",
 				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`,
 			)
-			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#held .countdown').textContent)`)
+			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#timer .countdown').textContent)`)
 			v.check("buy-5-hold")
 			v.wellBehaved()
 			v.do(

@@ -49,9 +49,14 @@ func (v *tab) payWith(card, mail string) {
 		"fill in and pay",
 		chromedp.SetValue(chromedp.CSS("#mail"), mail),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"),
-		chromedp.Click(chromedp.CSS(`#pay input[value="`+card+`"]`)),
+		chooseCard(card),
 		chromedp.Click(chromedp.CSS(`#pay button.large`)),
 	)
+}
+
+// chooseCard chooses one of the test cases that are folded away below the card form.
+func chooseCard(id string) chromedp.Action[chromedp.Void] {
+	return chromedp.Evaluate[chromedp.Void](`void document.querySelector('#test-cases [value="` + id + `"]').click()`)
 }
 
 // buy pays for the reserved seats and returns the order's id.
@@ -169,7 +174,7 @@ func TestCards(t *testing.T) {
 		v.check("cluster-declined")
 		v.do(
 			"another card",
-			chromedp.Click(chromedp.CSS(`#pay input[value=pm_card_visa]`)),
+			chooseCard("pm_card_visa"),
 			chromedp.Click(chromedp.CSS(`#pay button.large`)),
 			chromedp.WaitVisible(chromedp.CSS(".ticket")),
 		)
@@ -201,7 +206,7 @@ func TestCards(t *testing.T) {
 		v.check("cluster-refused-at-bank")
 		v.do(
 			"another card",
-			chromedp.Click(chromedp.CSS(`#pay-again input[value=pm_card_visa]`)),
+			chooseCard("pm_card_visa"),
 			chromedp.Click(chromedp.CSS(`#pay-again button.large`)),
 			chromedp.WaitVisible(chromedp.CSS(".ticket")),
 		)

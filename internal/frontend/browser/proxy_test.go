@@ -52,7 +52,7 @@ func TestProxyErrorsAreNoAnswers(t *testing.T) {
 	v.open("/e/" + *event + "/checkout")
 	v.until("the script runs", `document.readyState === 'complete'`)
 	v.payWith("pm_card_visa", "ada@example.org")
-	v.untilText("the page says that it has no answer", "#payment-error", "can't reach the server")
+	v.untilText("the page says that it has no answer", "#payment-error", "can't reach the shop")
 	v.do("pay again", chromedp.Click(chromedp.CSS(`#pay button.large`)))
 	v.orderShown()
 	if !eval[bool](v, `/^(\w+),\1$/.test(sessionStorage.keysSent)`) {

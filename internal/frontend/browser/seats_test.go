@@ -123,7 +123,7 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.shoot("checkout-declined")
 	v.do(
 		"pay with another card",
-		chromedp.Click(chromedp.CSS(`#pay input[value=pm_card_visa]`)),
+		chooseCard("pm_card_visa"),
 		chromedp.Click(chromedp.CSS(`#pay button.large`)),
 		chromedp.WaitVisible(chromedp.CSS(".ticket")),
 	)

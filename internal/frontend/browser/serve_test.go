@@ -81,7 +81,8 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	buyer.do("fill in", chromedp.WaitVisible(chromedp.CSS("#pay")),
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"))
-	sees(buyer, "5-checkout", "Test card")
+	sees(buyer, "5-checkout", "Card number")
+	press(buyer, "#test-cases summary")
 	press(buyer, `[value="pm_card_authenticationRequired"]`)
 	press(buyer, "#pay button.large")
 	buyer.until(

@@ -61,8 +61,8 @@ func (p ProviderInfo) Mode() holdfast.PaymentMode {
 	return holdfast.ModeLive
 }
 
-// TestCard is a fake card that the sandbox accepts, with its description.
-type TestCard struct{ ID, Text string }
+// TestCard is a fake card that the sandbox accepts, with its description. Number is empty for other payment methods.
+type TestCard struct{ ID, Number, Text string }
 
 // Attempt is one attempt to pay for a hold, already recorded in the shard.
 type Attempt struct {

@@ -149,7 +149,10 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	}
 	for _, m := range sandbox.Methods() {
 		if m.Type == "card" {
-			public.TestCards = append(public.TestCards, checkout.TestCard{ID: m.ID, Text: m.Description})
+			public.TestCards = append(
+				public.TestCards,
+				checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
+			)
 		}
 	}
 	for _, change := range options {

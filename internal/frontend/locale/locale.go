@@ -91,11 +91,6 @@ func (l *Locale) Text(english string, values ...string) string {
 	return text
 }
 
-// Has reports whether the language has a translation of an English text.
-func (l *Locale) Has(english string) bool {
-	return l == English || l.texts[english] != nil && l.texts[english].IsTranslated()
-}
-
 // Plural returns a number with its translated noun, such as "1 ticket" or "2,000 tickets". The string arguments are the
 // English singular and plural.
 func (l *Locale) Plural(n int64, one, many string) string {

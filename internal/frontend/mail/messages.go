@@ -38,28 +38,29 @@ func parseTemplates() map[*locale.Locale]templates {
 
 // messageView is the data passed to the mail templates.
 type messageView struct {
-	Locale      *locale.Locale
-	Greeting    string
-	Paragraphs  []string
-	Title       string // the event's title
-	When        string // When, Doors and Where may be empty
-	Doors       string
-	Where       string
-	Picture     string // URL of the event's picture; may be empty
-	Performers  string
-	About       string // the event's description in Markdown; only receipts have it
-	AboutHTML   html.HTML
-	Contact     string // the organizer's name and mail address
-	Order       string // the order's code; empty for an offer
-	Seats       []string
-	LineItems   []lineItemView
-	Total       string
-	TaxIncluded string         // empty means none
-	Changes     []lineItemView // refunds and the like; with Total they add up to NewTotal
-	NewTotal    string
-	Link        string
-	LinkText    string
-	Footnote    string
+	Locale                *locale.Locale
+	Greeting              string
+	Paragraphs            []string
+	Title                 string // the event's title
+	When                  string // When, Doors and Where may be empty
+	Doors                 string
+	Where                 string
+	Picture               string // URL of the event's picture; may be empty
+	Performers            string
+	About                 string // the event's description in Markdown; only receipts have it
+	AboutHTML             html.HTML
+	Contact               string // the organizer's name and mail address
+	Order                 string // the order's code; empty for an offer
+	Seats                 []string
+	LineItems             []lineItemView
+	FeeName, FeesIncluded string
+	Total                 string
+	TaxIncluded           string         // empty means none
+	Changes               []lineItemView // refunds and the like; with Total they add up to NewTotal
+	NewTotal              string
+	Link                  string
+	LinkText              string
+	Footnote              string
 }
 
 type lineItemView struct{ What, Amount string }
@@ -290,6 +291,9 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 			what += " × " + tr.Count(int64(item.Count))
 		}
 		v.LineItems = append(v.LineItems, lineItemView{what, money(item.AmountMinor)})
+	}
+	if data.Bill.FeesIncludedMinor != 0 {
+		v.FeeName, v.FeesIncluded = tr.Text(data.Bill.FeeName), money(data.Bill.FeesIncludedMinor)
 	}
 	if data.Bill.TaxIncludedMinor != 0 {
 		v.TaxIncluded = money(data.Bill.TaxIncludedMinor)

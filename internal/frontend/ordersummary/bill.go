@@ -17,7 +17,10 @@ import (
 type Bill struct {
 	LineItems []LineItem     `json:"line_items"` // they add up to the total
 	Total     holdfast.Money `json:"total"`
-	// The tax that prices and fees already contain. Tax on top of them is a line item.
+	// The fees that the line items contain, without tax on top of them, and what the organizer calls them.
+	FeesIncludedMinor int64  `json:"fees_included_minor,omitempty"`
+	FeeName           string `json:"fee_name,omitempty"`
+	// The tax that the line items contain.
 	TaxIncludedMinor int64 `json:"tax_included_minor,omitempty"`
 }
 
@@ -28,9 +31,10 @@ type LineItem struct {
 	AmountMinor int64  `json:"amount_minor"`
 }
 
-// NewBill returns one line item for each tier, price type and price among the tickets, followed by discount, fees and
-// tax. If total is less than their sum, as for an unpaid order that was given credit, the difference is a line item
-// too. Texts are in English; pass them to locale.Locale.Text.
+// NewBill returns one line item for each tier, price type and price among the tickets, at the price that the shop
+// advertised: that of an order of one ticket, with fees and tax. Further items lead from there to the total: the
+// discount, the fee per order being due only once, rounding, and the credit of an unpaid order. Texts are in English;
+// pass them to locale.Locale.Text.
 func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
 	total holdfast.Money) Bill {
 	type group struct {
@@ -39,37 +43,70 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 		price int64
 	}
 	var groups []group
-	var sum holdfast.Amounts
 	bill := Bill{LineItems: []LineItem{}, Total: total}
+	all, listed, orderFeeLeft := orderFee, int64(0), orderFee.Total()
+	sameFees := !slices.ContainsFunc(
+		tickets,
+		func(t holdfast.Ticket) bool { return !soldWithFeesOf(spec, t, orderFee) },
+	)
 	for _, t := range tickets {
 		g := group{t.Tier, t.Type, t.Amounts.PriceMinor}
 		if !slices.Contains(groups, g) {
 			groups = append(groups, g)
 			bill.LineItems = append(bill.LineItems, LineItem{Text: ticketText(spec, t.Tier, layout.PriceType(t.Type))})
 		}
+		price := totalAlone(t, orderFee) - t.Amounts.DiscountMinor
+		if sameFees {
+			price = spec.FullPrice(t.Tier, t.Amounts.PriceMinor)
+		}
 		item := &bill.LineItems[slices.Index(groups, g)]
-		item.Count, item.AmountMinor, sum = item.Count+1, item.AmountMinor+g.price, sum.Plus(t.Amounts)
+		item.Count, item.AmountMinor = item.Count+1, item.AmountMinor+price
+		all, listed = all.Plus(t.Amounts), listed+price
+		orderFeeLeft -= totalAlone(t, orderFee) - t.Amounts.Total()
 	}
-	feeText, orderFeeText := cmp.Or(spec.PaymentRules.FeeName, locale.Message("Fees")), locale.Message("Order fee")
-	if sum.FeesMinor == 0 {
-		orderFeeText = cmp.Or(spec.PaymentRules.FeeName, orderFeeText)
+	orderFeeText, restText := locale.Message("Order fee"), locale.Message("Rounding")
+	if orderFeeLeft < 0 {
+		orderFeeText = locale.Message("Order fee due only once")
 	}
-	all := sum.Plus(orderFee)
+	if all.DiscountMinor != 0 {
+		restText = locale.Message("Discount") // with the fees and the tax that it saves
+	}
 	for _, item := range []LineItem{
-		{Text: locale.Message("Discount"), AmountMinor: all.DiscountMinor},
-		{Text: feeText, AmountMinor: sum.FeesMinor},
-		{Text: orderFeeText, AmountMinor: orderFee.FeesMinor},
-		{Text: locale.Message("Tax"), AmountMinor: all.TaxMinor},
+		{Text: restText, AmountMinor: all.Total() - listed - orderFeeLeft},
+		{Text: orderFeeText, AmountMinor: orderFeeLeft},
 		{Text: locale.Message("Credit"), AmountMinor: total.AmountMinor - all.Total()},
 	} {
 		if item.AmountMinor != 0 {
 			bill.LineItems = append(bill.LineItems, item)
 		}
 	}
-	if total.AmountMinor == all.Total() { // the shard does not say how much tax a credit contains
-		bill.TaxIncludedMinor = all.TaxIncludedMinor
+	if total.AmountMinor == all.Total() { // the shard does not say what a credit contains
+		bill.TaxIncludedMinor, bill.FeesIncludedMinor = all.Tax(), all.FeesMinor
+	}
+	if bill.FeesIncludedMinor != 0 {
+		bill.FeeName = cmp.Or(spec.PaymentRules.FeeName, locale.Message("Fees"))
 	}
 	return bill
+}
+
+// totalAlone returns what a ticket cost, with the fee per order if its advertised price contains that.
+func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
+	if t.Extra || t.Amounts.PriceMinor == 0 {
+		return t.Amounts.Total()
+	}
+	return t.Amounts.Total() + orderFee.Total()
+}
+
+// soldWithFeesOf reports whether the event's fees and tax are still those with which the ticket was sold. Only then do
+// they give its advertised price.
+func soldWithFeesOf(spec *eventspec.Spec, t holdfast.Ticket, orderFee holdfast.Amounts) bool {
+	const roundingMax = 3 // minor units: the fee, the tax and the tax on the fee per order are each rounded
+	if int(t.Tier) >= len(spec.Tiers) {
+		return false
+	}
+	paid := t.Amounts.PriceMinor + t.Amounts.DiscountMinor
+	difference := spec.FullPrice(t.Tier, paid) - totalAlone(t, orderFee)
+	return paid == 0 || max(difference, -difference) <= roundingMax
 }
 
 // ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish

@@ -1,6 +1,8 @@
 package ordersummary
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,6 +18,7 @@ type Ticket struct {
 	Label     string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
 	PriceType string // empty for an extra, and if the event has no price types
 	SeatName  eventspec.SeatName
+	location  eventspec.SeatLocation
 }
 
 // NewTicket names a ticket of the order with the given code.
@@ -25,8 +28,34 @@ func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Tic
 		out.PriceType = layout.PriceType(t.Type)
 	}
 	out.SeatName, _ = layout.SeatName(t.Seat)
+	out.location, _ = layout.SeatLocation(t.Seat)
 	out.Label = layout.Label(t.Seat) + out.suffix()
 	return out
+}
+
+// Compare orders tickets as people read them: by section and row as in the plan, then by seat number, and extras last.
+func (t Ticket) Compare(other Ticket) int {
+	if t.Extra != other.Extra {
+		if t.Extra {
+			return 1
+		}
+		return -1
+	}
+	a, b := t.SeatName.Number, other.SeatName.Number
+	return cmp.Or(cmp.Compare(t.location.Section, other.location.Section),
+		cmp.Compare(t.location.Row, other.location.Row), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
+}
+
+// InSeatOrder returns a copy of the tickets, sorted by Ticket.Compare.
+func InSeatOrder(layout *eventspec.Layout, tickets []holdfast.Ticket) []holdfast.Ticket {
+	named := func(t holdfast.Ticket) Ticket {
+		out := Ticket{Ticket: t}
+		out.SeatName, _ = layout.SeatName(t.Seat)
+		out.location, _ = layout.SeatLocation(t.Seat)
+		return out
+	}
+	return slices.SortedStableFunc(slices.Values(tickets),
+		func(a, b holdfast.Ticket) int { return named(a).Compare(named(b)) })
 }
 
 // TicketName returns the name of a ticket that a caller can read aloud: its order's code, a hyphen and its number, such

@@ -106,6 +106,15 @@ func (h *HoldLimiter) Confirm(
 	tracked.seats, tracked.deadline = int64(seats), deadline
 }
 
+// Extended records the new deadline of a hold, until which its seats count against the limit.
+func (h *HoldLimiter) Extended(hold holdfast.HoldID, deadline time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if tracked := h.open[hold]; tracked != nil {
+		tracked.deadline = deadline
+	}
+}
+
 func (h *HoldLimiter) usage(event holdfast.EventID) *NetworkUsage {
 	if h.seatsByEvent[event] == nil {
 		h.seatsByEvent[event] = &NetworkUsage{}

@@ -1,7 +1,9 @@
 package page
 
 import (
+	"fmt"
 	"html/template"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -27,7 +29,37 @@ type Frame struct {
 	Back *Link
 	// Refresh is the number of seconds after which the page reloads in browsers without JavaScript; 0 means never.
 	Refresh int
+	// Timer is the buyer's time limit, which the header shows. It may be nil.
+	Timer *Timer
 }
+
+// Timer is the time that a buyer has left: to pay for their hold, or else to choose seats.
+type Timer struct {
+	// Event is the event's name in URLs. If it is empty, the time is that to pay for an unpaid order.
+	Event    string
+	HasQueue bool
+	Hold     string // the hold's id in the HTTP API; empty for the time to choose seats
+	// RemainingMs is 0 if there is no limit yet. The timer is then hidden until a script reserves seats.
+	RemainingMs int64
+	Extendable  bool // the buyer can ask for more time
+	// Form is the id of the page's form that asks for more time, so that what the buyer has typed is kept. It may be empty.
+	Form string
+}
+
+// Bits returns the remaining seconds as CSS classes, b0 for 1, b1 for 2, b2 for 4 and so on. The style sheet adds them
+// up, and counts down in browsers without JavaScript. The Content-Security-Policy forbids a style attribute.
+func (t *Timer) Bits() string {
+	var classes strings.Builder
+	for bit := range 17 { // enough for a day
+		if t.RemainingMs/1000>>bit&1 == 1 {
+			fmt.Fprintf(&classes, " b%d", bit)
+		}
+	}
+	return classes.String()
+}
+
+// OverInSeconds returns when a browser without JavaScript asks whether the time has run out.
+func (t *Timer) OverInSeconds() int64 { return t.RemainingMs/1000 + 2 }
 
 // LanguageLink is the address of a page in one language.
 type LanguageLink struct {
@@ -167,9 +199,11 @@ type Hold struct {
 
 // Bill is the price of a hold or an order. The line items add up to Total.
 type Bill struct {
-	LineItems   []LineItem
-	Total       holdfast.Money
-	TaxIncluded holdfast.Money // the tax that prices and fees contain
+	LineItems []LineItem
+	Total     holdfast.Money
+	// The tax and the fees that the line items contain, and the name of those fees.
+	TaxIncluded, FeesIncluded holdfast.Money
+	FeeName                   string
 }
 
 // LineItem is one line of an order or a quote.

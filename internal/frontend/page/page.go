@@ -44,6 +44,7 @@ var pageNames = []string{
 	"queue",
 	"seats",
 	"checkout",
+	"expired",
 	"order",
 	"change-ticket",
 	"accept",
@@ -110,7 +111,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 		return t.Parse(l.Template(string(source)))
 	}
 	shared, err := parse(template.New("").Funcs(funcs(l, a)), "frame")
-	for _, name := range []string{"parts", "tickets"} {
+	for _, name := range []string{"parts", "timer", "tickets"} {
 		if err == nil {
 			shared, err = parse(shared, name)
 		}
@@ -150,6 +151,9 @@ func (p *Pages) Seats(w io.Writer, v SeatsView) error { return p.write(w, "seats
 func (p *Pages) Checkout(w io.Writer, v CheckoutView) error {
 	return p.write(w, "checkout", &v.Frame, v)
 }
+
+// Expired renders the page that says that the buyer's time has run out.
+func (p *Pages) Expired(w io.Writer, v ExpiredView) error { return p.write(w, "expired", &v.Frame, v) }
 
 // Order renders the page of an order with its tickets.
 func (p *Pages) Order(w io.Writer, v OrderView) error { return p.write(w, "order", &v.Frame, v) }

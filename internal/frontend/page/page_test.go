@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,7 +65,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
 		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
 		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
-			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil}}}}),
+			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil, evil}}}}),
 		"order":   rendered(t, p.Order, OrderView{Frame: frame, Mail: evil, TicketList: TicketList{Event: head, Tickets: []Ticket{{Seat: hold.Seats[0], Holder: evil, Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}}),
 		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
 		"find":    rendered(t, p.Find, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}}),
@@ -134,7 +135,10 @@ func TestThemeIsApplied(t *testing.T) {
 	if !strings.Contains(css, "--accent:#7a1f4f;") || !strings.Contains(css, `--fonts:"Hall Sans", serif;`) {
 		t.Errorf("the style sheet begins %.300s", css)
 	}
-	if !strings.Contains(rendered(t, p.Find, FindView{}), `<img src="https://hall.example/logo.svg" alt=""`) {
+	if !strings.Contains(
+		rendered(t, p.Find, FindView{}),
+		`<img src="https://hall.example/logo.svg" alt="Harbour Hall"`,
+	) {
 		t.Error("the logo is missing")
 	}
 	if policy := p.Policy(
@@ -193,26 +197,32 @@ func TestDefaultContrast(t *testing.T) {
 	}
 }
 
-// scriptBytesMax limits the size of all scripts together as they are served, uncompressed.
+// scriptBytesMax limits the size of the scripts that one page loads, as they are served, uncompressed.
 const scriptBytesMax = 48_000
 
 func TestScriptSize(t *testing.T) {
-	total := 0
 	files, err := fs.Glob(staticFiles, "static/*.js")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
 	for _, file := range files {
-		raw, err := fs.ReadFile(staticFiles, file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if file != "static/embed.js" && file != "static/framed.js" { // only embedded shops load these
+		// A page loads its own script, the timer's, the one for frames, and what those import.
+		total, loaded := 0, []string{"static/timer.js", "static/framed.js", file}
+		for i := 0; i < len(loaded); i++ {
+			raw, err := fs.ReadFile(staticFiles, loaded[i])
+			if err != nil {
+				t.Fatal(err)
+			}
 			total += len(shrink(raw))
+			for _, m := range imports.FindAllSubmatch(raw, -1) {
+				if name := "static/" + string(m[2]); !slices.Contains(loaded, name) {
+					loaded = append(loaded, name)
+				}
+			}
 		}
-	}
-	if total >= scriptBytesMax {
-		t.Errorf("the scripts have %d bytes, the budget is %d", total, scriptBytesMax)
+		if total >= scriptBytesMax {
+			t.Errorf("a page with %s loads %d bytes of scripts, the budget is %d", file, total, scriptBytesMax)
+		}
 	}
 }
 

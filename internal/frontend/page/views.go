@@ -89,6 +89,16 @@ type EventView struct {
 	PerBuyer, PerHold int
 }
 
+// From returns the lowest price at which a ticket is available, or the zero value if there is none.
+func (v EventView) From() (lowest holdfast.Money) {
+	for _, t := range v.Tiers {
+		if t.Free > 0 && (lowest.Currency == "" || t.Price.AmountMinor < lowest.AmountMinor) {
+			lowest = t.Price
+		}
+	}
+	return lowest
+}
+
 // Phase is one stage of the sale, such as a members' presale.
 type Phase struct {
 	Name              string
@@ -244,8 +254,6 @@ type SeatsView struct {
 	// PerHold is the maximum number of seats in one hold. RemainingLimit is how many more seats this buyer may take
 	// under the per-person limit, or -1 if there is no such limit.
 	PerHold, RemainingLimit int
-	// SessionRemainingMs is the time left to choose seats and pay; 0 means no limit.
-	SessionRemainingMs int64
 	// Request has the initial values of the form for the best available seats.
 	Request SeatRequest
 	// AcceptsCode is true if some seats need an access code, so the page has a field for it.
@@ -294,7 +302,6 @@ const (
 	CheckoutDetails CheckoutState = 0 // the form for contact details and payment
 	CheckoutPaying  CheckoutState = 1 // the payment is in progress; the page polls for the result
 	CheckoutClosing CheckoutState = 2 // the hold's time is up, but the payment's result is not known yet
-	CheckoutExpired CheckoutState = 3 // the hold has expired; nothing was charged
 )
 
 // CheckoutView is the checkout: /e/EVENT/checkout.
@@ -312,9 +319,19 @@ type CheckoutView struct {
 	PromoOK           bool // the promo code is valid and included in LineItems
 	Errors            map[string]string
 	Pay               Pay
+	// Failure says why the last payment did not go through, and what to try. It may be empty.
+	Failure string
 	// Confirm is the URL that the page polls for the result of the payment. If it is empty, the page polls the hold's
 	// URL.
 	Confirm string
+}
+
+// ExpiredView tells a buyer that their time has run out: /e/EVENT/time.
+type ExpiredView struct {
+	Frame
+	Event     EventHead
+	HadSeats  bool // a hold has expired, and not only the time to choose seats
+	MustQueue bool // the buyer needs another turn in the queue
 }
 
 // Pay is what a checkout page needs to know about the payment and its provider.
@@ -342,8 +359,8 @@ type Pay struct {
 	ReturnURL string
 }
 
-// SandboxMethod is a test card and its description.
-type SandboxMethod struct{ ID, Text string }
+// SandboxMethod is a test card and its description. Number is in groups of four, and empty for other payment methods.
+type SandboxMethod struct{ ID, Number, Text string }
 
 // OrderState is the state of an order, as its page shows it.
 type OrderState uint8

@@ -13,6 +13,7 @@ type Status struct {
 	Drawn      bool // true once the draw has taken place and Position is valid
 	Position   holdfast.QueuePosition
 	Remaining  time.Duration   // time until the turn or session expires; 0 if unlimited or unknown
+	Extendable bool            // activity would postpone the end of the session
 	Hold       holdfast.HoldID // the seats that are held for the visitor; zero if none
 	RetryAfter time.Duration   // how long the shard wants the visitor to wait before the next poll; usually 0
 }

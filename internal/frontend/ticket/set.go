@@ -25,7 +25,7 @@ type Set struct {
 	Spec    *eventspec.Spec
 	Order   holdfast.OrderID
 	Code    holdfast.OrderCode
-	Tickets []Printable
+	Tickets []Printable // in the order of their seats
 }
 
 // Printable is a ticket with everything that is printed on it.
@@ -58,8 +58,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		if holder.Only != 0 && holder.Only != t.Number {
 			continue
 		}
-		count[t.Extra]++
-		p := Printable{Ticket: t, Holder: holder.Person.Name, Position: count[t.Extra], Code: codes[i],
+		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
 			Reason: reasons[t.Status]}
 		if holder.Only == 0 {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
@@ -71,6 +70,11 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Code, p.Reason, p.Holder, p.Answers = "", cmp.Or(p.Reason, locale.Message("passed on")), "", nil
 		}
 		set.Tickets = append(set.Tickets, p)
+	}
+	slices.SortStableFunc(set.Tickets, func(a, b Printable) int { return a.Compare(b.Ticket) })
+	for i, t := range set.Tickets {
+		count[t.Extra]++
+		set.Tickets[i].Position = count[t.Extra]
 	}
 	for i := range set.Tickets {
 		set.Tickets[i].Count = count[set.Tickets[i].Extra]

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
@@ -203,14 +204,19 @@ func (s *Server) adminAct(r *http.Request) (any, error) {
 
 var bankTemplate = template.Must(template.New("bank").Parse(`<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>Sandbox bank</title>
-<body style="font:1rem/1.5 system-ui;max-width:28rem;margin:4rem auto;padding:0 1rem">
+<meta name="color-scheme" content="light dark">
+<style>body{font:1rem/1.5 system-ui,sans-serif;max-width:24rem;margin:4rem auto;padding:0 1rem;text-align:center}
+strong{display:block;font-size:2.2rem}form{display:grid;gap:.6rem}
+button{font:inherit;font-weight:600;padding:.8rem;border:1px solid #858995;border-radius:12px;background:none}
+[value=yes]{background:#0b6b47;border-color:#0b6b47;color:#fff}</style>
+<body><main>
 <h1>Sandbox bank</h1>
-<p>Test mode: no money moves.</p>
-{{if .Waiting}}<p>Do you pay {{.Amount}} {{.Currency}} (minor units)?</p>
+<p>This page stands in for your bank. No money moves.</p>
+{{if .Waiting}}<p>Do you approve this payment? <strong>{{.Amount}} {{.Currency}}</strong></p>
 <form method="post"><input type="hidden" name="client_secret" value="{{.Secret}}">
 <button name="answer" value="yes">Yes, pay</button> <button name="answer" value="no">No</button></form>
-{{else}}<p>This payment does not wait for you.</p>{{end}}
-</body></html>
+{{else}}<p>This payment needs no approval any more.</p>{{end}}
+</main></body></html>
 `))
 
 func (s *Server) bankPage(w http.ResponseWriter, r *http.Request) {
@@ -232,7 +238,7 @@ func (s *Server) bankPage(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Referrer-Policy", "no-referrer")
 	_ = bankTemplate.Execute(w, map[string]any{
 		"Waiting":  view.Status == needsAction,
-		"Amount":   view.Amount,
+		"Amount":   holdfast.MoneyFromProvider(view.Amount, holdfast.Currency(view.Currency)).Decimal(),
 		"Currency": strings.ToUpper(view.Currency),
 		"Secret":   view.ClientSecret,
 	})

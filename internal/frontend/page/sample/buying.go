@@ -8,28 +8,34 @@ import (
 // Seats returns a sample seat map for a visitor who has been admitted.
 func Seats() page.SeatsView {
 	return page.SeatsView{
-		Frame:              frame(),
-		Event:              Head(),
-		Sale:               open(),
-		Tiers:              Tiers(),
-		Sections:           Sections(),
-		Revision:           90_211,
-		PerHold:            6,
-		RemainingLimit:     -1,
-		SessionRemainingMs: 840_000,
-		Request:            page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
+		Frame:          timed("", 228_000),
+		Event:          Head(),
+		Sale:           open(),
+		Tiers:          Tiers(),
+		Sections:       Sections(),
+		Revision:       90_211,
+		PerHold:        6,
+		RemainingLimit: -1,
+		Request:        page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
 	}
 }
 
+// timed returns a frame with the timer of a hold, or of the session if hold is empty.
+func timed(hold string, remainingMs int64) page.Frame {
+	f := frame()
+	f.Timer = &page.Timer{Event: Head().Name, HasQueue: true, Hold: hold, RemainingMs: remainingMs, Extendable: true}
+	return f
+}
+
 func bill() page.Bill {
-	return page.Bill{Total: euros(18_200), TaxIncluded: euros(1191), LineItems: []page.LineItem{
-		{Text: "Stalls", Count: 2, Amount: euros(17_800)}, {Text: "Service fee", Amount: euros(400)}}}
+	return page.Bill{Total: euros(17_800), TaxIncluded: euros(1164), FeeName: "Service fee", FeesIncluded: euros(400),
+		LineItems: []page.LineItem{{Text: "Stalls", Count: 2, Amount: euros(17_800)}}}
 }
 
 // Checkout returns a sample checkout page with a fee and a tax.
 func Checkout() page.CheckoutView {
 	return page.CheckoutView{
-		Frame: frame(),
+		Frame: timed(hold().ID, 252_000),
 		Event: Head(),
 		Hold:  hold(),
 		Bill:  bill(),
@@ -40,8 +46,8 @@ func Checkout() page.CheckoutView {
 			SandboxURL:     "http://127.0.0.1:12111",
 			FormMethods:    []string{"card", "link"},
 			Methods: []page.SandboxMethod{
-				{ID: "pm_card_visa", Text: "A card that pays"},
-				{ID: "pm_card_declined", Text: "A card that is declined"},
+				{ID: "pm_card_visa", Number: "4242 4242 4242 4242", Text: "The payment succeeds"},
+				{ID: "pm_card_declined", Number: "4000 0000 0000 0002", Text: "The card is declined"},
 			},
 		},
 	}
@@ -63,7 +69,7 @@ func buying() []State {
 				Text: "These seats are not available at the moment. Some may become available again.",
 			}
 		}),
-		seatMap("read-only", func(v *page.SeatsView) { v.ReadOnly = true }),
+		seatMap("read-only", func(v *page.SeatsView) { v.ReadOnly, v.Timer = true, nil }),
 		checkout("details", func(*page.CheckoutView) {}),
 		checkout("price-types", func(v *page.CheckoutView) {
 			for i := range v.Hold.Seats {
@@ -75,7 +81,7 @@ func buying() []State {
 					{Text: "Stalls, Child", Count: 1, Amount: euros(4500)},
 				},
 				v.LineItems[1:]...)
-			v.Total, v.TaxIncluded = euros(13_800), euros(903)
+			v.Total, v.TaxIncluded = euros(13_400), euros(877)
 		}),
 		checkout("questions", func(v *page.CheckoutView) {
 			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
@@ -105,13 +111,9 @@ func buying() []State {
 			}
 		}),
 		checkout("promo", func(v *page.CheckoutView) {
-			v.Mail, v.Name, v.Promo, v.PromoOK, v.Total = "ada@example.org", "Ada", "SPRING", true, euros(16_420)
+			v.Mail, v.Name, v.Promo, v.PromoOK, v.Total = "ada@example.org", "Ada", "SPRING", true, euros(16_020)
 			v.TaxIncluded = euros(1074)
-			v.LineItems = append(
-				v.LineItems[:1:1],
-				page.LineItem{Text: "Promotion SPRING", Amount: euros(-1780)},
-				v.LineItems[1],
-			)
+			v.LineItems = append(v.LineItems, page.LineItem{Text: "Discount", Amount: euros(-1780)})
 		}),
 		checkout(
 			"stripe",
@@ -129,7 +131,13 @@ func buying() []State {
 			}
 		}),
 		checkout("paying", func(v *page.CheckoutView) { v.State = page.CheckoutPaying }),
-		checkout("closing", func(v *page.CheckoutView) { v.State = page.CheckoutClosing }),
-		checkout("expired", func(v *page.CheckoutView) { v.State = page.CheckoutExpired }),
+		checkout("closing", func(v *page.CheckoutView) { v.State, v.Timer = page.CheckoutClosing, nil }),
+		checkout("last-minute", func(v *page.CheckoutView) { v.Timer.RemainingMs, v.Timer.Form = 58_000, "pay" }),
+		checkout("declined", func(v *page.CheckoutView) {
+			v.State, v.Pay.ClientSecret, v.Timer.Extendable = page.CheckoutPaying, "pi_1_secret_2", false
+			v.Failure = "The card was declined because it has expired. Please use another card."
+		}),
+		state("expired-hold", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), HadSeats: true}),
+		state("expired-turn", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), MustQueue: true}),
 	}
 }

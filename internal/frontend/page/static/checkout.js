@@ -30,6 +30,7 @@ function showError(text) {
   setBusy(false);
   box.textContent = text;
   box.hidden = false;
+  box.scrollIntoView({ block: 'nearest' });
 }
 
 function setBusy(is) {
@@ -48,6 +49,7 @@ async function start() {
   if (!r.ok) {
     if (!undecided(r)) idempotencyKey = null; // the server has decided: the next press of Pay is a new request
     const field = f[r.body.error?.field];
+    field?.closest?.('details')?.setAttribute('open', '');
     field?.setAttribute?.('aria-invalid', 'true');
     field?.focus?.();
     showError(errorMessage(r));
@@ -55,6 +57,8 @@ async function start() {
   }
   for (const name of ['mail', 'name', 'promo']) f[name].readOnly = true;
   for (const field of $$('[name^="answers."]')) field.inert = true;
+  // A payment has its own time limit.
+  if (!r.body.order) document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: { id: data.hold, remaining_ms: r.body.remaining_ms } }));
   return started = r.body;
 }
 
@@ -92,7 +96,7 @@ async function awaitResult() {
 }
 
 form?.addEventListener('submit', async e => {
-  if (['promo', 'prices'].includes(e.submitter?.value)) return;
+  if (['promo', 'prices', 'time'].includes(e.submitter?.value)) return;
   if (data.provider === 'stripe' && !stripe) return;
   e.preventDefault();
   $$('input', form).forEach(input => input.removeAttribute('aria-invalid'));
@@ -107,7 +111,7 @@ form?.addEventListener('submit', async e => {
   // Stripe refuses payments whose methods differ from the form's.
   if (stripe && b.payment_methods?.join() !== data.methods) return location.reload();
   if (b.order) return location.assign(b.url || `/o/${b.order}`);
-  pay(b.client_secret, form.elements.method?.value);
+  pay(b.client_secret, form.elements.payment_method?.value);
 });
 
 // A changed price type or extra shows the new total at once.
@@ -118,8 +122,33 @@ if (update) {
 
 async function pay(secret, method) {
   const error = stripe ? await confirmStripe(secret) : data.provider === 'sandbox' ? await confirmSandbox(secret, method) : '';
-  if (error) showError(error);
-  else awaitResult();
+  if (!error) return awaitResult();
+  // The shop explains a decline in the buyer's language, and says what to try.
+  const { state, message } = (await api('POST', data.confirm, {})).body;
+  if (state === 'failed') started = idempotencyKey = null;
+  showError(message || error);
+}
+
+$('#promo')?.addEventListener('keydown', e => {
+  if (e.key !== 'Enter') return;
+  e.preventDefault();
+  form.requestSubmit($('#apply-promo'));
+});
+
+// In test mode, the card number and the list of test cases are two ways to choose the same thing.
+const number = $('#card-number'), digits = text => text.replace(/\D/g, '');
+if (number) {
+  const cases = $$('#test-cases input');
+  for (const input of $$('.test-card [readonly]')) input.readOnly = false;
+  for (const one of cases) one.addEventListener('change', () => {
+    number.value = one.dataset.number;
+    number.setCustomValidity('');
+  });
+  number.addEventListener('input', () => {
+    const typed = cases.find(one => one.dataset.number && digits(one.dataset.number) === digits(number.value));
+    if (typed) typed.checked = true;
+    number.setCustomValidity(typed ? '' : t('In test mode, only the numbers of the test cases work.'));
+  });
 }
 
 direct?.addEventListener('submit', e => {

@@ -48,8 +48,8 @@ export async function api(method, path, body, idempotencyKey) {
 export const undecided = r => !r.status || r.status >= 500;
 
 // errorMessage is the text that the buyer sees after a failed request.
-export const errorMessage = r => r.body.error?.message
-  || (r.status ? t('Something went wrong. Please try again.') : t('We can\'t reach the server. Your reserved seats stay reserved. Please try again.'));
+export const errorMessage = r => r.body.error?.text
+  || (r.status ? t('Something went wrong. Please try again.') : t('We can\'t reach the shop. Your reserved seats stay reserved. Please try again.'));
 export const retryAfter = (r, otherwise) => r.body.error?.retry_after_ms || r.body.next_poll_ms || otherwise;
 
 // The number of decimals comes from the server, because browsers disagree with it for currencies such as HUF.

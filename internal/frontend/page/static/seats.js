@@ -1,6 +1,6 @@
 // The seat map: draws the hall, or one section, as SVG and updates it from the event stream. A click reserves a seat, arrow keys
 // move between seats. Each state and each price category has its own shape and label, not only a colour.
-import { $, $$, announce, api, count, countDown, el, errorMessage, jitter, money, newKey, pause, retryAfter, t, undecided } from './live.js';
+import { $, $$, announce, api, count, el, errorMessage, jitter, money, newKey, pause, retryAfter, t, undecided } from './live.js';
 
 const root = $('#seats'), base = `/api/v1/events/${root.dataset.event}`, perHold = Number(root.dataset.perHold) || 64;
 const FREE = 0, HELD = 1, SOLD = 3, PITCH = 34, UNIT = PITCH / 25, MARGIN = 48, SEATS_AT_ONCE = 3000;
@@ -241,10 +241,10 @@ function setHold(h) {
   for (const u of units) states[u] = HELD;
   for (const u of new Set([...before, ...units])) redraw(u);
   $('#held').hidden = !hold;
+  document.dispatchEvent(new CustomEvent('holdfast:hold', { detail: h }));
   if (!hold) return;
   $('#held-units').replaceChildren(el('ul', { class: 'units' }, ...units.map(u => el('li', {}, el('span', {}, `${name(u)} `, el('small', {}, isExtra(u) ? '' : map.tiers[locate(u).tier].name))))));
   $('#held-total').textContent = money(h.amount.amount_minor, root.dataset);
-  countDown($('#held .countdown'), h.remaining_ms);
 }
 
 function showUnavailable(text, alternatives = [], kept = []) {
