@@ -68,6 +68,12 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 	return out
 }
 
+// Affected returns whom CancelEvent, PostponeEvent or ChangeVenue would concern now, and what a cancellation would
+// refund. It changes nothing.
+func (c *Client) Affected(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.Affected, error) {
+	return conn.Ask(ctx, c.conn(), event, query.Affected, query.None{}, opts)
+}
+
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
 func (c *Client) Progress(
 	ctx context.Context,

@@ -31,6 +31,13 @@ func (c *Client) OrderByCode(
 	return conn.Ask(ctx, c.conn(), event, query.OrderByCode, query.OrderCodeRequest{Code: code}, opts)
 }
 
+// OrderHistory returns what has happened to an order, oldest first: see holdfast.HistoryMax. It returns an error of kind
+// holdfast.NotFound if the order does not exist.
+func (c *Client) OrderHistory(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID,
+	opts ...ReadOption) ([]holdfast.HistoryEntry, error) {
+	return conn.Ask(ctx, c.conn(), event, query.OrderHistory, query.OrderRequest{Order: id}, opts)
+}
+
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
 func (c *Client) Orders(

@@ -83,8 +83,8 @@ func (c *Client) PreviewRefund(
 }
 
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
-// the seats back on sale. It is refused with holdfast.ReturnNotAllowed unless the organizer has offered such refunds:
-// see NewDate.RefundUntil.
+// the seats back on sale, except for tickets that were passed on or used at a door. It is refused with
+// holdfast.ReturnNotAllowed unless the organizer has offered such refunds: see NewDate.RefundUntil.
 func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
 	_, err := c.conn().Submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
 	return err

@@ -75,6 +75,15 @@ var machineAnswers = query.Table(
 		return o, found(ok, "order", q.Code)
 	}),
 
+	query.Answer(query.OrderHistory, answerOrderHistory),
+
+	query.Answer(query.KeyOutcome, func(m *Machine, c *query.Call, q query.KeyRequest) (holdfast.Outcome, error) {
+		if first := m.state.requestOutcomes.Find(q.Key, c.Event); first != nil {
+			return first.Outcome, nil
+		}
+		return 0, nil
+	}),
+
 	query.Answer(query.RefundPreview,
 		func(m *Machine, c *query.Call, q query.RefundRequest) (holdfast.RefundPreview, error) {
 			return m.PreviewRefund(q.Command(c.Event)), nil
@@ -242,6 +251,10 @@ var viewAnswers = query.Table(
 
 	query.Answer(query.Progress, func(sv *StateView, c *query.Call, _ query.None) (holdfast.RefundProgress, error) {
 		return sv.Progress(c.Event), nil
+	}),
+
+	query.Answer(query.Affected, func(sv *StateView, c *query.Call, _ query.None) (holdfast.Affected, error) {
+		return sv.Affected(c.Event), nil
 	}),
 
 	query.Answer(query.Effects, func(sv *StateView, _ *query.Call, q query.EffectsRequest) (query.EffectPage, error) {

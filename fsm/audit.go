@@ -12,7 +12,9 @@ import (
 // settings that it replaced.
 func (m *Machine) executeAudited(cmd []byte) holdfast.Outcome {
 	before := m.undoCommand(cmd)
+	m.auditedAuthor = m.author
 	outcome := m.execute(cmd, undecided)
+	m.auditedAuthor = ""
 	organization := auditlog.OrganizationOf(m.author)
 	if e := m.event(command.EventOf(cmd)); e != nil {
 		organization = e.spec.Organization

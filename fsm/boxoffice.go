@@ -115,7 +115,7 @@ func (m *Machine) fillStaffHoldResult(c *command.StaffHold, outcome holdfast.Out
 // complimentary is the discount of complimentary tickets.
 var complimentary = eventspec.Promo{Bps: eventspec.BpsMax}
 
-// cashiersMax limits the cashiers that an event tells apart. Only the audit log names further ones.
+// cashiersMax limits the authors of sales and changes that an event tells apart. Only the audit log names further ones.
 const cashiersMax = 1000
 
 // cashierNumber returns the number under which the event's orders name an author, from 1, or 0 for none.

@@ -52,9 +52,33 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	return true
 }
 
+// Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now.
+func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
+	s, e := &sv.state, sv.event(id)
+	for slot, o := range s.orders.All() {
+		if s.holds.At(o.Hold).Event != e.index || s.unrefundedUnits(o) == 0 {
+			continue
+		}
+		details := s.detailsOf(o)
+		if a.Orders++; a.Mails == 0 {
+			a.Example = s.holds.At(o.Hold).ID.Order()
+		}
+		if details.MailHash != (holdfast.MailHash{}) {
+			a.Mails++
+		}
+		switch owed := s.planRefund(slot, s.allTickets(o), 0, false).owed; {
+		case o.Payment != 0:
+			a.RefundMinor += owed
+		case !details.InvoiceOpen:
+			a.ByHandMinor += owed
+		}
+	}
+	return a
+}
+
 // returnOrder refunds an order for a postponed event, at the request of a buyer who cannot attend on the new date.
 // Orders not paid through the provider, such as invoiced ones, must be refunded by the organizer instead. Tickets that
-// friends hold stay valid.
+// friends hold, and those that were used at a door, stay valid.
 func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	e, slot, outcome := m.findOrder(c.Event, c.Order)
 	if outcome != holdfast.OK {
@@ -63,6 +87,11 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	o := m.state.orders.At(m.state.holds.At(slot).Order)
 	details := m.state.detailsOf(o)
 	own := m.state.valueOf(o).open &^ m.state.passedOn(&details)
+	for index, t := range m.state.ticketsOf(o) {
+		if e.wasUsed(t) {
+			own &^= 1 << index
+		}
+	}
 	switch {
 	case m.unrefundedUnits(o) == 0:
 		return holdfast.OK

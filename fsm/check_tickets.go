@@ -10,7 +10,7 @@ import (
 
 // checkTickets checks the tickets, the ledger and the code of each order.
 func (c *checker) checkTickets() {
-	s, tickets, entries := &c.state, 0, 0
+	s, tickets, entries, history := &c.state, 0, 0, 0
 	for slot, o := range s.orders.All() {
 		if !s.holds.Has(o.Hold) || int(s.holds.At(o.Hold).Event) >= len(s.events) ||
 			o.Details != 0 && !s.orderDetails.Has(o.Details) || o.Payment != 0 && !s.payments.Has(o.Payment) {
@@ -21,7 +21,7 @@ func (c *checker) checkTickets() {
 			c.require(false, RuleIndex, "the code %q does not lead to %s", o.Code, h.ID.Order())
 		}
 		tickets += c.checkTicketsOf(o, h, &details)
-		entries += int(details.EntryCount)
+		entries, history = entries+int(details.EntryCount), history+int(details.HistoryCount)
 		c.checkLedgerOf(o, h, &details)
 		c.checkSaleKindOf(o, h, &details)
 	}
@@ -30,6 +30,8 @@ func (c *checker) checkTickets() {
 	c.require(tickets == s.tickets.Len() && entries == s.entries.Len(), RulePrice,
 		"the orders have %d tickets and %d ledger entries, but %d and %d are stored",
 		tickets, entries, s.tickets.Len(), s.entries.Len())
+	c.require(history == s.history.Len(), RuleIndex, "the orders have %d entries in their histories, but %d are stored",
+		history, s.history.Len())
 }
 
 // checkTicketsOf checks that an order's tickets add up to the order, and have the seats that it owns. It returns their

@@ -145,6 +145,8 @@ func (m *Machine) book(order uint32, entry entryRecord) {
 	if changesRevenue || !m.state.isLedgerFull(m.state.orders.At(order)) {
 		m.state.appendEntry(m.editDetails(order), entry)
 	}
+	m.addHistory(order, historyRecord{Kind: holdfast.HistoryBooked, Detail: uint8(entry.Kind),
+		AmountMinor: entry.AmountMinor, Tickets: entry.Tickets})
 }
 
 // bookNote adds an entry that changes no revenue, such as the opening of a dispute. It does nothing if order is 0.

@@ -26,7 +26,7 @@ type eventLife struct {
 	Allocated     []allocatedSeat `cbor:"4,keyasint,omitempty"` // sorted by seat
 	RemovedBlocks []seatKey       `cbor:"5,keyasint,omitempty"` // seats that were blocked when they were removed
 	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
-	// Cashiers has the authors who have sold orders of the event: see cashierNumber.
+	// Cashiers has the authors who have sold or changed orders of the event: see cashierNumber.
 	Cashiers []string `cbor:"12,keyasint,omitempty"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`

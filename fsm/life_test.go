@@ -255,6 +255,35 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 	equal(t, "deadline after a move to an earlier date", until(alsoFirst), 6*day)
 }
 
+func TestAReturnAfterAPostponementLeavesOutUsedTickets(t *testing.T) {
+	s := newCheckout(t, dated)
+	both, single := s.paidOrder("pi_1", 10, 11), s.paidOrder("pi_2", 0)
+	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(both, 1), Door: "North"})
+	mistake := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(single, 1), Door: "North"})
+	s.must(holdfast.OK, postponeTo(9*day, 8*day))
+	s.must(holdfast.OK, &command.ReturnOrder{Order: both})
+	equalAll(t, "statuses", []holdfast.TicketStatus{s.ticketNow(both, 1).Status, s.ticketNow(both, 2).Status},
+		holdfast.TicketValid, holdfast.TicketRefunded)
+	s.must(holdfast.ReturnNotAllowed, &command.ReturnOrder{Order: single})
+	s.must(holdfast.OK, &command.UndoScan{Scan: mistake.ID})
+	s.must(holdfast.OK, &command.ReturnOrder{Order: single})
+}
+
+func TestACancellationRefundsWhatWasAnnounced(t *testing.T) {
+	s := newCheckout(t, dated)
+	first, refunded := s.paidOrder("pi_1", 10, 11), s.paidOrder("pi_2", 0)
+	s.must(holdfast.OK, &command.Refund{Order: first, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{10}})
+	s.must(holdfast.OK, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
+	s.paidOrder("pi_3", 1)
+	view := s.m.StateView()
+	announced := view.Affected(theEvent)
+	view.Release()
+	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
+	refunds, mails := s.finishEffects()
+	equal(t, "the announcement", announced, holdfast.Affected{Orders: 2, Example: first,
+		Mails: int64(mails[holdfast.NotificationEventCancelled]), RefundMinor: refunds["pi_1"] + refunds["pi_3"]})
+}
+
 func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 	type spec = eventspec.Spec
 	full := func(s *spec) {

@@ -120,6 +120,7 @@ type Machine struct {
 
 	output        applyOutput // results of the current entry
 	author        string      // the organizer or operator who sent the current command; empty for buyers
+	auditedAuthor string      // author while an audited command is executed, and otherwise empty
 	closedLongAgo bool        // the current command is refused without its handler: see refuseIfOffloaded
 
 	// Scratch memory, reused between commands.

@@ -54,6 +54,10 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 		return holdfast.OrderWithoutMail
 	}
 
+	if c.MailHash != (holdfast.MailHash{}) && c.MailHash != m.state.detailsOf(o).MailHash {
+		m.addHistory(order, historyRecord{Kind: holdfast.HistoryAddressChanged})
+		o = m.state.orders.At(order)
+	}
 	if c.MailHash != (holdfast.MailHash{}) {
 		corrected := m.hasAddress(o) && m.state.detailsOf(o).MailHash != c.MailHash
 		details := m.editDetails(order)
@@ -67,6 +71,7 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 				Reason: holdfast.NotificationAddressChanged, State: holdfast.EffectPending})
 		}
 	}
+	m.addHistory(order, historyRecord{Kind: holdfast.HistoryMailRequested})
 	reason := mailReasons[o.State]
 	switch {
 	case e.spec.Status == eventspec.StatusCancelled:

@@ -172,6 +172,12 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	from.state.lastEffectID = m.state.lastEffectID
 	from.applyDueSchedules()
 	from.publishQueueChanges()
+	m.state.endedHolds.AddAll(
+		&from.state.endedHolds,
+	) // only those that have just ended: an export has none
+	if from.state.lastEffectID != m.state.lastEffectID && m.output.wantResults { // as addEffect does
+		m.output.result.Effect = from.state.lastEffectID
+	}
 	m.state.lastEffectID = from.state.lastEffectID
 	m.applyDueSchedules()
 	m.publishQueueChanges()
@@ -380,6 +386,11 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	details.NewestTransfer = 0
 	for _, x := range transfers {
 		c.to.appendTransfer(&details, *x)
+	}
+	history := c.from.historyOf(&details)
+	details.NewestHistory, details.HistoryCount = 0, 0
+	for _, x := range history {
+		c.to.appendHistory(&details, *x)
 	}
 	o.Details = c.to.orderDetails.Add(details)
 }

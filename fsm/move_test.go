@@ -198,7 +198,7 @@ func TestMoveRefusesDamagedData(t *testing.T) {
 func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves cold buyerSweepCursor paymentSweepCursor effectSweepCursor
-		pictures events holds orders orderDetails tickets entries transfers buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
+		pictures events holds orders orderDetails tickets entries transfers history buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
 		requestOutcomes audit clusterVersion`)
 	for field := range reflect.TypeFor[state]().Fields() {
 		if !slices.Contains(known, field.Name) {

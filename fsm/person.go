@@ -25,7 +25,7 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	}
 
 	m.setPerson(c.Hold, c.Ciphertext)
-	m.personChanged(c.Hold)
+	m.personChanged(c.Hold, holdfast.HistoryDetailsChanged)
 	return holdfast.OK
 }
 
@@ -56,7 +56,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	if slot != 0 || c.Hold.IsTransfer() && c.Hold.Event() == e.id ||
 		latePayment != 0 && m.state.payments.At(latePayment).Event == e.index {
 		if m.findPerson(c.Hold) != 0 {
-			m.personChanged(c.Hold)
+			m.personChanged(c.Hold, holdfast.HistoryErased)
 		}
 		m.deletePerson(c.Hold)
 	}

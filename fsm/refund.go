@@ -383,10 +383,12 @@ func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
 }
 
 // unrefundedUnits returns the number of units that are not refunded.
-func (m *Machine) unrefundedUnits(o *orderRecord) int {
-	n := int(m.state.holds.At(o.Hold).UnitCount)
+func (m *Machine) unrefundedUnits(o *orderRecord) int { return m.state.unrefundedUnits(o) }
+
+func (s *state) unrefundedUnits(o *orderRecord) int {
+	n := int(s.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
-		details := m.state.orderDetails.At(o.Details)
+		details := s.orderDetails.At(o.Details)
 		n += bits.OnesCount64(uint64(details.ForResale)) - bits.OnesCount64(uint64(details.Refunded&^details.Returned))
 	}
 	return n

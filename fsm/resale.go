@@ -46,6 +46,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	m.editDetails(t.order).ForResale |= 1 << t.index
 	m.state.tickets.Edit(t.slot).Returns++
 	m.resales[resaleSeat{t.e.index, ticket.Seat}] = t.order
+	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryReturned, Tickets: 1 << t.index})
 	m.notifyAbout(t.order, holdfast.NotificationReturned, 1<<t.index, 0)
 	return holdfast.OK
 }
@@ -92,6 +93,7 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	if !ticket.Extra {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
+	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryReturnWithdrawn, Tickets: 1 << t.index})
 	m.notifyAbout(t.order, holdfast.NotificationReturnWithdrawn, 1<<t.index, 0)
 	return holdfast.OK
 }

@@ -119,6 +119,7 @@ func (m *Machine) fillAckEffectResult(c *command.AckEffect, _ holdfast.Outcome) 
 func (m *Machine) completeEffect(slot uint32) {
 	effect := *m.state.effects.At(slot)
 	m.dropEffect(slot)
+	m.addEffectToHistory(&effect, true)
 	if effect.Payment == 0 {
 		return
 	}
@@ -238,6 +239,9 @@ func (m *Machine) retryEffect(c *command.RetryEffect) holdfast.Outcome {
 	}
 
 	m.requeueEffect(slot)
+	if effect := *m.state.effects.At(slot); effect.Kind == holdfast.EffectRefund {
+		m.addHistory(effect.Order, historyRecord{Kind: holdfast.HistoryRefundRetried, AmountMinor: effect.Amount})
+	}
 	return holdfast.OK
 }
 

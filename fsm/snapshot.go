@@ -288,7 +288,7 @@ func (s *state) validate() error {
 		if !s.holds.Has(o.Hold) || s.holds.At(o.Hold).Order != slot || !o.Kind.Valid() {
 			return fmt.Errorf("the order in slot %d has an invalid hold (slot %d) or kind (%d)", slot, o.Hold, o.Kind)
 		}
-		if err := cmp.Or(s.validateTickets(o), s.validateTransfers(o)); err != nil {
+		if err := cmp.Or(s.validateTickets(o), s.validateTransfers(o), s.validateHistory(o)); err != nil {
 			return err
 		}
 	}

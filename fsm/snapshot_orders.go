@@ -99,6 +99,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	}
 	f.Record()
 	s.writeTransfers(d, f)
+	s.writeHistory(d, f)
 }
 
 func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
@@ -117,6 +118,7 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 		s.appendEntry(&d, entry)
 	}
 	s.readTransfers(&d, f)
+	s.readHistory(&d, f)
 	return d
 }
 

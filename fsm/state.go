@@ -43,6 +43,7 @@ type state struct {
 	tickets      container.Slab[ticketRecord]
 	entries      container.Slab[entryRecord] // the ledgers of orders
 	transfers    container.Slab[transferRecord]
+	history      container.Slab[historyRecord]
 	buyers       container.Slab[buyerRecord]
 	waitlist     container.Slab[waitlistEntry]
 
@@ -99,7 +100,7 @@ func (s *state) freeze(pin *container.Pin) state {
 		pin,
 	)
 	view.tickets, view.entries = s.tickets.Freeze(pin), s.entries.Freeze(pin)
-	view.transfers = s.transfers.Freeze(pin)
+	view.transfers, view.history = s.transfers.Freeze(pin), s.history.Freeze(pin)
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
 	view.persons, view.chunks = s.persons.Freeze(pin), s.chunks.Freeze(pin)
@@ -184,6 +185,9 @@ type orderDetails struct {
 	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
 
 	NewestTransfer uint32 // slot in state.transfers of the latest offer of a ticket; 0: none
+
+	NewestHistory uint32 // slot in state.history of the latest record; 0: none
+	HistoryCount  uint16 // length of that list
 
 	NewestEntry uint32 // slot in state.entries of the latest ledger entry; 0 if there is only the sale
 	EntryCount  uint16 // length of that list

@@ -138,6 +138,10 @@ func (m *Machine) moveTickets(order uint32, tickets ticketSet, from, to []holdfa
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
+			m.addHistory(
+				order,
+				historyRecord{Kind: holdfast.HistoryReseated, Tickets: 1 << index, From: t.Seat, To: to[i]},
+			)
 			t.Seat, t.Version, moved = to[i], t.Version+1, moved|1<<index
 		}
 		slot = t.Next

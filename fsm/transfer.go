@@ -178,6 +178,7 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	if len(c.Person) > 0 {
 		m.setPerson(c.Transfer.Hold(), c.Person)
 	}
+	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryOffered, Tickets: 1 << t.index})
 	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
 	return holdfast.OK
 }
@@ -203,6 +204,7 @@ func (m *Machine) withdrawOffers(order uint32, tickets ticketSet) {
 	for slot := details.NewestTransfer; slot != 0; slot = m.state.transfers.At(slot).Older {
 		if x := *m.state.transfers.At(slot); x.State == holdfast.TransferOffered && tickets.has(int(x.Index)) {
 			m.state.transfers.Edit(slot).State = holdfast.TransferWithdrawn
+			m.addHistory(order, historyRecord{Kind: holdfast.HistoryOfferWithdrawn, Tickets: 1 << x.Index})
 			m.deletePerson(x.ID.Hold())
 			m.orderChanged(order)
 		}
@@ -226,6 +228,7 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 		return outcome
 	}
 
+	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryPassedOn, Tickets: 1 << t.index})
 	previous := m.takeFromHolder(&t)
 	x := m.state.transfers.Edit(slot)
 	x.State, x.AcceptedMs, x.Version = holdfast.TransferAccepted, m.state.wallMs, m.state.tickets.At(t.slot).Version
@@ -273,6 +276,7 @@ func (m *Machine) recallTicket(c *command.RecallTicket) holdfast.Outcome {
 	}
 
 	m.withdrawOffers(t.order, 1<<t.index)
+	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryRecalled, Tickets: 1 << t.index})
 	m.mailFriend(t.order, m.takeFromHolder(&t), holdfast.NotificationRecalled)
 	m.notifyAbout(t.order, holdfast.NotificationRecalled, 1<<t.index, 0)
 	return holdfast.OK

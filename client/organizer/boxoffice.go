@@ -13,11 +13,11 @@ var (
 			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away"},
 	)
 	// MarkInvoicePaid is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-	MarkInvoicePaid = define[OrderRef, Order](Row{Name: "markInvoicePaid",
+	MarkInvoicePaid = define[OrderAction, Order](Row{Name: "markInvoicePaid",
 		Route: "POST /events/{event}/orders/{order}/invoice/paid", Roles: SeatManagers, Command: "order mark-paid",
 		Summary: "Record that the money of an open invoice has arrived"})
 	// CancelInvoice is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-	CancelInvoice = define[OrderRef, Order](Row{Name: "cancelInvoice",
+	CancelInvoice = define[OrderAction, Order](Row{Name: "cancelInvoice",
 		Route: "POST /events/{event}/orders/{order}/invoice/cancel", Roles: SeatManagers, Command: "order cancel",
 		Summary: "Cancel an order whose invoice is open, and put its seats back on sale"})
 	// GetTakings adds up one day over all events of the organization.

@@ -35,8 +35,10 @@ var (
 // ScanRequest reports a ticket that is shown at a door. It has either Code or Ticket.
 type ScanRequest struct {
 	Event string `json:"-" path:"event"`
-	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. Without an ID, every
-	// request is a new scan.
+	// IdempotencyKey serves as the ID, if that is empty.
+	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. Without an ID or a
+	// key, every request is a new scan.
 	ID   string `json:"id,omitempty"`
 	Code string `json:"code,omitempty"` // the text of the QR code
 	// Alternative is another reading of the same keystrokes of a hand scanner. It is used if Code has no valid signature.

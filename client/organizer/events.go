@@ -22,10 +22,11 @@ type EventList struct {
 
 // EventSummary is an event in a list.
 type EventSummary struct {
-	Event     string `json:"event"`
-	Name      string `json:"name"`
-	Title     string `json:"title"`
-	Published bool   `json:"published"`
+	Event     string           `json:"event"`
+	Name      string           `json:"name"`
+	Title     string           `json:"title"`
+	Published bool             `json:"published"`
+	Shard     holdfast.ShardID `json:"shard"`
 }
 
 // GetEvent reads an event.

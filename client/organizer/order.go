@@ -29,7 +29,9 @@ type Order struct {
 	Shard           holdfast.ShardID `json:"shard"`
 	Index           uint64           `json:"index"`
 
-	State            string     `json:"state"`
+	State string `json:"state"`
+	// Status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.
+	Status           string     `json:"status"`
 	LineItems        []LineItem `json:"lines,omitempty"`
 	CapturedMinor    int64      `json:"captured_minor"`
 	OwedMinor        int64      `json:"owed_minor"`

@@ -107,6 +107,14 @@ type RefundPreview struct {
 	Amount    holdfast.Money `json:"amount"`     // for the buyer
 	KeptMinor int64          `json:"kept_minor"` // for the organizer
 	Tickets   []string       `json:"tickets"`    // names
+	Parts     []RefundPart   `json:"parts"`      // they add up to the amount
+}
+
+// RefundPart is a part of a refund's amount.
+type RefundPart struct {
+	Kind        string `json:"kind"`           // ticket, order_fee, kept_fees or credit
+	Seat        string `json:"seat,omitempty"` // of a ticket
+	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }
 
 // RetryRefund asks the provider again for a refund that has failed.
@@ -142,7 +150,8 @@ type ReseatRequest struct {
 	Event          string   `json:"-" path:"event"`
 	Order          string   `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
 	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
-	From           []string `json:"from"` // each as SECTION/ROW/NUMBER, or the name of a standing section
+	From           []string `json:"from,omitempty"`    // each as SECTION/ROW/NUMBER, or the name of a standing section
+	Tickets        []string `json:"tickets,omitempty"` // instead of from: each by its number in the order, its name or its id
 	To             []string `json:"to"`
 	Block          bool     `json:"block,omitempty"` // take the old seats off sale
 }

@@ -40,20 +40,22 @@ explains the columns.`,
 }
 
 func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys string) error {
+	session, err := a.Session()
+	if err != nil {
+		return err
+	}
+	if kind.Personal && keys == "" && (session == nil || a.Format == console.FormatTable) {
+		a.Progress("Names are left out: give --master-keys-file, or use holdfast login and -o csv, xlsx or json.")
+	}
+	if a.Format != console.FormatTable {
+		return a.downloadReport(cmd, event, kind.Name)
+	}
 	c, e, err := a.ConnectEvent(cmd.Context(), event)
 	if err != nil {
 		return err
 	}
 	var vault *person.Vault
-	switch session, err := a.Session(); {
-	case err != nil:
-		return err
-	case !kind.Personal:
-	case session != nil && a.Format != console.FormatTable:
-		return a.downloadReport(cmd, e.Name, kind.Name)
-	case keys == "":
-		a.Progress("Names are left out: give --master-keys-file, or use holdfast login and -o csv, xlsx or json.")
-	default:
+	if keys != "" {
 		masters, err := person.ReadMasterKeys(keys)
 		if err != nil {
 			return err

@@ -3,13 +3,12 @@ package main
 import (
 	"cmp"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/apikey"
@@ -163,20 +162,18 @@ type linkOutput struct {
 func (o linkOutput) Table(w io.Writer) { console.Row(w, o.URL) }
 
 func (a *app) putUser(cmd *cobra.Command, u holdfast.User) error {
-	u.Mail = strings.ToLower(u.Mail)
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	if u.Role == holdfast.NoRole {
-		err = c.RemoveUser(cmd.Context(), u.Organization, u.Mail)
-	} else {
-		err = c.PutUser(cmd.Context(), u)
+	c, err := a.OrganizerOf(cmd, u.Organization)
+	switch {
+	case err != nil:
+	case u.Role == holdfast.NoRole:
+		_, err = organizer.RemoveUser.Call(cmd.Context(), c, organizer.UserRef{Mail: u.Mail})
+	default:
+		_, err = organizer.PutUser.Call(cmd.Context(), c, organizer.UserRequest{Mail: u.Mail, Role: u.Role})
 	}
 	if err != nil {
 		return err
 	}
-	return a.listUsers(cmd, c, u.Organization)
+	return a.listUsers(cmd, u.Organization)
 }
 
 func (a *app) userList() *cobra.Command {
@@ -185,16 +182,22 @@ func (a *app) userList() *cobra.Command {
 		Short:   "List users and their roles",
 		Example: "  holdfast user list acme",
 		Args:    cobra.MaximumNArgs(1),
-		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			return a.listUsers(cmd, c, strings.Join(args, ""))
-		}),
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.listUsers(cmd, strings.Join(args, "")) },
 	}
 }
 
-func (a *app) listUsers(cmd *cobra.Command, c *client.Client, organization string) error {
-	users, err := c.Users(cmd.Context(), organization)
+func (a *app) listUsers(cmd *cobra.Command, organization string) error {
+	c, err := a.OrganizerOf(cmd, organization)
 	if err != nil {
 		return err
 	}
-	return a.Print(userList{slices.DeleteFunc(users, func(u holdfast.User) bool { return apikey.Is(u.Mail) })})
+	out := userList{Items: []holdfast.User{}}
+	for page := (organizer.UserList{Paging: organizer.Paging{HasMore: true}}); page.HasMore; {
+		request := organizer.ListRequest{Cursor: page.NextCursor, Limit: 200}
+		if page, err = organizer.ListUsers.Call(cmd.Context(), c, request); err != nil {
+			return err
+		}
+		out.Items = append(out.Items, page.Items...)
+	}
+	return a.Print(out)
 }

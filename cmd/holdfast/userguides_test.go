@@ -125,7 +125,11 @@ func TestOrganizerGuides(t *testing.T) {
 	r.follow("organizers/door.md", "K7M3QXA", code)
 	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
 	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")
+	r.follow("organizers/callers.md", "K7M3QXA", code)
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
+	mustContain(t, r.run("echo ada lovelase | holdfast order search"), "hamlet", code, "~Ada")
+	mustContain(t, r.run("holdfast order history hamlet "+code), "Payment received", "Entered", "Mail address changed",
+		"to Stalls, row B, seat 3", "Refund granted", "operator/")
 	r.follow("organizers/phases.md")
 	r.follow("organizers/event-life.md")
 	mustContain(t, r.run("holdfast order list hamlet --state refunded"), order)

@@ -244,6 +244,16 @@ func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))
 }
 
+// Affected says whom a postponement, a new venue or a cancellation of an event would concern now.
+type Affected struct {
+	Orders  int64   // orders with a ticket that is not refunded
+	Mails   int64   // those of them that have a mail address
+	Example OrderID // one of these orders, with an address if any has one; zero if there are none
+	// What a cancellation would refund through the payment provider, and what the organizer would have to return by
+	// hand. Both are in minor units of the event's currency.
+	RefundMinor, ByHandMinor int64
+}
+
 // RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
 type RefundProgress struct {
 	// Orders counts all orders of the event.

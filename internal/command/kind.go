@@ -36,28 +36,28 @@ var table = [256]row{
 	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory|shopping),
 
 	85: define[StaffHold]("staff_hold", owners|role.BoxOffice, keyed),
-	86: define[MarkInvoicePaid]("mark_invoice_paid", owners|role.BoxOffice, audited),
-	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited),
+	86: define[MarkInvoicePaid]("mark_invoice_paid", owners|role.BoxOffice, audited|keyed),
+	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
 	16: define[PutEvent]("put_event", owners, long|audited),
-	17: define[SetSale]("set_sale", owners, audited),
-	18: define[Block]("block", owners|role.BoxOffice, audited),
+	17: define[SetSale]("set_sale", owners, audited|keyed),
+	18: define[Block]("block", owners|role.BoxOffice, audited|keyed),
 	24: define[PutPicture]("put_picture", owners, long),
 	90: define[PutCodes]("put_codes", owners, audited),
 
 	119: define[PublishEvent]("publish_event", owners, audited),
-	120: define[PostponeEvent]("postpone_event", owners, audited),
-	121: define[ChangeVenue]("change_venue", owners, audited),
+	120: define[PostponeEvent]("postpone_event", owners, audited|keyed),
+	121: define[ChangeVenue]("change_venue", owners, audited|keyed),
 	122: define[CancelEvent]("cancel_event", owners, audited),
 	123: define[DeleteEvent]("delete_event", owners, audited),
-	124: define[Allocate]("allocate", owners, long|audited),
+	124: define[Allocate]("allocate", owners, long|audited|keyed),
 
-	40: define[OpenQueue]("open_queue", owners, audited),
+	40: define[OpenQueue]("open_queue", owners, audited|keyed),
 	41: define[JoinBatch]("join_batch", frontends, shopping),
 	42: define[Draw]("draw", frontends, 0),
 	43: define[StartSession]("start_session", frontends, shopping),
 	44: define[AdvanceQueue]("advance_queue", role.Leader, 0),
-	45: define[SetQueue]("set_queue", owners, audited),
+	45: define[SetQueue]("set_queue", owners, audited|keyed),
 	46: define[LeaveQueue]("leave_queue", frontends, keyed|shopping),
 
 	47:  define[JoinWaitlist]("join_waitlist", frontends, keyed|shopping),
@@ -71,13 +71,13 @@ var table = [256]row{
 	82: define[ReportRefunds]("report_refunds", settlement, priority),
 
 	72: define[AckEffect]("ack_effect", settlement, priority),
-	76: define[RetryEffect]("retry_effect", owners|role.Support, audited),
+	76: define[RetryEffect]("retry_effect", owners|role.Support, audited|keyed),
 	77: define[SetRestoreEpoch]("set_restore_epoch", role.Operator, audited),
-	83: define[MarkRefunded]("mark_refunded", owners|role.Support, audited),
+	83: define[MarkRefunded]("mark_refunded", owners|role.Support, audited|keyed),
 
 	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited|keyed),
-	80:  define[MailOrder]("mail_order", sellers|role.Support, audited),
-	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited),
+	80:  define[MailOrder]("mail_order", sellers|role.Support, audited|keyed),
+	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited|keyed),
 	111: define[ReturnOrder]("return_order", frontends, priority),
 
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),
@@ -85,7 +85,7 @@ var table = [256]row{
 	105: define[OfferTicket]("offer_ticket", frontends, 0),
 	106: define[WithdrawOffer]("withdraw_offer", frontends, 0),
 	107: define[AcceptTicket]("accept_ticket", frontends, 0),
-	113: define[RecallTicket]("recall_ticket", owners|role.BoxOffice|role.Support, audited),
+	113: define[RecallTicket]("recall_ticket", owners|role.BoxOffice|role.Support, audited|keyed),
 	108: define[ReturnTicket]("return_ticket", frontends, 0),
 	109: define[WithdrawReturn]("withdraw_return", frontends, 0),
 
@@ -232,6 +232,10 @@ func (k Kind) HasPriority() bool { return table[k].flags&priority != 0 }
 // CanHaveKey reports whether commands of this kind can have an idempotency key. This is true only for commands that
 // come from web forms or the HTTP API, and that change nothing when they are refused.
 func (k Kind) CanHaveKey() bool { return table[k].flags&keyed != 0 }
+
+// TakesOperationKey reports whether commands of this kind carry the idempotency key of the organizer's operation that
+// sends them: see conn.WithOperationKey.
+func (k Kind) TakesOperationKey() bool { return table[k].flags&(keyed|audited) == keyed|audited }
 
 // IsPreparatory reports whether a command of this kind can be the first step of a request with two commands, such as
 // CancelPayment followed by BeginPayment. Both commands then carry the same idempotency key. If the shard already has

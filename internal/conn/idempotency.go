@@ -3,12 +3,33 @@ package conn
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/retry"
 )
+
+// WithOperationKey returns a context for the calls of one operation. The first command about the event whose kind
+// TakesOperationKey gets the key, so the shard stores the key in the same step in which it makes the change.
+func WithOperationKey(ctx context.Context, event holdfast.EventID, key holdfast.IdempotencyKey) context.Context {
+	return context.WithValue(ctx, operationKeyName{}, &operationKey{event: event, key: key})
+}
+
+type operationKeyName struct{}
+
+type operationKey struct {
+	event holdfast.EventID
+	key   holdfast.IdempotencyKey
+	given atomic.Bool
+}
+
+func (k *operationKey) giveTo(event holdfast.EventID, cmd command.Command) {
+	if event == k.event && command.KindOfCommand(cmd).TakesOperationKey() && !k.given.Swap(true) {
+		cmd.Head().IdempotencyKey = k.key
+	}
+}
 
 // IdempotencyKeyUsed reports whether the shard has stored an outcome for the key that BuyerHeader derives from the same
 // arguments. It changes nothing and does not use up the key.

@@ -35,6 +35,9 @@ func (c *Conn) Submit(
 	cmd command.Command,
 ) (EventResult, error) {
 	var results [1]Result
+	if key, ok := ctx.Value(operationKeyName{}).(*operationKey); ok {
+		key.giveTo(event.ID, cmd)
+	}
 	if err := c.SendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
 		return EventResult{}, WithOp(op, err)
 	}

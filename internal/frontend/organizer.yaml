@@ -186,6 +186,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/cancel/preview:
+    post:
+      operationId: previewCancellation
+      summary: "Show the refunds and the mail that a cancellation would cause"
+      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/checks:
     get:
       operationId: checkEvent
@@ -381,6 +394,18 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/history:
+    get:
+      operationId: getOrderHistory
+      summary: "Read what has happened to an order, and who did it"
+      description: "It lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old mails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/invoice/cancel:
     post:
       operationId: cancelInvoice
@@ -389,6 +414,7 @@ paths:
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -401,6 +427,7 @@ paths:
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -575,6 +602,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/postpone/preview:
+    post:
+      operationId: previewPostponement
+      summary: "Show the mail that a new date would send"
+      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event postpone."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Postponement"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/progress:
     get:
       operationId: getProgress
@@ -741,6 +781,7 @@ paths:
       description: "It checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes. Roles: owner, box-office, check-in. Command: holdfast checkin scan."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey serves as the ID, if that is empty.", schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ScanRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
@@ -782,6 +823,32 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/venue/preview:
+    post:
+      operationId: previewVenueChange
+      summary: "Show the mail that a new venue would send"
+      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event venue."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/orders/search:
+    post:
+      operationId: findOrders
+      summary: "Find a caller's orders in all events, by name, address, code or seat"
+      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. One request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FindRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/FoundOrders"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/takings:
@@ -899,6 +966,19 @@ components:
       type: object
       required: [price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
       description: Amounts is holdfast.Amounts with its total.
+    Announcement:
+      properties:
+        change: {type: string, description: 'one sentence of English, with all times'}
+        orders: {type: integer, description: those that have tickets}
+        mails: {type: integer, description: the orders with an address; friends who hold tickets get a mail too}
+        refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
+        by_hand: {$ref: '#/components/schemas/Money'}
+        subject: {type: string, description: 'The mail for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
+        text: {type: string}
+      additionalProperties: false
+      type: object
+      required: [change, orders, mails]
+      description: Announcement is what buyers would get after a change of their event.
     Answer:
       properties:
         question: {type: string}
@@ -1121,9 +1201,10 @@ components:
         name: {type: string}
         title: {type: string}
         published: {type: boolean}
+        shard: {type: integer}
       additionalProperties: false
       type: object
-      required: [event, name, title, published]
+      required: [event, name, title, published, shard]
       description: EventSummary is an event in a list.
     EventUpdate:
       properties:
@@ -1193,6 +1274,69 @@ components:
       type: object
       required: [error]
       description: Failure is the JSON body of every error response.
+    FindRequest:
+      properties:
+        query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment''s reference.'}
+        state: {type: string, description: as for the search in one event}
+        event: {type: string, description: search only this event}
+      additionalProperties: false
+      type: object
+      description: FindRequest needs a query, a state or an event.
+    FoundOrder:
+      properties:
+        order: {type: string}
+        code: {type: string}
+        event: {type: string}
+        buyer: {type: string}
+        name: {type: string}
+        mail: {type: string}
+        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
+        kind: {type: string}
+        cashier: {type: string, description: who sold it at the box office}
+        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
+        payment: {type: string}
+        attempt: {type: integer}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        shard: {type: integer}
+        index: {type: integer}
+        state: {type: string}
+        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
+        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        captured_minor: {type: integer}
+        owed_minor: {type: integer}
+        refunded_minor: {type: integer}
+        charged_back_minor: {type: integer}
+        disputed: {type: boolean}
+        contact: {type: string}
+        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
+        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
+        promo: {type: string}
+        tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
+        order_fee: {$ref: '#/components/schemas/Amounts'}
+        ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        similar: {type: boolean, description: the name or address is spelt differently}
+        event_name: {type: string}
+        event_title: {type: string}
+        starts_at: {type: string, format: date-time}
+        time_zone: {type: string}
+      additionalProperties: false
+      type: object
+      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger, event_name, event_title]
+      description: FoundOrder is an order with its event.
+    FoundOrders:
+      properties:
+        items: {items: {$ref: '#/components/schemas/FoundOrder'}, type: array}
+        truncated: {type: boolean, description: more orders of these events match than the limit allows}
+        unfinished: {items: {type: string}, type: array, description: 'unfinished names the events that were not searched to their end, because time ran out or their shard is down.'}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: FoundOrders has the orders that match as they are written, and then the similar ones.
     Guest:
       properties:
         name: {type: string}
@@ -1225,6 +1369,29 @@ components:
       type: object
       required: [guests]
       description: Guests has the first tickets that match.
+    History:
+      properties:
+        items: {items: {$ref: '#/components/schemas/HistoryEntry'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: History is an order's history, oldest first.
+    HistoryEntry:
+      properties:
+        at: {type: string, format: date-time}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        text: {type: string, description: 'a few words of English, without the amount and the tickets'}
+        amount: {$ref: '#/components/schemas/Money'}
+        tickets: {items: {type: string}, type: array, description: names}
+        mail: {type: string, description: 'what a mail was about, such as paid or postponed'}
+        from: {type: string, description: the old seat}
+        to: {type: string, description: the new seat}
+        door: {type: string}
+        author: {type: string, description: 'The user, API key or program that made the change, as in the audit log. Without one it was the buyer, a door, the payment provider or holdfast itself.'}
+      additionalProperties: false
+      type: object
+      required: [at, kind, text]
+      description: HistoryEntry is one thing that has happened to an order.
     Impact:
       properties:
         field: {type: string}
@@ -1302,6 +1469,7 @@ components:
         shard: {type: integer}
         index: {type: integer}
         state: {type: string}
+        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
         lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
         owed_minor: {type: integer}
@@ -1317,7 +1485,7 @@ components:
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
       additionalProperties: false
       type: object
-      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger]
+      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger]
       description: Order is an order with its buyer, its tickets and its ledger.
     OrderExport:
       properties:
@@ -1479,14 +1647,24 @@ components:
       type: object
       required: [ticket]
       description: RecallRequest names one ticket of an order.
+    RefundPart:
+      properties:
+        kind: {type: string, description: 'ticket, order_fee, kept_fees or credit'}
+        seat: {type: string, description: of a ticket}
+        amount_minor: {type: integer, description: negative for what the buyer does not get}
+      additionalProperties: false
+      type: object
+      required: [kind, amount_minor]
+      description: RefundPart is a part of a refund's amount.
     RefundPreview:
       properties:
         amount: {$ref: '#/components/schemas/Money', description: for the buyer}
         kept_minor: {type: integer, description: for the organizer}
         tickets: {items: {type: string}, type: array, description: names}
+        parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
       additionalProperties: false
       type: object
-      required: [amount, kept_minor, tickets]
+      required: [amount, kept_minor, tickets, parts]
       description: RefundPreview is what a refund would do.
     RefundProgress:
       properties:
@@ -1521,11 +1699,12 @@ components:
     ReseatRequest:
       properties:
         from: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or the name of a standing section'}
+        tickets: {items: {type: string}, type: array, description: 'instead of from: each by its number in the order, its name or its id'}
         to: {items: {type: string}, type: array}
         block: {type: boolean, description: take the old seats off sale}
       additionalProperties: false
       type: object
-      required: [from, to]
+      required: [to]
       description: ReseatRequest has one new seat for each old one.
     Scan:
       properties:
@@ -1550,7 +1729,7 @@ components:
       description: Scan is the answer to a scan.
     ScanRequest:
       properties:
-        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. Without an id, every request is a new scan.'}
+        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. Without an id or a key, every request is a new scan.'}
         code: {type: string, description: the text of the QR code}
         alternative: {type: string, description: alternative is another reading of the same keystrokes of a hand scanner. It is used if code has no valid signature.}
         ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}

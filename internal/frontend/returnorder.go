@@ -14,7 +14,7 @@ func (p *pageRequest) returnForm(o holdfast.Order) (action, deadline string) {
 	spec := &p.view.Event.Spec
 	summary := ordersummary.New(o, *spec, p.view.Event.Layout)
 	returnable := func(t holdfast.Ticket) bool {
-		return t.Valid() && t.Holder.IsZero() || t.Status == holdfast.TicketReturned
+		return t.Valid() && t.Holder.IsZero() && t.ScannedAt.IsZero() || t.Status == holdfast.TicketReturned
 	}
 	if !slices.ContainsFunc(o.Tickets, returnable) || summary.PaidExternally || !p.s.now().Before(o.ReturnUntil) {
 		return "", ""

@@ -6,8 +6,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/query"
 )
 
 // CancelPaymentOnce cancels a hold's payment to prepare for another command, of kind next. The caller sends that
@@ -30,10 +32,27 @@ func (c Client) IdempotencyKeyUsed(ctx context.Context, kind command.Kind, req c
 	return c.conn().IdempotencyKeyUsed(ctx, req.Event, req.IdempotencyKey, kind, req.Buyer, req.Hold)
 }
 
-// Request is a request that takes several commands, or commands without an idempotency key.
+// Request is an organizer's request with an idempotency key. It may take several commands, or none.
 type Request struct {
 	Key      string   // the caller's idempotency key, with whatever else sets it apart from the keys of other callers
 	Contents [16]byte // a hash of what it asks for
+}
+
+// commandKey is the idempotency key of the command that makes the request's change. It covers the contents, because the
+// command's own may differ when the request is repeated later.
+func (r Request) commandKey() holdfast.IdempotencyKey {
+	hash := sha256.Sum256(append(r.Contents[:], r.Key...))
+	return holdfast.IdempotencyKey(hash[:])
+}
+
+// In returns a context with which the shard executes the request's change of the event once: see conn.WithOperationKey.
+func (r Request) In(ctx context.Context, event holdfast.EventID) context.Context {
+	return conn.WithOperationKey(ctx, event, r.commandKey())
+}
+
+// RequestOutcome returns the outcome of the change that was sent with the context of Request.In, or 0 if there was none.
+func (c Client) RequestOutcome(ctx context.Context, event holdfast.EventRef, r Request) (holdfast.Outcome, error) {
+	return conn.Ask(ctx, c.conn(), event, query.KeyOutcome, query.KeyRequest{Key: r.commandKey()}, conn.Latest)
 }
 
 // marker returns the command under which a shard remembers the request. It releases a hold that does not exist, and so
@@ -62,4 +81,9 @@ func (c Client) RequestRemembered(ctx context.Context, event holdfast.EventRef, 
 		return false, &holdfast.Refusal{Op: "look up key", Outcome: outcome}
 	}
 	return outcome == holdfast.HoldUnknown, err
+}
+
+// EventEvenIfDeleted reads an event, or what is left of a deleted one whose name is not free yet.
+func (c Client) EventEvenIfDeleted(ctx context.Context, event holdfast.EventRef) (view.Event, error) {
+	return conn.Ask(ctx, c.conn(), event, query.Event, query.None{}, conn.Latest)
 }

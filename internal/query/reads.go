@@ -48,6 +48,8 @@ var (
 // up. It does show a buyer what a return would bring.
 var (
 	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
+	OrderHistory  = define[OrderRequest, []holdfast.HistoryEntry]("order_history", trusted|office&^role.Viewer, 0)
+	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
 	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", programs|office, 0)
 )
 
@@ -81,6 +83,7 @@ var (
 	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,
 		FromView|Paged)
 	Progress     = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
+	Affected     = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
 	Effects      = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
 	LeaseEffects = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
 	GrantPermits = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)

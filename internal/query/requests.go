@@ -46,6 +46,9 @@ type OrderRequest struct{ Order holdfast.OrderID }
 // OrderCodeRequest names an order by its short code.
 type OrderCodeRequest struct{ Code holdfast.OrderCode }
 
+// KeyRequest asks for the outcome that is stored under an idempotency key. The answer is 0 if there is none.
+type KeyRequest struct{ Key holdfast.IdempotencyKey }
+
 // RefundRequest describes a refund to preview. Its fields are those of command.Refund.
 type RefundRequest struct {
 	Order           holdfast.OrderID

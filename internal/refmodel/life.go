@@ -148,7 +148,7 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	if h == nil {
 		return holdfast.OrderUnknown
 	}
-	tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() })
+	tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() && t.Door == "" })
 	switch {
 	case len(h.order.openTickets()) == 0:
 		return holdfast.OK

@@ -9,7 +9,7 @@ import (
 func DidYouMean(word string, known []string) string {
 	best, distance := "", 1+len(word)/3
 	for _, k := range known {
-		if d := editDistance(word, k); d <= distance && (best == "" || d < editDistance(word, best)) {
+		if d := EditDistance(word, k); d <= distance && (best == "" || d < EditDistance(word, best)) {
 			best = k
 		}
 	}
@@ -19,9 +19,9 @@ func DidYouMean(word string, known []string) string {
 	return fmt.Sprintf("; did you mean %q?", best)
 }
 
-// editDistance returns the number of edits that turn a into b. An edit inserts, deletes or replaces a letter, or swaps
+// EditDistance returns the number of edits that turn a into b. An edit inserts, deletes or replaces a letter, or swaps
 // two adjacent letters (optimal string alignment distance).
-func editDistance(a, b string) int {
+func EditDistance(a, b string) int {
 	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
 	before, last, next := rows[0], rows[1], rows[2]
 	for j := range last {

@@ -55,7 +55,7 @@ func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Ca
 	if err != nil {
 		return nil, err
 	}
-	cfg := operation.Config{DataClient: c, PublicURL: strings.TrimSuffix(flag("public-url"), "/")}
+	cfg := operation.Config{DataClient: c, Members: a.Endpoints, PublicURL: strings.TrimSuffix(flag("public-url"), "/")}
 	if path := flag("master-keys-file"); path != "" {
 		masters, err := person.ReadMasterKeys(path)
 		if err != nil {

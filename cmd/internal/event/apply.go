@@ -8,7 +8,6 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -296,19 +295,25 @@ func (a *app) eventPublish() *cobra.Command {
 a title, a date and a venue. Other problems that "event check" finds are printed as warnings.`,
 		Example: "  holdfast event publish hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
-		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			e, err := eventplan.Publish(cmd.Context(), c, cli.ParseEventRef(args[0]))
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e, err := cli.Call(a.App, cmd, organizer.PublishEvent, organizer.EventAction{Event: args[0]})
 			if err != nil {
 				return err
 			}
-			for _, p := range eventcheck.Problems(eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), nil, time.Now())) {
-				fmt.Fprintf(a.Err, "! %s: %s\n", p.Check, p.Problem)
+			checks, err := cli.Call(a.App, cmd, organizer.CheckEvent, organizer.EventRef{Event: e.Name})
+			if err != nil {
+				fmt.Fprintln(a.Err, "! the event is published, but could not be checked:", err)
 			}
-			if e.Sale == holdfast.SaleDraft {
+			for _, c := range checks.Checks {
+				if c.Problem != "" {
+					fmt.Fprintf(a.Err, "! %s: %s\n", c.Check, c.Problem)
+				}
+			}
+			if e.Sale == holdfast.SaleDraft.String() {
 				fmt.Fprintln(a.Err, `Visitors see the event now. Its sale opens by its schedule, or with "event open".`)
 			}
-			return a.Print(saleOutput{Event: e.ID.String(), Name: e.Name, Sale: e.Sale.String()})
-		}),
+			return a.Print(saleOutput{Event: e.Event, Name: e.Name, Sale: e.Sale})
+		},
 	}
 }
 
@@ -323,22 +328,19 @@ opens, and mail problems to the event's contact.`,
 		Example: "  holdfast event check hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, e, err := a.ConnectEvent(cmd.Context(), args[0])
+			checks, err := cli.Call(a.App, cmd, organizer.CheckEvent, organizer.EventRef{Event: args[0]})
+			if err == nil && mailConfig != "" {
+				err = checkMailServer(cmd.Context(), mailConfig, checks.Checks)
+			}
 			if err != nil {
 				return err
 			}
-			var sender mail.Sender
-			if mailConfig != "" {
-				server, err := mail.ReadConfig(mailConfig)
-				if err != nil {
-					return err
-				}
-				if sender, err = mail.NewSMTP(server); err != nil {
-					return err
+			out, problems := checkOutput(checks), 0
+			for _, c := range out.Checks {
+				if c.Problem != "" {
+					problems++
 				}
 			}
-			out := checkOutput{Checks: eventcheck.Run(cmd.Context(), c, &e, a.memberAddresses(), sender, time.Now())}
-			problems := len(eventcheck.Problems(out.Checks))
 			return a.PrintCheck(out, problems == 0, "%d of %d checks found a problem", problems, len(out.Checks))
 		},
 	}
@@ -347,17 +349,26 @@ opens, and mail problems to the event's contact.`,
 	return check
 }
 
-// memberAddresses returns the nodes' addresses, or none if the user is connected through a frontend.
-func (a *app) memberAddresses() []string {
-	if through, _, err := a.SessionOptions(); through != nil || err != nil {
-		return nil
+// checkMailServer signs in to the mail server from this machine, and replaces the result of that check.
+func checkMailServer(ctx context.Context, configFile string, checks []organizer.Check) error {
+	server, err := mail.ReadConfig(configFile)
+	if err != nil {
+		return err
 	}
-	return a.Endpoints
+	sender, err := mail.NewSMTP(server)
+	if err != nil {
+		return err
+	}
+	result := organizer.Check(eventcheck.MailServer(ctx, sender))
+	for i := range checks {
+		if checks[i].Check == result.Check {
+			checks[i] = result
+		}
+	}
+	return nil
 }
 
-type checkOutput struct {
-	Checks []eventcheck.Result `json:"checks"`
-}
+type checkOutput organizer.Checks
 
 func (o checkOutput) Table(w io.Writer) {
 	console.Row(w, "CHECK", "RESULT")
@@ -373,9 +384,9 @@ func (a *app) eventDelete() *cobra.Command {
 		Example: "  holdfast event delete hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, ref, err := a.ConnectEventRef(cmd.Context(), args[0])
+			_, ref, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err == nil {
-				err = c.DeleteEvent(cmd.Context(), ref)
+				_, err = cli.Call(a.App, cmd, organizer.DeleteEvent, organizer.EventRef{Event: ref.ID.String()})
 			}
 			if err != nil {
 				return err

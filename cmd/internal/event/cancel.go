@@ -7,11 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/timing"
@@ -26,18 +25,23 @@ The cluster does this work within the payment provider's limits, also if this co
 undone, and it is safe to repeat.`,
 		Example: "  holdfast event cancel harbour-arena-last-night --yes --wait",
 	}
-	yes := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded")
-	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
-		if !*yes && e.Spec.Status != eventspec.StatusCancelled &&
-			!a.ask(cmd, "Cancel %s for good, and refund all %d orders?", e.Name, e.Orders) {
-			return console.Usage(
-				cmd,
-				"this refunds all %d orders of %s and cannot be undone: add --yes",
-				e.Orders,
-				e.Name,
-			)
+	yes, preview := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded"), previewFlag(cmd)
+	return a.withProgress(cmd, preview, func(e *organizer.Event) error {
+		in := organizer.Cancellation{Event: e.Name, Confirm: true}
+		if *preview || !*yes && !e.Cancelled {
+			news, err := cli.Call(a.App, cmd, organizer.PreviewCancellation, in)
+			switch {
+			case err != nil:
+				return err
+			case *preview:
+				return a.Print(announcementOutput(news))
+			case !a.ask(cmd, "%s\nCancel %s for good?", announcementOutput(news), e.Name):
+				return console.Usage(cmd, "this refunds all %d orders of %s and cannot be undone: add --yes",
+					news.Orders, e.Name)
+			}
 		}
-		return c.CancelEvent(cmd.Context(), e.EventRef, client.Confirm())
+		_, err := cli.Call(a.App, cmd, organizer.CancelEvent, in)
+		return err
 	})
 }
 
@@ -51,26 +55,30 @@ A sale that closed only because the event was over opens again. An event with or
 question at a terminal, or give --yes.`,
 		Example: `  holdfast event postpone harbour-arena-last-night --starts "2027-09-18 20:00" --yes --wait`,
 	}
-	var date orderdesk.NewDate
+	var date organizer.Postponement
 	cmd.Flags().StringVar(&date.Starts, "starts", "", "the new start")
 	cmd.Flags().StringVar(&date.Doors, "doors", "", "when the doors open; by default they move with the start")
 	cmd.Flags().StringVar(&date.Ends, "ends", "", "the end; by default it moves with the start")
 	cmd.Flags().StringVar(&date.RefundUntil, "refund-until", "",
 		"how long buyers can return tickets, or "+orderdesk.NoReturns+"; by default until a day before the start")
-	yes := yesFlag(cmd)
-	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
-		to, err := date.Parse(&e.Spec, time.Now())
+	yes, preview := yesFlag(cmd), previewFlag(cmd)
+	return a.withProgress(cmd, preview, func(e *organizer.Event) error {
+		date.Event = e.Name
+		news, err := cli.Call(a.App, cmd, organizer.PreviewPostponement, date)
 		if err != nil {
 			return err
+		} else if *preview {
+			return a.Print(announcementOutput(news))
 		}
-		times := orderdesk.DescribeDate(to, e.Spec.TimeZone.Name)
-		question := fmt.Sprintf("%s\nPostpone %s, and mail the buyers of %d orders?", times, e.Name, e.Orders)
-		if err := a.confirming(cmd, *yes, question, func(opts ...client.ChangeOption) error {
-			return c.PostponeEvent(cmd.Context(), e.EventRef, to, append(opts, client.IfVersion(e.Version))...)
+		question := fmt.Sprintf("%s\nPostpone %s, and mail its buyers?", announcementOutput(news), e.Name)
+		if err := a.confirming(cmd, *yes, question, func(confirm bool) error {
+			date.Confirm = confirm
+			_, err := cli.Call(a.App, cmd, organizer.PostponeEvent, date)
+			return err
 		}); err != nil {
 			return err
 		}
-		fmt.Fprintln(a.Err, times)
+		fmt.Fprintln(a.Err, news.Change)
 		a.Progress(`Write the new date into the event's file too: see "event export %s".`, e.Name)
 		return nil
 	})
@@ -84,15 +92,24 @@ func (a *app) eventVenue() *cobra.Command {
 with a calendar entry. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
 		Example: `  holdfast event venue harbour-arena-last-night --name "City Hall" --address "Market 1, Hamburg" --yes`,
 	}
-	var venue eventspec.Venue
+	var venue organizer.VenueChange
 	cmd.Flags().StringVar(&venue.Name, "name", "", "name of the new venue")
 	cmd.Flags().StringVar(&venue.Address, "address", "", "its address in one line")
 	_ = cmd.MarkFlagRequired("name") // cannot fail: the flag exists
-	yes := yesFlag(cmd)
-	return a.withProgress(cmd, func(c *client.Client, e *view.Event) error {
-		question := fmt.Sprintf("Move %s to %s, and mail the buyers of %d orders?", e.Name, venue.Name, e.Orders)
-		err := a.confirming(cmd, *yes, question, func(opts ...client.ChangeOption) error {
-			return c.ChangeVenue(cmd.Context(), e.EventRef, venue, opts...)
+	yes, preview := yesFlag(cmd), previewFlag(cmd)
+	return a.withProgress(cmd, preview, func(e *organizer.Event) error {
+		venue.Event = e.Name
+		news, err := cli.Call(a.App, cmd, organizer.PreviewVenueChange, venue)
+		if err != nil {
+			return err
+		} else if *preview {
+			return a.Print(announcementOutput(news))
+		}
+		question := fmt.Sprintf("%s\nMove %s, and mail its buyers?", announcementOutput(news), e.Name)
+		err = a.confirming(cmd, *yes, question, func(confirm bool) error {
+			venue.Confirm = confirm
+			_, err := cli.Call(a.App, cmd, organizer.ChangeVenue, venue)
+			return err
 		})
 		if err == nil {
 			a.Progress("Write the new venue into the event's file too.")
@@ -106,33 +123,36 @@ func (a *app) eventProgress() *cobra.Command {
 		Use:     "progress EVENT",
 		Short:   "Show how far the refunds and mails of a cancelled or changed event are",
 		Example: "  holdfast event progress harbour-arena-last-night --wait",
-	}, func(*client.Client, *view.Event) error { return nil })
+	}, new(false), func(*organizer.Event) error { return nil })
 }
 
 // withProgress sets up cmd to start a background job on an event's orders, such as refunding them. The command then
-// reports the job's progress.
-func (a *app) withProgress(cmd *cobra.Command, start func(*client.Client, *view.Event) error) *cobra.Command {
+// reports the job's progress, unless *preview is set.
+func (a *app) withProgress(cmd *cobra.Command, preview *bool, start func(*organizer.Event) error) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until all refunds and mails are sent; fail if some were refused")
 	cmd.Args, cmd.Annotations = cobra.ExactArgs(1), map[string]string{console.SupportsSheets: "yes"}
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
-		c, e, err := a.ConnectEvent(cmd.Context(), args[0])
+		e, err := cli.Call(a.App, cmd, organizer.GetEvent, organizer.EventRef{Event: args[0]})
 		if err == nil {
 			err = a.CheckBinaryOutput(cmd)
 		}
 		if err == nil {
-			err = start(c, &e)
+			err = start(&e)
 		}
-		if err != nil {
+		if err != nil || *preview {
 			return err
 		}
-		return a.printProgress(cmd, c, &e, *wait)
+		return a.printProgress(cmd, &e, *wait)
 	}
 	return cmd
 }
 
-func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *view.Event, wait bool) error {
-	p, err := c.Progress(cmd.Context(), e.EventRef)
-	for last := (holdfast.RefundProgress{}); wait && err == nil && !p.Done(); p, err = c.Progress(cmd.Context(), e.EventRef) {
+func (a *app) printProgress(cmd *cobra.Command, e *organizer.Event, wait bool) error {
+	read := func() (holdfast.RefundProgress, error) {
+		return cli.Call(a.App, cmd, organizer.GetProgress, organizer.EventRef{Event: e.Name})
+	}
+	p, err := read()
+	for last := (holdfast.RefundProgress{}); wait && err == nil && !p.Done(); p, err = read() {
 		if p != last {
 			a.Progress("%d of %d orders begun; %d refunds and %d mails are being sent",
 				p.Orders-p.Unprocessed, p.Orders, p.RefundsPending, p.MailsPending)
@@ -143,7 +163,7 @@ func (a *app) printProgress(cmd *cobra.Command, c *client.Client, e *view.Event,
 	if err != nil {
 		return fmt.Errorf(`the work continues, but its progress cannot be read; see "event progress": %w`, err)
 	}
-	out := progressOutput{p, e.Spec.Currency}
+	out := progressOutput{p, e.Currency}
 	if a.Format == sheet.CSV || a.Format == sheet.XLSX {
 		err = a.PrintSheet(cmd, sheet.Table{Name: "Progress", Columns: []string{"figure", "value"}, Rows: out.rows})
 	} else {

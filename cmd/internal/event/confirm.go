@@ -3,14 +3,16 @@ package event
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -18,6 +20,27 @@ import (
 
 func yesFlag(c *cobra.Command) *bool {
 	return c.Flags().Bool("yes", false, "confirm a change for people who have tickets, without a question")
+}
+
+func previewFlag(c *cobra.Command) *bool {
+	return c.Flags().Bool("preview", false, "show what buyers would get, and change nothing")
+}
+
+type announcementOutput organizer.Announcement
+
+func (o announcementOutput) Table(w io.Writer) { fmt.Fprint(w, o) }
+
+func (o announcementOutput) String() string {
+	text := ""
+	if o.Text != "" {
+		text = "Subject: " + o.Subject + "\n\n" + strings.TrimSpace(o.Text) + "\n\n"
+	}
+	text += fmt.Sprintf("%s\nOrders with tickets: %d. Buyers who get a mail: %d.\n", o.Change, o.Orders, o.Mails)
+	if o.Refund != nil {
+		text += fmt.Sprintf("Refunded through the payment provider: %s. For you to return by hand: %s.\n",
+			console.Money(*o.Refund), console.Money(*o.ByHand))
+	}
+	return text
 }
 
 func canAsk(cmd *cobra.Command) bool {
@@ -40,12 +63,12 @@ func (a *app) confirming(
 	cmd *cobra.Command,
 	yes bool,
 	question string,
-	change func(...client.ChangeOption) error,
+	change func(confirm bool) error,
 ) error {
 	if !yes {
-		if err := change(); !errors.Is(err, holdfast.ConfirmationRequired) || !a.ask(cmd, "%s", question) {
+		if err := change(false); !errors.Is(err, holdfast.ConfirmationRequired) || !a.ask(cmd, "%s", question) {
 			return err
 		}
 	}
-	return change(client.Confirm())
+	return change(true)
 }

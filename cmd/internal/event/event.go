@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/capacity"
@@ -95,32 +94,23 @@ func (a *app) eventList() *cobra.Command {
 		Short:   "List all events",
 		Example: `  holdfast event list -o json`,
 		Args:    cobra.NoArgs,
-		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
-			events, err := c.Events(cmd.Context())
-			if err != nil {
-				return err
-			}
-			out := eventListOutput{Items: []eventListItem{}}
-			for _, e := range events {
-				out.Items = append(
-					out.Items,
-					eventListItem{Event: e.ID.String(), Name: e.Name, Title: e.Title, Shard: e.Shard},
-				)
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			out := eventListOutput{Items: []organizer.EventSummary{}}
+			for page := (organizer.EventList{Paging: organizer.Paging{HasMore: true}}); page.HasMore; {
+				var err error
+				request := organizer.ListRequest{Cursor: page.NextCursor, Limit: 200}
+				if page, err = cli.Call(a.App, cmd, organizer.ListEvents, request); err != nil {
+					return err
+				}
+				out.Items = append(out.Items, page.Items...)
 			}
 			return a.Print(out)
-		}),
+		},
 	}
 }
 
 type eventListOutput struct {
-	Items []eventListItem `json:"items"`
-}
-
-type eventListItem struct {
-	Event string           `json:"event"`
-	Name  string           `json:"name"`
-	Title string           `json:"title"`
-	Shard holdfast.ShardID `json:"shard"`
+	Items []organizer.EventSummary `json:"items"`
 }
 
 func (o eventListOutput) Table(w io.Writer) {

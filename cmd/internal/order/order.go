@@ -37,6 +37,8 @@ func Command(shared *cli.App) *cobra.Command {
 		a.orderShow(),
 		a.orderList(),
 		a.orderFind(),
+		a.orderSearch(),
+		a.orderHistory(),
 		a.orderChanges(),
 		a.orderRefund(),
 		a.orderSell(),

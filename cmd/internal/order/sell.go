@@ -175,7 +175,10 @@ func (a *app) orderMarkPaid() *cobra.Command {
 
 func (a *app) orderCancel() *cobra.Command { return a.settleInvoice("cancel", organizer.CancelInvoice) }
 
-func (a *app) settleInvoice(name string, op organizer.Operation[organizer.OrderRef, organizer.Order]) *cobra.Command {
+func (a *app) settleInvoice(
+	name string,
+	op organizer.Operation[organizer.OrderAction, organizer.Order],
+) *cobra.Command {
 	return &cobra.Command{
 		Use:     name + " EVENT ORDER",
 		Short:   op.Summary,
@@ -185,7 +188,7 @@ func (a *app) settleInvoice(name string, op organizer.Operation[organizer.OrderR
 			if err := checkOrderName(args[1]); err != nil {
 				return err
 			}
-			o, err := cli.Call(a.App, cmd, op, organizer.OrderRef{Event: args[0], Order: args[1]})
+			o, err := cli.Call(a.App, cmd, op, organizer.OrderAction{Event: args[0], Order: args[1]})
 			if err != nil {
 				return err
 			}

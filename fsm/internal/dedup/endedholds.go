@@ -40,6 +40,14 @@ func NewEndedHolds() EndedHolds { return EndedHolds{pool: &container.Pool[uint64
 // SetSeed sets the hash seed. It must be called before the first Add.
 func (e *EndedHolds) SetSeed(seed uint64) { e.seed = seed }
 
+// AddAll adds the holds of another table, oldest first.
+func (e *EndedHolds) AddAll(from *EndedHolds) {
+	for i, n := uint32(0), uint32(from.ring.Len()); i < n; i++ {
+		h := from.ring.At((from.next + i) % n)
+		e.Add(h.id, h.outcome)
+	}
+}
+
 // Add stores how a hold ended.
 func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	part := &e.indexes[e.next/holdsPerPart]

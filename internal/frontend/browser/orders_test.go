@@ -9,8 +9,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// The organizer uses the dashboard to find an order and correct the buyer's name, and then to postpone and cancel the
-// event.
+// The organizer uses the dashboard to find an order, correct the buyer's name and change a seat, and then to postpone
+// and cancel the event.
 func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	s := startDemo(t)
 	pages := "/dashboard/events/" + s.Event
@@ -38,17 +38,29 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	owner.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
 	owner.open(pages + "/orders")
 	submit("[role=search]", "query", "bob@", "No order was found")
-	submit("[role=search]", "query", "anna@", "anna@example.org")
+	owner.open("/dashboard/orders")
+	submit("[role=search]", "query", "ana@example.org", "Similar")
 	owner.do("open the order", chromedp.Click(chromedp.CSS(".orders a")))
 	submit("#buyer", "name", "Anna Müller", "on its way")
+	owner.do("choose new seats", chromedp.Click(chromedp.CSS("#move a")))
+	owner.untilText("the map is ready", "#marked", "Click seats")
+	owner.eval("mark a seat for each ticket", `document.querySelectorAll('[name=ticket]').forEach(
+		() => document.querySelector('.seatmap input:enabled:not(:checked)').click())`)
+	inspect(owner, "reseat", "marked")
+	owner.do("move the tickets", chromedp.Click(chromedp.CSS("#reseat button")))
+	inspect(owner, "history", "Moved from")
 
 	owner.open(pages + "/date")
-	submit("#postpone", "starts", "2098-09-18T20:00", "Done")
+	submit("#postpone", "starts", "2098-09-18T20:00", "New date for")
+	owner.do("confirm", chromedp.Click(chromedp.CSS("#announce-change button")))
+	inspect(owner, "done", "Done")
 	// Wait until the frontends have seen the new date. They refresh the event every 5 s.
 	time.Sleep(7 * time.Second)
 	buyer.open(tickets)
 	inspect(buyer, "postponed", "Return my tickets")
-	submit("#cancel", "confirm", s.Event, "The event is cancelled\nDone")
+	owner.do("review the cancellation", chromedp.Click(chromedp.CSS("#cancel button")))
+	inspect(owner, "cancel", "Refunded through the payment provider")
+	submit("#announce-change", "confirm", s.Event, "The event is cancelled\nDone")
 	// Wait until the frontends have seen the cancellation. They refresh the event every 5 s.
 	time.Sleep(7 * time.Second)
 	buyer.open(tickets)

@@ -1,9 +1,10 @@
 package dashboard
 
 import (
+	"html/template"
+	"net/url"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -14,7 +15,7 @@ import (
 // datePage shows the forms for postponing, moving or cancelling an event, and the progress of the resulting emails and
 // refunds.
 func (d *Dashboard) datePage(req *request) error {
-	p, err := req.Client.Progress(req.Context(), req.Event.EventRef)
+	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
 	}
@@ -32,49 +33,71 @@ func (d *Dashboard) datePage(req *request) error {
 		p.MailsPending))})
 }
 
+// A change that mails all buyers takes two steps. Its form leads to a page with the mail and the amounts, and that page
+// posts the same fields again, with a key.
+
+// announcePage is the data of announce.html.
+type announcePage struct {
+	organizer.Announcement
+	Path, Question, Button string
+	Form                   url.Values
+}
+
+// Back returns the query with which the date page shows the form as it was sent.
+func (p announcePage) Back() template.URL { return template.URL(p.Form.Encode()) }
+
+// announce shows the page that asks, or else makes the change. done answers after the change.
+func announce[In any](req *request, page announcePage, confirmed bool,
+	preview organizer.Operation[In, organizer.Announcement], change organizer.Operation[In, organizer.Event], in In,
+	done func() error) (err error) {
+	if confirmed {
+		err = call(req, change, in)
+	} else {
+		page.Announcement, err = preview.Call(req.Context(), req.caller(), in)
+	}
+	switch {
+	case err != nil:
+		return req.redirectWithError("/date?"+string(page.Back()), err)
+	case confirmed:
+		return done()
+	}
+	return req.render("announce", page)
+}
+
 func (d *Dashboard) postpone(req *request) error {
-	form := orderdesk.NewDate{Starts: req.PostFormValue("starts"), Doors: req.PostFormValue("doors"),
-		Ends: req.PostFormValue("ends"), RefundUntil: req.PostFormValue("refund-until")}
+	in := organizer.Postponement{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
+		Starts: req.PostFormValue("starts"), Doors: req.PostFormValue("doors"), Ends: req.PostFormValue("ends"),
+		RefundUntil: req.PostFormValue("refund-until")}
 	if req.PostFormValue("returns") == "" {
-		form.RefundUntil = orderdesk.NoReturns
+		in.RefundUntil = orderdesk.NoReturns
 	}
-	to, err := form.Parse(&req.Event.Spec, d.Staff.Now())
-	if err == nil {
-		err = req.Client.PostponeEvent(req.Context(), req.Event.EventRef, to, client.Confirm(),
-			client.IfVersion(req.Event.Version))
-	}
-	if err != nil {
-		return req.redirectWithError("/date", err)
-	}
-	return req.redirectWithSuccess("/date?watch", orderdesk.DescribeDate(to, req.Event.Spec.TimeZone.Name))
+	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and inform buyers",
+		Form: req.fields("starts", "doors", "ends", "returns", "refund-until")}
+	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewPostponement, organizer.PostponeEvent, in,
+		func() error { return req.redirectWithSuccess("/date?watch", "The event has its new date.") })
 }
 
 func (d *Dashboard) changeVenue(req *request) error {
-	venue := organizer.VenueChange{
-		Event:   req.Event.Name,
-		Name:    req.PostFormValue("name"),
-		Address: req.PostFormValue("address"),
-		Confirm: true,
-	}
-	if err := call(req, organizer.ChangeVenue, venue); err != nil {
-		return req.redirectWithError("/date", err)
-	}
-	return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")
+	in := organizer.VenueChange{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
+		Name: req.PostFormValue("name"), Address: req.PostFormValue("address")}
+	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and inform buyers",
+		Form: req.fields("name", "address")}
+	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewVenueChange, organizer.ChangeVenue, in,
+		func() error {
+			return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")
+		})
 }
 
 func (d *Dashboard) cancel(req *request) error {
-	if strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
+	in := organizer.Cancellation{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true}
+	confirmed := req.PostForm.Has("confirm")
+	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
 		return req.redirectWithError(
 			"/date",
 			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name),
 		)
 	}
-	if err := call(
-		req,
-		organizer.CancelEvent,
-		organizer.Cancellation{Event: req.Event.Name, Confirm: true},
-	); err != nil {
-		return req.redirectWithError("/date", err)
-	}
-	return req.redirectWithSuccess("/date", "The event is cancelled.")
+	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders"}
+	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
+		func() error { return req.redirectWithSuccess("/date", "The event is cancelled.") })
 }

@@ -55,7 +55,7 @@ func resumeSale(req *request) (string, error) {
 	if req.Event.Sale == holdfast.SaleDraft {
 		return "", apierror.Invalid("sale", "it is not paused; nothing was changed")
 	}
-	return "The sale continues.", req.Client.OpenSale(req.Context(), req.Event.EventRef)
+	return "The sale continues.", call(req, organizer.OpenSale, organizer.EventAction{Event: req.Event.Name})
 }
 
 func pauseQueue(req *request) (string, error) {
@@ -86,27 +86,24 @@ func setMessage(req *request) (string, error) {
 }
 
 func blockSeats(req *request) (string, error) {
-	var seats []holdfast.SeatIndex
+	seats := organizer.SeatsRequest{Event: req.Event.Name}
 	for name := range strings.Lines(req.PostFormValue("seats")) {
-		if name = strings.TrimSpace(name); name == "" {
-			continue
-		}
-		found, err := req.Event.Layout.FindSeats(name)
-		if err != nil {
-			return "", apierror.Invalid("seats", "%v; nothing was changed", err)
-		}
-		if seats = append(seats, found...); len(seats) > holdfast.UnitsPerBlockMax {
-			return "", apierror.Invalid("seats", "at most %d at once; nothing was changed", holdfast.UnitsPerBlockMax)
+		if name = strings.TrimSpace(name); name != "" {
+			seats.Seats = append(seats.Seats, name)
 		}
 	}
+	op := organizer.BlockSeats
 	if req.PostFormValue("unblock") != "" {
-		return "Seats back on sale: " + count(len(seats)) + ".",
-			req.Client.Unblock(req.Context(), req.Event.EventRef, seats...)
+		op = organizer.UnblockSeats
 	}
-	err := req.Client.Block(req.Context(), req.Event.EventRef, seats...)
+	after, err := op.Call(req.Context(), req.caller(), seats)
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && len(refusal.Unavailable) > 0 {
 		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
 			req.Event.Layout.Label(refusal.Unavailable[0]))
 	}
-	return "Seats blocked: " + count(len(seats)) + ".", err
+	more := after.Total.Blocked - req.Event.Total.Blocked
+	if op == organizer.UnblockSeats {
+		return "Seats back on sale: " + count(max(-more, 0)) + ".", err
+	}
+	return "Seats blocked: " + count(max(more, 0)) + ".", err
 }

@@ -146,12 +146,15 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/links", owners, controlForm(d.createLink)},
 		{"POST /events/{event}/links/revoke", owners, controlForm(d.revokeLink)},
 
+		{"GET /orders", orderReaders, d.ordersPage},
+		{"POST /orders", orderReaders, d.ordersPage},
 		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
 		// Searches use POST to keep buyers' names out of URLs.
 		{"POST /events/{event}/orders", orderReaders, d.ordersPage},
 		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
 		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
-		{"POST /events/{event}/orders/{order}/move", orderEditors, orderForm(reseat)},
+		{"GET /events/{event}/orders/{order}/move", orderEditors, d.reseatPage},
+		{"POST /events/{event}/orders/{order}/move", orderEditors, d.reseat},
 		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},

@@ -69,6 +69,7 @@ var allowed = map[string]string{
 	"POST /orders":                        readOrders,
 	"GET /orders/{order}":                 readOrders,
 	"POST /orders/{order}/buyer":          "owner box-office support",
+	"GET /orders/{order}/move":            "owner box-office support",
 	"POST /orders/{order}/move":           "owner box-office support",
 	"POST /orders/{order}/recall":         "owner box-office support",
 	"POST /orders/{order}/refund":         "owner box-office support",

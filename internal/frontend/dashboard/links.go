@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -72,8 +73,8 @@ func (d *Dashboard) createLink(req *request) (string, error) {
 		return "", apierror.Invalid("links", "an event has at most %d; revoke one first", linksMax)
 	}
 	address := fmt.Sprintf("%s.%s@%s.%d.invalid", name, strings.ToLower(rand.Text()[:12]), scope, req.Event.ID)
-	viewer := holdfast.User{Organization: req.User.Organization, Mail: address, Role: holdfast.RoleViewer}
-	return "The link is ready. Copy it below.", req.Client.PutUser(req.Context(), viewer)
+	return "The link is ready. Copy it below.",
+		call(req, organizer.PutUser, organizer.UserRequest{Mail: address, Role: holdfast.RoleViewer})
 }
 
 func (d *Dashboard) revokeLink(req *request) (string, error) {
@@ -81,7 +82,7 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 	if l.event != req.Event.ID {
 		return "", errLink
 	}
-	return "The link is revoked.", req.Client.RemoveUser(req.Context(), req.User.Organization, l.Address)
+	return "The link is revoked.", call(req, organizer.RemoveUser, organizer.UserRef{Mail: l.Address})
 }
 
 // openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens.

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 )
 
 func TestSupportHelpsABuyer(t *testing.T) {
@@ -19,21 +21,82 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	b.post(gala+"/orders", "query", "quux").want(200, order).lacks("Großmann")
 	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
 	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
-	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/A/6").want(200, "seat 6 is sold")
-	b.post(order+"/move", "seat", "0", "to", "", "seat", "1", "to", "Stalls/B/1", "block", "on").
-		want(200, "row B, seat 1")
+	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2" checked`)
+	b.post(order+"/move", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
+	b.post(order+"/move", "ticket", "1", "ticket", "2", "seat", "10").
+		want(200, "one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
+	for range 2 { // a double click
+		b.post(order+"/move", "key", "k", "ticket", "2", "seat", "10", "block", "on").
+			want(200, "were moved", "Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
+	}
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
-	b.post(order+"/refund", "seat", "0").want(200, "refunded, not on sale")
-	b.post(order+"/refund", "seat", "0").want(200, "refunded before")
-	b.post(order+"/refund", "seat", "10", "resell", "on").want(200, "is recorded")
+	b.post(order+"/refund", "ticket", "1").want(200, "refunded, not on sale")
+	b.post(order+"/refund", "ticket", "1").want(200, "refunded before")
+	b.post(order+"/refund", "ticket", "2", "resell", "on").want(200, "is recorded")
 	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 2, Blocked: 1}) {
 		t.Errorf("%+v", got)
 	}
-	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund")
+	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund", "/move")
 	metrics, err := s.server.Metrics().Gather()
 	s.must(err)
 	audited.text = s.log.String() + fmt.Sprint(metrics)
 	audited.lacks("uux")
+}
+
+func TestTicketsMoveToAStandingSection(t *testing.T) {
+	s := newSite(t, withChildrenAndPress)
+	order, b := gala+"/orders/"+s.sell(0, 1, 2).String(), s.as(holdfast.RoleSupport)
+	b.get(order+"/move").want(200, "<option>Floor")
+	b.post(order+"/move", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
+		want(200, "seat 1 to Stalls, row A, seat 8", "seat 2 to Floor", "seat 3 to Floor")
+}
+
+func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
+	s := newSite(t)
+	first := gala + "/orders/" + s.sell(0).String()
+	sellIn := func(name, organization string) string {
+		spec := s.current().Spec
+		spec.Name, spec.Title, spec.Organization = name, "The "+name, organization
+		s.event = s.cluster.LoadEvent(spec)
+		return "/dashboard/events/" + name + "/orders/" + s.sell(12).String()
+	}
+	second, ofRival := sellIn("ball", "acme"), sellIn("rave", "rival")
+	b := s.as(holdfast.RoleSupport)
+	b.get("/dashboard/orders").want(200, "Search all events").lacks("No order was found")
+	for _, query := range []string{"GROSSMANN", "juergen@example.org", "Jurgen Grosman"} {
+		b.post("/dashboard/orders", "query", query, "organization", "rival").
+			want(200, first, second, "Winter Gala", "The ball").lacks(ofRival, "rave")
+	}
+	b.post("/dashboard/orders", "query", "Grosman").want(200, ">Similar<")
+	b.post("/dashboard/orders", "query", "b3").want(200, second).lacks(first, ">Similar<")
+	b.post(gala+"/orders", "query", "grosman").want(200, first).lacks(second)
+	s.as(holdfast.RoleViewer).post("/dashboard/orders", "query", "grossmann").want(403)
+
+	both := s.signIn(holdfast.User{Organization: "rival", Mail: "support@example.org", Role: holdfast.RoleAuditor})
+	both.post("/dashboard/orders", "query", "grossmann", "organization", "rival").want(200, ofRival).lacks(first)
+}
+
+func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
+	s := newSite(t, func(spec *eventspec.Spec) {
+		spec.TimeZone.Name, spec.Details.Venue.Name = "UTC", "Hall"
+		spec.Details.Starts.UnixMs = time.Date(2097, 5, 2, 20, 0, 0, 0, time.UTC).UnixMilli()
+	})
+	s.sell(0, 1)
+	b, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
+	date := []string{"starts", "2098-09-18T20:00", "returns", "on"}
+	key := b.post(gala+"/date/postpone", date...).
+		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get a mail<td>1").lacks("Großmann", "?t=").
+		find(`name="key" value="([^"]+)"`)
+	b.post(gala+"/date/venue", "name", "Old Barn").want(200, "New venue for Winter Gala", "Old Barn")
+	b.post(gala+"/date/cancel").want(200, "Winter Gala is cancelled", "return by hand<td><strong>€50.00")
+	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").
+		want(200, "Doors: ", `value="2098-09-18T20:00"`)
+	if s.cluster.Commands(1) != before {
+		t.Error("a preview has sent a command")
+	}
+	for range 2 { // a double click
+		b.post(gala+"/date/postpone", append(date, "key", key)...).want(200, "its new date", "Mails being sent<td>2")
+	}
 }
 
 func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
@@ -63,14 +126,14 @@ func TestStaffDownloadTickets(t *testing.T) {
 	s.as(holdfast.RoleAuditor).get(file).want(403)
 	s.as(holdfast.RoleCheckIn).get(strings.TrimSuffix(file, ".pdf")).want(403)
 
-	b.post(gala+"/orders/"+id+"/refund", "seat", "0", "seat", "1", "reference", "till 2").want(200).lacks(file)
+	b.post(gala+"/orders/"+id+"/refund", "ticket", "1", "ticket", "2", "reference", "till 2").want(200).lacks(file)
 	b.get(file).want(409, "no_valid_ticket")
 }
 
 func TestSearchSaysThatItStopped(t *testing.T) {
-	before := *dashboard.SearchTimeMax
-	t.Cleanup(func() { *dashboard.SearchTimeMax = before })
-	*dashboard.SearchTimeMax = 0
+	before := operation.SearchTimeMax
+	t.Cleanup(func() { operation.SearchTimeMax = before })
+	operation.SearchTimeMax = 0
 	s := newSite(t)
 	s.sell(0)
 	b := s.as(holdfast.RoleSupport)
@@ -81,7 +144,7 @@ func TestSearchSaysThatItStopped(t *testing.T) {
 func TestInvoiceIsReturnedByHand(t *testing.T) {
 	s := newSite(t)
 	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleOwner)
-	b.post(order+"/refund", "seat", "0", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
+	b.post(order+"/refund", "ticket", "1", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
 	b.post(gala+"/orders", "query", "till 2").want(200, order)
 	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
 	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "return this money yourself</a><td>1")
@@ -138,8 +201,8 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
 	}
-	b.post(order+"/refund/preview", "seat", "1", "amount", "20.00", "resell", "on").
-		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="seat" value="1"`)
+	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").
+		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
 	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").
 		want(200, "Refund €5.00", "does not change")
 	b.get(order).want(200).lacks("New total")

@@ -1,45 +1,48 @@
 package dashboard
 
 import (
-	"crypto/rand"
 	"net/url"
-	"slices"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
-	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
 // A refund takes two steps. The form on the order's page leads to a page with the amount that the shard would refund,
 // and that page posts the same fields again to make the refund.
 
 // refundRequest parses the refund form.
-func (req *request) refundRequest(id holdfast.OrderID) (refund client.RefundRequest, err error) {
-	refund = client.RefundRequest{Event: req.Event.EventRef, Order: id, Reason: holdfast.RefundBuyer,
-		IdempotencyKey: req.PostFormValue("key"), ManualReference: strings.TrimSpace(req.PostFormValue("reference"))}
-	if req.PostFormValue("fees") != "" {
-		refund.Reason = holdfast.RefundOrganizer
+func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundRequest, err error) {
+	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
+	// cancellation. That form lists no tickets.
+	refund = organizer.RefundRequest{
+		Event:          req.Event.Name,
+		Order:          id.String(),
+		IdempotencyKey: req.formKey(),
+		All: req.PostFormValue(
+			"owed",
+		) != "",
+		Tickets:         req.PostForm["ticket"],
+		KeepSeats:       req.PostFormValue("resell") == "",
+		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
 	}
-	if text := strings.TrimSpace(req.PostFormValue("amount")); text != "" {
-		if refund.Amount, err = holdfast.ParseMoney(text, req.Event.Spec.Currency); err != nil {
+	if req.PostFormValue("fees") != "" {
+		refund.Reason = holdfast.RefundOrganizer.String()
+	}
+	switch text := strings.TrimSpace(req.PostFormValue("amount")); {
+	case text != "":
+		amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
+		if err != nil {
 			return refund, apierror.Invalid("amount", "%v; nothing was refunded", err)
-		}
-		if refund.Amount.AmountMinor == 0 {
+		} else if amount.AmountMinor == 0 {
 			return refund, apierror.Invalid("amount", "it must be more than 0; nothing was refunded")
 		}
-		if len(req.PostForm["seat"]) == 0 {
-			return refund, nil
-		}
-	}
-	refund.ReturnSeats = req.PostFormValue("resell") != ""
-	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
-	// cancellation. That form lists no seats.
-	if refund.All = req.PostFormValue("owed") != ""; !refund.All {
-		refund.Seats, err = req.formSeats()
-	} else if refund.ManualReference == "" {
+		refund.AmountMinor = &amount.AmountMinor
+	case refund.All && refund.ManualReference == "":
 		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
+	case !refund.All && len(refund.Tickets) == 0:
+		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err
 }
@@ -51,24 +54,15 @@ func (d *Dashboard) previewRefund(req *request) error {
 	}
 	page := struct {
 		orderView
-		Preview  holdfast.RefundPreview
-		Refunded []ordersummary.Ticket
-		Form     url.Values
-	}{orderView: req.orderView(o), Form: url.Values{"key": {rand.Text()}}} // a double click must not refund twice
+		Preview organizer.RefundPreview
+		Form    url.Values
+	}{orderView: req.orderView(o), Form: req.fields("ticket", "amount", "resell", "fees", "reference")}
 	refund, err := req.refundRequest(o.ID)
 	if err == nil {
-		page.Preview, err = req.Client.PreviewRefund(req.Context(), refund)
-	}
-	if err == nil && page.Preview.Refused > holdfast.OK {
-		err = &holdfast.Refusal{Op: "refund", Outcome: page.Preview.Refused}
+		page.Preview, err = organizer.PreviewRefund.Call(req.Context(), req.caller(), refund)
 	}
 	if err != nil {
 		return req.redirectWithError("/orders/"+o.ID.String(), err)
-	}
-	page.Refunded = slices.DeleteFunc(slices.Clone(page.Summary.Tickets),
-		func(t ordersummary.Ticket) bool { return !slices.Contains(page.Preview.Tickets, t.Number) })
-	for _, field := range []string{"seat", "amount", "resell", "fees", "reference"} {
-		page.Form[field] = req.PostForm[field]
 	}
 	return req.render("refund", page)
 }
@@ -76,7 +70,7 @@ func (d *Dashboard) previewRefund(req *request) error {
 func refundOrder(req *request, id holdfast.OrderID) (message string, err error) {
 	refund, err := req.refundRequest(id)
 	if err == nil {
-		_, err = req.Client.Refund(req.Context(), refund)
+		err = call(req, organizer.Refund, refund)
 	}
 	return "The refund is recorded.", err
 }

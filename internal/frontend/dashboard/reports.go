@@ -64,11 +64,6 @@ func (d *Dashboard) download(req *request) error {
 	return operation.SendFile(req.w, file, d.Log)
 }
 
-// sendTable sends a table as a download.
-func (d *Dashboard) sendTable(req *request, kind, format string, t sheet.Table) error {
-	return operation.SendFile(req.w, operation.TableFile(req.Event.Name+"-"+kind, format, t), d.Log)
-}
-
 // guestsPage serves the printable guest list.
 func (d *Dashboard) guestsPage(req *request) error {
 	return d.withReport(req, "guests", func(t sheet.Table) error {

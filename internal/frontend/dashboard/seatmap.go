@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
 
@@ -169,6 +170,13 @@ func splitHall(rows []hallRow) (parts [][]hallRow) {
 		parts[len(parts)-1] = append(parts[len(parts)-1], row)
 	}
 	return parts
+}
+
+// partWith returns the number of the part of the map that has a seat, or 0.
+func partWith(e *view.Event, seat holdfast.SeatIndex) int {
+	return max(0, slices.IndexFunc(splitHall(hallRows(&e.Spec, e.Layout)), func(part []hallRow) bool {
+		return slices.ContainsFunc(part, func(row hallRow) bool { return slices.Contains(row.seats, seat) })
+	}))
 }
 
 // markedSeats returns the seats that are marked on a submitted seat map, in ascending order.

@@ -429,6 +429,5 @@ func settleInvoice(req *request, id holdfast.OrderID) (message string, err error
 	if req.PostFormValue("cancel") != "" {
 		op, message = organizer.CancelInvoice, "The order is cancelled, and its seats are on sale again."
 	}
-	_, err = op.Call(req.Context(), req.caller(), organizer.OrderRef{Event: req.Event.Name, Order: id.String()})
-	return message, err
+	return message, call(req, op, req.orderAction(id))
 }

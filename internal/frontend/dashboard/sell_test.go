@@ -1,6 +1,7 @@
 package dashboard_test
 
 import (
+	"regexp"
 	"testing"
 	"time"
 
@@ -46,8 +47,8 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	path := gala + "/orders/" + order
 	b.get(path+"/tickets.pdf").want(200, "%PDF")
 	b.get(path).want(200, "Ann Müller", "Cash · sold by")
-	b.post(path+"/refund/preview", "seat", "10").want(200, "Pay it out in cash")
-	b.post(path+"/refund", "seat", "10").want(200, "returned by hand: cash")
+	b.post(path+"/refund/preview", "ticket", "2").want(200, "Pay it out in cash")
+	b.post(path+"/refund", "ticket", "2").want(200, "returned by hand: cash")
 	takings := "/sell/takings?day=" + s.cluster.Wall().UTC().Format(time.DateOnly)
 	b.get(gala+takings).want(200, "<td>Cash<td>1<td>3<td>€61.00<td>€25.00<td><b>€36.00")
 	b.get(gala+"/sell/takings?day=2001-01-01").want(200, "No sales").lacks("€")
@@ -59,6 +60,46 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 	s.cluster.LoadEvent(rival)
 	s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner}).
 		get("/dashboard/events/rival"+takings).want(200, "No sales").lacks("€")
+}
+
+func TestCashierSellsExtrasAndAsksQuestions(t *testing.T) {
+	s := newSite(t, func(spec *eventspec.Spec) {
+		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: "parking", PriceMinor: 6_00, Extra: true, PerOrderMax: 2})
+		spec.Sections = append(
+			spec.Sections,
+			eventspec.Section{Name: "parking", Tier: eventspec.TierOf(1), Capacity: 3},
+		)
+		spec.Questions = []eventspec.Question{
+			{
+				Name:      "meal",
+				Label:     "Meal",
+				Kind:      eventspec.AskChoice,
+				Choices:   []string{"fish", "beans"},
+				PerTicket: true,
+				Required:  true,
+			},
+			{Name: "rules", Label: "House rules", Kind: eventspec.AskConsent, Required: true},
+		}
+	})
+	b := s.as(holdfast.RoleBoxOffice)
+	hold := b.post(gala+"/sell", "seat", "0", "seat", "1").
+		want(200, `name="extra.1" type="number" min="0" max="2" value="0"`, "House rules", "<option>beans").
+		find(holdField)
+	basket := []string{"hold", hold, "seat", "0", "seat", "1"}
+	b.post(gala+"/sell", append(basket, "extra.1", "3")...).want(400, "0 to 2").lacks("€68.00")
+	page := b.post(gala+"/sell", append(basket, "extra.1", "2")...).want(200, "€62.00", `max="2" value="2"`)
+	meals := regexp.MustCompile(`<select name="([^"]*meal[^"]*)"`).FindAllStringSubmatch(page.text, -1)
+	if len(meals) != 2 {
+		t.Fatalf("two seats and two extras have %d questions about the meal", len(meals))
+	}
+	sale := []string{"hold", hold, "by", "card", "total", "6200", meals[0][1], "fish", meals[1][1], "beans"}
+	b.post(gala+"/sell/complete", sale...).want(400, "ules: an answer is missing", "<option selected>beans")
+	b.post(gala+"/sell/complete", append(sale, page.find(`name="([^"]*rules[^"]*)"`), "yes")...).want(200, "Last sale")
+	b.get(gala+"/reports/orders.csv").want(200, "seat 1, 2; 2 × parking", "fish; beans,yes")
+
+	hold = b.post(gala+"/sell", "seat", "2").find(holdField)
+	b.post(gala+"/sell", "hold", hold, "seat", "2", "extra.1", "2").want(409).lacks("€37.00") // one is left
+	b.post(gala+"/sell/complete", "hold", hold, "by", "cash", "total", "2500", "skip", "on").want(200, "Last sale")
 }
 
 func TestEmptiedBasketFreesItsSeats(t *testing.T) {

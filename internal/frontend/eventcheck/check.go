@@ -45,7 +45,7 @@ func Run(
 		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
-		checkMailServer(ctx, sender),
+		MailServer(ctx, sender),
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, e, endpoints),
@@ -172,8 +172,9 @@ func checkPrinting(s *eventspec.Spec) string {
 	)
 }
 
-// checkMailServer checks that the mail server is reachable and accepts the password.
-func checkMailServer(ctx context.Context, sender mail.Sender) Result {
+// MailServer checks that the mail server is reachable and accepts the password.
+// MailServer is the check that signs in to the mail server.
+func MailServer(ctx context.Context, sender mail.Sender) Result {
 	r := Result{Check: "mail server"}
 	if server, ok := sender.(*mail.SMTP); ok {
 		r.Problem = errorText(server.Probe(ctx))

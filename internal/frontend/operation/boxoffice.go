@@ -23,8 +23,8 @@ import (
 
 func init() {
 	handle(organizer.Sell, sell)
-	handle(organizer.MarkInvoicePaid, settleInvoice((*client.Client).MarkInvoicePaid))
-	handle(organizer.CancelInvoice, settleInvoice((*client.Client).CancelInvoice))
+	handleChange(organizer.MarkInvoicePaid, settleInvoice((*client.Client).MarkInvoicePaid), showOrder)
+	handleChange(organizer.CancelInvoice, settleInvoice((*client.Client).CancelInvoice), showOrder)
 	handle(organizer.GetTakings, takings)
 }
 
@@ -66,8 +66,8 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	case in.Hold == "" && len(selections) == 0:
 		return holdfast.Hold{}, notSold("seats", "give seats, best, wheelchair, general or a hold")
 	case in.Hold == "":
-		return c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: in.IdempotencyKey, Event: c.Event.EventRef,
-			Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes})
+		return c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
+			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes})
 	case len(selections)+len(in.PriceTypes) > 0:
 		return holdfast.Hold{}, notSold("hold", "give either a hold, or seats and price types")
 	}
@@ -186,19 +186,13 @@ func describeQuestion(q eventspec.Question) string {
 
 func settleInvoice(
 	send func(*client.Client, context.Context, holdfast.EventRef, holdfast.OrderID) error,
-) func(*Call, *organizer.OrderRef) (organizer.Order, error) {
-	return func(c *Call, in *organizer.OrderRef) (out organizer.Order, err error) {
+) func(*Call, *organizer.OrderAction) error {
+	return func(c *Call, in *organizer.OrderAction) error {
 		o, err := c.Order(in.Order)
-		if err == nil {
-			err = send(c.Client, c, c.Event.EventRef, o.ID)
-		}
-		if err == nil {
-			o, err = c.Desk().Order(c, o.ID)
-		}
 		if err != nil {
-			return out, err
+			return err
 		}
-		return c.ShowOrder(o), nil
+		return send(c.Client, c, c.Event.EventRef, o.ID)
 	}
 }
 

@@ -2,6 +2,7 @@ package operation
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"strings"
 
@@ -53,6 +54,9 @@ func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err err
 		if req.ID, err = holdfast.ParseScanID(in.ID); err != nil {
 			return out, apierror.Invalid("id", "write scan_ and 32 random hex digits")
 		}
+	} else if in.IdempotencyKey != "" {
+		hash := sha256.Sum256([]byte(c.key(in.IdempotencyKey)))
+		req.ID = holdfast.ScanID(hash[:])
 	}
 	switch {
 	case (in.Code == "") == (in.Ticket == ""):

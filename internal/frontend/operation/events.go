@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -13,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 )
 
-// This file has the operations on the life of an event. Those on its description are in eventfile.go.
+// This file has the operations on the life of an event. Those on its description are in eventfile.go, and
+// those that mail all buyers in announcements.go.
 
 func init() {
 	handle(organizer.ListEvents, listEvents)
@@ -24,7 +23,7 @@ func init() {
 		return NewEvent(*c.Event), nil
 	})
 	handle(organizer.CheckEvent, func(c *Call, _ *organizer.EventRef) (out organizer.Checks, _ error) {
-		for _, result := range eventcheck.Run(c, c.Client, c.Event, nil, nil, c.now()) {
+		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
 		return out, nil
@@ -54,25 +53,6 @@ func init() {
 	}, showEvent)
 	handleChange(organizer.CloseSale, func(c *Call, _ *organizer.EventAction) error {
 		return c.Client.CloseSale(c, c.Event.EventRef)
-	}, showEvent)
-	handleChange(organizer.PostponeEvent, func(c *Call, in *organizer.Postponement) error {
-		date := orderdesk.NewDate{Starts: in.Starts, Doors: in.Doors, Ends: in.Ends, RefundUntil: in.RefundUntil}
-		to, err := date.Parse(&c.Event.Spec, c.now())
-		if err != nil {
-			return err
-		}
-		return c.Client.PostponeEvent(
-			c,
-			c.Event.EventRef,
-			to,
-			append(confirmed(in.Confirm), client.IfVersion(c.Event.Version))...)
-	}, showEvent)
-	handleChange(organizer.ChangeVenue, func(c *Call, in *organizer.VenueChange) error {
-		venue := eventspec.Venue{Name: strings.TrimSpace(in.Name), Address: strings.TrimSpace(in.Address)}
-		return c.Client.ChangeVenue(c, c.Event.EventRef, venue, confirmed(in.Confirm)...)
-	}, showEvent)
-	handleChange(organizer.CancelEvent, func(c *Call, in *organizer.Cancellation) error {
-		return c.Client.CancelEvent(c, c.Event.EventRef, confirmed(in.Confirm)...)
 	}, showEvent)
 	handleChange(organizer.BlockSeats, func(c *Call, in *organizer.SeatsRequest) error {
 		return c.changeSeats(in.Seats, c.Client.Block)
@@ -144,8 +124,16 @@ func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error)
 		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
 	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}
 	for _, e := range events {
-		list.Items = append(list.Items,
-			organizer.EventSummary{Event: e.ID.String(), Name: e.Name, Title: e.Title, Published: e.Published})
+		list.Items = append(
+			list.Items,
+			organizer.EventSummary{
+				Event:     e.ID.String(),
+				Name:      e.Name,
+				Title:     e.Title,
+				Published: e.Published,
+				Shard:     e.Shard,
+			},
+		)
 	}
 	return list, err
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"reflect"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -15,8 +15,10 @@ import (
 // handleChange sets the functions of an operation that changes an event or an order: change makes the change, and show
 // returns the response. The request has the field IdempotencyKey, and a repeat with the same key only calls show.
 //
-// The event's shard remembers the key after change has succeeded. If the frontend dies in between, or if two frontends
-// get the request at once, change runs again. So it must do no harm then, or pass Call.key to its command.
+// The command that makes the change carries the key, so the shard executes it once, even if the frontend dies or two
+// frontends get the request at once. That is the first command about the call's event whose kind TakesOperationKey. A
+// repeat skips the steps after it. The steps before it, and a change without such a command, may run again: they must set
+// a value, or check a version.
 func handleChange[In, Out any](op organizer.Operation[In, Out], change func(*Call, *In) error,
 	show func(*Call, *In) (Out, error)) {
 	handle(op, func(c *Call, in *In) (out Out, err error) {
@@ -39,9 +41,6 @@ func (c *Call) key(given string) string {
 	return c.User.Mail + " " + given
 }
 
-var errRunning = &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second,
-	Message: "a request with this Idempotency-Key is still running; send it again in a moment"}
-
 func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) error {
 	request := plumbing.Request{Key: c.key(in.FieldByName("IdempotencyKey").String())}
 	if request.Key == "" {
@@ -58,19 +57,35 @@ func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) e
 	hash := sha256.Sum256(text)
 	request.Contents = [16]byte(hash[:])
 
-	running := c.Event.ID.String() + " " + request.Key
-	if _, twice := c.running.LoadOrStore(running, nil); twice {
-		return errRunning
-	}
-	defer c.running.Delete(running)
 	shard := plumbing.Of(c.DataClient)
 	if done, err := shard.RequestRemembered(c, c.Event.EventRef, request); done || err != nil {
 		return err
 	}
-	if err := change(); err != nil {
+	if err := c.changeOnce(request, change); err != nil {
 		return err
 	}
-	// Ignore the error: the change is made, and a caller who gets the response does not repeat the request.
+	// From now on the key is refused for other contents. Ignore the error: the change is made.
 	_ = shard.RememberRequest(context.WithoutCancel(c), c.Event.EventRef, request)
 	return nil
+}
+
+// changeOnce calls change, unless the shard has the outcome of an earlier try.
+func (c *Call) changeOnce(request plumbing.Request, change func() error) error {
+	shard, outer := plumbing.Of(c.DataClient), c.Context
+	if first, err := shard.RequestOutcome(c, c.Event.EventRef, request); first == holdfast.OK || err != nil {
+		return err
+	}
+	c.Context = request.In(outer, c.Event.ID)
+	err := change()
+	if c.Context = outer; err == nil || errors.Is(err, holdfast.Unknown) {
+		return err
+	}
+	// Another frontend may have been faster. Then change has found its work done, or has built another command.
+	switch first, _ := shard.RequestOutcome(c, c.Event.EventRef, request); {
+	case first == holdfast.OK:
+		return nil
+	case first != 0 && errors.Is(err, holdfast.CommandReused):
+		return &holdfast.Refusal{Op: "repeat request", Outcome: first}
+	}
+	return err
 }

@@ -12,7 +12,6 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -24,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/ticketcode"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -41,6 +41,7 @@ type Config struct {
 	Signer    func(context.Context) (*ticketcode.Signer, error)
 	Printer   *ticket.Printer // nil means one that reports nothing
 	Locale    *locale.Locale  // of buyers who chose none; nil means English
+	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
 }
 
 // Service executes operations. It is safe for concurrent use.
@@ -50,7 +51,6 @@ type Service struct {
 	clients           userClients
 	doorLists         doorListCache
 	scannedEvents     Recent[view.Event]
-	running           sync.Map // the idempotency keys of running requests
 }
 
 // New returns a Service, which the caller must close.
@@ -160,8 +160,14 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 // event reads the event of a call. A stadium's event costs ten times as much as a scan, so scans share it.
 func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (view.Event, error) {
 	read := func() (view.Event, error) { return s.DataClient.Event(ctx, ParseEventRef(name)) }
-	if row == organizer.ScanTicket.Row {
+	switch row {
+	case organizer.ScanTicket.Row:
 		return s.scannedEvents.Get(name, time.Now(), read)
+	case organizer.DeleteEvent.Row: // a repeat frees the name of an event whose deletion was interrupted
+		if e, err := read(); !errors.Is(err, holdfast.NotFound) {
+			return e, err
+		}
+		return plumbing.Of(s.DataClient).EventEvenIfDeleted(ctx, ParseEventRef(name))
 	}
 	return read()
 }

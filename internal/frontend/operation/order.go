@@ -41,6 +41,7 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 		Shard:            o.LogPosition.Shard,
 		Index:            o.LogPosition.Index,
 		State:            o.State.String(),
+		Status:           o.DisplayState(),
 		CapturedMinor:    o.Ledger.Captured,
 		OwedMinor:        o.Ledger.Owed,
 		RefundedMinor:    o.Ledger.Refunded,

@@ -86,27 +86,30 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	return list, lastChange, nil
 }
 
-// beginSearch checks the state that a search asks for, and takes a permit until the call's context ends.
-func (c *Call) beginSearch(state string) error {
+// beginSearch checks the state that a search asks for, and takes a permit.
+func (c *Call) beginSearch(state string) (free func(), err error) {
 	if state != "" && !slices.Contains(orderdesk.States, state) {
-		return apierror.Invalid("state", "there is no state %q%s", state, suggest.DidYouMean(state, orderdesk.States))
+		return nil, apierror.Invalid(
+			"state",
+			"there is no state %q%s",
+			state,
+			suggest.DidYouMean(state, orderdesk.States),
+		)
 	}
-	free, err := c.Searches.Acquire(c.User.Organization, "searches")
-	if err == nil {
-		context.AfterFunc(c, free)
-	}
-	return err
+	return c.Searches.Acquire(c.User.Organization, "searches")
 }
 
 // searchOrders has the cursors of listOrders. The order of a cursor may have left the state that is asked for.
 func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList, err error) {
 	limit, err := pageLimit(in.Limit)
-	if err == nil {
-		err = c.beginSearch(in.State)
-	}
 	if err != nil {
 		return list, err
 	}
+	free, err := c.beginSearch(in.State)
+	if err != nil {
+		return list, err
+	}
+	defer free()
 	found := in.Cursor == ""
 	afterCursor := func(yield func(report.Order, error) bool) {
 		for o, err := range c.Desk().Find(c, in.Query) {
@@ -141,9 +144,11 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 	case in.Query != "" && !c.May(organizer.OrderReaders):
 		return file, ErrRole
 	}
-	if err := c.beginSearch(in.State); err != nil {
+	free, err := c.beginSearch(in.State)
+	if err != nil {
 		return file, err
 	}
+	context.AfterFunc(c, free)
 	if file = TableFile(c.Event.Name+"-orders", format, desk.Table(c, in.Query, in.State)); format == sheet.JSON {
 		file.Write = func(w io.Writer) error {
 			buffered := bufio.NewWriter(w)

@@ -57,6 +57,11 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 		return err
 	}
 	from, err := c.Desk().Seats(&o.Order, in.From)
+	if len(in.Tickets) > 0 && len(in.From) > 0 {
+		return apierror.Invalid("tickets", "give either from or tickets; nothing was moved")
+	} else if len(in.Tickets) > 0 {
+		from, err = orderdesk.TicketSeats(&o.Order, in.Tickets)
+	}
 	if err != nil {
 		return err
 	}

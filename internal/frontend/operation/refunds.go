@@ -48,10 +48,9 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, er
 		}
 	}
 	q = client.RefundRequest{
-		Event:          c.Event.EventRef,
-		Order:          o.ID,
-		IdempotencyKey: c.key(in.IdempotencyKey),
-		All:            in.All,
+		Event: c.Event.EventRef,
+		Order: o.ID,
+		All:   in.All,
 		ReturnSeats: !in.KeepSeats &&
 			(named || in.All),
 		Reason:          holdfast.RefundBuyer,
@@ -97,7 +96,14 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		err = &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
 	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}}
+		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}}
+	for _, part := range p.Entry.Parts {
+		shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
+		if part.Ticket != 0 {
+			shown.Seat = c.Event.Layout.Label(o.Tickets[part.Ticket-1].Seat)
+		}
+		out.Parts = append(out.Parts, shown)
+	}
 	for _, number := range p.Tickets {
 		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
 	}

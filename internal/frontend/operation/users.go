@@ -40,7 +40,8 @@ func init() {
 	handle(organizer.RevokeAPIKey, revokeAPIKey)
 }
 
-func addressOf(u holdfast.User) string { return u.Mail }
+// addressOf is a user's cursor. It has the organization, because an operator may list the users of all.
+func addressOf(u holdfast.User) string { return u.Organization + " " + u.Mail }
 
 func keyOf(u holdfast.User) organizer.APIKey {
 	name, fingerprint, _ := apikey.Describe(u.Mail)
@@ -49,7 +50,7 @@ func keyOf(u holdfast.User) organizer.APIKey {
 
 // users returns either the API keys or the other users of the caller's organization.
 func (c *Call) users(keys bool) ([]holdfast.User, error) {
-	if c.User.Organization == "" {
+	if keys && c.User.Organization == "" {
 		return nil, apierror.Invalid("organization", "name one")
 	}
 	all, err := c.Client.Users(c, c.User.Organization)

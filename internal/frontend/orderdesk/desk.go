@@ -127,7 +127,7 @@ func (d Desk) Reseat(
 		return err
 	}
 	if err := d.moveAnswers(ctx, &o, request); err != nil {
-		return &holdfast.Error{Kind: holdfast.Unavailable, Op: "move order", Err: err,
+		return &holdfast.Error{Kind: holdfast.Unknown, Op: "move order", Err: err,
 			Message: "the tickets were moved, but the buyer's answers for them were not"}
 	}
 	return nil

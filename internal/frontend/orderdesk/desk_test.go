@@ -111,6 +111,10 @@ func TestFind(t *testing.T) {
 		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),
 		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
 		"https://shop.example/o/"+o.ID.String()+"?t=x", o.ID.String()[20:])
+	finds(t, d, orders[:1], "Juergen", "A1", "a 01", "row a seat 1", "Stalls A-1", "seat 1, row A, Stalls", "stall a1",
+		"Reihe A Platz 1", "seat 1")
+	finds(t, d, orders, "row a", "stalls a")
+	finds(t, d, nil, "A11", "1A", "Balcony A1", "row b seat 1", "row 1", "seat a")
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
@@ -120,6 +124,27 @@ func TestFind(t *testing.T) {
 	// Searching in a different event must not find these orders, because that event may belong to another organization.
 	d.Event = &other
 	finds(t, d, nil, orders[1], o.Code, "zoe", "eff_1")
+}
+
+func TestSearchForgivesSpelling(t *testing.T) {
+	d, _, _ := newDesk(t)
+	for text, want := range map[string]string{
+		"jurgen": "Jürgen", "Jürgen Grosman": "~Jürgen", "grossmnan": "~Jürgen", "Yurgen": "~Jürgen",
+		"oneill": "~Zoë", "zoe neil": "Zoë", "Neyl": "~Zoë", "jg@example.org": "~Jürgen", "zoe@exmaple.org": "~Zoë",
+		"zoe grosman": "", "kleinmann": "", "joe": "", "pi_1_2": "", "someone@example.org": "",
+	} {
+		got := ""
+		for match, err := range d.Search(t.Context(), text) {
+			if must(match, err).Similar {
+				got += "~"
+			}
+			got += strings.Fields(match.Person.Name)[0]
+		}
+		if got != want {
+			t.Errorf("%q finds %q, want %q", text, got, want)
+		}
+	}
+	finds(t, d, nil, "grossmnan") // a download has only what was asked for
 }
 
 func TestChangesKeepTheRest(t *testing.T) {

@@ -8,12 +8,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
-
-	"golang.org/x/text/unicode/norm"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -23,50 +21,96 @@ import (
 // queryBytesMax limits the search text. It is large enough for a pasted order link.
 const queryBytesMax = 512
 
-// Find returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
+// A Match is an order that a search has found.
+type Match struct {
+	report.Order
+	Similar bool // it matches only if the spelling of a name or an address is forgiven
+}
+
+// Search returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
 //
-//   - parts of the buyer's name and address, in any order, with or without accents; this needs a Vault;
-//   - a seat, as Stalls/C/12 or as tickets print it, or a row, as Stalls/C;
+//   - parts of the name and address of the buyer, or of a friend who holds a ticket, in any order; this needs a Vault;
+//   - a seat or a row, such as C12, "row c seat 12" or Stalls/C;
 //   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
 //   - a ticket code, an access code or a promotion code;
 //   - the reference of a payment attempt, an invoice or a manual refund;
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
-// Unless the text names one order or is a buyer's complete address, Find reads all orders of the event, because names
+// Unless the text names one order or is a buyer's complete address, Search reads all orders of the event, because names
 // are encrypted and have no index. An error ends the sequence.
-func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+func (d Desk) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
-	return func(yield func(report.Order, error) bool) {
-		if id, named, err := d.namedOrder(ctx, text); named {
-			var o report.Order
-			if err == nil {
-				o, err = d.Order(ctx, id)
-			}
-			if !errors.Is(err, holdfast.NotFound) {
-				yield(o, err)
-			}
-			return
-		}
-		if d.findByAddress(ctx, text, yield) {
+	return func(yield func(Match, error) bool) {
+		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
 			return
 		}
 		q, err := d.parseQuery(ctx, text)
 		if err != nil {
-			yield(report.Order{}, err)
+			yield(Match{}, err)
 			return
 		}
 		for o, err := range report.Orders(ctx, d.DataClient, d.Vault, d.Event.EventRef) {
-			if (err != nil || text == "" || q.matches(&o)) && !yield(o, err) {
+			fits := same
+			if err == nil && text != "" {
+				fits = q.likenessOf(&o)
+			}
+			if fits != unlike && !yield(Match{o, fits == similar}, err) {
 				return
 			}
 		}
 	}
 }
 
-// findByAddress is the fast path of Find for a complete email address: the shard looks up the orders by the address's
+// Find is Search without the orders that are only similar.
+func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for match, err := range d.Search(ctx, text) {
+			if !match.Similar && !yield(match.Order, err) {
+				return
+			}
+		}
+	}
+}
+
+// CanLookUp reports whether a search text has the form of something that LookUp finds.
+func CanLookUp(text string) bool {
+	text = strings.TrimSpace(text)
+	_, isTicket := ticketcode.Parse(text)
+	_, noCode := holdfast.ParseOrderCode(TrimTicketNumber(text))
+	_, noAddress := person.Clean(person.Person{Mail: text})
+	return isTicket || noCode == nil || noAddress == nil || orderIDPattern.MatchString(text)
+}
+
+// LookUp is the cheap part of Search. It finds orders by id, order code, ticket code or a complete address.
+func (d Desk) LookUp(ctx context.Context, text string) iter.Seq2[Match, error] {
+	text = strings.TrimSpace(text)
+	return func(yield func(Match, error) bool) {
+		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
+			return
+		}
+		if o, err := d.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
+			yield(Match{Order: o}, err)
+		}
+	}
+}
+
+// findNamed reports whether the text names one order, and passes that to yield if the event has it.
+func (d Desk) findNamed(ctx context.Context, text string, yield func(Match, error) bool) bool {
+	id, named, err := d.namedOrder(ctx, text)
+	var o report.Order
+	if named && err == nil {
+		o, err = d.Order(ctx, id)
+	}
+	if named && !errors.Is(err, holdfast.NotFound) {
+		yield(Match{Order: o}, err)
+	}
+	return named
+}
+
+// findByAddress is the fast path of Search for a complete email address: the shard looks up the orders by the address's
 // hash. It passes them to yield, and reports whether it called yield at all.
-func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.Order, error) bool) (found bool) {
+func (d Desk) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
 	if d.Vault == nil {
 		return false
 	}
@@ -82,7 +126,7 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(report.
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue
 		}
-		if found = true; !yield(o, err) || err != nil {
+		if found = true; !yield(Match{Order: o}, err) || err != nil {
 			break
 		}
 	}
@@ -129,9 +173,10 @@ func (d Desk) OrderID(ctx context.Context, text string) (holdfast.OrderID, error
 // A query holds each possible interpretation of a search text. Fields that do not apply are zero.
 type query struct {
 	text           string
-	words          []string // without case and accents; see foldForSearch
+	words          []nameWord
 	partialOrderID string
 	orderCode      holdfast.OrderCode // only a candidate: a name or a promotion code can look the same
+	seat           *seatQuery
 	seats          []holdfast.SeatIndex
 	buyer          holdfast.BuyerID
 	mailHash       holdfast.MailHash
@@ -146,13 +191,12 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	case len(text) > queryBytesMax:
 		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
 	}
-	q = query{text: text, words: strings.Fields(foldForSearch(text)), orders: map[holdfast.OrderID]bool{}}
+	q = query{text: text, words: nameWords(text), seat: newSeatQuery(d.Event.Layout, text),
+		orders: map[holdfast.OrderID]bool{}}
 	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
 		q.partialOrderID = lower
 	}
-	if q.seats, err = d.Event.Layout.FindSeats(text); errors.Is(err, eventspec.ErrAmbiguous) {
-		return q, invalid("query", "%v", err)
-	}
+	q.seats, _ = d.Event.Layout.FindSeats(text) // lists, and labels without letters or digits
 	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
@@ -199,7 +243,7 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	return err
 }
 
-func (q *query) matches(o *report.Order) bool {
+func (q *query) likenessOf(o *report.Order) likeness {
 	switch {
 	case q.orders[o.ID],
 		o.Payment == q.text,
@@ -209,40 +253,36 @@ func (q *query) matches(o *report.Order) bool {
 		q.orderCode != 0 && q.orderCode == o.Code,
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
+		slices.ContainsFunc(o.Seats, q.seat.matches),
 		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
-		return true
+		return same
 	}
-	buyer := foldForSearch(o.Person.Name + " " + o.Person.Mail)
-	return len(q.words) > 0 && !slices.ContainsFunc(q.words,
-		func(word string) bool { return !strings.Contains(buyer, word) })
+	best := likenessOf(q.words, &o.Person)
+	for _, t := range o.Tickets {
+		if !t.Holder.IsZero() {
+			best = max(best, likenessOf(q.words, new(o.HolderOf(t))))
+		}
+	}
+	return best
 }
 
 // equalNonZero reports whether two ids are equal and not zero.
 func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
-// plainLetters replaces with ASCII those letters that Unicode normalization cannot simplify. It also turns commas into
-// spaces, so that "Doe, Jo" matches "Jo Doe".
-var plainLetters = strings.NewReplacer("ß", "ss", "ø", "o", "ł", "l", "ı", "i", "đ", "d", "æ", "ae", "’", "'", ",", " ")
-
-// foldForSearch lowercases text and strips accents, so that a search for "jurgen" finds "Jürgen".
-func foldForSearch(text string) string {
-	return plainLetters.Replace(strings.Map(func(r rune) rune {
-		if unicode.Is(unicode.Mn, r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, norm.NFKD.String(text)))
-}
-
 // States lists the state names that InState accepts.
 var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
 	"refund_failed", "invoice_open"}
+
+// IsInState reports whether an order is in one of States. An empty state matches all orders.
+func IsInState(o *report.Order, state string) bool {
+	return state == "" || state == o.State.String() || state == o.DisplayState()
+}
 
 // InState filters orders by state. An empty state matches all orders.
 func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
 		for o, err := range orders {
-			if (err != nil || state == "" || state == o.State.String() || state == o.DisplayState()) && !yield(o, err) {
+			if (err != nil || IsInState(&o, state)) && !yield(o, err) {
 				return
 			}
 		}

@@ -1,0 +1,38 @@
+package organizer
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// GetOrderHistory lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale,
+// up to 200 later entries, of which old mails are dropped first, and the latest 200 scans.
+var GetOrderHistory = define[OrderRef, History](Row{Name: "getOrderHistory",
+	Route: "GET /events/{event}/orders/{order}/history", Roles: OrderReaders, Command: "order history",
+	Summary: "Read what has happened to an order, and who did it"})
+
+// History is an order's history, oldest first.
+type History struct {
+	Items []HistoryEntry `json:"items"`
+}
+
+// HistoryEntry is one thing that has happened to an order.
+type HistoryEntry struct {
+	At time.Time `json:"at"`
+	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
+	// mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered,
+	// offer_withdrawn, passed_on, recalled, returned, return_withdrawn, scanned_in, scanned_out, scan_refused and
+	// scan_undone.
+	Kind    string          `json:"kind"`
+	Text    string          `json:"text"` // a few words of English, without the amount and the tickets
+	Amount  *holdfast.Money `json:"amount,omitempty"`
+	Tickets []string        `json:"tickets,omitempty"` // names
+	Mail    string          `json:"mail,omitempty"`    // what a mail was about, such as paid or postponed
+	From    string          `json:"from,omitempty"`    // the old seat
+	To      string          `json:"to,omitempty"`      // the new seat
+	Door    string          `json:"door,omitempty"`
+	// The user, API key or program that made the change, as in the audit log. Without one it was the buyer, a door, the
+	// payment provider or holdfast itself.
+	Author string `json:"author,omitempty"`
+}

@@ -1,0 +1,39 @@
+package organizer
+
+import "time"
+
+// FindOrders searches all events of the organization, the newest first, and forgives mistakes of spelling. One request
+// reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items.
+// It uses POST to keep buyers' names out of URLs.
+var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route: "POST /orders/search",
+	Roles: OrderReaders, Command: "order search",
+	Summary: "Find a caller's orders in all events, by name, address, code or seat"})
+
+// FindRequest needs a query, a state or an event.
+type FindRequest struct {
+	Cursor string `json:"-" query:"cursor"`
+	Limit  int    `json:"-" query:"limit"`
+	// Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment's reference.
+	Query string `json:"query,omitempty"`
+	State string `json:"state,omitempty"` // as for the search in one event
+	Event string `json:"event,omitempty"` // search only this event
+}
+
+// FoundOrders has the orders that match as they are written, and then the similar ones.
+type FoundOrders struct {
+	Items     []FoundOrder `json:"items"`
+	Truncated bool         `json:"truncated,omitempty"` // more orders of these events match than the limit allows
+	// Unfinished names the events that were not searched to their end, because time ran out or their shard is down.
+	Unfinished []string `json:"unfinished,omitempty"`
+	Paging
+}
+
+// FoundOrder is an order with its event.
+type FoundOrder struct {
+	Order
+	Similar    bool       `json:"similar,omitempty"` // the name or address is spelt differently
+	EventName  string     `json:"event_name"`
+	EventTitle string     `json:"event_title"`
+	StartsAt   *time.Time `json:"starts_at,omitempty"`
+	TimeZone   string     `json:"time_zone,omitempty"`
+}

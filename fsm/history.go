@@ -1,0 +1,193 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/query"
+)
+
+// This file keeps each order's history for customer support. No rule depends on it. The audit log cannot serve, because
+// it forgets, and knows only what staff do. The first sale and the scans have no records here: they are added to a read.
+
+// historyRecord is an entry of an order's history: see holdfast.HistoryEntry. Its size is 40 bytes.
+type historyRecord struct {
+	AtMs, AmountMinor int64
+	Tickets           ticketSet
+	From, To          holdfast.SeatIndex
+	Older             uint32 // slot in state.history of the order's previous record; 0: none
+	Author            uint16 // see event.cashierNumber
+	Kind              holdfast.HistoryKind
+	Detail            uint8 // a LedgerEntryKind for HistoryBooked, and otherwise a NotificationReason
+}
+
+func (x *historyRecord) isAboutMail() bool {
+	return x.Kind >= holdfast.HistoryMailRequested && x.Kind <= holdfast.HistoryFriendMailed
+}
+
+// addHistory adds a record to an order's history, with the time and the author. It does nothing if order is 0. A record
+// is no change of the order, so that the feed stays quiet when a mail goes out.
+func (m *Machine) addHistory(order uint32, x historyRecord) {
+	if order == 0 {
+		return
+	}
+	s := &m.state
+	if s.orders.At(order).Details == 0 {
+		m.editDetails(order)
+	}
+	o := s.orders.At(order)
+	x.AtMs, x.Author = s.wallMs, s.events[s.holds.At(o.Hold).Event].cashierNumber(m.auditedAuthor)
+	details := s.orderDetails.Edit(o.Details)
+	s.appendHistory(details, x)
+	if details.HistoryCount > holdfast.HistoryMax {
+		s.trimHistory(details)
+	}
+}
+
+func (s *state) appendHistory(details *orderDetails, x historyRecord) {
+	x.Older = details.NewestHistory
+	details.NewestHistory = s.history.Add(x)
+	details.HistoryCount++
+}
+
+// trimHistory drops the oldest record about a mail, or else the oldest of all, but never the newest. So a buyer who asks
+// for mails again and again cannot push out what staff have done.
+func (s *state) trimHistory(details *orderDetails) {
+	var dropAfter uint32
+	for slot, foundMail := details.NewestHistory, false; s.history.At(slot).Older != 0; slot = s.history.At(slot).Older {
+		if isMail := s.history.At(s.history.At(slot).Older).isAboutMail(); isMail || !foundMail {
+			dropAfter, foundMail = slot, isMail
+		}
+	}
+	dropped := s.history.At(dropAfter).Older
+	s.history.Edit(dropAfter).Older = s.history.At(dropped).Older
+	s.history.Remove(dropped)
+	details.HistoryCount--
+}
+
+// historyOf returns the records of an order, oldest first.
+func (s *state) historyOf(details *orderDetails) (all []*historyRecord) {
+	for slot := details.NewestHistory; slot != 0; slot = s.history.At(slot).Older {
+		all = append(all, s.history.At(slot))
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// addEffectToHistory records that an effect is done, or that a mail has failed for good.
+func (m *Machine) addEffectToHistory(effect *effectRecord, done bool) {
+	x := historyRecord{AmountMinor: effect.Amount, Tickets: effect.Tickets, Detail: uint8(effect.Reason)}
+	switch isMail := effect.Kind == holdfast.EffectReceipt; {
+	case isMail && !done:
+		x.Kind = holdfast.HistoryMailFailed
+	case isMail && effect.Offer.IsZero():
+		x.Kind = holdfast.HistoryMailSent
+	case isMail:
+		x.Kind = holdfast.HistoryFriendMailed
+	case done && effect.Kind == holdfast.EffectCapture:
+		x.Kind = holdfast.HistoryCaptured
+	case done && effect.Kind == holdfast.EffectRefund:
+		x.Kind = holdfast.HistoryRefundPaid
+	default:
+		return
+	}
+	m.addHistory(effect.Order, x)
+}
+
+func answerOrderHistory(m *Machine, c *query.Call, q query.OrderRequest) ([]holdfast.HistoryEntry, error) {
+	history, ok := m.OrderHistory(c.Event, q.Order)
+	return history, found(ok, "order", q.Order)
+}
+
+// OrderHistory returns what has happened to an order, oldest first. ok is false if the event has no such order.
+func (m *Machine) OrderHistory(event holdfast.EventID, id holdfast.OrderID) (all []holdfast.HistoryEntry, ok bool) {
+	e, hold, outcome := m.findOrder(event, id)
+	if outcome != holdfast.OK {
+		return nil, false
+	}
+	s := &m.state
+	o := s.orders.At(s.holds.At(hold).Order)
+	details := s.detailsOf(o)
+	for _, x := range s.historyOf(&details) {
+		entry := holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: x.Kind, AmountMinor: x.AmountMinor,
+			Tickets: x.Tickets.numbers(), From: x.From, To: x.To, Author: e.cashier(x.Author)}
+		if x.Kind == holdfast.HistoryBooked {
+			entry.Ledger = holdfast.LedgerEntryKind(x.Detail)
+		} else {
+			entry.Mail = holdfast.NotificationReason(x.Detail)
+		}
+		all = append(all, entry)
+	}
+	all = append(all, s.scanHistory(e, o)...)
+	slices.SortStableFunc(all, func(a, b holdfast.HistoryEntry) int { return a.At.Compare(b.At) })
+	return slices.Insert(all, 0, holdfast.HistoryEntry{At: holdfast.WallTime(o.SoldAtMs), Kind: holdfast.HistoryBooked,
+		Ledger: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor, Tickets: s.allTickets(o).numbers(),
+		Author: e.cashier(details.Cashier)}), true
+}
+
+// scanHistory returns the latest scans of an order's tickets, in the order of their arrival.
+func (s *state) scanHistory(e *event, o *orderRecord) (all []holdfast.HistoryEntry) {
+	var slots []uint32
+	for _, t := range s.ticketsOf(o) {
+		for slot := range e.scansOf(t) {
+			slots = append(slots, slot)
+		}
+	}
+	slices.Sort(slots)
+	for _, slot := range slots[max(len(slots)-holdfast.HistoryMax, 0):] {
+		x, kind := e.scans.At(slot), holdfast.HistoryScannedIn
+		switch {
+		case x.Undone:
+			kind = holdfast.HistoryScanUndone
+		case !x.Verdict.Passes() && !x.Offline:
+			kind = holdfast.HistoryScanRefused
+		case x.Out:
+			kind = holdfast.HistoryScannedOut
+		}
+		all = append(all, holdfast.HistoryEntry{At: holdfast.WallTime(x.AtMs), Kind: kind, Door: x.door(),
+			Tickets: []holdfast.TicketNumber{x.Ticket.Number}})
+	}
+	return all
+}
+
+func (s *state) writeHistory(details *orderDetails, f *frame.Writer) {
+	f.Record()
+	f.U32(uint32(details.HistoryCount))
+	for _, x := range s.historyOf(details) {
+		f.Record()
+		writeAmounts(f, x.AtMs, x.AmountMinor)
+		f.U64(uint64(x.Tickets))
+		f.U32(uint32(x.From))
+		f.U32(uint32(x.To))
+		f.U16(x.Author)
+		f.U8(uint8(x.Kind))
+		f.U8(x.Detail)
+	}
+}
+
+func (s *state) readHistory(details *orderDetails, f *frame.Reader) {
+	for range f.Count("entries of a history", holdfast.HistoryMax) {
+		var x historyRecord
+		readAmounts(f, &x.AtMs, &x.AmountMinor)
+		x.Tickets, x.From, x.To = ticketSet(f.U64()), holdfast.SeatIndex(f.U32()), holdfast.SeatIndex(f.U32())
+		if x.Author, x.Kind, x.Detail = f.U16(), holdfast.HistoryKind(f.U8()), f.U8(); f.Failed() {
+			return
+		}
+		s.appendHistory(details, x)
+	}
+}
+
+// validateHistory checks that an order's history names only tickets, seats and authors that exist. Its hold must be
+// valid.
+func (s *state) validateHistory(o *orderRecord) error {
+	details, e := s.detailsOf(o), s.events[s.holds.At(o.Hold).Event]
+	for _, x := range s.historyOf(&details) {
+		if !x.Kind.Valid() || x.Tickets&^s.allTickets(o) != 0 || int(max(x.From, x.To)) >= e.units.Len() ||
+			int(x.Author) > len(e.life.Cashiers) {
+			return fmt.Errorf("invalid entry of a history: %+v", *x)
+		}
+	}
+	return nil
+}

@@ -1,3 +1,0 @@
-package dashboard
-
-var SearchTimeMax = &searchTimeMax

@@ -1,0 +1,86 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// sellTo creates an event of the caller's organization, and sells one ticket to each name. It returns the orders.
+func (s *shop) sellTo(event string, names ...string) (orders []organizer.Order) {
+	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "gala", event, 1)})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: event})
+	for _, name := range names {
+		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{Event: event, By: "complimentary",
+			Selection: organizer.Selection{Best: 1}, Name: name, Mail: strings.ToLower(name) + "@example.org"}))
+	}
+	return orders
+}
+
+func (s *shop) finds(in organizer.FindRequest, want string) (cursor string) {
+	s.Helper()
+	found, got := do(s, organizer.FindOrders, in), ""
+	for _, o := range found.Items {
+		got += fmt.Sprint(o.EventName, ":", map[bool]string{true: "~"}[o.Similar], o.Name, " ")
+	}
+	got += map[bool]string{true: "truncated "}[found.Truncated] + map[bool]string{true: "more"}[found.HasMore]
+	if got = strings.TrimSpace(got); got != want {
+		s.Errorf("%+v finds %q, want %q", in, got, want)
+	}
+	return found.NextCursor
+}
+
+func TestFindOrders(t *testing.T) {
+	s := newShop(t)
+	old := s.sellTo("spring", "Meier", "Lopez")
+	s.sellTo("summer", "Mayer", "Maier")
+	acme := s.owner
+	s.owner = s.frontend("rival")
+	s.sellTo("rave", "Meier")
+	s.finds(organizer.FindRequest{Query: old[0].Code}, "")
+	if _, err := organizer.FindOrders.Call(t.Context(), s.owner,
+		organizer.FindRequest{Query: "meier", Event: "spring"}); !errors.Is(err, errEvent) {
+		t.Errorf("a search in another organization's event: %v", err)
+	}
+
+	s.owner = acme
+	s.finds(organizer.FindRequest{Query: "meier"}, "spring:Meier summer:~Mayer summer:~Maier")
+	s.finds(organizer.FindRequest{Query: "meier", Limit: 2}, "spring:Meier summer:~Mayer truncated")
+	s.finds(organizer.FindRequest{Query: "meier", Event: "summer"}, "summer:~Mayer summer:~Maier")
+	s.finds(organizer.FindRequest{Query: "meier", State: "refunded"}, "")
+	s.finds(organizer.FindRequest{Query: "Meier@example.org"}, "spring:Meier")
+	s.finds(organizer.FindRequest{Query: "lopes@example.org"}, "spring:~Lopez")
+	s.finds(organizer.FindRequest{Query: strings.ToLower(old[1].Code) + "-1"}, "spring:Lopez")
+	cursor := s.finds(organizer.FindRequest{Query: "example", Limit: 2}, "summer:Mayer summer:Maier more")
+	s.finds(organizer.FindRequest{Query: "example", Limit: 2, Cursor: cursor}, "spring:Meier spring:Lopez")
+}
+
+func TestASearchStopsAtItsBudget(t *testing.T) {
+	s := newShop(t)
+	s.sellTo("first", "Meier")
+	first, err := s.client.Event(t.Context(), client.Named("first"))
+	s.must(err)
+	for i := range searchBudget / eventCost {
+		spec := first.Spec
+		spec.Name = fmt.Sprint("later-", i)
+		_, err := s.client.ApplyEvent(t.Context(), spec)
+		s.must(err)
+	}
+	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")
+	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
+	if _, err := organizer.FindOrders.Call(
+		t.Context(),
+		s.owner,
+		organizer.FindRequest{},
+	); !errors.Is(
+		err,
+		holdfast.Invalid,
+	) {
+		t.Errorf("a search for nothing: %v", err)
+	}
+}
