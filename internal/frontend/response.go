@@ -79,7 +79,7 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 	if r.event != nil {
 		p.view = r.event.View(s.now())
 	}
-	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == eventspec.Anonymous
+	p.isFirstVisit = !r.visitor.hasSecret && r.visitor.account.kind == eventspec.Anonymous && r.cookie(cookieTab) == ""
 	s.ensureSecret(r)
 	nonce := rand.Text()
 	p.frame = page.Frame{

@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -10,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -23,6 +20,7 @@ import (
 type organizerTab struct {
 	*tab
 	clicks, fields int
+	looks          int
 }
 
 func (o *organizerTab) click(selector string) {
@@ -56,26 +54,21 @@ func (o *organizerTab) fill(pairs ...string) {
 
 func named(input string) string { return fmt.Sprintf("[name=%q]", input) }
 
-// look checks the page. For screenshots and in a long run, it does so at a phone's size too.
+// look checks the page with axe: in a short run on one of three screens in turn, and otherwise on all of them.
 func (o *organizerTab) look(name string) {
 	o.t.Helper()
-	screens := []screen{o.screen}
-	if *shots != "" || soak.Enabled() {
-		screens = []screen{phone, o.screen}
+	own := o.screen
+	screens := []screen{own, phone, {name: own.name, width: own.width, height: own.height, dark: true}}
+	if o.looks++; *shots == "" && !soak.Enabled() {
+		screens = screens[o.looks%len(screens):][:1]
 	}
-	for _, o.screen = range screens {
-		o.do("set the size", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-			_, err := cdp.Call(ctx, tab, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-				Width: o.screen.width, Height: o.screen.height, DeviceScaleFactor: 1})
-			return err
-		}))
-		if o.screen == phone && !soak.Enabled() {
-			o.shoot("editor-" + name)
-		} else {
-			o.check("editor-" + name)
-		}
+	for _, s := range screens {
+		s.mobile = false // changing this needs a reload
+		o.show(s)
+		o.check("editor-" + name)
 		o.wellBehaved()
 	}
+	o.show(own)
 }
 
 // An organizer sets up a theatre with child prices, a presale with codes and a general sale with a waiting room, and
@@ -181,11 +174,23 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#continue", "Every buyer gets a mail")
 	o.look("10-review")
 	o.press("[name=confirm]", "Saved")
+	o.press(`.steps a[href$="/website"]`, "Sell on your own website")
+	o.fill("embed", "www.city-theatre.example")
+	o.press("#continue", "What this changes")
+	o.press("[name=confirm]", "Paste this into your page")
+	o.look("11-website")
+	o.press(`a[href$="/api-keys"]`, "New key for")
+	o.fill("name", "website")
+	o.press("main form:last-child button", "Copy your new key now")
+	o.look("11-api-keys")
 	if *shots != "" || soak.Enabled() {
-		for _, path := range []string{"checkout", "file", "plan"} {
+		for _, path := range []string{"checkout", "file", "plan", "prices"} {
 			o.open("/dashboard/events/the-lighthouse-keeper/edit/" + path)
 			o.look("11-" + path)
 		}
+		o.press(`[name=add][value=price_steps]`, "Or after this many seats")
+		o.look("11-early-prices")
+		o.eval("discard", `void document.querySelector('.editor > form').dispatchEvent(new Event('submit'))`)
 		o.open("/dashboard/new")
 		o.fill("title", "Arena")
 		o.click(`[value=arena]`)
