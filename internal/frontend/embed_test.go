@@ -116,7 +116,7 @@ func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 	tab.get(s, "/e/evening/checkout").wantText("Balcony").wantNoText(`name="pass"`)
 	tab.get(s, "/e/evening/queue").wantText("/e/evening/seats")
 	tab.get(s, "/e/matinee/checkout").wantText("Balcony") // the tab's own hold
-	tab = newBrowser(t) // has never been in the shop
+	tab = newBrowser(t)                                   // has never been in the shop
 	open(s, "evening", pass, "same-origin")
 	tab.get(s, "/e/evening/checkout").wantText("Balcony")
 	order := tab.form(s, "/e/evening/checkout", "/e/evening/checkout", payForm).want(303).header.Get("Location")

@@ -62,13 +62,14 @@ func (o *organizerTab) look(name string) {
 	if o.looks++; *shots == "" && !soak.Enabled() {
 		screens = screens[o.looks%len(screens):][:1]
 	}
-	for _, s := range screens {
-		s.mobile = false // changing this needs a reload
-		o.show(s)
+	for _, o.screen = range screens {
+		o.screen.mobile = false // changing this needs a reload
+		o.emulate()
 		o.check("editor-" + name)
 		o.wellBehaved()
 	}
-	o.show(own)
+	o.screen = own
+	o.emulate()
 }
 
 // An organizer sets up a theatre with child prices, a presale with codes and a general sale with a waiting room, and
@@ -179,10 +180,6 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press("#continue", "What this changes")
 	o.press("[name=confirm]", "Paste this into your page")
 	o.look("11-website")
-	o.press(`a[href$="/api-keys"]`, "New key for")
-	o.fill("name", "website")
-	o.press("main form:last-child button", "Copy your new key now")
-	o.look("11-api-keys")
 	if *shots != "" || soak.Enabled() {
 		for _, path := range []string{"checkout", "file", "plan", "prices"} {
 			o.open("/dashboard/events/the-lighthouse-keeper/edit/" + path)

@@ -8,9 +8,6 @@ form?.addEventListener("submit", () => (unsaved = false));
 form?.addEventListener("click", ({ target }) => target.matches("[data-discard]") && (unsaved = false));
 addEventListener("beforeunload", (event) => unsaved && event.preventDefault());
 
-const steps = document.querySelector(".steps nav");
-if (steps) steps.scrollLeft = steps.querySelector("[aria-current]").offsetLeft - steps.clientWidth / 3;
-
 for (const button of document.querySelectorAll("[data-copy]")) {
   button.hidden = !navigator.clipboard;
   button.addEventListener("click", async () => {
