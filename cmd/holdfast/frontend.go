@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
@@ -300,6 +301,9 @@ func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
 	if err := f.readSectionFiles(); err != nil {
 		return err
 	}
+	if f.sections.Notify != nil {
+		f.Webhooks = *f.sections.Notify
+	}
 	return f.ApplySettings(&f.sections.Settings)
 }
 
@@ -505,7 +509,7 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 // links, only if people can read the mails: with SMTP, or in the mailbox of test mode.
 func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
 	if f.Mailbox != nil {
-		f.Mail = mail.TextSender{Sender: f.Mailbox}
+		f.Mail = f.Mailbox
 		return f.Mailbox, nil
 	}
 	mode := mail.ModeNone
@@ -534,7 +538,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 	case err != nil:
 		return nil, err
 	case mode == mail.ModeSMTP:
-		f.Mail = mail.TextSender{Sender: sender}
+		f.Mail = sender
 	case f.provider.Name != paymentsNone || f.sections.Notify != nil:
 		f.Logger.Warn(
 			"no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends",
@@ -566,6 +570,7 @@ func (f *frontendFlags) effectHandlers(
 			Sender:       sender,
 			Signer:       signer,
 			Printer:      f.Printer,
+			Brands:       brand.NewCache(c, f.Theme),
 			Locale:       f.Locale,
 			Logger:       f.Logger,
 			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
@@ -581,13 +586,10 @@ func (f *frontendFlags) effectHandlers(
 	if err != nil {
 		return nil, nil, err
 	}
-	var webhookConfig notify.Config
-	if f.sections.Notify != nil {
-		webhookConfig = *f.sections.Notify
-	}
 	hooks, err := notify.New(
 		notify.Options{
-			Config:       webhookConfig,
+			Config:       f.Webhooks,
+			Client:       c,
 			Orders:       orders,
 			PersonalData: plumbing.Of(c),
 			Vault:        f.Persons,

@@ -103,6 +103,7 @@ Exit codes:         holdfast help exit-codes`,
 		order.Command(a.App), a.checkinCommand(), a.reportCommand(), payments.Command(a.App), a.personCommand(),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(),
 		a.auditCommand(), a.userCommand(),
+		a.invitationCommand(), a.profileCommand(), a.translationCommand(), a.webhookCommand(),
 		a.apiKeyCommand(), a.organizationCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
 		bench.Command(a.Console), a.debugCommand(), a.versionCommand(), exitCodesTopic(),
 	)

@@ -97,7 +97,7 @@ smtp:
   hots: smtp.example.org
   password: hunter2
   port: [25]
-theme: {light: {acent: "#000000"}}
+theme: {colur: "#000000"}
 shops: [{issuer: a}, {isuer: b}]
 limits: 7
 shards: 2
@@ -114,7 +114,7 @@ shards: 2
 			`8: smtp.hots: unknown key; did you mean "host"?`,
 			`9: smtp.password: unknown key; a secret goes into a file of its own: did you mean "password_file"?`,
 			"10: smtp.port: must be a whole number",
-			`11: theme.light.acent: unknown key; did you mean "accent"?`,
+			`11: theme.colur: unknown key; did you mean "colour"?`,
 			`12: shops[1].isuer: unknown key; did you mean "issuer"?`,
 			"13: limits: must have keys and values",
 			"14: shards: is also in line 3",

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/backup"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
-	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
 )
 
@@ -87,9 +87,6 @@ func (o settingsChecks) Table(w io.Writer) {
 
 func (s *server) checkFiles(context.Context) (string, error) {
 	err := s.frontend.ApplySettings(&s.frontend.sections.Settings)
-	if err == nil {
-		_, err = page.New(page.Config{Theme: s.frontend.Theme})
-	}
 	if err == nil && s.name == "serve" {
 		err = s.checkCombinations(s.cmd)
 	}
@@ -141,8 +138,8 @@ func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
 		err = smtp.Probe(ctx)
 	} else {
 		result = f.sections.SMTP.Host + " has accepted a mail; look for it, also among the spam"
-		err = mail.TextSender{Sender: smtp}.Send(ctx, sendTo, "Your ticket shop can send mail",
-			"This is a test by \"holdfast settings check\". Buyers get their tickets from the same sender.\n")
+		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Mail: sendTo}, Subject: "Your ticket shop can send mail",
+			Text: "This is a test by \"holdfast settings check\". Buyers get their tickets from the same sender.\n"})
 	}
 	if failure, ok := errors.AsType[*payment.Error](err); ok {
 		err = fmt.Errorf("%s (%s)", failure.Message, failure.Code)

@@ -302,6 +302,7 @@ var accessTable = map[string]access{
 		signedIn: refused(404),
 		form:     noFields,
 	},
+	"GET /static/logos/{organization}/{file}": everybody(refused(404)), // there is no logo
 	"GET /find": everybody(public(200)),
 	"POST /find": {
 		stranger: refused(403),

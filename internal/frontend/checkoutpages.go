@@ -255,14 +255,15 @@ func (p *pageRequest) questions(v *page.CheckoutView) (groups []page.QuestionGro
 		group.Questions = append(
 			group.Questions,
 			page.Question{
-				Field:    field,
-				Label:    q.Label,
-				URL:      q.URL,
-				Choices:  q.Choices,
-				Consent:  q.Kind == eventspec.AskConsent,
-				Required: q.Required,
-				Value:    p.PostFormValue(field),
-				Error:    v.Errors[field],
+				Field:     field,
+				Label:     q.Label,
+				URL:       q.URL,
+				Choices:   q.Choices,
+				Translate: func(choice string) string { return p.brand.Text(p.locale, choice) },
+				Consent:   q.Kind == eventspec.AskConsent,
+				Required:  q.Required,
+				Value:     p.PostFormValue(field),
+				Error:     v.Errors[field],
 			},
 		)
 	}

@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"cmp"
-	"context"
 	"crypto/ed25519"
 	"crypto/tls"
 	"log/slog"
@@ -15,11 +14,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
-	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/frontend/notify"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
@@ -56,7 +56,7 @@ type Config struct {
 	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
 	Shops   []ShopConfig   // outside shops that may sign their customers in
 	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
-	Mail    Mailer         // nil means that no mails are sent
+	Mail    mail.Sender    // nil means that no mails are sent
 	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
 	// be found by mail address.
 	Persons *person.Vault
@@ -81,7 +81,9 @@ type Config struct {
 	// FetchRound, if set, is called instead of asking DrandRelays for the draw's random value. Simulations use it.
 	FetchRound queue.FetchFunc
 
-	Theme page.Theme
+	Theme brand.Theme
+	// Webhooks has the rules for the webhooks that owners add.
+	Webhooks notify.Config
 	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
 	Locale *locale.Locale
 	Limits Limits
@@ -189,11 +191,6 @@ func (c *Config) validate() error {
 func IsOrigin(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && u.Host != "" && u.Scheme+"://"+u.Host == text && (u.Scheme == "https" || u.Scheme == "http")
-}
-
-// Mailer sends a mail.
-type Mailer interface {
-	Send(ctx context.Context, to, subject, text string) error
 }
 
 // OIDCConfig configures an OpenID Connect provider.

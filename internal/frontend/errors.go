@@ -56,6 +56,7 @@ var outcomeStatus = map[holdfast.Outcome]int{
 	holdfast.QueueEnded:        http.StatusGone,
 	holdfast.QueueEntryUsed:    http.StatusGone,
 	holdfast.OrderUnknown:      http.StatusNotFound,
+	holdfast.WebhookUnknown:    http.StatusNotFound,
 	holdfast.PromoUnknown:      http.StatusBadRequest,
 }
 
@@ -80,7 +81,7 @@ type errorBody struct {
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
 
 	Command string                 `json:"command,omitempty"` // for organizers, with outcome_unknown: the id of the command
-	Errors  []organizer.FieldError `json:"errors,omitempty"`  // for organizers: all mistakes in an event file
+	Errors  []organizer.FieldError `json:"errors,omitempty"`  // for organizers: all mistakes in an event file or a form
 }
 
 var internalMessage = locale.Message(

@@ -174,7 +174,8 @@ func calendarPath(spec *eventspec.Spec) string {
 func (s *Server) calendarFile(r *request) error {
 	view := r.event.Summary(s.now())
 	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name)
-	file := eventinfo.Calendar(&view.Event.Spec, address, view.Event.Version, s.now(), s.locale(r))
+	l := s.locale(r)
+	file := eventinfo.Calendar(s.brandFor(r).Spec(l, &view.Event.Spec), address, view.Event.Version, s.now(), l)
 	if file == nil {
 		return apierror.NotFound("calendar entry")
 	}

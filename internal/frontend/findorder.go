@@ -1,8 +1,8 @@
 package frontend
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
@@ -66,7 +67,11 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 	if err != nil {
 		return err
 	}
-	var links []string
+	var links []brand.Link
+	l, letter := search.locale, s.letterOf(s.brands.OfShop(ctx), search.locale)
+	link := func(e holdfast.EventSummary, path string) brand.Link {
+		return brand.Link{Text: letter.Brand.Text(l, cmp.Or(e.Title, e.Name)), URL: s.cfg.PublicURL + path}
+	}
 	for _, e := range events {
 		contact := s.checkout.MailHash(e.ID, search.address)
 		if contact == (holdfast.MailHash{}) {
@@ -78,7 +83,7 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 			}
 			if len(links) < foundLinksMax {
 				token := s.cfg.Secret.orderTokenUntil(e.ID, order.ID, order.TicketVersion, s.now().Add(foundLinkLife))
-				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+orderPath(order.ID, token)))
+				links = append(links, link(e, orderPath(order.ID, token)))
 			}
 		}
 		for order, err := range s.cfg.Client.OrdersHeldBy(ctx, e.EventRef, contact, client.AllowStale()) {
@@ -88,24 +93,16 @@ func (s *Server) mailOrderLinks(search orderSearch) error {
 			for _, t := range order.Transfers[:min(len(order.Transfers), foundLinksMax-len(links))] {
 				id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
 				path := s.cfg.Secret.holderPathUntil(id, t.ID, s.now().Add(foundLinkLife))
-				links = append(links, fmt.Sprintf("%s\n%s", e.Title, s.cfg.PublicURL+path))
+				links = append(links, link(e, path))
 			}
 		}
 	}
 	if len(links) == 0 {
 		return nil
 	}
-	return s.cfg.Mail.Send(
-		ctx,
-		search.address,
-		search.locale.Text("Your orders"),
-		search.locale.Text(
-			"You asked for your orders. These links work for one hour:",
-		)+"\n\n"+strings.Join(
-			links,
-			"\n\n",
-		)+"\n",
-	)
+	letter.Subject, letter.Buttons = l.Text("Your orders"), links
+	letter.Paragraphs = []string{l.Text("You asked for your orders. These links work for one hour:")}
+	return s.deliver(ctx, email{search.address, letter})
 }
 
 func (s *Server) findPage(p *pageRequest) error {

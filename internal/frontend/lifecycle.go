@@ -13,9 +13,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
@@ -42,6 +44,7 @@ func New(cfg Config) (*Server, error) {
 		cfg:         cfg,
 		log:         cfg.Logger,
 		now:         cfg.Now,
+		brands:      brand.NewCache(cfg.Client, cfg.Theme),
 		mailQueue:   make(chan email, mailQueueMax),
 		serveResult: make(chan error, 1),
 		checkout:    checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now},
@@ -117,6 +120,7 @@ func (s *Server) initLimiters() {
 	s.perBuyer = overload.NewBuckets[holdfast.BuyerID](l.SessionPerSecond, l.SessionBurst)
 	s.perStaff = overload.NewBuckets[[2]string](staffPerSecond, staffBurst)
 	s.recentCredits = overload.NewBuckets[[16]byte](1/creditInterval.Seconds(), 1)
+	s.invitations = overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour)
 	s.perMailbox = overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3)
 	s.linksPerNetwork = overload.NewBuckets[mailKey](3/mailInterval.Seconds(), linksPerNetworkBurst)
 	s.allJoins = overload.NewBuckets[struct{}](float64(l.JoinsPerSecond), l.JoinsPerSecond)
@@ -267,10 +271,14 @@ func (s *Server) newStaff() *staff.Service {
 		}
 	}
 	if s.cfg.Mail != nil {
-		cfg.Mail = func(ctx context.Context, to, subject, text string) error {
+		cfg.Mail = func(ctx context.Context, to, code string) error {
+			letter := s.letterOf(s.brands.OfShop(ctx), locale.English) // like the dashboard
+			letter.Subject, letter.Code = "Your sign-in code", code
+			letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
+			letter.Footnote = "If you did not ask for it, ignore this mail."
 			return s.external.mailer.Do(
 				ctx,
-				func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, to, subject, text) },
+				func(ctx context.Context) error { return s.deliver(ctx, email{to, letter}) },
 			)
 		}
 	}

@@ -62,6 +62,7 @@ const (
 	mailTickets
 	mailAddressChange
 	mailTransfer
+	mailInvitation
 )
 
 // mailKey is what a limit on mails counts.

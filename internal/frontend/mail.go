@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -37,11 +38,16 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 		"token": {token},
 	}.Encode()
 	l := s.locale(r)
-	text := l.Text(
-		"You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.",
-	) + "\n\n" + link + "\n"
+	letter := s.letter(r)
+	letter.Subject = l.Text("Your position in the queue")
+	letter.Paragraphs = []string{
+		l.Text(
+			"You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.",
+		),
+	}
+	letter.Buttons = []brand.Link{{Text: l.Text("Go to the waiting room"), URL: link}}
 	select {
-	case s.mailQueue <- email{address, l.Text("Your position in the queue"), text}:
+	case s.mailQueue <- email{address, letter}:
 	default:
 		s.log.Warn("too many mails wait to be sent; one with a link to a queue entry was dropped")
 	}
@@ -49,7 +55,7 @@ func (s *Server) mailRecoveryLink(r *request, entry *queueEntry, token string) {
 
 // sendMailNow sends a mail that the visitor waits for.
 func (s *Server) sendMailNow(r *request, m email) error {
-	send := func(ctx context.Context) error { return s.cfg.Mail.Send(ctx, m.to, m.subject, m.text) }
+	send := func(ctx context.Context) error { return s.deliver(ctx, m) }
 	if err := s.external.mailer.Do(r.Context(), send); err != nil {
 		s.log.Warn("a mail could not be sent", "err", err)
 		return errMailUnavailable
@@ -65,7 +71,7 @@ func (s *Server) sendMails() {
 			return
 		case m := <-s.mailQueue:
 			ctx, cancel := context.WithTimeout(s.ctx, mailTimeout)
-			if err := s.cfg.Mail.Send(ctx, m.to, m.subject, m.text); err != nil {
+			if err := s.deliver(ctx, m); err != nil {
 				s.log.Warn("a mail could not be sent", "err", err)
 			}
 			cancel()

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -23,10 +24,10 @@ type mailbox struct {
 	sent []string // each entry is the recipient followed by the mail's text
 }
 
-func (m *mailbox) Send(_ context.Context, to, _, text string) error {
+func (m *mailbox) Deliver(_ context.Context, message mail.Message) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sent = append(m.sent, to+"\n"+text)
+	m.sent = append(m.sent, message.To.Mail+"\n"+message.Text)
 	return nil
 }
 

@@ -339,6 +339,8 @@ func (w *priceWorld) checkSeats(
 	w.same(what+" adds up", sumOf(got)+orderFee, total.AmountMinor)
 }
 
+func bySeat(a, b billLine) int { return cmp.Compare(a.seat, b.seat) }
+
 func (o *wantedOrder) ticketTotals() (totals []int64) {
 	for _, l := range o.tickets {
 		totals = append(totals, l.total)
@@ -415,7 +417,6 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 
 	page := o.browser.get(w.site, "/o/"+o.name).want(200).wantText("<dd>"+order.Code+"</dd>", order.Code+"-1")
 	var usable, others []int64 // the page shows the usable tickets first
-	bySeat := func(a, b billLine) int { return cmp.Compare(a.seat, b.seat) }
 	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
 		if l.status == "valid" {
 			usable = append(usable, l.total)
@@ -449,10 +450,14 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	text, hook := w.mails[o.address], w.webhooks[o.id.String()]
 	w.mu.Unlock()
 	letter, bill, _ := strings.Cut(text, "Order "+code)
-	w.printsBill("the mail's bill", e, bill, o, o.ticketTotals())
+	var totals []int64
+	for _, l := range slices.SortedStableFunc(slices.Values(o.tickets), bySeat) {
+		totals = append(totals, l.total)
+	}
+	w.printsBill("the mail's bill", e, bill, o, totals)
 	if o.lastRefund > 0 || len(o.lastTickets) > 0 {
-		if o.lastRefund > 0 {
-			w.prints("the refund mail", e, letter, o.lastRefund)
+		if sentences, _, _ := strings.Cut(letter, "What was refunded"); o.lastRefund > 0 {
+			w.prints("the refund mail", e, sentences, o.lastRefund)
 		} else {
 			w.prints("the mail of a refund without money", e, letter)
 		}

@@ -446,7 +446,7 @@ components:
                 type: object
                 required: [field, message]
               type: array
-              description: 'for organizers: all mistakes in an event file'
+              description: 'for organizers: all mistakes in an event file or a form'
           additionalProperties: false
           type: object
           required: [code, message]

@@ -38,7 +38,7 @@ const (
 func (s *Server) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
 		PublicURL: s.cfg.PublicURL, Now: s.now, OrderPath: s.cfg.Secret.OrderPath, Printer: s.cfg.Printer,
-		Locale: s.cfg.Locale,
+		Locale: s.cfg.Locale, Brands: s.brands, Webhooks: s.cfg.Webhooks, MailInvitation: s.mailInvitation,
 		Signer: func(context.Context) (*ticketcode.Signer, error) {
 			if s.ticketSigner == nil {
 				return nil, errNoTicketCodes

@@ -838,6 +838,37 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/invitations:
+    get:
+      operationId: listInvitations
+      summary: "List the invitations"
+      description: "It lists the invitations that have not been answered. Roles: owner. Command: holdfast invitation list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/invitations/{mail}:
+    delete:
+      operationId: revokeInvitation
+      summary: "Withdraw an invitation"
+      description: "It withdraws an invitation. It is safe to repeat. Roles: owner. Command: holdfast invitation revoke."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: invite
+      summary: "Invite a colleague by mail"
+      description: "It offers a person a role, by mail. A repeat replaces the invitation and sends the mail again. Roles: owner. Command: holdfast invitation create."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/orders/search:
     post:
       operationId: findOrders
@@ -851,6 +882,24 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/FoundOrders"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/profile:
+    get:
+      operationId: getProfile
+      summary: "Read the organization's name, logo, colour, texts and legal links"
+      description: "It reads how the organization appears to buyers. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast profile show."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: updateProfile
+      summary: "Change the organization's name, logo, colour, texts or legal links"
+      description: "It changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat. Roles: owner. Command: holdfast profile set."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ProfileUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/takings:
     get:
       operationId: getTakings
@@ -860,6 +909,29 @@ paths:
         - {name: day, in: query, required: false, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Takings"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/translations/{language}:
+    get:
+      operationId: listTranslations
+      summary: "List the texts of the organization or of an event, with their translations"
+      description: "It lists the organizer's own texts with their translations into a language. Roles: owner. Command: holdfast translation list."
+      parameters:
+        - {name: language, in: path, required: true, description: "en or de", schema: {type: string}}
+        - {name: event, in: query, required: false, description: "The event whose texts are listed. Without it: the organization's own texts, and every other text that has a translation.", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Translations"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: updateTranslations
+      summary: "Add, change or remove translations"
+      description: "It adds, replaces or, with an empty text, removes translations. Others stay. It is safe to repeat. Roles: owner. Command: holdfast translation set."
+      parameters:
+        - {name: language, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TranslationsUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/users:
@@ -894,6 +966,69 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks:
+    get:
+      operationId: listWebhooks
+      summary: "List the webhooks"
+      description: "It lists the webhooks without their secrets. Roles: owner. Command: holdfast webhook list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createWebhook
+      summary: "Add a webhook"
+      description: "It returns a new webhook with its secret, which cannot be read again. A repeat is refused, because the address is taken: if the response is lost, delete the webhook and create another. Roles: owner. Command: holdfast webhook create."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookSettings"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}:
+    delete:
+      operationId: deleteWebhook
+      summary: "Delete a webhook"
+      description: "It deletes a webhook and its deliveries. Roles: owner. Command: holdfast webhook delete."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: updateWebhook
+      summary: "Change a webhook"
+      description: "It replaces a webhook's settings. Its secret and its deliveries stay. Roles: owner. Command: holdfast webhook set."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}/deliveries:
+    get:
+      operationId: listDeliveries
+      summary: "List a webhook's latest deliveries"
+      description: "It lists a webhook's latest messages. Roles: owner. Command: holdfast webhook deliveries."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DeliveryList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}/deliveries/{delivery}/resend:
+    post:
+      operationId: redeliver
+      summary: "Send a delivery again"
+      description: "It posts a message again, with the same id and the order as it is now. It waits for the receiver, and succeeds also if the delivery fails. Roles: owner. Command: holdfast webhook resend."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+        - {name: delivery, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Delivery"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
 components:
@@ -1125,6 +1260,28 @@ components:
       type: object
       required: [capacity, free, held, paying, sold, blocked]
       description: Counts holds the number of seats in each state.
+    Delivery:
+      properties:
+        id: {type: string, description: the header webhook-id}
+        topic: {type: string}
+        event: {type: string}
+        order: {type: string}
+        code: {type: string, description: the order's short code}
+        at: {type: string, format: date-time}
+        tries: {type: integer}
+        delivered: {type: boolean}
+        result: {type: string, description: 'the HTTP status, or timeout, unreachable, certificate, private or url'}
+      additionalProperties: false
+      type: object
+      required: [id, topic, event, order, code, at, tries, delivered, result]
+      description: Delivery is one message to a webhook, with the result of its last try.
+    DeliveryList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Delivery'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: DeliveryList has at most 200 deliveries, the one that was tried last first.
     Difference:
       properties:
         field: {type: string, description: 'path in the event file, such as tiers[Stalls].price'}
@@ -1266,7 +1423,7 @@ components:
                 type: object
                 required: [field, message]
               type: array
-              description: 'for organizers: all mistakes in an event file'
+              description: 'for organizers: all mistakes in an event file or a form'
           additionalProperties: false
           type: object
           required: [code, message]
@@ -1401,6 +1558,33 @@ components:
       type: object
       required: [field, change]
       description: Impact is something that changes for people who have tickets.
+    Invitation:
+      properties:
+        mail: {type: string}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        expires_at: {type: string, format: date-time}
+        expired: {type: boolean}
+        invited_by: {type: string}
+        not_mailed: {type: string, description: 'Only in the response to an invitation: why no mail was sent. The invitation stands.'}
+      additionalProperties: false
+      type: object
+      required: [mail, role, expires_at, expired, invited_by]
+      description: Invitation is a role that waits to be accepted.
+    InvitationList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Invitation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: InvitationList has all invitations, at most 100, ordered by address.
+    InvitationRequest:
+      properties:
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        days: {type: integer, description: 'how long it can be accepted: 1 to 30, by default 7'}
+      additionalProperties: false
+      type: object
+      required: [role]
+      description: InvitationRequest describes an invitation.
     LedgerEntry:
       properties:
         kind: {type: string}
@@ -1599,6 +1783,43 @@ components:
       type: object
       required: [starts]
       description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    Profile:
+      properties:
+        organization: {type: string}
+        version: {type: integer, description: rises with each change}
+        name: {type: string}
+        colour: {type: string, description: '#rrggbb'}
+        mail: {type: string, description: 'where replies to mails go, unless the event has a contact'}
+        welcome: {type: string}
+        order_note: {type: string}
+        signature: {type: string}
+        footer: {type: string}
+        imprint_url: {type: string}
+        privacy_url: {type: string}
+        terms_url: {type: string}
+        logo_url: {type: string}
+      additionalProperties: false
+      type: object
+      required: [organization, version, name, colour, mail, welcome, order_note, signature, footer, imprint_url, privacy_url, terms_url, logo_url]
+      description: Profile is how an organization appears on pages and in mails.
+    ProfileUpdate:
+      properties:
+        version: {type: integer, description: 'If set, the change is refused with profile_changed unless this is the current version.'}
+        name: {type: string}
+        colour: {type: string, description: 'Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.'}
+        mail: {type: string}
+        welcome: {type: string, description: 'above the list of events, if the site has no other organization'}
+        order_note: {type: string, description: 'with the tickets, on their page and in their mail'}
+        signature: {type: string, description: ends the mails about an order}
+        footer: {type: string, description: below every page and mail}
+        imprint_url: {type: string}
+        privacy_url: {type: string}
+        terms_url: {type: string}
+        logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.'}
+        remove_logo: {type: boolean}
+      additionalProperties: false
+      type: object
+      description: ProfileUpdate has the fields to change.
     Queue:
       properties:
         event: {type: string}
@@ -1845,6 +2066,29 @@ components:
       type: object
       required: [name, price, capacity, free, held, paying, sold, blocked]
       description: TierCounts counts the seats of a tier, or the units of an extra.
+    Translation:
+      properties:
+        original: {type: string}
+        text: {type: string, description: empty if there is no translation}
+        use: {type: string, description: such as "Price type"; only in responses}
+      additionalProperties: false
+      type: object
+      required: [original, text]
+      description: Translation replaces a text wherever the organization uses exactly that text.
+    Translations:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Translation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: Translations is a list of texts, each once.
+    TranslationsUpdate:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Translation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: TranslationsUpdate has translations into one language.
     User:
       properties:
         organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
@@ -1879,3 +2123,40 @@ components:
       type: object
       required: [name]
       description: VenueChange has the new venue.
+    Webhook:
+      properties:
+        id: {type: string}
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+        failed: {type: integer, description: how many of its kept deliveries have not arrived}
+        secret: {type: string, description: 'whsec_…, as in Standard Webhooks; only when the webhook is created'}
+      additionalProperties: false
+      type: object
+      required: [id, url, failed]
+      description: 'Webhook gets the changes of orders, from each of the organization''s events whose file has "notify: true".'
+    WebhookList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Webhook'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: WebhookList has all webhooks, at most 5, oldest first.
+    WebhookSettings:
+      properties:
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+      additionalProperties: false
+      type: object
+      required: [url]
+      description: WebhookSettings say what is posted where.
+    WebhookUpdate:
+      properties:
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+      additionalProperties: false
+      type: object
+      required: [url]
+      description: WebhookUpdate has a webhook's new settings.

@@ -63,7 +63,7 @@ func (s *Server) shed(r *request, c overload.Class, refusal error) error {
 	out, err := s.overloadPages.Get(l.Tag+c.String()+strings.Join(ancestors, " "), func() (httpcache.Response, error) {
 		var b bytes.Buffer
 		err := s.pages.Error(&b, page.ErrorView{
-			Frame:  page.Frame{Locale: l, CSRF: page.SharedCSRF},
+			Frame:  page.Frame{Locale: l, CSRF: page.SharedCSRF, Theme: s.brands.OfShop(r.Context()).Look(l)},
 			Status: status,
 			Title: l.Text(
 				errorTitles[status],

@@ -34,9 +34,14 @@ func (s *Server) form(next func(*pageRequest) error) handler {
 
 // The following functions return parts that several pages have in common.
 
-func (p *pageRequest) eventHead() page.EventHead { return p.eventHeadOf(&p.view.Event.Spec) }
+func (p *pageRequest) eventHead() page.EventHead { return p.headOfTranslated(&p.view.Event.Spec) }
 
+// eventHeadOf is eventHead for any event, which may be of another organization.
 func (p *pageRequest) eventHeadOf(spec *eventspec.Spec) page.EventHead {
+	return p.headOfTranslated(p.s.brandOf(p.Context(), spec.Organization).Spec(p.locale, spec))
+}
+
+func (p *pageRequest) headOfTranslated(spec *eventspec.Spec) page.EventHead {
 	head := page.EventHead{
 		Name:  spec.Name,
 		Title: eventinfo.Title(spec),

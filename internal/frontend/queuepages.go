@@ -169,6 +169,7 @@ func (s *Server) sharedPage(
 			policy: page.PolicyOptions{Ancestors: s.ancestors(r)},
 		}
 		p.frame.Embeddable = len(p.policy.Ancestors) > 0
+		p.applyBrand()
 		var b bytes.Buffer
 		err := render(p, &b)
 		return httpcache.Response{Body: b.Bytes(), Policy: s.pages.Policy(p.policy)}, err

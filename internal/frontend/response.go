@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -66,6 +67,7 @@ type pageRequest struct {
 	*request
 	s            *Server
 	locale       *locale.Locale
+	brand        *brand.Brand
 	view         eventcache.View // zero if the page does not belong to an event
 	frame        page.Frame
 	policy       page.PolicyOptions
@@ -89,6 +91,7 @@ func (s *Server) pageRequest(r *request) *pageRequest {
 		CSRF:      s.csrf(&p.visitor),
 		Notice:    s.takeNotice(r),
 	}
+	p.applyBrand()
 	if r.URL.Query().Has(languageField) {
 		s.setCookie(r.w, cookieLanguage, p.locale.Tag, visitorLife)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -140,6 +141,7 @@ func (s *Server) pageRoutes() []route {
 		{"POST /o/{order}/pay", overload.Buyer, s.withOrder(s.payAgainForm)},
 		{"POST /o/{order}/mail", overload.Buyer, s.withOrder(s.mailOrderForm)},
 		{"POST /o/{order}/return", overload.Buyer, s.withOrder(s.returnOrderForm)},
+		{"GET " + brand.LogosPath + "{organization}/{file}", overload.Viewer, s.logoFile},
 		{"GET /find", overload.Viewer, s.page(s.findPage)},
 		{"POST /find", overload.Viewer, s.form(s.findForm)},
 		{"GET /signin/oidc", overload.Arrival, s.beginOIDC},

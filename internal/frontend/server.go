@@ -45,11 +45,13 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/overload"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
@@ -66,6 +68,7 @@ type Server struct {
 	pages *page.Pages
 
 	events        *eventcache.Cache
+	brands        *brand.Cache
 	beaconFetcher queue.BeaconFetcher // fetches public randomness for draws
 	signingKeys   *queue.SigningKeys  // keys for signing queue tokens; set by Open
 	checkout      checkout.Service
@@ -107,6 +110,7 @@ type Server struct {
 	// Rate limits that are not per network address.
 	perBuyer        *overload.Buckets[holdfast.BuyerID] // requests of one buyer
 	perStaff        *overload.Buckets[[2]string]        // operations of one user or API key
+	invitations     *overload.Buckets[string]           // mailed invitations of one organization
 	perMailbox      *overload.Buckets[mailKey]          // mails to one address
 	linksPerNetwork *overload.Buckets[mailKey]          // see limitLinks
 	allJoins        *overload.Buckets[struct{}]         // joins of all visitors together
@@ -207,7 +211,10 @@ func (c *failureCounter) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-type email struct{ to, subject, text string }
+type email struct {
+	to     string
+	letter mail.Letter
+}
 
 // orderSearch is a buyer's request to be mailed the links to their orders. locale is the language for that mail.
 type orderSearch struct {

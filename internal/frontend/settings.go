@@ -10,8 +10,8 @@ import (
 	"os"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
-	"github.com/holdfast-db/holdfast/internal/frontend/page"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/frontend/wallet"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -40,7 +40,7 @@ type Settings struct {
 	} `yaml:"captcha"`
 	Wallets     []wallet.Settings `yaml:"wallets"`
 	DrandRelays []string          `yaml:"drand_relays"`
-	Theme       page.Theme        `yaml:"theme"`
+	Theme       brand.Theme       `yaml:"theme"`
 	Language    string            `yaml:"language"`
 	Limits      Limits            `yaml:"limits"`
 }
@@ -58,7 +58,7 @@ func (c *Config) ApplySettings(s *Settings) error {
 		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
 	}
 	c.Limits = s.Limits
-	return nil
+	return c.Theme.Check()
 }
 
 // readSecrets loads the secret and key files named in the settings, and configures the services that use them.

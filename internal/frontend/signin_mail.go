@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/mac"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
@@ -70,17 +71,12 @@ func (s *Server) mailSignInLink(r *request) error {
 		_, _ = rand.Read(secret) // crypto/rand does not fail
 	}
 	l := s.locale(r)
-	text := l.Text(
-		"Open this link in the browser in which you asked for it:",
-	) + "\n\n" + s.signInLink(
-		address,
-		to,
-		secret,
-	) + "\n\n" +
-		l.Text(
-			"It works once, within 30 minutes. If you did not ask for it, ignore it.",
-		) + "\n"
-	if err := s.sendMailNow(r, email{address, l.Text("Your link"), text}); err != nil {
+	letter := s.letter(r)
+	letter.Subject = l.Text("Confirm your email address")
+	letter.Paragraphs = []string{l.Text("Open this link in the browser in which you asked for it:")}
+	letter.Buttons = []brand.Link{{Text: l.Text("Confirm my address"), URL: s.signInLink(address, to, secret)}}
+	letter.Footnote = l.Text("It works once, within 30 minutes. If you did not ask for it, ignore it.")
+	if err := s.sendMailNow(r, email{address, letter}); err != nil {
 		return err
 	}
 	s.setCookie(r.w, cookieLink, b64.EncodeToString(secret), mailLinkLife)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
@@ -29,10 +30,13 @@ func silentServer(t *testing.T) string {
 	return s.URL
 }
 
-// silentMailbox is a Mailer that hangs on every mail.
+// silentMailbox is a mail.Sender that hangs on every mail.
 type silentMailbox struct{}
 
-func (silentMailbox) Send(ctx context.Context, _, _, _ string) error { <-ctx.Done(); return ctx.Err() }
+func (silentMailbox) Deliver(ctx context.Context, _ mail.Message) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
 
 // An external service that hangs must not block visitors who do not need it. Even if more requests wait for that
 // service than the frontend can handle at once, a hold still succeeds within a second.

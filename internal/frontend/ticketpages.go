@@ -30,7 +30,7 @@ const (
 // ticketList returns the tickets of a link for a page, the usable ones first.
 func (s *Server) ticketList(p *pageRequest, link ticketLink) (page.TicketList, error) {
 	list := page.TicketList{Event: p.eventHead()}
-	set, wallets, err := s.ticketsOf(p.request, link, s.holderOf(p.request, link))
+	set, wallets, err := s.ticketsOf(p.request, link, s.holderOf(p.request, link), p.locale)
 	if err != nil {
 		return list, err
 	}
@@ -71,7 +71,7 @@ func (s *Server) offlineWorker(r *request) error {
 }
 
 func (s *Server) ticketsPDF(r *request, link ticketLink) error {
-	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link))
+	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link), s.locale(r))
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,8 @@ func (s *Server) signPass(
 	holder person.Person,
 	asked checkout.PassRequest,
 ) ([]byte, error) {
-	set, offered, err := s.ticketsOf(r, link, holder)
+	l := cmp.Or(locale.Find(asked.Language), s.cfg.Locale)
+	set, offered, err := s.ticketsOf(r, link, holder, l)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +133,7 @@ func (s *Server) signPass(
 		asked.Wallet,
 		set,
 		set.Tickets[at],
-		cmp.Or(locale.Find(asked.Language), s.cfg.Locale),
+		l,
 		s.now(),
 	)
 }

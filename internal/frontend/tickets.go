@@ -14,7 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
+	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
@@ -97,7 +99,7 @@ type ticketResponse struct {
 }
 
 func (s *Server) getTickets(r *request, link ticketLink) error {
-	set, wallets, err := s.ticketsOf(r, link, person.Person{})
+	set, wallets, err := s.ticketsOf(r, link, person.Person{}, nil)
 	if err != nil {
 		return err
 	}
@@ -146,19 +148,30 @@ func (l ticketLink) passLinks(site string, t ticket.Printable, offered []string)
 }
 
 // ticketsOf returns the tickets that a link opens, and the wallets for which the organizer has keys. holder is printed
-// on them: see holderOf.
+// on them: see holderOf. The organizer's texts are translated into l, unless that is nil.
 func (s *Server) ticketsOf(
 	r *request,
 	link ticketLink,
 	holder person.Person,
+	l *locale.Locale,
 ) (_ ticket.Set, wallets []string, _ error) {
 	event := r.event.Settings()
 	codes, wallets, err := s.ticketCodes(r.Context(), event, &link.order)
 	if err != nil {
 		return ticket.Set{}, nil, err
 	}
+	var b *brand.Brand
+	if l != nil {
+		b = s.brandFor(r)
+	}
+	event = b.Event(l, event)
 	summary := ordersummary.New(link.order, event.Spec, event.Layout)
-	return ticket.For(summary, ticket.Holder{Person: holder, Only: link.only}, codes), wallets, nil
+	shown := ticket.Holder{
+		Person:    holder,
+		Only:      link.only,
+		Translate: func(text string) string { return b.Text(l, text) },
+	}
+	return ticket.For(summary, shown, codes), wallets, nil
 }
 
 // holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets

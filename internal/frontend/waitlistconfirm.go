@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -42,12 +43,15 @@ func (s *Server) mailWaitlistLink(r *request, wish waitlistWish) error {
 	if err != nil {
 		return err
 	}
-	l, title := s.locale(r), r.event.Spec().Title
+	l, letter := s.locale(r), s.letter(r)
+	title := letter.Brand.Text(l, r.event.Spec().Title)
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.event.Ref.Name) + "/waitlist?" + waitlistLinkField + "=" +
 		s.cfg.Secret.encrypt(waitlistLinkPurpose(r), plain)
-	text := l.Text("Open this link to get offers for {title} from the waitlist:", "title", title) + "\n\n" + link +
-		"\n\n" + l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.") + "\n"
-	return s.sendMailNow(r, email{wish.Mail, l.Text("Confirm your address for the waitlist"), text})
+	letter.Subject = l.Text("Confirm your address for the waitlist")
+	letter.Paragraphs = []string{l.Text("Open this link to get offers for {title} from the waitlist:", "title", title)}
+	letter.Buttons = []brand.Link{{Text: l.Text("Join the waitlist"), URL: link}}
+	letter.Footnote = l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.")
+	return s.sendMailNow(r, email{wish.Mail, letter})
 }
 
 // confirmWaitlistPage shows a button instead of confirming at once, because mail scanners open links.

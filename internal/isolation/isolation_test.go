@@ -257,6 +257,8 @@ func (t *tenant) secrets() []string {
 		"pi_" + t.spec.Name,
 		"acct_" + t.spec.Organization,
 		"staff-owner",
+		"invited@" + t.spec.Organization,
+		"hooks." + t.spec.Organization,
 	}
 }
 
@@ -376,18 +378,21 @@ func (tr *trial) tryRoutes(own *tenant) {
 			"order": {
 				objectsOf.order.String(),
 			},
-			"hold":   {objectsOf.hold.String()},
-			"effect": {objectsOf.effect.String()},
-			"file":   {"tickets.csv"},
-			"report": {"tickets"},
-			"mail":   {objectsOf.person.Mail},
-			"name":   {"shop"},
-			"link":   {"none"},
-			"scan":   {holdfast.ScanID{1}.String()},
-			"action": {"look"},
-			"step":   {"details"},
-			"number": {"1"},
-			"$":      {""},
+			"hold":     {objectsOf.hold.String()},
+			"effect":   {objectsOf.effect.String()},
+			"file":     {"tickets.csv"},
+			"report":   {"tickets"},
+			"mail":     {objectsOf.person.Mail},
+			"name":     {"shop"},
+			"link":     {"none"},
+			"language": {"de"},
+			"webhook":  {"wh_" + objectsOf.spec.Organization},
+			"delivery": {"msg_" + objectsOf.spec.Name},
+			"scan":     {holdfast.ScanID{1}.String()},
+			"action":   {"look"},
+			"step":     {"details"},
+			"number":   {"1"},
+			"$":        {""},
 		}
 		method, path, _ := strings.Cut(pattern, " ")
 		path = wildcard.ReplaceAllStringFunc(path, func(name string) string {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"math"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/organization"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/query"
 	"github.com/holdfast-db/holdfast/internal/testcluster"
@@ -208,8 +210,8 @@ func (w *world) imaginary(organization string) *tenant {
 }
 
 // tenant creates an event of an organization, with its objects.
-func (w *world) tenant(organization string) *tenant {
-	t, ctx := w.imaginary(organization), w.Context()
+func (w *world) tenant(name string) *tenant {
+	t, ctx := w.imaginary(name), w.Context()
 	applied, err := w.client.ApplyEvent(ctx, t.spec)
 	w.must(err)
 	t.event, t.mailHash = applied.ID, w.vault.MailHash(applied.ID, t.person.Mail)
@@ -266,5 +268,11 @@ func (w *world) tenant(organization string) *tenant {
 	order, err := w.client.GetOrder(ctx, applied.EventRef, t.order)
 	w.must(err)
 	t.orderCode = order.Code
+	do(&command.PutInvitation{ExpiresMs: math.MaxInt64,
+		User: holdfast.User{Organization: name, Mail: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
+	do(&command.PutWebhook{Organization: name, Secret: organization.Secret{1},
+		Webhook: organization.Webhook{ID: "wh_" + name, URL: "https://hooks." + name + ".invalid"}})
+	do(&command.RecordDelivery{Organization: name, Webhook: "wh_" + name, Delivery: organization.Delivery{
+		Message: "msg_" + t.spec.Name, Event: t.event, Order: t.order, OrderCode: t.orderCode.String()}})
 	return t
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -56,6 +57,7 @@ func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Ca
 		return nil, err
 	}
 	cfg := operation.Config{DataClient: c, Members: a.Endpoints, PublicURL: strings.TrimSuffix(flag("public-url"), "/")}
+	cfg.Brands = brand.NewCache(c, brand.Theme{})
 	if path := flag("master-keys-file"); path != "" {
 		masters, err := person.ReadMasterKeys(path)
 		if err != nil {

@@ -2,62 +2,40 @@ package dashboard
 
 import (
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// keysPage lists the API keys of every organization that the person owns, and creates or revokes one. A new key is shown
-// in the response to its form, so that it is in no cookie and no address.
+// keysPage lists an organization's API keys, and creates or revokes one. A new key is shown in the response to its form, so
+// that it is in no cookie and no address.
 func (d *Dashboard) keysPage(req *request) (err error) {
-	type keys struct {
-		Organization string
-		Keys         []organizer.APIKey
-	}
 	var page struct {
-		Organizations []keys
-		New           organizer.APIKey
+		settingsForm
+		Keys []organizer.APIKey
+		New  organizer.APIKey
 	}
-	if req.Method == http.MethodPost {
-		c := d.Operations.As(req.users, req.PostFormValue("organization"))
-		if name := req.PostFormValue("revoke"); name != "" {
-			_, err = organizer.RevokeAPIKey.Call(req.Context(), c, organizer.APIKeyRef{Name: name})
-			req.Notice.Text = "The key is revoked."
-		} else {
-			role, _ := holdfast.ParseUserRole(req.PostFormValue("role")) // the operation refuses NoRole
-			name = strings.Join(strings.Fields(strings.ToLower(req.PostFormValue("name"))), "-")
-			page.New, err = organizer.CreateAPIKey.Call(
-				req.Context(),
-				c,
-				organizer.APIKeyRequest{Name: name, Role: role},
-			)
+	page.Inputs = []*settingsInput{{Name: "name", Label: "What it is for", Example: "web shop"}, roleInput()}
+	if name := req.PostFormValue("revoke"); name != "" {
+		if err = call(req, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: name}); err == nil {
+			return req.saved("The key is revoked.")
 		}
-		if err != nil {
-			req.Notice = notice{Text: sentence(req.explain(err)), Failed: true}
+	} else if req.Method == http.MethodPost {
+		name = strings.Join(strings.Fields(strings.ToLower(req.PostFormValue("name"))), "-")
+		if page.New, err = organizer.CreateAPIKey.Call(req.Context(), req.caller(),
+			organizer.APIKeyRequest{Name: name, Role: req.role()}); err != nil {
+			page.fill(req.PostForm)
 		}
 	}
-	for _, u := range req.users {
-		of := keys{Organization: u.Organization}
-		for list := (organizer.APIKeyList{Paging: organizer.Paging{HasMore: u.Role == holdfast.RoleOwner}}); list.HasMore; {
-			if list, err = organizer.ListAPIKeys.Call(req.Context(), d.Operations.As(req.users, u.Organization),
-				organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
-				return err
-			}
-			of.Keys = append(of.Keys, list.Items...)
-		}
-		if u.Role == holdfast.RoleOwner {
-			page.Organizations = append(page.Organizations, of)
-		}
+	if err != nil {
+		page.explain(req, err)
 	}
-	if len(page.Organizations) == 0 {
-		return errRole
+	for list := (organizer.APIKeyList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
+		if list, err = organizer.ListAPIKeys.Call(req.Context(), req.caller(),
+			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
+			return err
+		}
+		page.Keys = append(page.Keys, list.Items...)
 	}
-	return req.render("apikeys", page)
-}
-
-// OwnsAny reports whether the signed-in person is an owner of any organization.
-func (req *request) OwnsAny() bool {
-	return slices.ContainsFunc(req.users, func(u holdfast.User) bool { return u.Role == holdfast.RoleOwner })
+	return req.renderStatus(page.status(), "apikeys", &page)
 }

@@ -14,7 +14,7 @@ func TestOwnersCreateAndRevokeAPIKeys(t *testing.T) {
 	s.as(holdfast.RoleSupport).get("/dashboard/api-keys").want(403)
 	owner := s.as(holdfast.RoleOwner)
 	owner.post("/dashboard/api-keys", "organization", "rival", "name", "shop", "role", "owner").
-		want(200, "role does not").
+		want(403, "role does not").
 		lacks("hf_")
 	created := owner.post("/dashboard/api-keys", "organization", "acme", "name", "Web Shop", "role", "viewer").want(200)
 	key := created.find(`(hf_acme_web-shop_\w+)`)

@@ -103,9 +103,22 @@ func (d *Dashboard) routes() []route {
 		{"POST /setup/{link}", nil, d.setUp},
 		{"POST /example", owners, d.publishExample},
 		{"GET /mail", owners, d.mailPage},
-		// The operations check the role in each organization.
-		{"GET /api-keys", allStaff, d.keysPage},
-		{"POST /api-keys", allStaff, d.keysPage},
+
+		{"GET /organization", owners, ofOrganization(d.profilePage)},
+		{"POST /organization", owners, ofOrganization(d.profilePage)},
+		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
+		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
+		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
+		{"GET /organization/people", owners, ofOrganization(d.peoplePage)},
+		{"POST /organization/people", owners, ofOrganization(d.peoplePage)},
+		{"GET /organization/webhooks", owners, ofOrganization(d.webhooksPage)},
+		{"POST /organization/webhooks", owners, ofOrganization(d.webhooksPage)},
+		{"GET /api-keys", owners, ofOrganization(d.keysPage)},
+		{"POST /api-keys", owners, ofOrganization(d.keysPage)},
+		// An invited person has a session before they have a role.
+		{"GET /invitations/{link}", nil, d.openInvitation},
+		{"GET /invitations", nil, d.invitationsPage},
+		{"POST /invitations", nil, d.invitationsPage},
 
 		{"GET /new", owners, d.newEvent},
 		{"POST /new", owners, d.newEvent},

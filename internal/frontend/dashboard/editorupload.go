@@ -25,9 +25,9 @@ const (
 	uploadTimeout  = 3 * time.Minute
 )
 
-var editorPath = regexp.MustCompile(`^/(new|events/[^/]+/edit)(/|$)`)
+var editorPath = regexp.MustCompile(`^/(new|organization|events/[^/]+/edit)(/|$)`)
 
-// ReadsOwnBody reports whether a request is for a form of the editor. The server must neither limit nor read its body:
+// ReadsOwnBody reports whether a request is for a form of the editor or of the organization. The server must neither limit nor read its body:
 // the dashboard does both, once it knows the sender.
 func ReadsOwnBody(r *http.Request) bool {
 	path, ok := strings.CutPrefix(r.URL.Path, Path)

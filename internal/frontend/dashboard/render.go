@@ -33,6 +33,8 @@ var functions = template.FuncMap{
 	"title": func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
 	"when":  func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
 
+	"deliveryResult": deliveryResult,
+
 	"status":  report.Status,
 	"tone":    func(status string) string { return tones[status] },
 	"wait":    report.FormatWait,

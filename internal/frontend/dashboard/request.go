@@ -27,6 +27,8 @@ type request struct {
 	Client *client.Client // sends commands on behalf of User; nil if Event is nil
 	Data   any            // what the handler passed to render
 	Notice notice
+	// InSettings is set on the pages of an organization's settings.
+	InSettings bool
 
 	d       *Dashboard
 	w       http.ResponseWriter
@@ -79,8 +81,7 @@ func (req *request) serve(route route) error {
 		}
 		defer free()
 	}
-	if req.Method == http.MethodPost &&
-		subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) != 1 {
+	if req.Method == http.MethodPost && !req.hasCSRF() {
 		return errCSRF
 	}
 	if req.Event == nil {
@@ -161,6 +162,10 @@ func (req *request) CSRF() string {
 	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
+func (req *request) hasCSRF() bool {
+	return subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) == 1
+}
+
 // Base returns the path prefix of the event's dashboard pages.
 func (req *request) Base() string { return Path + "/events/" + url.PathEscape(req.Event.Name) }
 
@@ -193,13 +198,15 @@ func (req *request) redirectWithError(path string, err error) error {
 	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
 }
 
-func (req *request) redirect(path string, n notice) error {
+func (req *request) redirect(path string, n notice) error { return req.redirectTo(req.Base()+path, n) }
+
+func (req *request) redirectTo(address string, n notice) error {
 	// Truncate the text: an error may quote long user input, and the notice must fit in a 4 KiB cookie.
 	const textBytesMax = 400
 	n.Text = n.Text[:min(len(n.Text), textBytesMax)]
 	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
 	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
-	http.Redirect(req.w, req.Request, req.Base()+path, http.StatusSeeOther)
+	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)
 	return nil
 }
 

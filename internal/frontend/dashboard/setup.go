@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
@@ -100,5 +101,8 @@ func (d *Dashboard) setUp(req *request) error {
 		req.Notice = notice{Text: sentence(e), Failed: true}
 		return req.renderStatus(e.Status, "setup", form)
 	}
+	// Ignore the error: the owner can enter the name again under Organization.
+	_, _ = organizer.UpdateProfile.Call(ctx, d.Operations.As([]holdfast.User{owner}, ""),
+		organizer.ProfileUpdate{Name: &form.Organization})
 	return req.startSession(d.Staff.NewSession(ctx, owner.Mail))
 }

@@ -67,13 +67,17 @@ func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) 
 	}})(w, r)
 }
 
-// startSession sets the session cookie and redirects to the event list.
+// startSession sets the session cookie and redirects to the event list, or to the person's invitations.
 func (req *request) startSession(s staff.Session, err error) error {
 	if err != nil {
 		return req.signInFailed(err)
 	}
 	req.setCookie(SessionCookie, s.Session, time.UnixMilli(s.ExpiresMs).Sub(req.d.Staff.Now()))
-	http.Redirect(req.w, req.Request, Path+"/?start", http.StatusSeeOther)
+	to := "/?start"
+	if req.isInvited(s.Session) {
+		to = "/invitations"
+	}
+	http.Redirect(req.w, req.Request, Path+to, http.StatusSeeOther)
 	return nil
 }
 

@@ -21,6 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/frontend/mail"
+	"github.com/holdfast-db/holdfast/internal/frontend/notify"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/secretfile"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -56,8 +58,8 @@ func (r *record) Write(b []byte) (int, error) {
 	return r.text.Write(b)
 }
 
-func (r *record) Send(_ context.Context, to, _, text string) error {
-	_, err := r.Write([]byte(to + ": " + text))
+func (r *record) Deliver(_ context.Context, m mail.Message) error {
+	_, err := r.Write([]byte(m.To.Mail + ": " + m.Text))
 	return err
 }
 
@@ -87,7 +89,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	s.must(err)
 	s.url = "http://" + listener.Addr().String()
 	s.server, err = frontend.New(frontend.Config{Name: "f1", Client: s.client, Listener: listener, Secret: s.secrets,
-		PublicURL: s.url, Persons: s.vault, Mail: &s.mails,
+		PublicURL: s.url, Persons: s.vault, Mail: &s.mails, Webhooks: notify.Config{AllowPrivate: true},
 		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }})
 	s.must(err)

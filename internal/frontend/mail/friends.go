@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -79,8 +80,9 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 	transfer := data.Transfers[at]
 	t := data.Tickets[transfer.Ticket-1]
 	v := newMessageView(data, to.Name, tr)
-	v.Seats, v.Paragraphs = []string{t.LabelIn(tr)}, []string{tr.Text(texts.paragraph)}
+	v.Seats, v.Paragraphs = []seatView{{Label: t.LabelIn(tr)}}, []string{tr.Text(texts.paragraph)}
 	v.Footnote = tr.Text("You receive this email because a ticket was passed on to this address.")
+	button := func(text, path string) { v.Buttons = []brand.Link{{Text: text, URL: r.cfg.PublicURL + path}} }
 	holds := t.Holder == n.Transfer
 	switch {
 	case n.Reason == holdfast.NotificationTransferOffered && transfer.IsOpen(time.Now()):
@@ -90,29 +92,23 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 		v.Paragraphs = slices.Insert(v.Paragraphs, 0,
 			tr.Text("{name} wants to pass a ticket on to you. You can accept it until {time}.",
 				"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until))
-		v.Link, v.LinkText = r.cfg.PublicURL+r.cfg.FriendLinks.AcceptPath(
-			n.Order,
-			n.Transfer,
-			to.Mail,
-		), tr.Text(
-			"Accept the ticket",
-		)
+		button(tr.Text("Accept the ticket"), r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Mail))
 		v.Footnote = tr.Text(
 			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.",
 		)
 	case n.Reason == holdfast.NotificationPassedOn || n.Reason == holdfast.NotificationRecalled:
 	case holds && n.Reason != holdfast.NotificationTransferOffered:
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}
-		v.Link, v.LinkText = r.cfg.PublicURL+r.cfg.FriendLinks.HolderPath(id, n.Transfer), tr.Text("View my ticket")
+		button(tr.Text("View my ticket"), r.cfg.FriendLinks.HolderPath(id, n.Transfer))
 		v.Footnote += " " + tr.Text("Anyone with the link above can use the ticket, so please do not share it.")
 	default:
 		return message, false, nil
 	}
-	if message, err = r.templates[tr].finish(v, data, n.Reason, texts.subject); err != nil {
+	if message, err = finish(v, data, n.Reason, texts.subject); err != nil {
 		return message, false, err
 	}
 	if holds && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(&message, data.Summary, ticket.Holder{Person: to, Only: t.Number}, tr)
+		err = r.attachTickets(&message, data, ticket.Holder{Person: to, Only: t.Number}, tr)
 	}
 	return message, true, err
 }

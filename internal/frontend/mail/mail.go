@@ -23,11 +23,13 @@ import (
 
 // Message is one email.
 type Message struct {
-	To      person.Person
-	ID      string // Message-ID without brackets and domain, stable across retries; random if empty
-	Subject string
-	Text    string
-	HTML    string // may be empty
+	To person.Person
+	ID string // Message-ID without brackets and domain, stable across retries; random if empty
+	// FromName replaces the name of the configured sender, and ReplyTo the address for replies. Each may be empty.
+	FromName, ReplyTo string
+	Subject           string
+	Text              string
+	HTML              string // may be empty
 	// Calendar is an iCalendar file that is attached; may be empty.
 	Calendar []byte
 	// Tickets is a PDF that is attached under the name TicketsName; may be empty.
@@ -138,15 +140,3 @@ func Open(mode string, server *Config, log *slog.Logger) (Sender, error) {
 type noSender struct{}
 
 func (noSender) Deliver(context.Context, Message) error { return nil }
-
-// TextSender sends plain-text emails, such as those with sign-in links.
-type TextSender struct{ Sender }
-
-// Send sends a plain-text mail to one recipient.
-func (p TextSender) Send(ctx context.Context, to, subject, text string) error {
-	recipient, err := person.Clean(person.Person{Mail: to})
-	if err != nil {
-		return &holdfast.Error{Kind: holdfast.Invalid, Op: "mail", Field: "mail", Message: "not an email address"}
-	}
-	return p.Deliver(ctx, Message{To: recipient, Subject: subject, Text: text})
-}

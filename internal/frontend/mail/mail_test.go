@@ -170,28 +170,8 @@ func TestHeaderInjectionIsRefused(t *testing.T) {
 			}
 		}
 	}
-	if err := (mail.TextSender{Sender: o}).Send(
-		t.Context(),
-		"a@b\r\nc",
-		"hello",
-		"text",
-	); !errors.Is(
-		err,
-		holdfast.Invalid,
-	) {
-		t.Errorf("a text mail to an invalid address returned %v", err)
-	}
 	if n := len(server.Mails()); n != 0 {
 		t.Errorf("%d mails were sent", n)
-	}
-	if err := (mail.TextSender{Sender: o}).Send(
-		t.Context(),
-		"a@b.c",
-		"hello",
-		"text",
-	); err != nil ||
-		len(server.Mails()) != 1 {
-		t.Errorf("a text mail was not sent: %v", err)
 	}
 }
 

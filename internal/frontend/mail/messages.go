@@ -1,69 +1,49 @@
 package mail
 
 import (
-	"bytes"
-	_ "embed"
 	html "html/template"
 	"net/url"
 	"slices"
 	"strings"
-	text "text/template"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
-
-//go:embed message.txt
-var textSource string
-
-//go:embed message.html
-var htmlSource string
-
-// templates are the plain text and the HTML form of a message in one language.
-type templates struct {
-	locale *locale.Locale
-	text   *text.Template
-	html   *html.Template
-}
-
-func parseTemplates() map[*locale.Locale]templates {
-	all := map[*locale.Locale]templates{}
-	for _, l := range locale.All {
-		all[l] = templates{locale: l, text: text.Must(text.New("text").Parse(l.Template(textSource))),
-			html: html.Must(html.New("html").Parse(l.Template(htmlSource)))}
-	}
-	return all
-}
 
 // messageView is the data passed to the mail templates.
 type messageView struct {
-	Locale                *locale.Locale
-	Greeting              string
-	Paragraphs            []string
-	Title                 string // the event's title
-	When                  string // When, Doors and Where may be empty
-	Doors                 string
-	Where                 string
-	Picture               string // URL of the event's picture; may be empty
-	Performers            string
-	About                 string // the event's description in Markdown; only receipts have it
-	AboutHTML             html.HTML
-	Contact               string // the organizer's name and mail address
-	Order                 string // the order's code; empty for an offer
-	Seats                 []string
-	LineItems             []lineItemView
+	Letter
+	Look        lookView
+	Signature   string
+	Refund      []lineItemView // what was refunded
+	Title       string         // the event's title
+	When        string         // When, Doors and Where may be empty
+	Doors       string
+	Where       string
+	Picture     string // URL of the event's picture; may be empty
+	Performers  string
+	About       string // the event's description in Markdown; only receipts have it
+	AboutHTML   html.HTML
+	Contact     string // the organizer's name and mail address
+	Order       string // the order's code; empty for an offer
+	ContactMail string
+	Seats       []seatView
+	LineItems   []lineItemView
+	Total       string
+	TaxIncluded string         // empty means none
+	Changes     []lineItemView // refunds and the like; with Total they add up to NewTotal
+	NewTotal    string
+
 	FeeName, FeesIncluded string
-	Total                 string
-	TaxIncluded           string         // empty means none
-	Changes               []lineItemView // refunds and the like; with Total they add up to NewTotal
-	NewTotal              string
-	Link                  string
-	LinkText              string
-	Footnote              string
 }
 
 type lineItemView struct{ What, Amount string }
+
+// seatView is a ticket. Status says why it is not valid for the reader. All but Label may be empty.
+type seatView struct{ Label, Name, Price, Status string }
 
 // messageTexts holds the wording of the mail for each notification reason. Reasons that are not listed send no mail.
 var messageTexts = map[holdfast.NotificationReason]struct {
@@ -170,21 +150,23 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 }
 
 // compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
-func (t templates) compose(
+func compose(
 	data *messageData,
 	reason holdfast.NotificationReason,
 	name string,
+	tr *locale.Locale,
 ) (message Message, ok bool, err error) {
 	if reason == holdfast.NotificationAddressChanged {
-		return t.addressChanged(data), true, nil
+		message, err = addressChanged(data, tr)
+		return message, true, err
 	}
 	texts, ok := messageTexts[reason]
 	if !ok {
 		return Message{}, false, nil
 	}
-	tr := t.locale
 	v := newMessageView(data, name, tr)
-	v.Order, v.Total, v.Link, v.LinkText = data.Code.String(), tr.Money(data.Total), data.link, tr.Text(texts.linkText)
+	v.Order, v.Total = data.Code.String(), tr.Money(data.Total)
+	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
 		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
 	)
@@ -193,12 +175,17 @@ func (t templates) compose(
 	}
 	v.addDetails(data, reason)
 	v.addTicketsAndAmounts(data)
-	message, err = t.finish(v, data, reason, texts.subject)
+	message, err = finish(v, data, reason, texts.subject)
 	return message, true, err
 }
 
 func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
-	v := messageView{Locale: tr, Greeting: tr.Text("Hello,"), Title: data.Title}
+	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, Title: data.Title}
+	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
+		v.Site = u.Scheme + "://" + u.Host
+	}
+	contact := data.Spec.Details.Contact
+	v.Contact, v.ContactMail = strings.Trim(contact.Name+", "+contact.Mail, ", "), contact.Mail
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
 	}
@@ -206,9 +193,10 @@ func newMessageView(data *messageData, name string, tr *locale.Locale) messageVi
 }
 
 // finish adds the event's details to a mail, and renders it.
-func (t templates) finish(v messageView, data *messageData, reason holdfast.NotificationReason,
+func finish(v messageView, data *messageData, reason holdfast.NotificationReason,
 	subject string) (message Message, err error) {
-	tr := t.locale
+	tr, site := v.Locale, v.Site
+	v.Subject = tr.Text(subject, "title", data.Title)
 	v.When, v.Doors, v.Where = eventinfo.When(
 		data.Spec,
 		tr,
@@ -220,18 +208,17 @@ func (t templates) finish(v messageView, data *messageData, reason holdfast.Noti
 		data.Spec,
 	)
 	d := &data.Spec.Details
-	v.Performers, v.Contact = strings.Join(d.Performers, ", "), strings.Trim(d.Contact.Name+", "+d.Contact.Mail, ", ")
+	v.Performers = strings.Join(d.Performers, ", ")
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
 		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
+		v.Note = data.brand.Look(tr).OrderNote
 	}
-	site := ""
-	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
-		site = u.Scheme + "://" + u.Host
-	}
-	if d.Picture.Width > 0 && site != "" {
+	if d.Picture.Width > 0 && site != "" &&
+		(slices.Contains(reasonsWithTickets, reason) || reason == holdfast.NotificationOffered ||
+			reason == holdfast.NotificationTransferOffered) { // bad news has no picture
 		v.Picture = site + eventinfo.PicturePath(data.Spec)
 	}
-	if message, err = t.render(v); err != nil {
+	if message, err = render(v); err != nil {
 		return message, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived ||
@@ -242,26 +229,25 @@ func (t templates) finish(v messageView, data *messageData, reason holdfast.Noti
 		// access to the tickets.
 		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
 	}
-	message.Subject = oneLine(tr.Text(subject, "title", data.Title))
 	return message, nil
 }
 
 // addressChanged returns the notice to an order's previous address. That may be a stranger's, so the notice has no
 // link, and says nothing about the buyer or the tickets.
-func (t templates) addressChanged(data *messageData) Message {
-	tr, contact := t.locale, data.Spec.Details.Contact
-	text := tr.Text(
-		"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
-		"order",
-		data.Code.String(),
-		"title",
-		data.Title,
-	) + "\n\n" + tr.Text("If you bought these tickets and did not ask for this, please contact the organizer.") + "\n" +
-		strings.Trim(contact.Name+", "+contact.Mail, ", ")
-	return Message{
-		Subject: oneLine(tr.Text("Your order for {title} has a new email address", "title", data.Title)),
-		Text:    strings.TrimSpace(text) + "\n",
+func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
+	v := newMessageView(data, "", tr)
+	v.Title, v.Subject = "", tr.Text("Your order for {title} has a new email address", "title", data.Title)
+	v.Paragraphs = []string{
+		tr.Text(
+			"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
+			"order",
+			data.Code.String(),
+			"title",
+			data.Title,
+		),
+		tr.Text("If you bought these tickets and did not ask for this, please contact the organizer."),
 	}
+	return render(v)
 }
 
 func (v *messageView) addTicketsAndAmounts(data *messageData) {
@@ -269,21 +255,24 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 	money := func(minor int64) string {
 		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: data.Total.Currency})
 	}
-	for _, t := range data.Tickets {
-		label := t.LabelIn(tr) + ": " + money(t.Amounts.Total())
+	for _, t := range slices.SortedStableFunc(slices.Values(data.Tickets), ordersummary.Ticket.Compare) {
+		seat := seatView{Label: t.LabelIn(tr), Price: money(t.Amounts.Total())}
+		if data.Code != 0 { // an offer has none
+			seat.Name = t.Name
+		}
 		switch t.Status {
 		case holdfast.TicketRefunded:
-			label += " (" + tr.Text("refunded") + ")"
+			seat.Status = tr.Text("refunded")
 		case holdfast.TicketEventCancelled:
-			label += " (" + tr.Text("cancelled") + ")"
+			seat.Status = tr.Text("cancelled")
 		case holdfast.TicketReturned:
-			label += " (" + tr.Text("returned for resale") + ")"
+			seat.Status = tr.Text("returned for resale")
 		default:
 			if !t.Holder.IsZero() {
-				label += " (" + tr.Text("passed on") + ")"
+				seat.Status = tr.Text("passed on")
 			}
 		}
-		v.Seats = append(v.Seats, label)
+		v.Seats = append(v.Seats, seat)
 	}
 	for _, item := range data.Bill.LineItems {
 		what := tr.Text(item.Text)
@@ -315,30 +304,11 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
 	switch reason {
 	case holdfast.NotificationRefunded:
-		// A mail that is sent again is about the whole order.
-		amount := data.refunded
-		if amount.AmountMinor == 0 && len(data.about) == 0 {
-			amount = data.Refunded
-		}
-		if amount.AmountMinor > 0 {
-			add(tr.Text("We have refunded {amount}. It can take a few days until your bank shows the refund.",
-				"amount", tr.Money(amount)))
-		}
-		var labels []string
-		for _, t := range data.Tickets {
-			if slices.Contains(data.about, t.Number) {
-				labels = append(labels, t.LabelIn(tr))
-			}
-		}
-		if len(labels) > 0 {
-			add(tr.Text("These tickets are no longer valid: {tickets}.", "tickets", strings.Join(labels, "; ")))
-		} else if data.TicketsValid() {
-			add(tr.Text("This refund does not change your tickets."))
-		}
+		v.addRefund(data)
 	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,
 		holdfast.NotificationReturnWithdrawn:
 		for _, number := range data.about {
-			add(data.Tickets[number-1].LabelIn(tr))
+			add(tr.Text("This is about your ticket for {seat}.", "seat", data.Tickets[number-1].LabelIn(tr)))
 		}
 	case holdfast.NotificationOffered:
 		add(
@@ -379,15 +349,4 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
 		}
 	}
-}
-
-func (t templates) render(v messageView) (message Message, err error) {
-	var plain, rich bytes.Buffer
-	if err := t.text.Execute(&plain, v); err != nil {
-		return Message{}, err
-	}
-	if err := t.html.Execute(&rich, v); err != nil {
-		return Message{}, err
-	}
-	return Message{Text: plain.String(), HTML: rich.String()}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -33,17 +34,15 @@ type ReceiptsConfig struct {
 	// Signer signs the tickets that are attached. If nil, none are.
 	Signer  *ticketcode.Signer
 	Printer *ticket.Printer // nil means one of its own
+	Brands  *brand.Cache    // nil means the default look
 	Locale  *locale.Locale  // language of buyers who chose none; nil means English
 	Logger  *slog.Logger    // nil means no logs
 }
 
 // Receipts mails buyers about their orders. It is safe for concurrent use.
-type Receipts struct {
-	cfg       ReceiptsConfig
-	templates map[*locale.Locale]templates
-}
+type Receipts struct{ cfg ReceiptsConfig }
 
-// NewReceipts parses the mail templates and returns a Receipts. It fails if a required field of cfg is missing.
+// NewReceipts returns a Receipts. It fails if a required field of cfg is missing.
 func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	for field, missing := range map[string]bool{"orders": cfg.Orders == nil, "personal-data": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
 		"sender": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
@@ -53,7 +52,7 @@ func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	cfg.Printer = cmp.Or(cfg.Printer, &ticket.Printer{Log: cfg.Logger})
-	return &Receipts{cfg: cfg, templates: parseTemplates()}, nil
+	return &Receipts{cfg: cfg}, nil
 }
 
 // Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
@@ -100,6 +99,10 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 		return err
 	}
 	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
+	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
+		return err
+	}
+	data.Summary = data.WithTexts(data.brand.Spec(language, data.Spec))
 	compose := r.composeForBuyer
 	if !notification.Transfer.IsZero() {
 		compose = r.composeForFriend
@@ -127,9 +130,9 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 // composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
 func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notification, data *messageData,
 	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
-	message, ok, err = r.templates[l].compose(data, n.Reason, to.Name)
+	message, ok, err = compose(data, n.Reason, to.Name, l)
 	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
-		err = r.attachTickets(&message, data.Summary, ticket.Holder{Person: to}, l)
+		err = r.attachTickets(&message, data, ticket.Holder{Person: to}, l)
 	}
 	return message, ok, err
 }
@@ -142,12 +145,13 @@ var reasonsWithTickets = []holdfast.NotificationReason{
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.
-func (r *Receipts) attachTickets(message *Message, order ordersummary.Summary,
+func (r *Receipts) attachTickets(message *Message, data *messageData,
 	holder ticket.Holder, l *locale.Locale) error {
 	if r.cfg.Signer == nil {
 		return nil
 	}
-	set := ticket.For(order, holder, ticket.Codes(r.cfg.Signer, order))
+	holder.Translate = func(choice string) string { return data.brand.Text(l, choice) }
+	set := ticket.For(data.Summary, holder, ticket.Codes(r.cfg.Signer, data.Summary))
 	if len(set.Usable()) == 0 {
 		return nil
 	}
@@ -160,6 +164,7 @@ func (r *Receipts) attachTickets(message *Message, order ordersummary.Summary,
 // messageData is the order or waitlist offer that a message describes.
 type messageData struct {
 	ordersummary.Summary
+	brand     *brand.Brand
 	link      string
 	offerEnds time.Time
 	about     []holdfast.TicketNumber // see ordersummary.Notification

@@ -1,6 +1,7 @@
 package mail_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -13,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
@@ -43,10 +45,11 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 	ctx := t.Context()
 	event := cluster.LoadEvent(
 		eventspec.Spec{
-			Name:     "concert",
-			Title:    "Spring <Concert>",
-			Currency: "eur",
-			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+			Name:         "concert",
+			Organization: "acme",
+			Title:        "Spring <Concert>",
+			Currency:     "eur",
+			Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
 			Sections: []eventspec.Section{
 				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 			},
@@ -78,6 +81,7 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 			PersonalData: plumbing.Of(s.client),
 			Vault:        s.vault,
 			Signer:       signer,
+			Brands:       brand.NewCache(s.client, brand.Theme{}),
 			Sender:       outbox(t, s.server, nil),
 			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
 				return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
@@ -149,6 +153,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	text, err := mixed.NextPart()
 	must(t, err)
 	body, _ := io.ReadAll(text)
+	body = bytes.ReplaceAll(body, []byte("=\r\n"), nil) // the soft line breaks of quoted-printable
 	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "One interval.", "Stadttheater, Theaterplatz 1, Berlin"} {
 		if strings.Count(string(body), want) != 2 {
 			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
 	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/loopback"
@@ -202,9 +203,11 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		return permanentError("domain", "the domain of the recipient's address is invalid")
 	}
 	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
-	m.FromMailAddress(s.from)
+	m.FromMailAddress(&mail.Address{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address})
 	m.AddToMailAddress(&mail.Address{Name: message.To.Name, Address: to})
-	if s.replyTo != nil {
+	if replyTo, ok := replyAddress(message.ReplyTo); ok {
+		m.ReplyToMailAddress(&mail.Address{Address: replyTo})
+	} else if s.replyTo != nil {
 		m.ReplyToMailAddress(s.replyTo)
 	}
 	m.Subject(message.Subject)
@@ -294,4 +297,14 @@ func classifyError(err error) error {
 		return temporaryError("unreachable", "the mail server is unreachable")
 	}
 	return temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password")
+}
+
+// replyAddress prepares an organizer's address for a header. A bad one is no reason to withhold the mail.
+func replyAddress(address string) (_ string, ok bool) {
+	p, err := person.Clean(person.Person{Mail: address})
+	if err != nil || p.Mail == "" {
+		return "", false
+	}
+	address, err = asciiDomain(p.Mail)
+	return address, err == nil
 }

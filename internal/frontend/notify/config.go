@@ -19,6 +19,9 @@ import (
 type Config struct {
 	Endpoints []Endpoint    `yaml:"endpoints"`
 	Timeout   time.Duration `yaml:"timeout"` // for one notification; default 10 s
+	// AllowPrivate lets the webhooks that owners add use plain HTTP and private addresses. Set it only if every owner may
+	// reach the frontends' network.
+	AllowPrivate bool `yaml:"allow_private"`
 }
 
 // Endpoint is an organizer's webhook receiver. An event's notifications go to the first endpoint of its organization

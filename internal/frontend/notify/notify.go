@@ -23,6 +23,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
@@ -32,6 +33,7 @@ import (
 // Options holds the settings and dependencies for sending webhooks to organizers.
 type Options struct {
 	Config       Config
+	Client       *client.Client // reads the organizations' own webhooks; nil means that they get nothing
 	Orders       *ordersummary.OrderReader
 	PersonalData person.CiphertextReader // required if an endpoint gets personal data
 	Vault        *person.Vault           // required if an endpoint gets personal data
@@ -114,28 +116,47 @@ func (w *Webhooks) Close() {
 
 // Handle sends the webhook requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
 func (w *Webhooks) Handle(ctx context.Context, e holdfast.Effect) error {
-	return w.Send(ctx, ordersummary.NotificationFor(e))
+	return w.sendToAll(ctx, ordersummary.NotificationFor(e), e.Tries > 0)
 }
 
-// Send posts a webhook about an order to the organizer. It does nothing if no endpoint subscribes to this event and
-// topic.
+// Send posts a notification about an order to the endpoint of the configuration, and to the organization's own webhooks,
+// as far as they subscribe to its event and topic.
 func (w *Webhooks) Send(ctx context.Context, notification ordersummary.Notification) error {
-	if len(w.endpoints) == 0 {
+	return w.sendToAll(ctx, notification, false)
+}
+
+func (w *Webhooks) sendToAll(ctx context.Context, n ordersummary.Notification, isRepeat bool) error {
+	if len(w.endpoints) == 0 && w.cfg.Client == nil {
 		return nil
 	}
-	summary, err := w.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
+	summary, err := w.cfg.Orders.Summary(ctx, n.Event, n.Order)
 	if err != nil {
 		return err
 	}
-	e, ok := findEndpoint(w.endpoints, summary.Spec, notification.Reason)
-	if !ok {
-		return nil
+	if e, ok := findEndpoint(w.endpoints, summary.Spec, n.Reason); ok {
+		_, err = w.send(ctx, e, messageID(n), n, summary)
 	}
-	p := newPayload(notification, summary)
+	// One receiver's final refusal must not end the retries for another.
+	for _, other := range w.sendToOrganization(ctx, n, summary, isRepeat) {
+		if other != nil && (err == nil || !payment.KindOf(err).Retryable()) {
+			err = other
+		}
+	}
+	return err
+}
+
+// send posts a notification to one endpoint, and returns the HTTP status with which that accepted it.
+func (w *Webhooks) send(ctx context.Context, e endpoint, id string, n ordersummary.Notification,
+	summary ordersummary.Summary) (status string, _ error) {
+	p := newPayload(id, n, summary)
 	if e.IncludePersonalData {
-		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, notification.Event, notification.Order.Hold())
+		if w.cfg.Vault == nil {
+			return "", &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "master-keys-file",
+				Message: "this webhook gets personal data, which needs the master keys, or holdfast login"}
+		}
+		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, n.Event, n.Order.Hold())
 		if err != nil {
-			return err
+			return "", err
 		}
 		if found {
 			p.Data.Buyer = newBuyerPayload(buyer, summary.Tickets)
@@ -143,16 +164,11 @@ func (w *Webhooks) Send(ctx context.Context, notification ordersummary.Notificat
 	}
 	body, err := json.Marshal(p)
 	if err != nil {
-		return err
+		return "", err
 	}
-	return w.post(ctx, e, p.ID, body)
-}
-
-// post sends one notification.
-func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.URL, bytes.NewReader(body))
 	if err != nil {
-		return sendError(payment.Invalid, "url", "the endpoint's address is invalid")
+		return "", sendError(payment.Invalid, "url", "the endpoint's address is invalid")
 	}
 	now := time.Now()
 	request.Header.Set("Content-Type", "application/json")
@@ -160,13 +176,13 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	request.Header.Set(headerID, id)
 	request.Header.Set(headerTimestamp, strconv.FormatInt(now.Unix(), 10))
 	request.Header.Set(headerSignature, sign(e.secrets, id, now, body))
-	client := w.publicOnlyClient
+	via := w.publicOnlyClient
 	if e.AllowPrivate {
-		client = w.unrestrictedClient
+		via = w.unrestrictedClient
 	}
-	response, err := client.Do(request)
+	response, err := via.Do(request)
 	if err != nil {
-		return classifyError(err)
+		return "", classifyError(err)
 	}
 	defer response.Body.Close()
 	_, _ = io.CopyN(io.Discard, response.Body, responseBytesMax) // drain the body so that the connection can be reused
@@ -174,19 +190,19 @@ func (w *Webhooks) post(ctx context.Context, e endpoint, id string, body []byte)
 	code := strconv.Itoa(response.StatusCode)
 	switch {
 	case response.StatusCode >= 200 && response.StatusCode < 300:
-		return nil
+		return code, nil
 	case response.StatusCode == http.StatusGone:
-		return sendError(payment.Invalid, code, "the endpoint is gone (410); the notification is not repeated")
+		return "", sendError(payment.Invalid, code, "the endpoint is gone (410); the notification is not repeated")
 	case response.StatusCode == http.StatusTooManyRequests:
-		return sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
+		return "", sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
 	case response.StatusCode >= 300 && response.StatusCode < 400:
-		return sendError(
+		return "", sendError(
 			payment.ResultUnknown,
 			code,
 			"the endpoint responded with a redirect; redirects are not followed",
 		)
 	}
-	return sendError(payment.ResultUnknown, code, "the endpoint refused the notification")
+	return "", sendError(payment.ResultUnknown, code, "the endpoint refused the notification")
 }
 
 // classifyError converts an HTTP client error into one that omits the endpoint's URL, which may contain a secret token.

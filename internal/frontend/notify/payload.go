@@ -83,7 +83,7 @@ func newBuyerPayload(buyer person.Person, tickets []ordersummary.Ticket) *buyerP
 	return out
 }
 
-func newPayload(notification ordersummary.Notification, s ordersummary.Summary) payload {
+func newPayload(id string, notification ordersummary.Notification, s ordersummary.Summary) payload {
 	order := orderPayload{
 		ID:           s.Order.String(),
 		State:        s.State.String(),
@@ -108,6 +108,6 @@ func newPayload(notification ordersummary.Notification, s ordersummary.Summary) 
 	for _, number := range notification.Tickets {
 		data.Tickets = append(data.Tickets, ordersummary.TicketName(s.Code, number))
 	}
-	return payload{Version: payloadVersion, ID: messageID(notification), Type: "order." + notification.Reason.String(),
+	return payload{Version: payloadVersion, ID: id, Type: "order." + notification.Reason.String(),
 		Data: data}
 }

@@ -97,7 +97,11 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change string,
 	}
 	spec := c.Event.Spec
 	pretend(&spec, &o)
-	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, c.PublicURL+"/o/…",
+	b, err := c.Brands.Of(c, spec.Organization)
+	if err != nil {
+		return out, err
+	}
+	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, c.PublicURL+"/o/…", b,
 		cmp.Or(c.Locale, locale.English))
 	out.Subject, out.Text = message.Subject, message.Text
 	return out, err

@@ -97,6 +97,7 @@ func (s *shop) state() string {
 	add(organizer.ListEvents.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListUsers.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListAPIKeys.Call(ctx, s.owner, organizer.ListRequest{}))
+	add(organizer.ListWebhooks.Call(ctx, s.owner, organizer.None{}))
 	orders, _ := organizer.ListOrders.Call(ctx, s.owner, organizer.OrderListRequest{Event: "gala"})
 	for _, o := range orders.Items {
 		all = append(all, o, do(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: o.Order}))
@@ -242,7 +243,8 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 
 // withoutKey has the operations that use POST and take no idempotency key, although they change something.
 var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
-	organizer.CreateAPIKey.Row, organizer.UndoScan.Row}
+	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
+	organizer.Redeliver.Row} // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s, codes := newShop(t), []string{"press-01", "press-02"}
@@ -254,6 +256,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Mail: "sam@example.org"}))
 	s.twice(stepOf(organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "shop", Role: holdfast.RoleViewer}))
 	s.twice(stepOf(organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "shop"}))
+	s.twice(stepOf(organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"}))
 
 	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans)$`)
 	for _, row := range organizer.All() {

@@ -19,7 +19,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/frontend/notify"
 	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/ticket"
@@ -42,6 +44,10 @@ type Config struct {
 	Printer   *ticket.Printer // nil means one that reports nothing
 	Locale    *locale.Locale  // of buyers who chose none; nil means English
 	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
+	Brands    *brand.Cache    // is told of changes; may be nil
+	Webhooks  notify.Config   // its endpoints are not used
+	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
+	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }
 
 // Service executes operations. It is safe for concurrent use.

@@ -17,8 +17,12 @@ func init() {
 	handle(organizer.PrintTickets, printTickets)
 }
 
-// tickets reads an order, and the tickets that its buyer has.
-func (c *Call) tickets(name string) (o report.Order, set ticket.Set, err error) {
+// tickets reads an order, and the tickets that its buyer has. If language is not nil, it chooses the language of the
+// organizer's texts.
+func (c *Call) tickets(
+	name string,
+	language func(report.Order) *locale.Locale,
+) (o report.Order, set ticket.Set, err error) {
 	signer, err := c.TicketSigner()
 	if err == nil {
 		o, err = c.Order(name)
@@ -27,11 +31,17 @@ func (c *Call) tickets(name string) (o report.Order, set ticket.Set, err error) 
 		return o, set, err
 	}
 	summary := ordersummary.New(o.Order, c.Event.Spec, c.Event.Layout)
-	return o, ticket.For(summary, ticket.Holder{Person: o.Person}, ticket.Codes(signer, summary)), nil
+	holder := ticket.Holder{Person: o.Person}
+	if language != nil {
+		b, _ := c.Brands.Of(c, c.Event.Spec.Organization) // a ticket is good without translations
+		summary = summary.WithTexts(b.Spec(language(o), summary.Spec))
+		holder.Translate = func(choice string) string { return b.Text(language(o), choice) }
+	}
+	return o, ticket.For(summary, holder, ticket.Codes(signer, summary)), nil
 }
 
 func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
-	o, set, err := c.tickets(in.Order)
+	o, set, err := c.tickets(in.Order, nil)
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
@@ -46,12 +56,14 @@ func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
 	if in.Language != "" && locale.Find(in.Language) == nil {
 		return organizer.File{}, apierror.Invalid("language", "%q is not a language of the pages", in.Language)
 	}
-	o, set, err := c.tickets(in.Order)
+	language := func(o report.Order) *locale.Locale {
+		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
+	}
+	o, set, err := c.tickets(in.Order, language)
 	if err != nil {
 		return organizer.File{}, err
 	}
-	language := cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
-	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language)
+	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language(o))
 	return organizer.File{Name: set.FileName(), ContentType: ticket.PDFType, Write: func(w io.Writer) error {
 		_, err := w.Write(file)
 		return err

@@ -23,9 +23,15 @@ func init() {
 		if apikey.Is(u.Mail) {
 			return u, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
 		}
+		if err := c.keepAnOwner(u); err != nil {
+			return u, err
+		}
 		return u, c.Client.PutUser(c, u)
 	})
 	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
+		if err := c.keepAnOwner(holdfast.User{Mail: strings.ToLower(in.Mail)}); err != nil {
+			return organizer.None{}, err
+		}
 		return organizer.None{}, c.Client.RemoveUser(c, c.User.Organization, strings.ToLower(in.Mail))
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
@@ -38,6 +44,19 @@ func init() {
 		return list, err
 	})
 	handle(organizer.RevokeAPIKey, revokeAPIKey)
+}
+
+// keepAnOwner refuses a change that leaves no person who can manage the organization. An operator may make it.
+func (c *Call) keepAnOwner(changed holdfast.User) error {
+	if changed.Role == holdfast.RoleOwner || c.User.Role == holdfast.NoRole {
+		return nil
+	}
+	users, err := c.users(false)
+	owners := slices.DeleteFunc(users, func(u holdfast.User) bool { return u.Role != holdfast.RoleOwner })
+	if len(owners) == 1 && owners[0].Mail == changed.Mail {
+		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
+	}
+	return err
 }
 
 // addressOf is a user's cursor. It has the organization, because an operator may list the users of all.

@@ -48,6 +48,19 @@ type Summary struct {
 	// The amounts charged, being refunded, and already refunded.
 	Captured, RefundPending, Refunded holdfast.Money
 	LogIndex                          uint64 // shard log index at which the order was read
+
+	order  holdfast.Order // what the summary was built from
+	layout *eventspec.Layout
+}
+
+// WithTexts returns the summary for a spec that differs from s.Spec only in its texts, such as a translation.
+func (s Summary) WithTexts(spec *eventspec.Spec) Summary {
+	if spec == s.Spec {
+		return s
+	}
+	other := New(s.order, *spec, s.layout.WithNames(spec))
+	other.EventVersion = s.EventVersion
+	return other
 }
 
 // TicketsValid reports whether at least one ticket of the order is valid.
@@ -185,6 +198,8 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		RefundPending: money(o.Ledger.Owed),
 		Refunded:      money(o.Ledger.Refunded),
 		LogIndex:      o.LogPosition.Index,
+		order:         o,
+		layout:        layout,
 	}
 	s.PaidExternally = o.Amount.AmountMinor > 0 &&
 		(o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled())

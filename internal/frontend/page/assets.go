@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
@@ -48,14 +49,14 @@ var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
 // strings.
 func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
-func newAssets(themeCSS, suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
+func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {
 	a := &assets{locale: l, suffix: suffix, urls: map[string]string{}, served: served}
 	files, err := fs.Glob(staticFiles, "static/*")
 	if err != nil {
 		return nil, err
 	}
 	for _, file := range files {
-		if err := a.add(path.Base(file), themeCSS, 0); err != nil {
+		if err := a.add(path.Base(file), 0); err != nil {
 			return nil, err
 		}
 	}
@@ -64,7 +65,7 @@ func newAssets(themeCSS, suffix string, l *locale.Locale, served map[string]asse
 
 // add registers a static file under a name that contains its content hash. Imported files are added first, because
 // their hashed names become part of the importing file's content.
-func (a *assets) add(name, themeCSS string, depth int) error {
+func (a *assets) add(name string, depth int) error {
 	if a.urls[name] != "" {
 		return nil
 	}
@@ -77,12 +78,10 @@ func (a *assets) add(name, themeCSS string, depth int) error {
 	}
 	mediaType := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
 	switch path.Ext(name) {
-	case ".css":
-		raw = append([]byte(themeCSS), raw...)
 	case ".js":
 		raw = shrink([]byte(a.locale.Script(string(raw))))
 		for _, m := range imports.FindAllSubmatch(raw, -1) {
-			if err := a.add(string(m[2]), themeCSS, depth+1); err != nil {
+			if err := a.add(string(m[2]), depth+1); err != nil {
 				return err
 			}
 		}
@@ -116,6 +115,9 @@ func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler
 		h, name := w.Header(), strings.TrimPrefix(r.URL.Path, staticPath)
 		h.Set("Cache-Control", httpcache.Never)
 		file, found := served[name]
+		if sheet := brand.StyleSheet(name); sheet != nil {
+			file, found = asset{"text/css; charset=utf-8", httpcache.NewBody(sheet)}, true
+		}
 		if staticPath+name == EmbedScriptPath {
 			file, found = served[path.Base(p.assets[locale.English].urls[name])]
 			httpcache.Share(h, "public, max-age=300")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
 )
 
@@ -14,6 +15,8 @@ import (
 type Frame struct {
 	// Locale is the language of the page; nil means the configured default. The page's texts are already translated.
 	Locale *locale.Locale
+	// Theme is the organizer's look in that language; nil means that of Config.Theme.
+	Theme *brand.Look
 	// Languages links to this page in each language. If it is empty, no language switcher is shown.
 	Languages []LanguageLink
 	// Nonce is the nonce of this response's Content-Security-Policy. Every script element carries it.
@@ -232,8 +235,17 @@ type QuestionGroup struct {
 type Question struct {
 	Field, Label, URL string
 	Choices           []string
+	Translate         func(choice string) string // nil shows choices as they are
 	Consent, Required bool
 	Value, Error      string
+}
+
+// Shown returns the text of one of the question's choices.
+func (q Question) Shown(choice string) string {
+	if q.Translate == nil {
+		return choice
+	}
+	return q.Translate(choice)
 }
 
 // SharedCSRF is the placeholder CSRF token in pages that are cached for all visitors. It never passes the CSRF check.

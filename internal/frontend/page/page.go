@@ -9,7 +9,9 @@ import (
 	"io"
 	"sync"
 
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/organization"
 )
 
 //go:embed templates
@@ -17,8 +19,8 @@ var templateFiles embed.FS
 
 // Config sets the design and the default language of the shop's pages.
 type Config struct {
-	// Theme is the organizer's design; the zero value is the default design.
-	Theme Theme
+	// Theme is the look of views that set none.
+	Theme brand.Theme
 	// Locale is the default language for views that do not set one. nil means English.
 	Locale *locale.Locale
 	// StaticSuffix is white space that is appended to every static file. Tests use it to imitate another build, whose
@@ -30,7 +32,7 @@ type Config struct {
 
 // Pages renders the pages of the shop. Its methods may be called concurrently.
 type Pages struct {
-	theme    Theme
+	site     *brand.Brand
 	testMode bool
 	locale   *locale.Locale
 	assets   map[*locale.Locale]*assets
@@ -58,20 +60,19 @@ var pageNames = []string{
 
 // New parses the templates. If the theme is invalid, the error names the field.
 func New(c Config) (*Pages, error) {
-	theme := c.Theme.withDefaults()
-	if err := theme.check(); err != nil {
+	if err := c.Theme.Check(); err != nil {
 		return nil, err
 	}
 	parse := parseStandard
-	if css := theme.css(); css != standardCSS() || c.StaticSuffix != "" {
-		parse = func() (*Pages, error) { return parseAll(css, c.StaticSuffix) }
+	if c.StaticSuffix != "" {
+		parse = func() (*Pages, error) { return parseAll(c.StaticSuffix) }
 	}
 	parsed, err := parse()
 	if err != nil {
 		return nil, err
 	}
 	return &Pages{
-		theme:    theme,
+		site:     brand.New(c.Theme, organization.Public{}),
 		testMode: c.TestMode,
 		locale:   cmp.Or(c.Locale, locale.English),
 		assets:   parsed.assets,
@@ -79,17 +80,15 @@ func New(c Config) (*Pages, error) {
 	}, nil
 }
 
-func standardCSS() string { return Theme{}.withDefaults().css() }
-
-// parseStandard parses once for all shops with the default colours and fonts. Tests start hundreds of them.
-var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll(standardCSS(), "") })
+// parseStandard parses once for all shops. Tests start hundreds of them.
+var parseStandard = sync.OnceValues(func() (*Pages, error) { return parseAll("") })
 
 // parseAll fills in the assets and templates of every language. They never change afterwards.
-func parseAll(themeCSS, suffix string) (*Pages, error) {
+func parseAll(suffix string) (*Pages, error) {
 	p := &Pages{assets: map[*locale.Locale]*assets{}, pages: map[*locale.Locale]map[string]*template.Template{}}
 	served := map[string]asset{}
 	for _, l := range locale.All {
-		a, err := newAssets(themeCSS, suffix, l, served)
+		a, err := newAssets(suffix, l, served)
 		if err != nil {
 			return nil, err
 		}
@@ -179,7 +178,6 @@ func (p *Pages) Error(w io.Writer, v ErrorView) error { return p.write(w, "error
 type content struct {
 	*Frame
 	Page     string
-	Theme    Theme
 	TestMode bool
 	V        any
 }
@@ -187,11 +185,12 @@ type content struct {
 // write renders into memory first, so that a template error does not send half a page with status 200.
 func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	f.Locale = cmp.Or(f.Locale, p.locale)
+	f.Theme = cmp.Or(f.Theme, p.site.Look(f.Locale))
 	var b bytes.Buffer
 	if err := p.pages[f.Locale][name].ExecuteTemplate(
 		&b,
 		"frame",
-		content{Frame: f, Page: name, Theme: p.theme, TestMode: p.testMode, V: v},
+		content{Frame: f, Page: name, TestMode: p.testMode, V: v},
 	); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}

@@ -3,6 +3,7 @@ package page
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"iter"
@@ -14,7 +15,9 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/organization"
 )
 
 func newPages(t testing.TB, c Config) *Pages {
@@ -41,7 +44,9 @@ const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
 func TestUserInputIsEscaped(t *testing.T) {
 	p := newPages(
 		t,
-		Config{Theme: Theme{Name: evil, Footer: evil, Links: []Link{{Text: evil, URL: "javascript:alert(1)"}}}},
+		Config{
+			Theme: brand.Theme{Name: evil, Footer: evil, Links: []brand.Link{{Text: evil, URL: "javascript:alert(1)"}}},
+		},
 	)
 	frame := Frame{
 		Nonce:  "n",
@@ -86,8 +91,8 @@ func TestUserInputIsEscaped(t *testing.T) {
 func TestTemplateErrorWritesNothing(t *testing.T) {
 	p := newPages(
 		t,
-		Config{Theme: Theme{Fonts: "serif"}},
-	) // with its own theme, it shares no templates with other tests
+		Config{StaticSuffix: " "},
+	) // with its own files, it shares no templates with other tests
 	// Force a template error by swapping in a template that does not fit the data.
 	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
@@ -97,14 +102,9 @@ func TestTemplateErrorWritesNothing(t *testing.T) {
 }
 
 func TestThemeErrorsNameField(t *testing.T) {
-	for field, theme := range map[string]Theme{
-		"theme.fonts":           {Fonts: `Arial; } body { background: url(//evil.example)`},
-		"theme.light.accent":    {Light: Palette{Accent: "red"}},
-		"theme.dark.text":       {Dark: Palette{Text: "#fff;}"}},
-		"theme.light.muted":     {Light: Palette{Muted: "#cccccc"}}, // contrast too low on white
-		"theme.light.on-accent": {Light: Palette{OnAccent: "#2f4bc0"}},
-		"theme.logo_url":        {LogoURL: "javascript:alert(1)"},
-		"theme.name":            {Name: strings.Repeat("x", holdfast.NameBytesMax+1)},
+	for field, theme := range map[string]brand.Theme{
+		"theme.colour": {Colour: "#fff;}"},
+		"theme.name":   {Name: strings.Repeat("x", 101)},
 	} {
 		_, err := New(Config{Theme: theme})
 		var failure *holdfast.Error
@@ -112,88 +112,47 @@ func TestThemeErrorsNameField(t *testing.T) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}
-	for _, logo := range []string{"http://shop.example/logo.png", "//shop.example/logo.png", "https://shop.example/a.png; script-src *", "data:image/png;base64,xx"} {
-		if _, err := New(Config{Theme: Theme{LogoURL: logo}}); !errors.Is(err, holdfast.Invalid) {
-			t.Errorf("the logo %s: %v", logo, err)
-		}
-	}
 }
 
-func TestThemeIsApplied(t *testing.T) {
-	p := newPages(
-		t,
-		Config{
-			Theme: Theme{
-				Name:    "Harbour Hall",
-				LogoURL: "https://hall.example/logo.svg",
-				Light:   Palette{Accent: "#7a1f4f"},
-				Fonts:   `"Hall Sans", serif`,
-			},
-		},
-	)
-	css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
-	if !strings.Contains(css, "--accent:#7a1f4f;") || !strings.Contains(css, `--fonts:"Hall Sans", serif;`) {
-		t.Errorf("the style sheet begins %.300s", css)
-	}
-	if !strings.Contains(
-		rendered(t, p.Find, FindView{}),
-		`<img src="https://hall.example/logo.svg" alt="Harbour Hall"`,
-	) {
-		t.Error("the logo is missing")
-	}
-	if policy := p.Policy(
-		PolicyOptions{Nonce: "n"},
-	); !strings.Contains(
-		policy,
-		"img-src 'self' data: https://hall.example;",
-	) {
-		t.Errorf("the policy does not allow the logo: %s", policy)
-	}
-	other := newPages(t, Config{})
-	if other.assets[locale.English].urls["style.css"] == p.assets[locale.English].urls["style.css"] {
-		t.Error("two themes have the same address")
-	}
-}
-
-// TestDefaultContrast checks the contrast of the default palettes and of the colours of the price categories.
-func TestDefaultContrast(t *testing.T) {
-	theme := DefaultTheme()
-	if err := checkContrast(theme); err != nil {
-		t.Error(err)
-	}
-	css, err := fs.ReadFile(staticFiles, "static/style.css")
-	if err != nil {
-		t.Fatal(err)
-	}
-	light, dark, found := strings.Cut(string(css[:2000]), "prefers-color-scheme: dark")
-	if !found {
-		t.Fatal("the style sheet has no colours for dark screens at its head")
-	}
-	for name, one := range map[string]struct {
-		text    string
-		palette Palette
-	}{"light": {light, theme.Light}, "dark": {dark, theme.Dark}} {
-		on := regexp.MustCompile(`--on-tier: (#[0-9a-f]{6});`).FindStringSubmatch(one.text)
-		tiers := regexp.MustCompile(`--t\d: (#[0-9a-f]{6});`).FindAllStringSubmatch(one.text, -1)
-		if on == nil || len(tiers) != tierColours {
-			t.Fatalf("%s: %d tier colours, and text colour %v", name, len(tiers), on)
+// TestContrast checks the style sheet's colours against WCAG 2.1 AA: 4.5 for text (1.4.3), and 3 for the edges of controls
+// (1.4.11). It does so with the default brand colour, and with those that are hardest to read.
+func TestContrast(t *testing.T) {
+	p := newPages(t, Config{})
+	variable := regexp.MustCompile(`--([a-z0-9-]+): ?(#[0-9a-f]{6})\b`)
+	darkRules := regexp.MustCompile(`(?s)prefers-color-scheme: ?dark\).*?\}`)
+	for _, colour := range []string{"", "yellow", "white", "black", "navy", "gray"} {
+		css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
+		if colour != "" {
+			look := brand.New(brand.Theme{Colour: colour}, organization.Public{}).Look(locale.English)
+			css += fetch(t, p, look.StyleURL, "").Body.String()
 		}
-		for i, tier := range tiers {
-			if c := contrast(on[1], tier[1]); c < textContrastMin {
-				t.Errorf("%s: the number on a seat of tier %d has a contrast of %.2f", name, i, c)
+		light := darkRules.ReplaceAllString(css, "")
+		for scheme, rules := range map[string]string{"light": light,
+			"dark": light + strings.Join(darkRules.FindAllString(css, -1), "")} {
+			colours := map[string]brand.Colour{}
+			for _, m := range variable.FindAllStringSubmatch(rules, -1) {
+				colours[m[1]], _ = brand.ParseColour(m[2])
 			}
-			for _, below := range []string{one.palette.Surface, one.palette.Page} {
-				if c := contrast(tier[1], below); c < edgeContrastMin {
-					t.Errorf("%s: tier %d has a contrast of %.2f on %s", name, i, c, below)
+			need := func(least float64, name string, grounds ...string) {
+				for _, ground := range grounds {
+					a, known := colours[name]
+					b, knownToo := colours[ground]
+					if c := brand.Contrast(a, b); c < least || !known || !knownToo {
+						t.Errorf("%s, %s: %s on %s has a contrast of %.2f", colour, scheme, name, ground, c)
+					}
 				}
 			}
+			for _, name := range []string{"text", "muted", "accent", "good", "warn", "bad"} {
+				need(4.5, name, "page", "surface")
+			}
+			need(4.5, "on-accent", "accent")
+			need(4.5, "on-brand", "brand")
+			need(3, "border", "page", "surface")
+			for i := range tierColours {
+				need(4.5, "on-tier", fmt.Sprint("t", i))
+				need(3, fmt.Sprint("t", i), "page", "surface")
+			}
 		}
-	}
-	if c := contrast("#000000", "#ffffff"); c < 20.99 || c > 21.01 {
-		t.Errorf("black on white has a contrast of %.2f, WCAG says 21", c)
-	}
-	if c := contrast("#777777", "#ffffff"); c < 4.47 || c > 4.49 {
-		t.Errorf("#777777 on white has a contrast of %.2f, known as 4.48", c)
 	}
 }
 

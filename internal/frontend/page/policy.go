@@ -19,7 +19,7 @@ type PolicyOptions struct {
 }
 
 // Policy returns the Content-Security-Policy of a page. It forbids inline scripts. Resources may come only from this
-// server, the payment provider, the captcha provider and the host of the organizer's logo. Forms may be sent only to
+// server, the payment provider and the captcha provider. Forms may be sent only to
 // this server and the payment sandbox.
 func (p *Pages) Policy(opts PolicyOptions) string {
 	script, frame := []string{"'self'"}, opts.Captcha
@@ -28,9 +28,6 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 	}
 	connect, image, form := []string{"'self'"}, []string{"'self'", "data:"}, []string{"'self'"}
 	script, connect = append(script, opts.Captcha...), append(connect, opts.Captcha...)
-	if u, err := url.Parse(p.theme.LogoURL); err == nil && u.Host != "" {
-		image = append(image, "https://"+u.Host)
-	}
 	switch opts.Pay.Provider {
 	case "stripe":
 		// From Stripe's integration security guide: Stripe.js, 3-D Secure, and Link, which is part of the payment form.

@@ -29,26 +29,13 @@ var errFormat = errors.New("this is not a JPEG, PNG or WebP picture, or it is da
 // bytes. It is upright, white where the original is transparent, and has no metadata such as the place of the photo.
 // Errors are sentences for the organizer. A call may need 400 MB for seconds, so limit how many run at once.
 func Fit(data []byte) ([]byte, error) {
-	size, _, err := image.DecodeConfig(bytes.NewReader(data))
-	if err != nil || size.Width < 1 || size.Height < 1 {
-		return nil, errFormat
-	}
-	orientation, baseline := readJPEGHeader(data)
-	limit := pixelsMax
-	if baseline {
-		limit = baselinePixelsMax
-	}
-	if size.Width > limit/size.Height {
-		return nil, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
-			size.Width, size.Height, limit/1_000_000)
-	}
-	picture, _, err := image.Decode(bytes.NewReader(data))
+	picture, orientation, err := decode(data, errFormat)
 	if err != nil {
-		return nil, errFormat
+		return nil, err
 	}
 	for side := SideMax; ; side = side * 4 / 5 {
 		var out bytes.Buffer
-		small := shrink(picture, side)
+		small := shrink(picture, side, image.White)
 		if err := jpeg.Encode(&out, upright(small, orientation), &jpeg.Options{Quality: 85}); err != nil {
 			return nil, err
 		}
@@ -59,14 +46,36 @@ func Fit(data []byte) ([]byte, error) {
 	}
 }
 
-// shrink scales a picture onto white. It at most halves the size in each pass, so that every pixel counts.
-func shrink(picture image.Image, sideMax int) *image.RGBA {
+// decode returns a picture with its Exif orientation, unless it would need too much memory.
+func decode(data []byte, errFormat error) (_ image.Image, orientation int, _ error) {
+	size, _, err := image.DecodeConfig(bytes.NewReader(data))
+	if err != nil || size.Width < 1 || size.Height < 1 {
+		return nil, 0, errFormat
+	}
+	orientation, baseline := readJPEGHeader(data)
+	limit := pixelsMax
+	if baseline {
+		limit = baselinePixelsMax
+	}
+	if size.Width > limit/size.Height {
+		return nil, 0, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
+			size.Width, size.Height, limit/1_000_000)
+	}
+	picture, _, err := image.Decode(bytes.NewReader(data))
+	if err != nil || picture.Bounds().Empty() {
+		return nil, 0, errFormat
+	}
+	return picture, orientation, nil
+}
+
+// shrink scales a picture onto a ground. It at most halves the size in each pass, so that every pixel counts.
+func shrink(picture image.Image, sideMax int, ground image.Image) *image.RGBA {
 	for {
 		from := picture.Bounds()
 		longest := max(from.Dx(), from.Dy())
 		side := min(longest, max(sideMax, longest/2))
 		to := image.NewRGBA(image.Rect(0, 0, max(from.Dx()*side/longest, 1), max(from.Dy()*side/longest, 1)))
-		draw.Draw(to, to.Rect, image.White, image.Point{}, draw.Src)
+		draw.Draw(to, to.Rect, ground, image.Point{}, draw.Src)
 		draw.ApproxBiLinear.Scale(to, to.Rect, picture, from, draw.Over, nil)
 		if picture = to; side <= sideMax {
 			return to

@@ -186,7 +186,7 @@ func TestOtherWayToSignInIsNamed(t *testing.T) {
 	if _, err := s.BeginMail(t.Context(), &MailRequest{}); !errors.Is(err, errOnlyProvider) {
 		t.Errorf("without a mail server: %v", err)
 	}
-	s.Provider, s.Mail = nil, func(context.Context, string, string, string) error { return nil }
+	s.Provider, s.Mail = nil, func(context.Context, string, string) error { return nil }
 	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
 		t.Errorf("without a provider: %v", err)
 	}

@@ -3,7 +3,6 @@ package staff
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"net/http"
 	"strings"
 
@@ -27,8 +26,8 @@ var errOnlyProvider = apierror.New(
 	"this site has no mail server, and signs you in with a browser: leave out --mail",
 )
 
-// BeginMail mails a code if the address belongs to staff of an organization. Other addresses get no mail, but the
-// response is the same.
+// BeginMail mails a code if the address belongs to staff of an organization, or is invited. Other addresses get no
+// mail, but the response is the same.
 func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse, error) {
 	switch {
 	case s.Mail == nil && s.Provider != nil:
@@ -43,12 +42,12 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 	}
 	code := rand.Text()[:10] // 10 base32 characters are 50 bits, too many to guess before the code expires
 	code = code[:5] + "-" + code[5:]
-	if len(roles) > 0 {
-		text := fmt.Sprintf(
-			"Your code is %s\n\nIt is valid for 15 minutes. If you did not ask for it, ignore this mail.\n",
-			code,
-		)
-		if err := s.Mail(ctx, mail, "Your sign-in code", text); err != nil {
+	known, err := s.mayEnter(ctx, mail, len(roles))
+	if err != nil {
+		return MailResponse{}, err
+	}
+	if known {
+		if err := s.Mail(ctx, mail, code); err != nil {
 			return MailResponse{}, &apierror.Error{
 				Status:  http.StatusServiceUnavailable,
 				Code:    "mail_unavailable",

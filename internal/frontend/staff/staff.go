@@ -9,6 +9,7 @@
 package staff
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -38,8 +39,9 @@ type Config struct {
 	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
 	// Provider returns the OpenID Connect provider at which staff can sign in.
 	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
-	Mail     func(ctx context.Context, to, subject, text string) error
-	Now      func() time.Time
+	// Mail sends a sign-in code.
+	Mail func(ctx context.Context, to, code string) error
+	Now  func() time.Time
 }
 
 // Service signs in staff and forwards their calls to the cluster. It is safe for concurrent use.
@@ -142,8 +144,8 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	if err != nil {
 		return Session{}, err
 	}
-	if len(roles) == 0 || mail == "" { // reject an empty address, for which UsersByMail returns all users
-		return Session{}, errNoRole
+	if ok, err := s.mayEnter(ctx, mail, len(roles)); !ok || err != nil {
+		return Session{}, cmp.Or[error](err, errNoRole)
 	}
 	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail})
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err

@@ -69,13 +69,13 @@ func TestHoldersSeeTheirTickets(t *testing.T) {
 	o.Tickets[1].Status, o.Tickets[3].Extra = holdfast.TicketRefunded, true
 	answers, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 2, Value: "Fish"},
 		{Question: "meal", Seat: person.WholeOrder, Value: "For all"}})
-	for holder, want := range map[ticket.Holder]string{
+	for holder, want := range map[*ticket.Holder]string{
 		{Person: person.Person{Name: "Ann", Answers: answers}}: "Ann|1 of 3|4950|true||[] Ann|2 of 3|4950|false|refunded|[] " +
 			"Ann|3 of 3|4950|true||[{answer-meal Meal Fish}] Ann||4950|true||[] ",
 		{Person: person.Person{Name: "Bob"}, Only: 3}: "Bob||0|true||[] ",
 	} {
 		got := ""
-		for _, p := range setOf(t, o, holder).Tickets {
+		for _, p := range setOf(t, o, *holder).Tickets {
 			got += fmt.Sprintf(
 				"%s|%s|%d|%t|%s|%v ",
 				p.Holder,

@@ -18,6 +18,8 @@ type Holder struct {
 	Person person.Person
 	// Only is the one ticket that the holder has. It is 0 for the order's buyer.
 	Only holdfast.TicketNumber
+	// Translate returns a choice of a question in the holder's language. nil leaves it as it is.
+	Translate func(choice string) string
 }
 
 // Set is what one holder sees of an order. Pages, PDFs, wallet passes and mails show nothing else.
@@ -64,7 +66,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {
-			p.Answers = answers(order.Spec.Questions, holder.Person.Answers, t.Seat)
+			p.Answers = answers(order.Spec.Questions, holder, t.Seat)
 		}
 		if holder.Only == 0 && !t.Holder.IsZero() {
 			p.Code, p.Reason, p.Holder, p.Answers = "", cmp.Or(p.Reason, locale.Message("passed on")), "", nil
@@ -92,10 +94,13 @@ func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
 	return codes
 }
 
-func answers(questions []eventspec.Question, given person.Answers, seat holdfast.SeatIndex) (list []Field) {
-	for _, a := range given.List([]holdfast.SeatIndex{seat}) {
+func answers(questions []eventspec.Question, holder Holder, seat holdfast.SeatIndex) (list []Field) {
+	for _, a := range holder.Person.Answers.List([]holdfast.SeatIndex{seat}) {
 		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
 		if a.Seat == seat && at >= 0 && questions[at].Kind != eventspec.AskConsent {
+			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {
+				a.Value = holder.Translate(a.Value)
+			}
 			list = append(list, Field{"answer-" + a.Question, questions[at].Label, a.Value})
 		}
 	}

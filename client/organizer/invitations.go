@@ -1,0 +1,45 @@
+package organizer
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// Invite offers a person a role, by mail. A repeat replaces the invitation and sends the mail again.
+var Invite = define[InvitationRequest, Invitation](Row{Name: "invite", Route: "PUT /invitations/{mail}",
+	Roles: Owners, Command: "invitation create",
+	Summary: "Invite a colleague by mail"})
+
+// InvitationRequest describes an invitation.
+type InvitationRequest struct {
+	Mail string            `json:"-" path:"mail"`
+	Role holdfast.UserRole `json:"role"`
+	Days int               `json:"days,omitempty"` // how long it can be accepted: 1 to 30, by default 7
+}
+
+// Invitation is a role that waits to be accepted. The person accepts it in the dashboard, after signing in.
+type Invitation struct {
+	Mail      string            `json:"mail"`
+	Role      holdfast.UserRole `json:"role"`
+	ExpiresAt time.Time         `json:"expires_at"`
+	Expired   bool              `json:"expired"`
+	InvitedBy string            `json:"invited_by"`
+	// Only in the response to an invitation: why no mail was sent. The invitation stands.
+	NotMailed string `json:"not_mailed,omitempty"`
+}
+
+// ListInvitations lists the invitations that have not been answered.
+var ListInvitations = define[None, InvitationList](Row{Name: "listInvitations", Route: "GET /invitations",
+	Roles: Owners, Command: "invitation list",
+	Summary: "List the invitations"})
+
+// InvitationList has all invitations, at most 100, ordered by address.
+type InvitationList struct {
+	Items []Invitation `json:"items"`
+}
+
+// RevokeInvitation withdraws an invitation. It is safe to repeat.
+var RevokeInvitation = define[UserRef, None](Row{Name: "revokeInvitation", Route: "DELETE /invitations/{mail}",
+	Roles: Owners, Command: "invitation revoke",
+	Summary: "Withdraw an invitation"})

@@ -1,0 +1,84 @@
+package organizer
+
+// GetProfile reads how the organization appears to buyers.
+var GetProfile = define[None, Profile](Row{Name: "getProfile", Route: "GET /profile",
+	Roles: AllStaff, Command: "profile show",
+	Summary: "Read the organization's name, logo, colour, texts and legal links"})
+
+// Profile is how an organization appears on pages and in mails. Every text may be empty.
+type Profile struct {
+	Organization string `json:"organization"`
+	Version      uint32 `json:"version"` // rises with each change
+	Name         string `json:"name"`
+	Colour       string `json:"colour"` // #rrggbb
+	Mail         string `json:"mail"`   // where replies to mails go, unless the event has a contact
+	Welcome      string `json:"welcome"`
+	OrderNote    string `json:"order_note"`
+	Signature    string `json:"signature"`
+	Footer       string `json:"footer"`
+	ImprintURL   string `json:"imprint_url"`
+	PrivacyURL   string `json:"privacy_url"`
+	TermsURL     string `json:"terms_url"`
+	LogoURL      string `json:"logo_url"`
+}
+
+// UpdateProfile changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat.
+var UpdateProfile = define[ProfileUpdate, Profile](Row{Name: "updateProfile", Route: "PATCH /profile",
+	Roles: Owners, Command: "profile set", BodyBytesMax: 16 << 20,
+	Summary: "Change the organization's name, logo, colour, texts or legal links"})
+
+// ProfileUpdate has the fields to change. An empty text removes the value.
+type ProfileUpdate struct {
+	// If set, the change is refused with profile_changed unless this is the current version.
+	Version *uint32 `json:"version,omitempty"`
+	Name    *string `json:"name,omitempty"`
+	// Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.
+	Colour     *string `json:"colour,omitempty"`
+	Mail       *string `json:"mail,omitempty"`
+	Welcome    *string `json:"welcome,omitempty"`    // above the list of events, if the site has no other organization
+	OrderNote  *string `json:"order_note,omitempty"` // with the tickets, on their page and in their mail
+	Signature  *string `json:"signature,omitempty"`  // ends the mails about an order
+	Footer     *string `json:"footer,omitempty"`     // below every page and mail
+	ImprintURL *string `json:"imprint_url,omitempty"`
+	PrivacyURL *string `json:"privacy_url,omitempty"`
+	TermsURL   *string `json:"terms_url,omitempty"`
+	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.
+	Logo       []byte `json:"logo,omitempty"`
+	RemoveLogo bool   `json:"remove_logo,omitempty"`
+}
+
+// ListTranslations lists the organizer's own texts with their translations into a language.
+var ListTranslations = define[TranslationsRequest, Translations](Row{Name: "listTranslations",
+	Route: "GET /translations/{language}", Roles: Owners, Command: "translation list",
+	Summary: "List the texts of the organization or of an event, with their translations"})
+
+// TranslationsRequest selects texts.
+type TranslationsRequest struct {
+	Language string `json:"-" path:"language"` // en or de
+	// The event whose texts are listed. Without it: the organization's own texts, and every other text that has a
+	// translation.
+	Event string `json:"-" query:"event"`
+}
+
+// Translations is a list of texts, each once.
+type Translations struct {
+	Items []Translation `json:"items"`
+}
+
+// Translation replaces a text wherever the organization uses exactly that text.
+type Translation struct {
+	Original string `json:"original"`
+	Text     string `json:"text"`          // empty if there is no translation
+	Use      string `json:"use,omitempty"` // such as "Price type"; only in responses
+}
+
+// UpdateTranslations adds, replaces or, with an empty text, removes translations. Others stay. It is safe to repeat.
+var UpdateTranslations = define[TranslationsUpdate, None](Row{Name: "updateTranslations",
+	Route: "PATCH /translations/{language}", Roles: Owners, Command: "translation set", BodyBytesMax: 1 << 20,
+	Summary: "Add, change or remove translations"})
+
+// TranslationsUpdate has translations into one language.
+type TranslationsUpdate struct {
+	Language string        `json:"-" path:"language"`
+	Items    []Translation `json:"items"`
+}
