@@ -38,7 +38,6 @@ var machineAnswers = query.Table(
 		}
 		return nil, &holdfast.Error{Kind: holdfast.NotFound, Message: "the event has no picture"}
 	}),
-
 	query.Answer(query.Hold, func(m *Machine, c *query.Call, q query.HoldRequest) (a query.HoldAnswer, _ error) {
 		h, ok := m.Hold(q.Hold)
 		// The shard does not remember the event of a hold that has ended, so it cannot show that hold to a user.
@@ -60,35 +59,35 @@ var machineAnswers = query.Table(
 		}
 		return query.HoldAnswer{Hold: h}, nil
 	}),
-
 	query.Answer(query.Quote, func(m *Machine, c *query.Call, q query.QuoteRequest) (holdfast.Quote, error) {
 		return m.quoteFor(c, q.Hold, q.Promo), nil
 	}),
-
 	query.Answer(query.Order, func(m *Machine, c *query.Call, q query.OrderRequest) (holdfast.Order, error) {
 		o, ok := m.Order(q.Order)
 		return o, found(ok && o.Event.ID == c.Event, "order", q.Order)
 	}),
-
 	query.Answer(query.OrderByCode, func(m *Machine, c *query.Call, q query.OrderCodeRequest) (holdfast.Order, error) {
 		o, ok := m.OrderByCode(c.Event, q.Code)
 		return o, found(ok, "order", q.Code)
 	}),
-
 	query.Answer(query.OrderHistory, answerOrderHistory),
-
 	query.Answer(query.KeyOutcome, func(m *Machine, c *query.Call, q query.KeyRequest) (holdfast.Outcome, error) {
 		if first := m.state.requestOutcomes.Find(q.Key, c.Event); first != nil {
 			return first.Outcome, nil
 		}
 		return 0, nil
 	}),
-
+	query.Answer(
+		query.OrderReceipts,
+		func(m *Machine, c *query.Call, q query.OrderRequest) ([]holdfast.Receipt, error) {
+			all, ok := m.OrderReceipts(c.Event, q.Order)
+			return all, found(ok, "order", q.Order)
+		},
+	),
 	query.Answer(query.RefundPreview,
 		func(m *Machine, c *query.Call, q query.RefundRequest) (holdfast.RefundPreview, error) {
 			return m.PreviewRefund(q.Command(c.Event)), nil
 		}),
-
 	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
 		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {
 			return nil, nil
@@ -99,7 +98,6 @@ var machineAnswers = query.Table(
 		blob, _ := m.Person(q.Hold)
 		return blob, nil
 	}),
-
 	query.Answer(query.Code, func(m *Machine, c *query.Call, q query.CodeRequest) (holdfast.Code, error) {
 		code, ok := m.Code(c.Event, q.Code)
 		if !ok {
@@ -107,19 +105,16 @@ var machineAnswers = query.Table(
 		}
 		return code, nil
 	}),
-
 	query.Answer(query.Invited, func(m *Machine, c *query.Call, q query.InvitedRequest) (invited bool, _ error) {
 		if phases := m.event(c.Event).spec.Phases; int(q.Phase) < len(phases) {
 			_, invited = slices.BinarySearchFunc(phases[q.Phase].Addresses, q.Address, compareCodes)
 		}
 		return invited, nil
 	}),
-
 	query.Answer(query.Queue, func(m *Machine, c *query.Call, _ query.None) (holdfast.Queue, error) {
 		queue, ok := m.Queue(c.Event)
 		return queue, found(ok, "queue of", c.Event)
 	}),
-
 	query.Answer(query.QueueEntry,
 		func(m *Machine, c *query.Call, q query.QueueEntryRequest) (holdfast.QueueEntry, error) {
 			entry, ok := m.QueueEntry(c.Event, q.Number, q.Key, q.Path)
@@ -129,13 +124,11 @@ var machineAnswers = query.Table(
 			entry.Remaining = c.Left(entry.Remaining)
 			return entry, nil
 		}),
-
 	query.Answer(query.Visitor, func(m *Machine, c *query.Call, q query.VisitorRequest) (holdfast.Visitor, error) {
 		v, ok := m.Visitor(c.Event, q.Buyer)
 		v.SessionRemaining, v.SessionLimitRemaining = c.Left(v.SessionRemaining), c.Left(v.SessionLimitRemaining)
 		return v, found(ok, "visitor", q.Buyer)
 	}),
-
 	query.Answer(query.Move, func(m *Machine, _ *query.Call, q query.MoveRequest) (query.MoveState, error) {
 		move := m.state.moves.Of(q.Event)
 		rest := move.Data[min(int(q.Offset), len(move.Data)):]
@@ -143,7 +136,6 @@ var machineAnswers = query.Table(
 			Full: !m.CanImportEvent(), RestoreEpoch: m.state.restoreEpoch, Suspended: m.state.pausedAfterRestore,
 			Progress: m.state.moves.Progress()}, nil
 	}),
-
 	query.Answer(query.ColdFiles, func(m *Machine, _ *query.Call, _ query.None) ([]query.ColdFileID, error) {
 		return m.ColdFiles(), nil
 	}),

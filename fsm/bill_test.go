@@ -12,9 +12,9 @@ import (
 // To save memory, an order has a separate orderDetails record only if its amounts differ from the sum of its seat
 // prices. This optimization must not affect views, snapshots or restores.
 func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
-	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 104)
+	equal(t, "bytes of an order", unsafe.Sizeof(orderRecord{}), 112)
 	equal(t, "bytes of a ticket", unsafe.Sizeof(ticketRecord{}), 64)
-	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 64)
+	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 136)
 	s := newSale(t)
 	plain, refunded := s.order(0, "pi_plain"), s.order(1, "pi_refunded")
 	equal(t, "totals stored for orders that cost the sum of their seats", s.m.state.orderDetails.Len(), 0)

@@ -155,7 +155,7 @@ func (m *Machine) markInvoicePaid(c *command.MarkInvoicePaid) holdfast.Outcome {
 
 	details := m.editDetails(order)
 	details.InvoiceOpen = false
-	m.bookNote(order, holdfast.LedgerInvoicePaid, details.RemainingMinor+details.Kept.Minor)
+	m.bookNote(order, holdfast.LedgerInvoicePaid, details.RemainingMinor+details.Kept.minor())
 	return holdfast.OK
 }
 
@@ -167,7 +167,7 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 	}
 
 	value := m.state.valueOf(m.state.orders.At(order))
-	due := value.remaining + value.kept.Minor
+	due := value.remaining + value.kept.minor()
 	m.book(order, m.state.newEntry(holdfast.LedgerInvoiceCancelled, due, &value, &orderValue{}))
 	m.setValue(order, &orderValue{})
 	m.cancelOrder(m.state.orders.At(order).Hold)
@@ -178,7 +178,7 @@ func (m *Machine) cancelInvoice(c *command.CancelInvoice) holdfast.Outcome {
 // payout, because it was still open: a refund, or its cancellation. Those entries come before any that is paid out.
 func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64] {
 	return func(yield func(atMs, minor int64) bool) {
-		left := details.Quote.TotalMinor - details.RemainingMinor - details.Kept.Minor - details.ManuallyRefunded -
+		left := details.Quote.TotalMinor - details.RemainingMinor - details.Kept.minor() - details.ManuallyRefunded -
 			details.ManualRefundDue
 		for _, entry := range s.entriesOf(details) {
 			minor := min(entry.AmountMinor, left)

@@ -56,6 +56,7 @@ const (
 	RulePayment      = "I8 one order a payment"     // a payment reference belongs to one order
 	RuleMoney        = "I8 money equals seats"      // amounts add up, and each order's state matches its payment's
 	RulePrice        = "I13 one price"              // tickets add up to their order, and its ledger to its payment
+	RuleReceipts     = "I13 gapless receipts"       // numbers have no gap, and documents add up to the ledger
 	RuleEntitled     = "I14 entitled"               // code, turn, phase and limits allow each ticket and its price
 	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
 	RuleHolder       = "I18 one holder"             // a ticket has one holder, whose version no earlier holder had

@@ -11,6 +11,7 @@ import (
 // checkTickets checks the tickets, the ledger and the code of each order.
 func (c *checker) checkTickets() {
 	s, tickets, entries, history := &c.state, 0, 0, 0
+	receipts := make([][]issued, len(s.events))
 	for slot, o := range s.orders.All() {
 		if !s.holds.Has(o.Hold) || int(s.holds.At(o.Hold).Event) >= len(s.events) ||
 			o.Details != 0 && !s.orderDetails.Has(o.Details) || o.Payment != 0 && !s.payments.Has(o.Payment) {
@@ -24,6 +25,10 @@ func (c *checker) checkTickets() {
 		entries, history = entries+int(details.EntryCount), history+int(details.HistoryCount)
 		c.checkLedgerOf(o, h, &details)
 		c.checkSaleKindOf(o, h, &details)
+		receipts[h.Event] = c.checkReceiptsOf(o, &details, receipts[h.Event])
+	}
+	for i, e := range s.events {
+		c.checkSeries(e, receipts[i])
 	}
 	c.require(c.orderByCode.Len() == s.orders.Len(), RuleIndex, "%d orders, but %d codes in the index",
 		s.orders.Len(), c.orderByCode.Len())
@@ -68,7 +73,8 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 // checkLedgerOf checks that an order's ledger adds up to what the order is worth, and to the books of its payment.
 func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDetails) {
 	s, id, v := &c.state, h.ID.Order(), c.state.valueOf(o)
-	if v.remaining < 0 || v.remaining > v.lines.Total() || v.kept.TaxMinor < 0 || v.kept.Minor < 0 {
+	if v.remaining < 0 || v.remaining > v.lines.Total() ||
+		slices.ContainsFunc(v.kept[:], func(kept taxedSum) bool { return min(kept.Minor, kept.TaxMinor) < 0 }) {
 		c.require(
 			false,
 			RulePrice,
@@ -99,7 +105,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	if o.State == holdfast.OrderUnpaid {
 		v = orderValue{}
 	}
-	if worth := v.remainingAmounts().Plus(v.kept.asFees(&v.quote)); sum != worth || booked != v.open {
+	if worth := v.remainingAmounts().Plus(v.kept.total().asFees(&v.quote)); sum != worth || booked != v.open {
 		c.require(false, RulePrice, "the ledger of %s adds up to %+v for the tickets %b, but it is worth %+v for %b",
 			id, sum, booked, worth, v.open)
 	}
@@ -122,7 +128,7 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 
 // checkSaleKindOf checks what follows from an order's way of payment.
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
-	worth, paidBack := details.RemainingMinor+details.Kept.Minor, details.ManuallyRefunded+details.ManualRefundDue
+	worth, paidBack := details.RemainingMinor+details.Kept.minor(), details.ManuallyRefunded+details.ManualRefundDue
 	wrong := ""
 	switch {
 	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers), details.Cashier != 0 && !o.Kind.ByStaff():

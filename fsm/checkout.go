@@ -147,7 +147,7 @@ func (m *Machine) quote(e *event, h *holdRecord, promo *eventspec.Promo) eventsp
 		remaining := m.state.detailsOf(m.state.orders.At(h.Order)).RemainingMinor
 		return eventspec.Quote{SeatsMinor: remaining, TotalMinor: remaining}
 	}
-	return e.paymentRules.Quote(h.Amount, e.pricedTicketCount(h), promo)
+	return e.paymentRules.Quote(e.basketOf(h), promo)
 }
 
 // currentQuote returns the price of the hold's payment in progress, or else its price without a promotion code.

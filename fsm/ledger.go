@@ -11,7 +11,7 @@ import (
 // ledger entry is the difference from before, so the two cannot disagree. docs/concepts/money.md has the rules in words.
 
 // entryRecord is an entry of an order's ledger. It is never changed or deleted. The first sale has no record, because
-// the order's tickets say all that it would. Its size is 64 bytes.
+// the order's tickets say all that it would. Its size is 136 bytes.
 type entryRecord struct {
 	AtMs        int64 // wall clock
 	AmountMinor int64 // see holdfast.LedgerEntry
@@ -19,8 +19,9 @@ type entryRecord struct {
 	// A sale adds the amounts of Tickets to the revenue, and those of the fee per order if OrderFee is set. Every other
 	// entry subtracts them. Kept and Credit have their own signs: they are added.
 	Tickets      ticketSet
-	Kept, Credit taxedSum
+	Kept, Credit taxedSums
 	Older        uint32 // slot in state.entries of the order's previous entry; 0: none
+	Receipt      uint32 // serial of its receipt or credit note: see receipt.go; 0: none
 	Kind         holdfast.LedgerEntryKind
 	OrderFee     bool
 }
@@ -34,17 +35,6 @@ type taxedSum struct{ Minor, TaxMinor int64 }
 
 func (a taxedSum) plus(b taxedSum) taxedSum {
 	return taxedSum{a.Minor + b.Minor, a.TaxMinor + b.TaxMinor}
-}
-func (a taxedSum) minus(b taxedSum) taxedSum {
-	return taxedSum{a.Minor - b.Minor, a.TaxMinor - b.TaxMinor}
-}
-
-// part returns a part of the sum, with the tax in it at the rate of q. The last part gets all the tax that is left.
-func (a taxedSum) part(minor int64, q *eventspec.Quote) taxedSum {
-	if minor == a.Minor {
-		return a
-	}
-	return taxedSum{minor, min(q.TaxIn(minor), a.TaxMinor)}
 }
 
 // asFees returns the sum as fees and tax.
@@ -61,13 +51,61 @@ func (a taxedSum) asDiscount(q *eventspec.Quote) holdfast.Amounts {
 	return amounts
 }
 
+// taxedSums has a sum for each tax rate of an order, at the index that eventspec.TaxRates.Group gives.
+type taxedSums [eventspec.TaxClasses]taxedSum
+
+// total returns the sum over all rates.
+func (a taxedSums) total() (sum taxedSum) {
+	for _, part := range a {
+		sum = sum.plus(part)
+	}
+	return sum
+}
+
+func (a taxedSums) minor() int64 { return a.total().Minor }
+
+func (a taxedSums) plus(b taxedSums) taxedSums {
+	for c := range a {
+		a[c] = a[c].plus(b[c])
+	}
+	return a
+}
+
+func (a taxedSums) minus(b taxedSums) taxedSums {
+	for c := range a {
+		a[c] = a[c].plus(taxedSum{-b[c].Minor, -b[c].TaxMinor})
+	}
+	return a
+}
+
+// part returns a part of the money, spread over the rates in proportion, with the tax in it. The last part of a rate
+// gets all the tax that is left.
+func (a taxedSums) part(minor int64, q *eventspec.Quote) taxedSums {
+	var weights [eventspec.TaxClasses]int64
+	for c := range a {
+		weights[c] = a[c].Minor
+	}
+	for c, share := range eventspec.Spread(minor, weights) {
+		if share != a[c].Minor {
+			a[c] = taxedSum{share, min(q.Rates.TaxIn(eventspec.TaxClass(c), share), a[c].TaxMinor)}
+		}
+	}
+	return a
+}
+
+// lineSum is the sum of some lines of an order, by kind of amount and by tax rate.
+type lineSum struct {
+	holdfast.Amounts
+	taxed taxedSums
+}
+
 // orderValue is what an order is worth at one moment. The zero value is that of an order without money.
 type orderValue struct {
 	quote     eventspec.Quote
-	open      ticketSet        // the tickets that are not refunded
-	lines     holdfast.Amounts // the sum of those tickets and, if there are any, of the fee per order
-	remaining int64            // lines less the credit: money that went back without a ticket
-	kept      taxedSum         // what the organizer kept of refunded tickets
+	open      ticketSet // the tickets that are not refunded
+	lines     lineSum   // the sum of those tickets and, if there are any, of the fee per order
+	remaining int64     // lines less the credit: money that went back without a ticket
+	kept      taxedSums // what the organizer kept of refunded tickets
 }
 
 // valueOf returns what an order is worth now. For an unpaid order, that is what it will be worth once it is paid.
@@ -82,31 +120,35 @@ func (s *state) valueOf(o *orderRecord) orderValue {
 // sumLines adds up some tickets of an order and, if orderFee is set, its fee per order. fees is the part of the sum that
 // is fees and the tax on them.
 func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, orderFee bool) (
-	sum holdfast.Amounts, fees taxedSum,
+	sum lineSum, fees taxedSums,
 ) {
-	add := func(line eventspec.Line) {
-		sum = sum.Plus(q.AmountsOf(line))
-		fees = fees.plus(taxedSum{line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor, line.FeeTaxMinor})
+	add := func(line eventspec.Line, extra bool) {
+		amounts, feeRate := q.AmountsOf(line), q.Rates.Group(eventspec.TaxOnFees)
+		fee := taxedSum{line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor, line.FeeTaxMinor}
+		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(extra))]
+		*price = price.plus(taxedSum{amounts.Total() - fee.Minor, line.TaxMinor - fee.TaxMinor})
+		sum.Amounts, fees[feeRate] = sum.Plus(amounts), fees[feeRate].plus(fee)
 	}
 	for index, t := range s.ticketsOf(o) {
 		if tickets.has(index) {
-			add(t.Line)
+			add(t.Line, t.Extra)
 		}
 	}
 	if orderFee {
-		add(q.OrderFee())
+		add(q.OrderFee(), false)
 	}
+	sum.taxed = sum.taxed.plus(fees)
 	return sum, fees
 }
 
 // credit returns the money that went back without a ticket, and is not yet offset against a refunded ticket.
-func (v *orderValue) credit() taxedSum {
-	return taxedSum{v.lines.Total(), v.lines.Tax()}.part(v.lines.Total()-v.remaining, &v.quote)
+func (v *orderValue) credit() taxedSums {
+	return v.lines.taxed.part(v.lines.Total()-v.remaining, &v.quote)
 }
 
 // remainingAmounts returns the parts of v.remaining.
 func (v *orderValue) remainingAmounts() holdfast.Amounts {
-	return v.lines.Plus(v.credit().asDiscount(&v.quote).Negated())
+	return v.lines.Plus(v.credit().total().asDiscount(&v.quote).Negated())
 }
 
 // takeRemaining takes up to minor from the remaining value, and returns how much it took.
@@ -118,7 +160,7 @@ func (v *orderValue) takeRemaining(minor int64) int64 {
 
 // takeKept takes up to minor from the kept fees, and returns how much it took.
 func (v *orderValue) takeKept(minor int64) int64 {
-	minor = min(minor, v.kept.Minor)
+	minor = min(minor, v.kept.minor())
 	v.kept = v.kept.minus(v.kept.part(minor, &v.quote))
 	return minor
 }
@@ -136,17 +178,23 @@ func (s *state) newEntry(kind holdfast.LedgerEntryKind, minor int64, before, aft
 func (m *Machine) setValue(order uint32, v *orderValue) {
 	details := m.editDetails(order)
 	details.RemainingMinor, details.Kept = v.remaining, v.kept
-	details.InvoiceOpen = details.InvoiceOpen && v.remaining+v.kept.Minor > 0
+	details.InvoiceOpen = details.InvoiceOpen && v.remaining+v.kept.minor() > 0
 }
 
-// book adds an entry to an order's ledger. It leaves out an entry that changes no revenue if the ledger is full.
+// book adds an entry to an order's ledger, and gives it a receipt or credit note if it moves money. It leaves out an
+// entry that changes no revenue if the ledger is full.
 func (m *Machine) book(order uint32, entry entryRecord) {
-	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSum{} || entry.Credit != taxedSum{}
-	if changesRevenue || !m.state.isLedgerFull(m.state.orders.At(order)) {
-		m.state.appendEntry(m.editDetails(order), entry)
-	}
 	m.addHistory(order, historyRecord{Kind: holdfast.HistoryBooked, Detail: uint8(entry.Kind),
 		AmountMinor: entry.AmountMinor, Tickets: entry.Tickets})
+	changesRevenue := entry.Tickets != 0 || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
+	if !changesRevenue && m.state.isLedgerFull(m.state.orders.At(order)) {
+		return
+	}
+	details := m.editDetails(order)
+	if o := m.state.orders.At(order); m.state.movesMoney(o, &details.Quote, &entry) {
+		entry.Receipt = m.state.nextReceipt(m.state.events[m.state.holds.At(o.Hold).Event])
+	}
+	m.state.appendEntry(details, entry)
 }
 
 // bookNote adds an entry that changes no revenue, such as the opening of a dispute. It does nothing if order is 0.
@@ -176,43 +224,54 @@ func (s *state) entriesOf(details *orderDetails) (all []*entryRecord) {
 	return all
 }
 
+// ledgerOfOrder returns an order's whole ledger, oldest first: a record for the first sale, and entriesOf.
+func (s *state) ledgerOfOrder(o *orderRecord, details *orderDetails) []*entryRecord {
+	return append([]*entryRecord{{AtMs: o.SoldAtMs, Kind: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor,
+		Tickets: s.allTickets(o), OrderFee: true, Receipt: o.Receipt}}, s.entriesOf(details)...)
+}
+
 // entryViews returns an order's whole ledger, oldest first.
-func (s *state) entryViews(o *orderRecord, details *orderDetails) []holdfast.LedgerEntry {
-	sale := entryRecord{AtMs: o.SoldAtMs, Kind: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor,
-		Tickets: s.allTickets(o), OrderFee: true}
-	views := []holdfast.LedgerEntry{s.entryView(o, &details.Quote, &sale)}
-	for _, entry := range s.entriesOf(details) {
+func (s *state) entryViews(o *orderRecord, details *orderDetails) (views []holdfast.LedgerEntry) {
+	for _, entry := range s.ledgerOfOrder(o, details) {
 		views = append(views, s.entryView(o, &details.Quote, entry))
 	}
 	return views
 }
 
 func (s *state) entryView(o *orderRecord, q *eventspec.Quote, entry *entryRecord) holdfast.LedgerEntry {
-	v := holdfast.LedgerEntry{Kind: entry.Kind, At: holdfast.WallTime(entry.AtMs), AmountMinor: entry.AmountMinor,
-		TaxBps: q.TaxBps}
-	signed := func(line eventspec.Line) holdfast.Amounts {
+	return holdfast.LedgerEntry{Kind: entry.Kind, At: holdfast.WallTime(entry.AtMs), AmountMinor: entry.AmountMinor,
+		Parts: s.entryParts(o, q, entry), Receipt: s.events[s.holds.At(o.Hold).Event].receiptNumber(entry.Receipt)}
+}
+
+func (s *state) entryParts(o *orderRecord, q *eventspec.Quote, entry *entryRecord) (parts []holdfast.LedgerPart) {
+	signed := func(line eventspec.Line) (_ holdfast.Amounts, feeTaxMinor int64) {
 		if entry.Kind == holdfast.LedgerSale {
-			return q.AmountsOf(line)
+			return q.AmountsOf(line), line.FeeTaxMinor
 		}
-		return q.AmountsOf(line).Negated()
+		return q.AmountsOf(line).Negated(), -line.FeeTaxMinor
 	}
-	add := func(kind holdfast.LedgerPartKind, ticket int, amounts holdfast.Amounts) {
-		if kind == holdfast.PartTicket || amounts != (holdfast.Amounts{}) {
-			v.Parts = append(
-				v.Parts,
-				holdfast.LedgerPart{Kind: kind, Ticket: holdfast.TicketNumber(ticket), Amounts: amounts},
-			)
+	add := func(kind holdfast.LedgerPartKind, bps uint16, amounts holdfast.Amounts) {
+		if amounts != (holdfast.Amounts{}) {
+			parts = append(parts, holdfast.LedgerPart{Kind: kind, Amounts: amounts, TaxBps: bps})
 		}
 	}
 	for index, t := range s.ticketsOf(o) {
 		if entry.Tickets.has(index) {
-			add(holdfast.PartTicket, index+1, signed(t.Line))
+			amounts, feeTaxMinor := signed(t.Line)
+			parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartTicket,
+				Ticket: holdfast.TicketNumber(index + 1), Amounts: amounts, TaxBps: t.taxBps(q),
+				FeeTaxBps: q.Rates[eventspec.TaxOnFees], FeeTaxMinor: feeTaxMinor})
 		}
 	}
 	if entry.OrderFee {
-		add(holdfast.PartOrderFee, 0, signed(q.OrderFee()))
+		amounts, _ := signed(q.OrderFee())
+		add(holdfast.PartOrderFee, q.Rates[eventspec.TaxOnFees], amounts)
 	}
-	add(holdfast.PartKeptFees, 0, entry.Kept.asFees(q))
-	add(holdfast.PartCredit, 0, entry.Credit.asDiscount(q))
-	return v
+	for c, kept := range entry.Kept {
+		add(holdfast.PartKeptFees, q.Rates[c], kept.asFees(q))
+	}
+	for c, credit := range entry.Credit {
+		add(holdfast.PartCredit, q.Rates[c], credit.asDiscount(q))
+	}
+	return parts
 }

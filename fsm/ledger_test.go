@@ -40,7 +40,7 @@ func (s *shard) mustRefund(want int64, c *command.Refund) {
 	entry := o.Entries[len(o.Entries)-1]
 	equal(s, "booked refund", entry.AmountMinor, want)
 	equal(s, "refund in the payment's books", o.Ledger.Owed+o.Ledger.Refunded-before.Owed-before.Refunded, want)
-	if preview.Entry.At = entry.At; !reflect.DeepEqual(preview.Entry, entry) {
+	if preview.Entry.At, preview.Entry.Receipt = entry.At, entry.Receipt; !reflect.DeepEqual(preview.Entry, entry) {
 		s.Errorf("the preview was %+v, the entry is %+v", preview.Entry, entry)
 	}
 }
@@ -543,7 +543,7 @@ func TestCheckFindsEveryInjectedPriceFault(t *testing.T) {
 		{"remaining of", func(m *Machine) { m.editDetails(1).RemainingMinor++ }},
 		{"whose parts", func(m *Machine) { refund(m).AmountMinor++ }},
 		{"order of time", func(m *Machine) { refund(m).AtMs++ }},
-		{"it is worth", func(m *Machine) { refund(m).Kept.TaxMinor++ }},
+		{"it is worth", func(m *Machine) { refund(m).Kept[0].TaxMinor++ }},
 		{"its payment has", func(m *Machine) { m.state.payments.Edit(1).Owed++ }},
 		{"its payment has", func(m *Machine) { m.bookNote(1, holdfast.LedgerChargeback, 1) }},
 		{"does not lead to", func(m *Machine) { m.state.orders.Edit(1).Code++ }},
@@ -568,7 +568,7 @@ func (seen seenOrders) neverChanges(s *shard) {
 	for o := range view.Orders(theEvent) {
 		old := seen[o.ID]
 		sameEntry := func(a, b holdfast.LedgerEntry) bool {
-			return a.Kind == b.Kind && a.At.Equal(b.At) && a.AmountMinor == b.AmountMinor &&
+			return a.Kind == b.Kind && a.At.Equal(b.At) && a.AmountMinor == b.AmountMinor && a.Receipt == b.Receipt &&
 				slices.Equal(a.Parts, b.Parts)
 		}
 		sameTicket := func(a, b holdfast.Ticket) bool { return a.Amounts == b.Amounts && a.Version <= b.Version }

@@ -28,12 +28,16 @@ type eventLife struct {
 	Refusals      []explanation   `cbor:"6,keyasint,omitempty"` // oldest first
 	// Cashiers has the authors who have sold or changed orders of the event: see cashierNumber.
 	Cashiers []string `cbor:"12,keyasint,omitempty"`
+	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
+	Receipts    uint32       `cbor:"13,keyasint,omitzero"`
+	Letterheads []letterhead `cbor:"14,keyasint,omitempty"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
-const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) + 1<<20
+const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
+	letterheadsMax*letterheadBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -60,7 +64,7 @@ func (l *eventLife) read(f *frame.Reader) {
 
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
-		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax
+		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.

@@ -67,7 +67,7 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 	if promo := below(uint64(len(e.paymentRules.Promos)) + 1); promo > 0 {
 		p.promo = &e.paymentRules.Promos[promo-1]
 	}
-	amount, priced, afterExtra := int64(0), 0, false
+	basket, afterExtra := eventspec.Basket{Currency: e.spec.Currency}, false
 	for len(b) > 0 {
 		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
 		kind, price := holdfast.PriceTypeIndex(
@@ -81,11 +81,10 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 			return p, false
 		}
 		p.units, p.types, p.prices = append(p.units, unit), append(p.types, kind), append(p.prices, price)
-		if amount, afterExtra = amount+price, extra; price > 0 && !extra {
-			priced++
-		}
+		basket.Add(price, extra)
+		afterExtra = extra
 	}
-	p.quote = e.paymentRules.Quote(amount, priced, p.promo)
+	p.quote = e.paymentRules.Quote(basket, p.promo)
 	return p, ok && len(p.units) > 0 && p.buyer != holdfast.BuyerID{}
 }
 

@@ -35,7 +35,7 @@ func (m *Machine) markUnpaid(payment uint32) {
 	value := m.state.valueOf(m.state.orders.At(order))
 	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
 	details := m.editDetails(order)
-	details.Kept, details.RefundUnsent = taxedSum{}, 0
+	details.Kept, details.RefundUnsent = taxedSums{}, 0
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0

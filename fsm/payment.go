@@ -165,7 +165,7 @@ func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
 			return false
 		}
 		details := s.detailsOf(o)
-		netSales, kept = details.RemainingMinor, details.Kept.Minor
+		netSales, kept = details.RemainingMinor, details.Kept.minor()
 	}
 	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured ||
 		p.State == holdfast.PaymentReturned

@@ -263,7 +263,7 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		details := s.detailsOf(s.orders.At(p.Order))
-		l.NetSales, l.RetainedFees = details.RemainingMinor, details.Kept.Minor
+		l.NetSales, l.RetainedFees = details.RemainingMinor, details.Kept.minor()
 	}
 	return l
 }
@@ -285,7 +285,7 @@ func (s *state) eventLedger(event holdfast.EventID) (sum holdfast.Ledger) {
 			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
 			details := s.detailsOf(o)
-			sum.PaidElsewhere += details.RemainingMinor + details.Kept.Minor
+			sum.PaidElsewhere += details.RemainingMinor + details.Kept.minor()
 		}
 	}
 	return sum

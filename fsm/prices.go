@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -17,14 +18,12 @@ func (e *event) seatPrices(h *holdRecord) (all []holdfast.SeatPrice) {
 	return all
 }
 
-// pricedTicketCount returns the number of tickets in the hold that incur the per-seat fee: those with a non-zero price.
-func (e *event) pricedTicketCount(h *holdRecord) (count int) {
-	unit := h.FirstUnit
+// basketOf returns what the quote of a hold depends on.
+func (e *event) basketOf(h *holdRecord) eventspec.Basket {
+	b, unit := eventspec.Basket{Currency: e.spec.Currency}, h.FirstUnit
 	for range h.UnitCount {
-		if e.units.Price(unit) > 0 && !e.units.IsExtra(unit) {
-			count++
-		}
+		b.Add(e.units.Price(unit), e.units.IsExtra(unit))
 		unit = e.units.Next(unit)
 	}
-	return count
+	return b
 }

@@ -86,7 +86,7 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	// stored as one sum for the whole order.
 	case !inOrder, manual && len(c.Seats) > 0 && details.ManualRefundDue > 0:
 		return plan, holdfast.SeatNotInOrder
-	case amount > details.RemainingMinor+details.Kept.Minor:
+	case amount > details.RemainingMinor+details.Kept.minor():
 		return plan, holdfast.RefundTooLarge
 	case amount != 0 && selected&^details.Refunded == 0 && m.state.isLedgerFull(o):
 		return plan, holdfast.LedgerFull
@@ -104,27 +104,27 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	after := &plan.after
 	after.open &^= plan.tickets
 	lines, fees := s.sumLines(o, &before.quote, plan.tickets, plan.tickets != 0 && after.open == 0)
-	after.lines = before.lines.Plus(lines.Negated())
+	after.lines, _ = s.sumLines(o, &before.quote, after.open, after.open != 0)
 	value := after.takeRemaining(lines.Total())
 	if o.State == holdfast.OrderUnpaid || plan.tickets == 0 && amount == 0 {
 		return plan
 	}
 
-	var kept taxedSum
+	var kept taxedSums
 	switch plan.owed = amount; {
 	case amount >= value && amount != 0:
 		excess := amount - value
 		after.takeRemaining(excess - after.takeKept(excess))
 	case amount != 0:
-		kept = taxedSum{value - amount, before.quote.TaxIn(value - amount)}
+		kept = lines.taxed.part(value-amount, &before.quote)
 	case !keepFees:
 		plan.owed = value
-	case fees.Minor <= value:
-		kept, plan.owed = fees, value-fees.Minor
+	case fees.minor() <= value:
+		kept, plan.owed = fees, value-fees.minor()
 	default:
-		kept = taxedSum{value, before.quote.TaxIn(value)}
+		kept = fees.part(value, &before.quote)
 	}
-	plan.kept, after.kept = kept.Minor, after.kept.plus(kept)
+	plan.kept, after.kept = kept.minor(), after.kept.plus(kept)
 	plan.entry = s.newEntry(holdfast.LedgerRefund, plan.owed, &before, after)
 	return plan
 }

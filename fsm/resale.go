@@ -28,7 +28,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	o, ticket := m.state.orders.At(t.order), m.state.tickets.At(t.slot)
 	switch {
 	case !t.e.spec.Resale.IsOpen(t.e.spec, m.state.wallMs), t.e.saleState == holdfast.SaleClosed,
-		o.Payment == 0 && t.details.RemainingMinor+t.details.Kept.Minor > 0, // the provider could not refund it
+		o.Payment == 0 && t.details.RemainingMinor+t.details.Kept.minor() > 0, // the provider could not refund it
 		m.state.passedOn(&t.details).has(t.index), ticket.Returns >= holdfast.ReturnsPerTicketMax:
 		return holdfast.ReturnNotAllowed
 	case ticket.Version != c.Version:

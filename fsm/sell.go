@@ -208,6 +208,9 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderD
 	copy(o.Ref[:], ref)
 	details.RemainingMinor = details.Quote.TotalMinor
 	o.Tickets, o.Code = m.issueTickets(e, h, &details.Quote), m.newOrderCode(e, h.ID)
+	if details.Quote.TotalMinor > 0 {
+		o.Receipt = m.state.nextReceipt(e)
+	}
 	m.state.setDetails(&o, &details, h.Amount)
 
 	m.unlinkHold(slot)

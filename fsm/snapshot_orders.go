@@ -18,6 +18,7 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.U32(o.Hold)
 	f.U32(o.Payment)
 	f.U32(uint32(o.Code))
+	f.U32(o.Receipt)
 	f.U8(uint8(o.Kind))
 	f.U8(uint8(o.State))
 	f.Bool(o.CountsPromo)
@@ -34,7 +35,7 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	o.SoldAtMs, o.Change = int64(f.U64()), f.U64()
-	o.Hold, o.Payment, o.Code = f.U32(), f.U32(), holdfast.OrderCode(f.U32())
+	o.Hold, o.Payment, o.Code, o.Receipt = f.U32(), f.U32(), holdfast.OrderCode(f.U32()), f.U32()
 	o.Kind, o.State, o.CountsPromo = holdfast.SaleKind(f.U8()), holdfast.OrderState(f.U8()), f.Bool()
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Bool() {
@@ -71,20 +72,45 @@ func readAmounts(f *frame.Reader, amounts ...*int64) {
 
 func writeQuote(f *frame.Writer, q *eventspec.Quote) {
 	writeAmounts(f, q.SeatsMinor, q.DiscountMinor, q.FeeMinor, q.SeatFeesMinor, q.OrderFeeMinor, q.TaxMinor,
-		q.TaxIncludedMinor, q.TotalMinor)
-	f.U16(q.TaxBps)
+		q.TaxIncludedMinor, q.TotalMinor, q.ExtrasMinor, q.ExtrasDiscountMinor)
+	for _, bps := range q.Rates {
+		f.U16(bps)
+	}
 }
 
 func readQuote(f *frame.Reader) (q eventspec.Quote) {
 	readAmounts(f, &q.SeatsMinor, &q.DiscountMinor, &q.FeeMinor, &q.SeatFeesMinor, &q.OrderFeeMinor, &q.TaxMinor,
-		&q.TaxIncludedMinor, &q.TotalMinor)
-	q.TaxBps = f.U16()
+		&q.TaxIncludedMinor, &q.TotalMinor, &q.ExtrasMinor, &q.ExtrasDiscountMinor)
+	for c := range q.Rates {
+		q.Rates[c] = f.U16()
+	}
 	return q
+}
+
+// write writes only one byte for a rate without money, as most are.
+func (a *taxedSums) write(f *frame.Writer) {
+	for _, sum := range a {
+		if f.Bool(sum != taxedSum{}); sum != (taxedSum{}) {
+			writeAmounts(f, sum.Minor, sum.TaxMinor)
+		}
+	}
+}
+
+func (a *taxedSums) read(f *frame.Reader) {
+	for c := range a {
+		if !f.Bool() {
+			continue
+		}
+		if readAmounts(f, &a[c].Minor, &a[c].TaxMinor); a[c] == (taxedSum{}) {
+			f.Fail("a sum at one tax rate is listed, but is zero")
+		}
+	}
 }
 
 func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeQuote(f, &d.Quote)
-	writeAmounts(f, d.RemainingMinor, d.Kept.Minor, d.Kept.TaxMinor, d.ManuallyRefunded, d.ManualRefundDue)
+	writeAmounts(f, d.RemainingMinor, d.ManuallyRefunded, d.ManualRefundDue)
+	d.Kept.write(f)
 	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent, d.ForResale} {
 		f.U64(uint64(set))
 	}
@@ -104,7 +130,8 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 
 func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.Quote = readQuote(f)
-	readAmounts(f, &d.RemainingMinor, &d.Kept.Minor, &d.Kept.TaxMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
+	readAmounts(f, &d.RemainingMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
+	d.Kept.read(f)
 	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale} {
 		*set = ticketSet(f.U64())
 	}
@@ -153,14 +180,20 @@ func (t *ticketRecord) read(f *frame.Reader) (more bool) {
 
 func (x *entryRecord) write(f *frame.Writer) {
 	f.Record()
-	writeAmounts(f, x.AtMs, x.AmountMinor, x.Kept.Minor, x.Kept.TaxMinor, x.Credit.Minor, x.Credit.TaxMinor)
+	writeAmounts(f, x.AtMs, x.AmountMinor)
+	x.Kept.write(f)
+	x.Credit.write(f)
+	f.U32(x.Receipt)
 	f.U64(uint64(x.Tickets))
 	f.U8(uint8(x.Kind))
 	f.Bool(x.OrderFee)
 }
 
 func (x *entryRecord) read(f *frame.Reader) {
-	readAmounts(f, &x.AtMs, &x.AmountMinor, &x.Kept.Minor, &x.Kept.TaxMinor, &x.Credit.Minor, &x.Credit.TaxMinor)
+	readAmounts(f, &x.AtMs, &x.AmountMinor)
+	x.Kept.read(f)
+	x.Credit.read(f)
+	x.Receipt = f.U32()
 	x.Tickets, x.Kind, x.OrderFee = ticketSet(f.U64()), holdfast.LedgerEntryKind(f.U8()), f.Bool()
 	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerInvoiceCancelled {
 		f.Fail("a ledger entry of the unknown kind %d", x.Kind)

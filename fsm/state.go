@@ -151,7 +151,7 @@ type holdRecord struct {
 }
 
 // orderRecord holds the fields of an order that are not in its holdRecord. Orders are never deleted, so they take most
-// of the memory in a long sale. To keep this record at 104 bytes, rarely used fields are in orderDetails. Orders are
+// of the memory in a long sale. To keep this record at 112 bytes, rarely used fields are in orderDetails. Orders are
 // stored in order of sale.
 type orderRecord struct {
 	SoldAtMs int64  // time of the sale, in Unix milliseconds
@@ -160,6 +160,7 @@ type orderRecord struct {
 	Details  uint32 // slot in state.orderDetails; 0 if the details equal defaultDetails
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Tickets  uint32 // slot in state.tickets of the first ticket
+	Receipt  uint32 // serial of the sale's receipt: see receipt.go; 0 if the order cost nothing
 	Code     holdfast.OrderCode
 	Kind     holdfast.SaleKind // the way of payment
 	RefBytes uint8             // length of Ref
@@ -176,7 +177,7 @@ type orderRecord struct {
 type orderDetails struct {
 	Quote          eventspec.Quote // price breakdown at the time of the sale
 	RemainingMinor int64           // the total minus refunds and Kept; for an unpaid order, the amount to pay
-	Kept           taxedSum        // what the organizer kept of refunded tickets
+	Kept           taxedSums       // what the organizer kept of refunded tickets
 
 	Refunded          ticketSet
 	RefundedWithEvent ticketSet // part of Refunded: refunded after the event was cancelled
@@ -260,6 +261,7 @@ type event struct {
 
 	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
 	lastOrderChange       uint64 // the highest orderRecord.Change; derived from the records
+	letterheadVersion     uint32 // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
 	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale

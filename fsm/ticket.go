@@ -178,7 +178,12 @@ func (s *state) isDisputed(o *orderRecord) bool {
 // view returns the part of a ticket's view that a quote shows too. q has the totals of its order.
 func (t *ticketRecord) view(index int, q *eventspec.Quote) holdfast.Ticket {
 	return holdfast.Ticket{Number: holdfast.TicketNumber(index + 1), Seat: t.Seat, Extra: t.Extra, Tier: t.Tier,
-		Type: t.Type, Amounts: q.AmountsOf(t.Line), TaxBps: q.TaxBps}
+		Type: t.Type, Amounts: q.AmountsOf(t.Line), TaxBps: t.taxBps(q)}
+}
+
+// taxBps returns the tax rate of the ticket's price.
+func (t *ticketRecord) taxBps(q *eventspec.Quote) uint16 {
+	return q.Rates[eventspec.TaxClassOf(t.Extra)]
 }
 
 // ticketViews returns all tickets of an order.

@@ -136,6 +136,13 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if m.planAgain(e, buyerSlot, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
 		return false
 	}
+	var basket eventspec.Basket
+	for i, unit := range m.plan.units {
+		basket.Add(m.plan.prices[i], e.units.IsExtra(unit))
+	}
+	if basket.ExtrasMinor != p.Quote.ExtrasMinor { // the same sum of other prices would have another tax
+		return false
+	}
 
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, p.Buyer)

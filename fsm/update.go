@@ -84,7 +84,9 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 		u.next = same
 		return u
 	}
-	for _, check := range []func(*event, *update) *explanation{m.checkDetails, m.planSeats, m.checkLocked, m.planCodes} {
+	for _, check := range []func(*event, *update) *explanation{
+		m.checkDetails, m.planSeats, m.checkLocked, m.checkLetterheads, m.planCodes,
+	} {
 		if u.refusal = check(e, u); u.refusal != nil {
 			return u
 		}

@@ -218,7 +218,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 			Owed:             details.ManualRefundDue,
 			Refunded:         details.ManuallyRefunded,
 			ManuallyRefunded: details.ManuallyRefunded,
-			RetainedFees:     details.Kept.Minor,
+			RetainedFees:     details.Kept.minor(),
 		}
 	}
 	if v.Ledger.ManuallyRefunded != 0 {

@@ -29,6 +29,8 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Plan, (*reading).plan),
 	query.Answer(query.Sales, (*reading).sales),
 	query.Answer(query.Takings, (*reading).takings),
+	query.Answer(query.Ledger, (*reading).ledger),
+	query.Pages(query.Receipts, (*reading).receipts),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),
 	query.Answer(query.Organizations, (*reading).organizations),

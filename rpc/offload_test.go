@@ -54,7 +54,8 @@ func TestEveryReadOfAnOffloadedEventIsAnsweredAsBefore(t *testing.T) {
 			req := validRequest(read, event)
 			if request, ok := map[*query.Row]any{query.Order.Row: query.OrderRequest{Order: orders[1].ID},
 				query.Orders.Row: fields{}, query.Watch.Row: fields{},
-				query.OrderByCode.Row: query.OrderCodeRequest{Code: orders[1].Code}}[read]; ok {
+				query.OrderReceipts.Row: query.OrderRequest{Order: orders[1].ID},
+				query.OrderByCode.Row:   query.OrderCodeRequest{Code: orders[1].Code}}[read]; ok {
 				req.Request = codec.Append(nil, request)
 			}
 			a, err := send(ctx, conn, read.Is(query.Paged), req)
@@ -67,8 +68,16 @@ func TestEveryReadOfAnOffloadedEventIsAnsweredAsBefore(t *testing.T) {
 		must(t, c.OffloadEvent(ctx, event))
 		time.Sleep(time.Second)
 		// These show a revision, a clock, or the offload itself.
-		differs := map[*query.Row]bool{query.Event.Row: true, query.Plan.Row: true, query.Sales.Row: true,
-			query.Seats.Row: true, query.Watch.Row: true, query.Payments.Row: true, query.Audit.Row: true}
+		differs := map[*query.Row]bool{
+			query.Event.Row:    true,
+			query.Plan.Row:     true,
+			query.Sales.Row:    true,
+			query.Seats.Row:    true,
+			query.Watch.Row:    true,
+			query.Payments.Row: true,
+			query.Audit.Row:    true,
+			query.Ledger.Row:   true,
+		}
 		for _, read := range query.All() {
 			answer, reason := ask(read)
 			same := bytes.Equal(answer, answers[read])

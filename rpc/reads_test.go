@@ -60,6 +60,9 @@ func send(ctx context.Context, conn *grpc.ClientConn, streamed bool, req *api.Re
 func validRequest(read *query.Row, event holdfast.EventRef) *api.ReadRequest {
 	request := reflect.New(read.Request)
 	(&filler{}).fill(request.Elem())
+	if period, ok := request.Interface().(*query.PeriodRequest); ok {
+		*period = query.PeriodRequest{Period: "2000"}
+	}
 	req := &api.ReadRequest{Read: read.Name, Request: codec.Append(nil, request.Interface())}
 	if !read.Is(query.OfDirectory) {
 		req.Shard = uint32(event.Shard)

@@ -50,10 +50,24 @@ type Fees struct {
 
 // Tax is the tax on prices and fees.
 type Tax struct {
-	// Rate of the tax.
+	// Rate of the tax on tickets.
 	Percent Percent `yaml:"percent,omitempty" spec:"TaxBps" jsonschema:"required" example:"19"`
+	// Rate of the tax on fees.
+	Fees Percent `yaml:"fees,omitempty" spec:"FeeTax" default:"that of tickets" example:"19"`
+	// Rate of the tax on extras.
+	Extras Percent `yaml:"extras,omitempty" spec:"ExtraTax" default:"that of tickets" example:"19"`
 	// Prices and fees include the tax.
 	Included bool `yaml:"included,omitempty" spec:"TaxIncluded"`
+}
+
+// Seller is the business that receipts and credit notes name.
+type Seller struct {
+	// Its legal name.
+	Name string `yaml:"name,omitempty" spec:"Name" default:"that of the contact" example:"Stadttheater GmbH"`
+	// Its postal address, in one line.
+	Address string `yaml:"address,omitempty" spec:"Address" example:"Theaterplatz 1, 12345 Neustadt"`
+	// Its VAT number or tax number.
+	TaxID string `yaml:"tax_id,omitempty" spec:"TaxID" example:"DE123456789"`
 }
 
 // Promo is a promotion code.
@@ -112,7 +126,7 @@ func formatCheckout(out *Checkout, c *eventspec.PaymentRules) {
 		return
 	}
 	out.Mode = c.Mode.String()
-	if c.TaxIncluded {
+	if c.TaxIncluded || c.FeeTax.Set || c.ExtraTax.Set {
 		out.Tax.Percent = formatPercent(uint64(c.TaxBps)) // required, even if it is 0
 	}
 	for i, p := range c.Promos {

@@ -43,6 +43,8 @@ type Event struct {
 	Contact Contact `yaml:"contact,omitempty" spec:"Details.Contact"`
 	// Up to 16 sites that may show the event's shop in a frame, or `any`. `https://*.example.org` means all subdomains.
 	Embed []string `yaml:"embed,omitempty" spec:"Embed" example:"[https://www.example.org]"`
+	// Who sells the tickets, as receipts and credit notes say. A change applies to those that are issued later.
+	Seller Seller `yaml:"seller,omitempty" spec:"Seller"`
 	// Currency of all prices: an ISO 4217 code in lower case.
 	Currency string `yaml:"currency,omitempty" spec:"Currency" jsonschema:"required" example:"eur"`
 	// Holds and limits.

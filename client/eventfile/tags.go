@@ -63,7 +63,11 @@ func (f *reader) readValue(file, spec reflect.Value, tag reflect.StructTag, fiel
 		spec.SetInt(f.price(v, field))
 	case Percent:
 		bps, _ := v.bps()
-		spec.SetUint(bps)
+		if rate, ok := spec.Addr().Interface().(*eventspec.OwnRate); ok {
+			*rate = eventspec.OwnRate{Set: true, Bps: uint16(bps)}
+		} else {
+			spec.SetUint(bps)
+		}
 	case string:
 		switch position := slices.Index(enumWords(tag), v); spec.Kind() {
 		case reflect.String:
@@ -112,7 +116,11 @@ func formatValue(file, spec reflect.Value, tag reflect.StructTag, currency holdf
 	case *Price:
 		*to = formatMinor(spec.Int(), currency)
 	case *Percent:
-		*to = formatPercent(spec.Uint())
+		if rate, ok := spec.Interface().(eventspec.OwnRate); ok {
+			*to = formatPercent(uint64(rate.Bps))
+		} else {
+			*to = formatPercent(spec.Uint())
+		}
 	case *string:
 		switch spec.Kind() {
 		case reflect.String:

@@ -119,17 +119,19 @@ type OrderTicket struct {
 	HolderName string `json:"holder_name,omitempty"`
 	HolderMail string `json:"holder_mail,omitempty"`
 	Extra      bool   `json:"extra,omitempty"`
-	TaxBps     uint16 `json:"tax_bps"`
+	TaxBps     uint16 `json:"tax_bps"` // the tax rate of its price; fees may have another
 	Amounts
 }
 
 // LedgerEntry is a ledger entry. AmountMinor is the sum that it is about, and the other amounts say how it changes the
 // organizer's revenue.
 type LedgerEntry struct {
-	Kind        string   `json:"kind"`
-	AtMs        int64    `json:"at_ms"`
-	AmountMinor int64    `json:"amount_minor"`
-	Tickets     []string `json:"tickets,omitempty"` // names
+	Kind        string     `json:"kind"`
+	AtMs        int64      `json:"at_ms"`
+	AmountMinor int64      `json:"amount_minor"`
+	Tickets     []string   `json:"tickets,omitempty"` // names
+	Receipt     string     `json:"receipt,omitempty"` // the number of its receipt or credit note
+	Taxes       []TaxTotal `json:"taxes,omitempty"`   // the change of the revenue, by tax rate
 	Amounts
 }
 

@@ -15,7 +15,7 @@ import (
 
 func (a *app) reportCommand() *cobra.Command {
 	all := &cobra.Command{Use: "report",
-		Short: "Print the sales, tickets, orders or guests of an event as CSV, XLSX or JSON"}
+		Short: "Print the reports of an event, or the ledger of all, as CSV, XLSX or JSON"}
 	for _, kind := range report.Kinds {
 		var keys string
 		c := &cobra.Command{
@@ -36,6 +36,7 @@ explains the columns.`,
 		}
 		all.AddCommand(c)
 	}
+	all.AddCommand(a.ledgerCommands()...)
 	return all
 }
 

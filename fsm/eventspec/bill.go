@@ -9,48 +9,101 @@ import (
 // This file computes an order's totals, and divides them among its tickets. docs/concepts/money.md has the rules in words.
 
 // Quote has the totals of an order, in minor units, and all that Split needs to divide them among the tickets. Each
-// computed amount is rounded once, half up. If the seats cost nothing after the discount, there is no fee.
+// computed amount is rounded once, half up, and the tax once for each rate. If the seats cost nothing after the
+// discount, there is no fee.
 type Quote struct {
-	SeatsMinor       int64 // sum of the prices of the seats and extras
-	DiscountMinor    int64 // subtracted from SeatsMinor
-	FeeMinor         int64
-	SeatFeesMinor    int64 // part of FeeMinor: the sum of the fees per seat
-	OrderFeeMinor    int64 // part of FeeMinor: the fee per order
-	TaxMinor         int64 // tax that is added on top of the discounted seats and the fees
-	TaxIncludedMinor int64 // tax that is already contained in the prices
-	TotalMinor       int64
-	TaxBps           uint16 // tax rate in basis points
+	SeatsMinor          int64 // sum of the prices of the seats and extras
+	ExtrasMinor         int64 // part of SeatsMinor: the prices of the extras
+	DiscountMinor       int64 // subtracted from SeatsMinor
+	ExtrasDiscountMinor int64 // part of DiscountMinor: what is taken off the extras
+	FeeMinor            int64
+	SeatFeesMinor       int64 // part of FeeMinor: the sum of the fees per seat
+	OrderFeeMinor       int64 // part of FeeMinor: the fee per order
+	TaxMinor            int64 // tax that is added on top of the discounted seats and the fees
+	TaxIncludedMinor    int64 // tax that is already contained in the prices
+	TotalMinor          int64
+	Rates               TaxRates
 }
 
-// Quote computes an order's discount, fees, tax and total. seatsMinor is the sum of the seat prices in minor units
-// (such as cents), and units is the number of seats that incur the per-seat fee. promo may be nil.
-func (c *PaymentRules) Quote(seatsMinor int64, units int, promo *Promo) Quote {
-	q := Quote{SeatsMinor: seatsMinor, TaxBps: c.TaxBps}
-	if promo != nil {
-		q.DiscountMinor = min(promo.AmountMinor, seatsMinor)
-		if promo.Bps > 0 {
-			q.DiscountMinor = share(seatsMinor, int64(promo.Bps), BpsMax)
-		}
+// Basket is what a quote depends on of the things that are bought.
+type Basket struct {
+	PriceMinor    int64 // sum of the prices of the seats and extras, in minor units such as cents
+	ExtrasMinor   int64 // part of PriceMinor: the prices of the extras
+	PricedTickets int   // tickets above 0, which incur the fee per seat
+	Currency      holdfast.Currency
+}
+
+// Add adds a ticket or an extra.
+func (b *Basket) Add(priceMinor int64, extra bool) {
+	if b.PriceMinor += priceMinor; extra {
+		b.ExtrasMinor += priceMinor
+	} else if priceMinor > 0 {
+		b.PricedTickets++
 	}
-	if discounted := q.SeatsMinor - q.DiscountMinor; discounted > 0 {
-		q.SeatFeesMinor, q.OrderFeeMinor = c.FeePerUnitMinor*int64(units), c.FeePerOrderMinor
+}
+
+// Quote computes an order's discount, fees, tax and total. promo may be nil.
+func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
+	q := Quote{SeatsMinor: b.PriceMinor, ExtrasMinor: b.ExtrasMinor, Rates: c.TaxRates()}
+	if promo != nil {
+		q.DiscountMinor = min(promo.AmountMinor, q.SeatsMinor)
+		if promo.Bps > 0 {
+			q.DiscountMinor = share(q.SeatsMinor, int64(promo.Bps), BpsMax)
+		}
+		step := stepOf(b.Currency, q.DiscountMinor, q.SeatsMinor, q.ExtrasMinor)
+		ofTickets := share(q.DiscountMinor/step, q.SeatsMinor-q.ExtrasMinor, q.SeatsMinor) * step
+		q.ExtrasDiscountMinor = q.DiscountMinor - ofTickets
+	}
+	discounted := q.SeatsMinor - q.DiscountMinor
+	if discounted > 0 {
+		q.SeatFeesMinor, q.OrderFeeMinor = c.FeePerUnitMinor*int64(b.PricedTickets), c.FeePerOrderMinor
 		q.FeeMinor = q.SeatFeesMinor + q.OrderFeeMinor + share(discounted, int64(c.FeeBps), BpsMax)
 	}
-	if c.TaxIncluded {
-		q.TaxIncludedMinor = q.TaxIn(q.taxed())
-	} else {
-		q.TaxMinor = share(q.taxed(), int64(c.TaxBps), BpsMax)
+	for _, tax := range q.taxes(c.TaxIncluded) {
+		if c.TaxIncluded {
+			q.TaxIncludedMinor += tax.amount
+		} else {
+			q.TaxMinor += tax.amount
+		}
 	}
-	q.TotalMinor = q.taxed() + q.TaxMinor
+	q.TotalMinor = discounted + q.FeeMinor + q.TaxMinor
 	return q
 }
 
-// taxed returns the amount to which the tax rate applies.
-func (q *Quote) taxed() int64 { return q.SeatsMinor - q.DiscountMinor + q.FeeMinor }
+// taxes returns the tax of each group of classes, and the amount to which its rate applies.
+func (q *Quote) taxes(included bool) (all [TaxClasses]spreader) {
+	extras := q.ExtrasMinor - q.ExtrasDiscountMinor
+	all[TaxOnTickets].whole = q.SeatsMinor - q.DiscountMinor - extras
+	all[q.Rates.Group(TaxOnExtras)].whole += extras
+	all[q.Rates.Group(TaxOnFees)].whole += q.FeeMinor
+	for c := range TaxClasses {
+		if included {
+			all[c].amount = q.Rates.TaxIn(c, all[c].whole)
+		} else {
+			all[c].amount = share(all[c].whole, int64(q.Rates[c]), BpsMax)
+		}
+	}
+	return all
+}
 
-// TaxIn returns the tax that a sum of money contains at the order's rate.
-func (q *Quote) TaxIn(minor int64) int64 {
-	return share(minor, int64(q.TaxBps), BpsMax+int64(q.TaxBps))
+// fixedTaxes is taxes for a quote that is already computed.
+func (q *Quote) fixedTaxes() (all [TaxClasses]spreader) {
+	if q.TaxMinor|q.TaxIncludedMinor == 0 {
+		return all
+	}
+	return q.taxes(q.TaxIncludedMinor != 0)
+}
+
+// stepOf returns the step in which the currency is charged, or 1 if one of the amounts is no multiple of that.
+func stepOf(currency holdfast.Currency, amounts ...int64) int64 {
+	rule, _ := currency.Rule()
+	step := max(rule.ChargeStep, 1)
+	for _, minor := range amounts {
+		if minor%step != 0 {
+			return 1
+		}
+	}
+	return step
 }
 
 // Line is the part of an order's totals that belongs to one ticket, or to the fee per order. No amount is negative.
@@ -70,40 +123,42 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 		return
 	}
 	// A ticket's total must be an amount that can be refunded, so the discount is divided in the currency's steps.
-	rule, _ := currency.Rule()
-	step, seatFees := max(rule.ChargeStep, 1), spreader{amount: q.SeatFeesMinor}
+	step, seatFees := stepOf(currency, q.DiscountMinor, q.ExtrasDiscountMinor), spreader{amount: q.SeatFeesMinor}
 	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && extras>>i&1 == 0 }
 	for i := range lines {
 		if paysSeatFee(i) {
 			seatFees.whole++
 		}
-		if lines[i].PriceMinor%step != 0 || q.DiscountMinor%step != 0 {
+		if lines[i].PriceMinor%step != 0 {
 			step = 1
 		}
 	}
-	discount := spreader{amount: q.DiscountMinor / step, whole: q.SeatsMinor}
+	discounts := [...]spreader{
+		TaxOnTickets: {amount: (q.DiscountMinor - q.ExtrasDiscountMinor) / step, whole: q.SeatsMinor - q.ExtrasMinor},
+		TaxOnExtras:  {amount: q.ExtrasDiscountMinor / step, whole: q.ExtrasMinor},
+	}
 	percentFee := spreader{
 		amount: q.FeeMinor - q.SeatFeesMinor - q.OrderFeeMinor,
 		whole:  q.SeatsMinor - q.DiscountMinor,
 	}
-	tax := spreader{amount: q.TaxMinor + q.TaxIncludedMinor, whole: q.taxed()}
+	taxes := q.fixedTaxes()
 	for i := range lines {
-		l := &lines[i]
-		l.DiscountMinor = discount.next(l.PriceMinor) * step
+		l, class := &lines[i], TaxClassOf(extras>>i&1 != 0)
+		l.DiscountMinor = discounts[class].next(l.PriceMinor) * step
 		l.FeeMinor = percentFee.next(l.PriceMinor - l.DiscountMinor)
 		if paysSeatFee(i) {
 			l.FeeMinor += seatFees.next(1)
 		}
-		priceTax := tax.next(l.PriceMinor - l.DiscountMinor)
-		l.FeeTaxMinor = tax.next(l.FeeMinor)
+		priceTax := taxes[q.Rates.Group(class)].next(l.PriceMinor - l.DiscountMinor)
+		l.FeeTaxMinor = taxes[q.Rates.Group(TaxOnFees)].next(l.FeeMinor)
 		l.TaxMinor = priceTax + l.FeeTaxMinor
 	}
 }
 
 // OrderFee returns the line for the fee per order. It has the tax that Split gives to no ticket.
 func (q *Quote) OrderFee() Line {
-	all := q.TaxMinor + q.TaxIncludedMinor
-	tax := all - share(all, q.taxed()-q.OrderFeeMinor, q.taxed())
+	all := q.fixedTaxes()[q.Rates.Group(TaxOnFees)]
+	tax := all.amount - share(all.amount, all.whole-q.OrderFeeMinor, all.whole)
 	return Line{FeeMinor: q.OrderFeeMinor, TaxMinor: tax, FeeTaxMinor: tax}
 }
 
@@ -126,6 +181,19 @@ func (q *Quote) Tax(minor int64) holdfast.Amounts {
 		return holdfast.Amounts{TaxIncludedMinor: minor}
 	}
 	return holdfast.Amounts{TaxMinor: minor}
+}
+
+// Spread divides an amount among the tax classes in proportion to weights, none of which is negative. The parts add up
+// to the amount, unless all weights are 0. No part exceeds its weight, unless the amount exceeds their sum.
+func Spread(amount int64, weights [TaxClasses]int64) (parts [TaxClasses]int64) {
+	s := spreader{amount: amount}
+	for _, weight := range weights {
+		s.whole += weight
+	}
+	for c, weight := range weights {
+		parts[c] = s.next(weight)
+	}
+	return parts
 }
 
 // A spreader divides an amount in proportion to weights that add up to whole. It rounds running totals instead of

@@ -14,13 +14,12 @@ import (
 func bill(rules eventspec.PaymentRules, promo *eventspec.Promo, currency holdfast.Currency, extras uint64,
 	prices ...int64,
 ) (eventspec.Quote, []eventspec.Line) {
-	lines, sum, priced := make([]eventspec.Line, len(prices)), int64(0), 0
+	lines, basket := make([]eventspec.Line, len(prices)), eventspec.Basket{Currency: currency}
 	for i, price := range prices {
-		if lines[i].PriceMinor, sum = price, sum+price; price > 0 && extras>>i&1 == 0 {
-			priced++
-		}
+		lines[i].PriceMinor = price
+		basket.Add(price, extras>>i&1 != 0)
 	}
-	q := rules.Quote(sum, priced, promo)
+	q := rules.Quote(basket, promo)
 	q.Split(lines, extras, currency)
 	return q, lines
 }
@@ -43,6 +42,24 @@ func TestEachTicketGetsItsOwnFees(t *testing.T) {
 	}
 }
 
+func TestADiscountIsDividedAmongTheRates(t *testing.T) {
+	// 10.00 off 60.00, 10.00 and parking for 30.00 leaves 63.00 at 7 %, which is 4.41. Parking for 27.00 and fees of 7.50
+	// are at 19 %, which is 6.555, rounded once; in running totals of 3, 6, 33 and 34.50 it is 0.57, 1.14 and 6.27.
+	other := eventspec.OwnRate{Set: true, Bps: 1900}
+	rules := eventspec.PaymentRules{FeePerUnitMinor: 300, FeePerOrderMinor: 150, TaxBps: 700, FeeTax: other,
+		ExtraTax: other}
+	q, lines := bill(rules, &eventspec.Promo{AmountMinor: 1000}, "eur", 0b100, 6000, 1000, 3000)
+	want := []eventspec.Line{
+		{PriceMinor: 6000, DiscountMinor: 600, FeeMinor: 300, TaxMinor: 378 + 57, FeeTaxMinor: 57},
+		{PriceMinor: 1000, DiscountMinor: 100, FeeMinor: 300, TaxMinor: 63 + 57, FeeTaxMinor: 57},
+		{PriceMinor: 3000, DiscountMinor: 300, TaxMinor: 513},
+		{FeeMinor: 150, TaxMinor: 29, FeeTaxMinor: 29},
+	}
+	if got := append(lines, q.OrderFee()); !slices.Equal(got, want) || q.TotalMinor != 9750+441+656 {
+		t.Errorf("total %d, lines %+v, want %+v", q.TotalMinor, got, want)
+	}
+}
+
 func TestLinesAddUpToTheirOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		currency := rapid.SampledFrom([]holdfast.Currency{"eur", "jpy", "kwd"}).Draw(t, "currency")
@@ -52,12 +69,18 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 		bps := rapid.Uint16Max(eventspec.BpsMax)
 		rules := eventspec.PaymentRules{FeePerUnitMinor: amount.Draw(t, "per seat"), TaxBps: bps.Draw(t, "tax"),
 			FeePerOrderMinor: amount.Draw(t, "per order"), TaxIncluded: true}
+		for _, rate := range []*eventspec.OwnRate{&rules.FeeTax, &rules.ExtraTax} {
+			if rapid.Bool().Draw(t, "own rate") {
+				*rate = eventspec.OwnRate{Set: true, Bps: bps.Draw(t, "rate")}
+			}
+		}
 		promo := &eventspec.Promo{AmountMinor: amount.Draw(t, "discount")}
 		if rule.ChargeStep == 1 {
 			rules.FeeBps, rules.TaxIncluded = bps.Draw(t, "fee"), rapid.Bool().Draw(t, "included")
 			promo.Bps = bps.Draw(t, "percent off")
 		}
-		q, lines := bill(rules, promo, currency, rapid.Uint64().Draw(t, "extras"),
+		extras := rapid.Uint64().Draw(t, "extras")
+		q, lines := bill(rules, promo, currency, extras,
 			rapid.SliceOfN(amount, 1, holdfast.UnitsPerHoldMax).Draw(t, "prices")...)
 
 		var sum holdfast.Amounts
@@ -71,7 +94,14 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 				l.FeeTaxMinor,
 				l.TaxMinor-l.FeeTaxMinor,
 			) < 0
-			if off := a.Tax() - q.TaxIn(a.Total()); negative || a.Total()%rule.ChargeStep != 0 || off < -2 || off > 2 {
+			price, fees := holdfast.LedgerPart{
+				Kind:        holdfast.PartTicket,
+				Amounts:     a,
+				FeeTaxMinor: l.FeeTaxMinor,
+			}.Taxed()
+			off := price.TaxMinor - q.Rates.TaxIn(eventspec.TaxClassOf(extras>>i&1 != 0), price.GrossMinor)
+			feeOff := fees.TaxMinor - q.Rates.TaxIn(eventspec.TaxOnFees, fees.GrossMinor)
+			if negative || a.Total()%rule.ChargeStep != 0 || max(off, -off, feeOff, -feeOff) > 2 {
 				t.Fatalf("line %d is %+v", i, l)
 			}
 		}

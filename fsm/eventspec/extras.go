@@ -62,9 +62,11 @@ func (s *Spec) Capacity() int {
 func (s *Spec) FullPrice(tier holdfast.TierIndex, priceMinor int64) int64 {
 	c := s.PaymentRules
 	if s.Tiers[tier].Extra {
-		c.FeePerUnitMinor, c.FeePerOrderMinor = 0, 0
+		c.FeePerOrderMinor = 0
 	}
-	return c.Quote(priceMinor, 1, nil).TotalMinor
+	b := Basket{Currency: s.Currency}
+	b.Add(priceMinor, s.Tiers[tier].Extra)
+	return c.Quote(b, nil).TotalMinor
 }
 
 // IsExtra reports whether a seat index refers to an add-on, such as a parking space, instead of a ticket.

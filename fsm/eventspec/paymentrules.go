@@ -26,8 +26,11 @@ type PaymentRules struct {
 	FeeBps uint16 `cbor:"6,keyasint,omitzero"`
 	// Refunds at the buyer's request do not include fees.
 	KeepFees    bool   `cbor:"7,keyasint,omitzero"`
-	TaxBps      uint16 `cbor:"8,keyasint,omitzero"` // tax rate in basis points
+	TaxBps      uint16 `cbor:"8,keyasint,omitzero"` // the tickets' tax rate in basis points
 	TaxIncluded bool   `cbor:"9,keyasint,omitzero"` // prices and fees include the tax
+	// The tax rates of fees and of extras, if they are not that of the tickets.
+	FeeTax   OwnRate `cbor:"16,keyasint,omitzero"`
+	ExtraTax OwnRate `cbor:"17,keyasint,omitzero"`
 
 	MinimumTotalMinor int64 `cbor:"10,keyasint,omitzero"` // smallest total that may be charged
 	// Time to pay again after a failed capture; 0 means PayAgainMsDefault.
@@ -113,7 +116,8 @@ func (c *PaymentRules) validate() error {
 	if c.PayAgainMs > DurationMsMax || c.AutoCaptureWindowMs > DurationMsMax {
 		return invalid("checkout.pay_again", "%d and %d ms, at most a day", c.PayAgainMs, c.AutoCaptureWindowMs)
 	}
-	return c.validatePromos()
+	return cmp.Or(c.FeeTax.validate("checkout.tax.fees"), c.ExtraTax.validate("checkout.tax.extras"),
+		c.validatePromos())
 }
 
 func (c *PaymentRules) validatePromos() error {
@@ -172,7 +176,9 @@ func (s *Spec) validateChargeLimits() error {
 		if minor == 0 {
 			return nil // free seats need no payment
 		}
-		if total := s.PaymentRules.Quote(minor, 1, nil).TotalMinor; total > rule.ChargeMax {
+		one := Basket{PriceMinor: minor, PricedTickets: 1}
+		largest := Basket{PriceMinor: minor + (seats-1)*highestMinor, PricedTickets: int(seats)}
+		if total := s.PaymentRules.Quote(one, nil).TotalMinor; total > rule.ChargeMax {
 			return invalid(
 				field,
 				"one seat costs %s %s with fees and tax; the payment provider charges at most %s",
@@ -181,11 +187,7 @@ func (s *Spec) validateChargeLimits() error {
 				text(rule.ChargeMax),
 			)
 		}
-		if total := s.PaymentRules.Quote(
-			minor+(seats-1)*highestMinor,
-			int(seats),
-			nil,
-		).TotalMinor; total < rule.ChargeMin {
+		if total := s.PaymentRules.Quote(largest, nil).TotalMinor; total < rule.ChargeMin {
 			return invalid(
 				field,
 				"the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
@@ -237,7 +239,7 @@ func (s *Spec) validateChargeStep() error {
 			return err
 		}
 	}
-	if c.FeeBps != 0 || c.TaxBps != 0 && !c.TaxIncluded {
+	if c.FeeBps != 0 || c.TaxRates() != (TaxRates{}) && !c.TaxIncluded {
 		return invalid(
 			"checkout.fee",
 			"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: fees as amounts, tax included",

@@ -74,7 +74,7 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 		{"the largest amounts", eventspec.PaymentRules{FeePerUnitMinor: eventspec.PriceMinorMax, FeePerOrderMinor: eventspec.PriceMinorMax, FeeBps: 10000, TaxBps: 10000},
 			eventspec.PriceMinorMax * 64, 64, nil, eventspec.Quote{SeatsMinor: 64e11, FeeMinor: 64e11 + 1e11 + 64e11, TaxMinor: 193e11, TotalMinor: 386e11}},
 	} {
-		got := c.rules.Quote(c.seats, c.units, c.promo)
+		got := c.rules.Quote(eventspec.Basket{PriceMinor: c.seats, PricedTickets: c.units}, c.promo)
 		if got.Amounts() != c.want.Amounts() || got.TotalMinor != c.want.TotalMinor {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}

@@ -49,6 +49,7 @@ type Spec struct {
 	Postponed       Postponement `cbor:"21,keyasint,omitzero"`
 	// Questions that were removed during the sale. They are no longer asked, but orders still have their answers.
 	RemovedQuestions []Question `cbor:"22,keyasint,omitempty"`
+	Seller           Seller     `cbor:"44,keyasint,omitzero"` // named on receipts; without a name, they show that of the contact
 	// Send order notifications to the organizer's webhook.
 	Notify bool `cbor:"23,keyasint,omitzero"`
 	// Sites that may show the event's pages in a frame: at most EmbedSitesMax origins, or EmbedAnywhere.
@@ -261,6 +262,7 @@ func (s *Spec) validateFields() error {
 		s.validateRemoved(),
 		s.validateEmbed(),
 		s.Details.validate(),
+		s.Seller.validate(),
 	); err != nil {
 		return err
 	}

@@ -12,8 +12,9 @@ type LedgerEntry struct {
 	AmountMinor int64 `cbor:",omitzero"`
 	// Parts say how the entry changes the organizer's revenue. Money that goes back is negative. An entry that changes
 	// no revenue, such as the opening of a dispute, has none.
-	Parts  []LedgerPart `cbor:",omitzero"`
-	TaxBps uint16       `cbor:",omitzero"` // the rate of the tax in all parts, in basis points
+	Parts []LedgerPart `cbor:",omitzero"`
+	// Receipt is the number of the entry's receipt or credit note; empty if none of its parts has any money.
+	Receipt string `cbor:",omitzero"`
 }
 
 // Amounts returns the sum of the entry's parts.
@@ -24,11 +25,38 @@ func (e LedgerEntry) Amounts() (sum Amounts) {
 	return sum
 }
 
-// LedgerPart is what a ledger entry books for one ticket, or for the order as a whole.
+// Taxes returns the sum of the entry's parts by tax rate.
+func (e LedgerEntry) Taxes() (all Taxes) {
+	for _, part := range e.Parts {
+		price, fees := part.Taxed()
+		all.Add(price)
+		all.Add(fees)
+	}
+	return all
+}
+
+// LedgerPart is what a ledger entry books for one ticket, or for the order as a whole. Kept fees and credit have a part
+// for each tax rate.
 type LedgerPart struct {
 	Kind    LedgerPartKind
 	Ticket  TicketNumber `cbor:",omitzero"` // set only for PartTicket
 	Amounts Amounts
+	TaxBps  uint16 `cbor:",omitzero"` // the tax rate, in basis points, of all but a ticket's fees
+	// The rate of a ticket's fees, and their part of its tax; set only for PartTicket.
+	FeeTaxBps   uint16 `cbor:",omitzero"`
+	FeeTaxMinor int64  `cbor:",omitzero"`
+}
+
+// Taxed divides the part into a ticket's fees and all the rest.
+func (p LedgerPart) Taxed() (rest, fees Taxed) {
+	if p.Kind == PartTicket {
+		fees = Taxed{TaxBps: p.FeeTaxBps, GrossMinor: p.Amounts.FeesMinor, TaxMinor: p.FeeTaxMinor}
+		if p.Amounts.TaxMinor != 0 {
+			fees.GrossMinor += p.FeeTaxMinor
+		}
+	}
+	return Taxed{TaxBps: p.TaxBps, GrossMinor: p.Amounts.Total() - fees.GrossMinor,
+		TaxMinor: p.Amounts.Tax() - fees.TaxMinor}, fees
 }
 
 // LedgerEntryKind says what a ledger entry records.

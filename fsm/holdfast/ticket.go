@@ -19,7 +19,7 @@ type Ticket struct {
 	Type   PriceTypeIndex `cbor:",omitzero"`
 	// Amounts.Total() is what the ticket cost, and what a refund of it gives back.
 	Amounts Amounts
-	TaxBps  uint16       `cbor:",omitzero"` // tax rate in basis points
+	TaxBps  uint16       `cbor:",omitzero"` // tax rate of its price, in basis points; a LedgerPart has that of its fees
 	Status  TicketStatus `cbor:",omitzero"`
 	// Version starts at 0, and rises when the ticket moves to another seat, when it changes hands, and when the mail
 	// address of a buyer who has it is corrected. A ticket code of a lower version is no longer valid.

@@ -9,6 +9,7 @@ show: lighthouse-tour     # the home page lists the dates of one show together
 picture: lighthouse.jpg   # a file beside this one; that of this example is part of the program
 performers: [Ada Storm and the Foghorns, The Tidal Choir]
 contact: {name: Harbour Live, mail: tickets@example.org}
+seller: {name: Harbour Live Ltd, address: "1 Harbour Road, Portside", tax_id: DE123456789}
 description: |
   Forty cities, one beam of light. **Ada Storm and the Foghorns** come home to the harbour for the last night of their
   tour, with the whole of *Lighthouse*, the old songs, and a choir of sixty.

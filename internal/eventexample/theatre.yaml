@@ -8,6 +8,7 @@ ends: 2027-12-10 22:00
 picture: lighthouse.jpg
 performers: [Marta Lind, Jonas Okafor, The Stadttheater Orchestra]
 contact: {name: Stadttheater box office, mail: tickets@example.org}
+seller: {name: Stadttheater GmbH, address: "Theaterplatz 1, 12345 Neustadt", tax_id: DE123456789}
 description: |
   On the night before her light is switched off for good, a keeper sees a ship that sank forty years ago.
   A **musical for everyone from eight years**, with a storm on stage and a thirty-piece orchestra beneath it.

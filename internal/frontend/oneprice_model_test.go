@@ -169,7 +169,15 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 	if promo {
 		discount = min(t.promoMinor, sumOf(prices)) + rounded(sumOf(prices), t.promoRate, 10_000)
 	}
-	for i, steps := range spread(discount/t.step, prices) {
+	ofTickets, ofExtras := slices.Clone(prices), make([]int64, len(prices))
+	for i := range tickets {
+		if tickets[i].tier == 2 {
+			ofTickets[i], ofExtras[i] = 0, prices[i]
+		}
+	}
+	off := spread(discount/t.step, []int64{sumOf(ofTickets), sumOf(ofExtras)})
+	for i, steps := range spread(off[0], ofTickets) {
+		steps += spread(off[1], ofExtras)[i]
 		o.tickets[i].price, o.tickets[i].discount = prices[i], steps*t.step
 		discounted = append(discounted, prices[i]-steps*t.step)
 		alone := prices[i] + rounded(prices[i], t.feeRate, 10_000)

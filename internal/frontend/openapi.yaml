@@ -282,6 +282,19 @@ paths:
       responses:
         "200": {description: The file, content: {application/pdf: {}}}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/receipts.pdf:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getReceiptsPDF
+      summary: The order's receipt and credit notes as a PDF
+      description: In the language of `Accept-Language`. An order that cost nothing has none, and fails with 404.
+      parameters:
+        - {name: number, in: query, description: "Only this document, such as E7-000012", schema: {type: string}}
+      responses:
+        "200": {description: The file, content: {application/pdf: {}}}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/orders/{order}/tickets/{number}/offer:
     parameters:
       - {$ref: "#/components/parameters/order"}

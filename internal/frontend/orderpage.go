@@ -56,6 +56,7 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 			URL:  payAgainPath(order.ID, s.linkToken(r, order)),
 		}, h.Remaining.Milliseconds()
 	}
+	v.Receipts = receiptLinks(order, s.linkToken(r, order), p.locale)
 	v.Return, v.ReturnUntil = p.returnForm(order)
 	if s.canMailTickets() {
 		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.linkToken(r, order)), s.isBuyerOf(r, &order)

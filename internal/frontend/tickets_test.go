@@ -38,6 +38,12 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	if !bytes.Equal(b.api(s, "GET", "/api/v1/orders/"+strings.TrimPrefix(pdf, "/o/"), nil).want(200).body, file.body) {
 		t.Error("the API has another PDF")
 	}
+	receipt := href("receipts.pdf")
+	if got := b.get(s, receipt).want(200).wantText("%PDF-", "/Count 1").header.Get("Content-Disposition"); got !=
+		`attachment; filename="E1-000001.pdf"` {
+		t.Error(got)
+	}
+	b.get(s, strings.Replace(receipt, "E1-000001", "E1-000002", 1)).want(404)
 	var listed ticketsResponse
 	buyer.api(s, "GET", "/api/v1/orders/"+id.String()+"/tickets", nil).want(200).into(&listed)
 	if got := listed.Tickets[1].ApplePass; !strings.HasSuffix(got, apple) {
@@ -68,6 +74,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 			t.Error(to)
 		}
 		b.get(site, pdf).want(200)
+		b.get(site, receipt).want(200)
 		b.get(site, strings.Replace(apple, "ticket=2", "ticket=3", 1)).want(404)
 		b.get(site, apple+"x").want(404)
 	}

@@ -15,6 +15,8 @@ const (
 	anyone   = programs | role.AnyUser
 	trusted  = role.Settlement | role.Operator // programs that do not face the public
 	office   = role.AnyUser &^ role.CheckIn    // users who may see the orders of all buyers
+
+	accountants = role.Operator | role.Owner | role.Auditor
 )
 
 // Events and their seats.
@@ -51,6 +53,13 @@ var (
 	OrderHistory  = define[OrderRequest, []holdfast.HistoryEntry]("order_history", trusted|office&^role.Viewer, 0)
 	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
 	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", programs|office, 0)
+)
+
+// The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
+var (
+	Ledger        = define[PeriodRequest, sales.Ledger]("ledger", accountants, FromView|NeverStale)
+	Receipts      = define[PeriodRequest, []holdfast.Receipt]("receipts", accountants, FromView|Paged|Paced|NeverStale)
+	OrderReceipts = define[OrderRequest, []holdfast.Receipt]("order_receipts", programs|office, 0)
 )
 
 // Check-in. These reads have no personal data.

@@ -4,6 +4,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -24,6 +25,17 @@ func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
 type TakingsRequest struct {
 	Day int32 // days since 1 January 1970
 }
+
+// PeriodRequest asks for the receipts and credit notes of a year or a month, in the time zone that each of them names.
+// An event of another organization or show than those given has none.
+type PeriodRequest struct {
+	Period       sales.Period
+	Organization string `cbor:",omitzero"`
+	Show         string `cbor:",omitzero"`
+}
+
+// Validate checks the form of the period.
+func (q *PeriodRequest) Validate() error { return q.Period.Validate() }
 
 // HoldRequest names a hold, or the order that it has become.
 type HoldRequest struct{ Hold holdfast.HoldID }

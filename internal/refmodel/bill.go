@@ -2,6 +2,7 @@ package refmodel
 
 import (
 	"math/big"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -13,7 +14,8 @@ type modelBill struct {
 	price, discount                  int64
 	feePerSeat, percentFee, orderFee int64
 	fees, tax                        int64
-	taxBps                           uint16
+	extras, extrasDiscount           int64 // parts of price and discount
+	ticketBps, extraBps, feeBps      uint16
 	taxIncluded                      bool
 }
 
@@ -55,27 +57,56 @@ func (h *modelHold) incursSeatFee(u holdfast.SeatIndex) bool {
 // bill returns the totals of an unsold hold by the event's current rules. An unknown promotion code gives no discount.
 func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
 	rules := h.event.spec.PaymentRules
-	b := modelBill{price: h.seatsPrice(), taxBps: rules.TaxBps, taxIncluded: rules.TaxIncluded}
+	b := modelBill{price: h.seatsPrice(), ticketBps: rules.TaxBps, extraBps: rules.TaxBps, feeBps: rules.TaxBps,
+		taxIncluded: rules.TaxIncluded}
+	if rules.ExtraTax.Set {
+		b.extraBps = rules.ExtraTax.Bps
+	}
+	if rules.FeeTax.Set {
+		b.feeBps = rules.FeeTax.Bps
+	}
+	for _, u := range filter(h.units, h.event.isExtra) {
+		b.extras += h.prices[u].AmountMinor
+	}
 	if promo, _ := h.event.promo(code); promo != nil {
 		b.discount = min(promo.AmountMinor, b.price) + rounded(b.price, int64(promo.Bps), 10_000) // one of them is 0
 	}
+	currency, _ := h.event.spec.Currency.Rule()
+	b.extrasDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.extras, b.extras})[1] * currency.ChargeStep
 	if b.price > b.discount {
 		b.feePerSeat, b.orderFee = rules.FeePerUnitMinor, rules.FeePerOrderMinor
 		b.percentFee = rounded(b.price-b.discount, int64(rules.FeeBps), 10_000)
 	}
 	b.fees = b.feePerSeat*int64(len(filter(h.units, h.incursSeatFee))) + b.percentFee + b.orderFee
-	if taxed := b.price - b.discount + b.fees; b.taxIncluded {
-		b.tax = b.taxIn(taxed)
-	} else {
-		b.tax = rounded(taxed, int64(b.taxBps), 10_000)
+	for _, bps := range b.rates() {
+		b.tax += b.taxAt(bps)
 	}
 	return b
 }
 
-// taxIn returns the tax that a sum contains.
-func (b modelBill) taxIn(sum int64) int64 {
-	return rounded(sum, int64(b.taxBps), 10_000+int64(b.taxBps))
+// rates returns the bill's different tax rates, in the order tickets, extras, fees.
+func (b modelBill) rates() (all []uint16) {
+	for _, bps := range []uint16{b.ticketBps, b.extraBps, b.feeBps} {
+		if !slices.Contains(all, bps) {
+			all = append(all, bps)
+		}
+	}
+	return all
 }
+
+// taxAt returns the bill's tax at one rate.
+func (b modelBill) taxAt(bps uint16) int64 {
+	taxed := map[uint16]int64{b.feeBps: b.fees}
+	taxed[b.extraBps] += b.extras - b.extrasDiscount
+	taxed[b.ticketBps] += b.price - b.extras - (b.discount - b.extrasDiscount)
+	if b.taxIncluded {
+		return taxIn(taxed[bps], bps)
+	}
+	return rounded(taxed[bps], int64(bps), 10_000)
+}
+
+// taxIn returns the tax that a sum contains.
+func taxIn(sum int64, bps uint16) int64 { return rounded(sum, int64(bps), 10_000+int64(bps)) }
 
 // withTax puts a tax into the column for added or for included tax.
 func (b modelBill) withTax(a holdfast.Amounts, tax int64) holdfast.Amounts {
@@ -93,13 +124,40 @@ func (b modelBill) totals() holdfast.Amounts {
 
 // split returns the hold's tickets with their parts of the bill, and the fee for the whole order.
 func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfast.Amounts) {
-	var prices, discounted, taxed []int64
+	var prices, ofTickets, ofExtras, discounted, taxed []int64
+	var rates []uint16
 	for _, u := range h.units {
-		prices = append(prices, h.prices[u].AmountMinor)
+		price := h.prices[u].AmountMinor
+		if prices = append(prices, price); h.event.isExtra(u) {
+			ofTickets, ofExtras, rates = append(
+				ofTickets,
+				0,
+			), append(
+				ofExtras,
+				price,
+			), append(
+				rates,
+				b.extraBps,
+				b.feeBps,
+			)
+		} else {
+			ofTickets, ofExtras, rates = append(
+				ofTickets,
+				price,
+			), append(
+				ofExtras,
+				0,
+			), append(
+				rates,
+				b.ticketBps,
+				b.feeBps,
+			)
+		}
 	}
 	currency, _ := h.event.spec.Currency.Rule()
-	for i, steps := range spread(b.discount/currency.ChargeStep, prices) {
-		discounted = append(discounted, prices[i]-steps*currency.ChargeStep)
+	offExtras := spread(b.extrasDiscount/currency.ChargeStep, ofExtras)
+	for i, steps := range spread((b.discount-b.extrasDiscount)/currency.ChargeStep, ofTickets) {
+		discounted = append(discounted, prices[i]-(steps+offExtras[i])*currency.ChargeStep)
 	}
 	fees := spread(b.percentFee, discounted)
 	for i, u := range h.units {
@@ -108,12 +166,24 @@ func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfas
 		}
 		taxed = append(taxed, discounted[i], fees[i])
 	}
-	taxes := spread(b.tax, append(taxed, b.orderFee))
+	taxed, rates = append(taxed, b.orderFee), append(rates, b.feeBps)
+	taxes := make([]int64, len(taxed))
+	for _, bps := range b.rates() {
+		weights := make([]int64, len(taxed))
+		for i := range taxed {
+			if rates[i] == bps {
+				weights[i] = taxed[i]
+			}
+		}
+		for i, tax := range spread(b.taxAt(bps), weights) {
+			taxes[i] += tax
+		}
+	}
 	for i, u := range h.units {
 		amounts := holdfast.Amounts{PriceMinor: prices[i], DiscountMinor: discounted[i] - prices[i], FeesMinor: fees[i]}
 		tickets = append(tickets, &modelTicket{feeTax: taxes[2*i+1], Ticket: holdfast.Ticket{
 			Number: holdfast.TicketNumber(i + 1), Seat: u, Extra: h.event.isExtra(u), Tier: h.event.units[u].tier,
-			Type: h.prices[u].Type, Amounts: b.withTax(amounts, taxes[2*i]+taxes[2*i+1]), TaxBps: b.taxBps}})
+			Type: h.prices[u].Type, Amounts: b.withTax(amounts, taxes[2*i]+taxes[2*i+1]), TaxBps: rates[2*i]}})
 	}
 	return tickets, b.withTax(holdfast.Amounts{FeesMinor: b.orderFee}, taxes[len(taxes)-1])
 }

@@ -87,7 +87,8 @@ func (m *model) fillStaffHold(e *modelEvent, c *command.StaffHold, r *command.Re
 func (h *modelHold) saleBill(c *command.Sell) modelBill {
 	b := h.bill(c.Promo)
 	if c.SaleKind == holdfast.SoldComplimentary {
-		return modelBill{price: b.price, discount: b.price, taxBps: b.taxBps, taxIncluded: b.taxIncluded}
+		return modelBill{price: b.price, discount: b.price, extras: b.extras, extrasDiscount: b.extras,
+			ticketBps: b.ticketBps, extraBps: b.extraBps, feeBps: b.feeBps, taxIncluded: b.taxIncluded}
 	}
 	return b
 }
@@ -97,7 +98,7 @@ func (o *modelOrder) invoiceDue() int64 {
 	if !o.onCredit {
 		return 0
 	}
-	return o.remaining + o.kept.sum
+	return o.remaining + o.kept.sum()
 }
 
 func (m *model) openInvoice(e *modelEvent, id holdfast.OrderID) (*modelHold, holdfast.Outcome) {
@@ -125,7 +126,7 @@ func (m *model) cancelInvoice(e *modelEvent, c *command.CancelInvoice) holdfast.
 	if outcome == holdfast.OK {
 		due := h.order.invoiceDue()
 		m.cancelUnpaid(h)
-		h.order.kept = taxedSum{}
+		h.order.kept = nil
 		m.book(h.order, holdfast.LedgerInvoiceCancelled, due)
 	}
 	return outcome

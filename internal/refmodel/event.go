@@ -20,6 +20,8 @@ type modelEvent struct {
 	revision       holdfast.Revision // counts the changes that watchers are told about
 	watchersReload bool              // they must read all seats again; the model does not predict the revision then
 	sale           holdfast.SaleState
+	receipts       int // in the series of receiptEpoch
+	receiptEpoch   holdfast.RestoreEpoch
 	units          []modelUnit
 	rows           [][]*modelRow // by section and row
 

@@ -77,6 +77,8 @@ func drawPicture(t *dice) []byte { return []byte{between[byte](t, "picture", 1, 
 var promoPercent, promoAmount, promoFree, promoUnknown = holdfast.PromoCode{1}, holdfast.PromoCode{2},
 	holdfast.PromoCode{3}, holdfast.PromoCode{4}
 
+var ownRates = []eventspec.OwnRate{{}, {Set: true}, {Set: true, Bps: 1925}, {Set: true, Bps: 2100}}
+
 func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 	uses := func() uint32 { return one[uint32](t, "uses", 0, 1, 2) }
 	return eventspec.PaymentRules{
@@ -86,6 +88,8 @@ func drawPaymentRules(t *dice, account string) eventspec.PaymentRules {
 		FeeBps:              one[uint16](t, "fee", 0, 333),
 		KeepFees:            often(t, "keep fees", 1, 2),
 		TaxBps:              one[uint16](t, "tax", 0, 700, 1925),
+		FeeTax:              one(t, "tax on fees", ownRates...),
+		ExtraTax:            one(t, "tax on extras", ownRates...),
 		TaxIncluded:         often(t, "tax included", 1, 2),
 		MinimumTotalMinor:   one[int64](t, "least", 0, 0, 1400),
 		PayAgainMs:          one[uint32](t, "pay again", 0, 3000, 20_000),

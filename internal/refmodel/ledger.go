@@ -1,6 +1,10 @@
 package refmodel
 
 import (
+	"fmt"
+	"strconv"
+	"strings"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -9,61 +13,92 @@ import (
 // taxedSum is an amount of money and the tax that it contains.
 type taxedSum struct{ sum, tax int64 }
 
+// byRate has money by its tax rate, in basis points.
+type byRate map[uint16]taxedSum
+
+func (m *byRate) add(bps uint16, sum, tax int64) {
+	if *m == nil {
+		*m = byRate{}
+	}
+	(*m)[bps] = taxedSum{(*m)[bps].sum + sum, (*m)[bps].tax + tax}
+}
+
+func (m byRate) sum() (sum int64) {
+	for _, part := range m {
+		sum += part.sum
+	}
+	return sum
+}
+
 // openTickets returns the tickets that are not refunded. A cancelled order has none.
 func (o *modelOrder) openTickets() []*modelTicket {
 	return filter(o.tickets, func(t *modelTicket) bool { return !t.Refunded && o.state != holdfast.OrderCancelled })
 }
 
-// lines returns the ledger's parts for some tickets, and for the fee per order if it goes with them.
-func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []holdfast.LedgerPart, all taxedSum) {
+// lines returns the ledger's parts for some tickets, and for the fee per order if it goes with them; their sum; and the
+// fees in that sum.
+func (o *modelOrder) lines(tickets []*modelTicket, withOrderFee bool) (parts []holdfast.LedgerPart, all, fees byRate) {
+	feeBps := o.bill.feeBps
 	for _, t := range tickets {
-		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartTicket, Ticket: t.Number, Amounts: t.Amounts})
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartTicket, Ticket: t.Number, Amounts: t.Amounts,
+			TaxBps: t.TaxBps, FeeTaxBps: feeBps, FeeTaxMinor: t.feeTax})
+		fee := o.bill.withTax(holdfast.Amounts{FeesMinor: t.Amounts.FeesMinor}, t.feeTax).Total()
+		fees.add(feeBps, fee, t.feeTax)
+		all.add(t.TaxBps, t.Amounts.Total()-fee, t.Amounts.Tax()-t.feeTax)
 	}
 	if withOrderFee && len(tickets) > 0 && o.orderFee != (holdfast.Amounts{}) {
-		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartOrderFee, Amounts: o.orderFee})
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartOrderFee, Amounts: o.orderFee, TaxBps: feeBps})
+		fees.add(feeBps, o.orderFee.Total(), o.orderFee.Tax())
 	}
-	for _, part := range parts {
-		all = taxedSum{all.sum + part.Amounts.Total(), all.tax + part.Amounts.Tax()}
-	}
-	return parts, all
+	all.add(feeBps, fees[feeBps].sum, fees[feeBps].tax)
+	return parts, all, fees
 }
 
 // partOf returns x as a part of a whole, with its tax.
-func (o *modelOrder) partOf(whole taxedSum, x int64) taxedSum {
-	if x == whole.sum {
-		return whole
+func (o *modelOrder) partOf(whole byRate, x int64) (part byRate) {
+	var weights []int64
+	for _, bps := range o.bill.rates() {
+		weights = append(weights, whole[bps].sum)
 	}
-	return taxedSum{x, min(o.bill.taxIn(x), whole.tax)}
+	for i, share := range spread(x, weights) {
+		if bps := o.bill.rates()[i]; share == whole[bps].sum {
+			part.add(bps, share, whole[bps].tax)
+		} else {
+			part.add(bps, share, min(taxIn(share, bps), whole[bps].tax))
+		}
+	}
+	return part
 }
 
 // takeKept gives back up to an amount of what the organizer has kept, and returns the rest of the amount.
 func (o *modelOrder) takeKept(amount int64) (rest int64) {
-	if amount == 0 {
-		return 0
+	taken := o.partOf(o.kept, min(amount, o.kept.sum()))
+	for bps, part := range taken {
+		o.kept.add(bps, -part.sum, -part.tax)
 	}
-	part := o.partOf(o.kept, min(amount, o.kept.sum))
-	o.kept = taxedSum{o.kept.sum - part.sum, o.kept.tax - part.tax}
-	return amount - part.sum
+	return amount - taken.sum()
 }
 
 // revenue returns the order's revenue as the parts of a ledger entry would book it: each open line, the kept fees and
 // the credit. An order that is not paid has none.
-func (o *modelOrder) revenue() map[ledgerKey]holdfast.Amounts {
-	all := map[ledgerKey]holdfast.Amounts{}
+func (o *modelOrder) revenue() map[ledgerKey]holdfast.LedgerPart {
+	all := map[ledgerKey]holdfast.LedgerPart{}
 	if o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled {
 		return all
 	}
-	parts, open := o.lines(o.openTickets(), true)
-	for _, part := range parts {
-		all[ledgerKey{part.Kind, part.Ticket}] = part.Amounts
+	parts, open, _ := o.lines(o.openTickets(), true)
+	for bps, sum := range o.kept {
+		kept := o.bill.withTax(holdfast.Amounts{}, sum.tax)
+		kept.FeesMinor = sum.sum - kept.TaxMinor
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartKeptFees, Amounts: kept, TaxBps: bps})
 	}
-	kept := o.bill.withTax(holdfast.Amounts{}, o.kept.tax)
-	kept.FeesMinor = o.kept.sum - kept.TaxMinor
-	all[ledgerKey{kind: holdfast.PartKeptFees}] = kept
-	if given := open.sum - o.remaining; given > 0 {
-		credit := o.bill.withTax(holdfast.Amounts{}, o.partOf(open, given).tax)
-		credit.DiscountMinor = given - credit.TaxMinor
-		all[ledgerKey{kind: holdfast.PartCredit}] = credit.Negated()
+	for bps, sum := range o.partOf(open, open.sum()-o.remaining) {
+		credit := o.bill.withTax(holdfast.Amounts{}, sum.tax)
+		credit.DiscountMinor = sum.sum - credit.TaxMinor
+		parts = append(parts, holdfast.LedgerPart{Kind: holdfast.PartCredit, Amounts: credit.Negated(), TaxBps: bps})
+	}
+	for _, part := range parts {
+		all[ledgerKey{part.Kind, part.Ticket, part.TaxBps}] = part
 	}
 	return all
 }
@@ -71,35 +106,51 @@ func (o *modelOrder) revenue() map[ledgerKey]holdfast.Amounts {
 type ledgerKey struct {
 	kind   holdfast.LedgerPartKind
 	ticket holdfast.TicketNumber
+	bps    uint16
 }
 
 // book adds an entry to the order's ledger. Its parts are whatever has changed in the revenue since the last entry.
 func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64) {
-	entry := holdfast.LedgerEntry{
-		Kind:        kind,
-		At:          holdfast.WallTime(m.wallMs),
-		AmountMinor: amount,
-		TaxBps:      o.bill.taxBps,
-	}
+	entry := holdfast.LedgerEntry{Kind: kind, At: holdfast.WallTime(m.wallMs), AmountMinor: amount}
 	var keys []ledgerKey
 	for _, t := range o.tickets {
-		keys = append(keys, ledgerKey{holdfast.PartTicket, t.Number})
+		keys = append(keys, ledgerKey{holdfast.PartTicket, t.Number, t.TaxBps})
 	}
-	now := o.revenue()
-	for _, key := range append(keys, ledgerKey{kind: holdfast.PartOrderFee}, ledgerKey{kind: holdfast.PartKeptFees},
-		ledgerKey{kind: holdfast.PartCredit}) {
+	for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
+		for _, bps := range o.bill.rates() {
+			keys = append(keys, ledgerKey{kind: kind, bps: bps})
+		}
+	}
+	now, hasMoney := o.revenue(), false
+	for _, key := range keys {
 		before, was := o.booked[key]
 		after, is := now[key]
-		if before != after || key.kind == holdfast.PartTicket && was != is {
-			entry.Parts = append(
-				entry.Parts,
-				holdfast.LedgerPart{Kind: key.kind, Ticket: key.ticket, Amounts: after.Plus(before.Negated())},
-			)
+		if before.Amounts != after.Amounts || key.kind == holdfast.PartTicket && was != is {
+			change := after.Amounts.Plus(before.Amounts.Negated())
+			entry.Parts = append(entry.Parts, holdfast.LedgerPart{Kind: key.kind, Ticket: key.ticket, Amounts: change,
+				TaxBps: key.bps, FeeTaxBps: max(before.FeeTaxBps, after.FeeTaxBps),
+				FeeTaxMinor: after.FeeTaxMinor - before.FeeTaxMinor})
+			hasMoney = hasMoney || change.Total() != 0 || change.Tax() != 0
 		}
+	}
+	if hasMoney {
+		entry.Receipt = m.nextReceipt(o.event)
 	}
 	if o.booked = now; len(entry.Parts) > 0 || !o.ledgerIsFull() {
 		o.entries = append(o.entries, entry)
 	}
+}
+
+// nextReceipt returns the number of an event's next receipt or credit note. A restore begins a new series.
+func (m *model) nextReceipt(e *modelEvent) string {
+	if e.receiptEpoch != m.epoch {
+		e.receiptEpoch, e.receipts = m.epoch, 0
+	}
+	series := fmt.Sprint("E", uint32(e.id))
+	if e.receipts++; m.epoch != 0 {
+		series += "R" + strings.ToUpper(strconv.FormatInt(int64(m.epoch), 36))
+	}
+	return fmt.Sprintf("%s-%06d", series, e.receipts)
 }
 
 func (o *modelOrder) ledgerIsFull() bool { return len(o.entries) >= holdfast.LedgerEntriesMax }

@@ -13,6 +13,7 @@ import (
 
 // modelOrder is what a hold gains when it is sold.
 type modelOrder struct {
+	event       *modelEvent
 	kind        holdfast.SaleKind
 	state       holdfast.OrderState
 	ref         string
@@ -28,9 +29,9 @@ type modelOrder struct {
 	transfers []*holdfast.Transfer
 	orderFee  holdfast.Amounts
 	remaining int64
-	kept      taxedSum
+	kept      byRate
 	entries   []holdfast.LedgerEntry
-	booked    map[ledgerKey]holdfast.Amounts // the revenue at the last entry
+	booked    map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
 
 	unsentTickets []holdfast.TicketNumber // refunded, and in no effect yet
 	dueByHand     int64                   // what the organizer must give back for a cancelled event
@@ -77,6 +78,7 @@ func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {
 
 func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	e := h.event
+	o.event = e
 	o.state, o.soldMs, o.bill, o.remaining = holdfast.OrderPaid, m.wallMs, bill, bill.totals().Total()
 	o.tickets, o.orderFee = bill.split(h)
 	h.order, h.state, h.deadline = o, holdfast.HoldSold, 0
@@ -104,7 +106,7 @@ func (m *model) orderPaid(h *modelHold) {
 func (m *model) captureFailed(p *modelPayment) {
 	h, o := p.order, p.order.order
 	p.order, p.ledger.Owed = nil, 0
-	o.payment, o.state, o.kept, o.unsentTickets = nil, holdfast.OrderUnpaid, taxedSum{}, nil
+	o.payment, o.state, o.kept, o.unsentTickets = nil, holdfast.OrderUnpaid, nil, nil
 	m.book(o, holdfast.LedgerCaptureFailed, p.total)
 	if len(o.openTickets()) == 0 {
 		if o.state = holdfast.OrderRefunded; p.promo == h.usesPromo {

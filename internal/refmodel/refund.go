@@ -33,7 +33,7 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		return holdfast.OrderDisputed
 	case !ok, byHand && len(c.Seats) > 0 && o.dueByHand > 0:
 		return holdfast.SeatNotInOrder
-	case amount > o.remaining+o.kept.sum:
+	case amount > o.remaining+o.kept.sum():
 		return holdfast.RefundTooLarge
 	case amount > 0 && len(fresh) == 0 && o.ledgerIsFull():
 		return holdfast.LedgerFull
@@ -90,34 +90,27 @@ func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64
 		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
 	}
 	last := len(tickets) > 0 && len(tickets) == len(o.openTickets())
-	_, lines := o.lines(tickets, last)
-	value := min(lines.sum, o.remaining)
+	_, lines, fees := o.lines(tickets, last)
+	value := min(lines.sum(), o.remaining)
 	o.remaining -= value
-	var fees taxedSum
-	if last {
-		fees = taxedSum{o.orderFee.Total(), o.orderFee.Tax()}
-	}
 	for _, t := range tickets {
 		t.Refunded, t.withEvent = true, h.event.isCancelled()
-		fees = taxedSum{
-			fees.sum + o.bill.withTax(holdfast.Amounts{FeesMinor: t.Amounts.FeesMinor}, t.feeTax).Total(),
-			fees.tax + t.feeTax,
-		}
 	}
-	var keep taxedSum
+	var keep byRate
 	switch {
 	case o.state == holdfast.OrderUnpaid, len(tickets) == 0 && amount == 0:
 		return 0
 	case amount > value:
 		o.remaining -= o.takeKept(amount - value)
 	case amount > 0:
-		keep = taxedSum{value - amount, o.bill.taxIn(value - amount)}
-	case keepFees && fees.sum <= value:
-		keep = fees
+		keep = o.partOf(lines, value-amount)
 	case keepFees:
-		keep = taxedSum{value, o.bill.taxIn(value)}
+		keep = o.partOf(fees, min(value, fees.sum()))
 	}
-	o.kept, gets = taxedSum{o.kept.sum + keep.sum, o.kept.tax + keep.tax}, max(amount, value-keep.sum)
+	for bps, part := range keep {
+		o.kept.add(bps, part.sum, part.tax)
+	}
+	gets = max(amount, value-keep.sum())
 	m.book(o, holdfast.LedgerRefund, gets)
 	return gets
 }

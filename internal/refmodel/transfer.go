@@ -209,7 +209,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 		return outcome
 	case !m.allows(e, e.spec.Resale),
 		e.sale == holdfast.SaleClosed,
-		h.order.payment == nil && h.order.remaining+h.order.kept.sum > 0,
+		h.order.payment == nil && h.order.remaining+h.order.kept.sum() > 0,
 		!t.Holder.IsZero(),
 		t.returns == holdfast.ReturnsPerTicketMax:
 		return holdfast.ReturnNotAllowed

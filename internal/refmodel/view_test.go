@@ -277,7 +277,7 @@ func orderView(h *modelHold) holdfast.Order {
 		v.Transfers = append(v.Transfers, *x)
 	}
 	if p == nil {
-		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum}
+		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum()}
 		for _, r := range o.manualRefunds {
 			v.Ledger.Refunded += r.AmountMinor
 			v.Ledger.ManuallyRefunded += r.AmountMinor
@@ -301,7 +301,7 @@ func paymentView(p *modelPayment) holdfast.Payment {
 		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger, Dispute: p.dispute,
 		StartedAt: holdfast.WallTime(p.startedMs), Unmatched: p.unmatched, RestoreEpoch: p.epoch}
 	if v.Ledger.Capturing = p.capturing(); p.order != nil {
-		v.Order, v.Ledger.NetSales, v.Ledger.RetainedFees = p.hold.Order(), p.order.order.remaining, p.order.order.kept.sum
+		v.Order, v.Ledger.NetSales, v.Ledger.RetainedFees = p.hold.Order(), p.order.order.remaining, p.order.order.kept.sum()
 	}
 	if p.current != nil {
 		v.Effect, v.DeadLettered = p.current.id, p.current.dead
@@ -320,7 +320,7 @@ func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
 		if o := h.order; o.state == holdfast.OrderUnpaid {
 			sum.Unpaid += o.remaining
 		} else if o.payment == nil {
-			sum.PaidElsewhere += o.remaining + o.kept.sum
+			sum.PaidElsewhere += o.remaining + o.kept.sum()
 		}
 	}
 	return sum

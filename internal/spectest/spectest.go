@@ -138,6 +138,11 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 		rapid.Uint16Max(eventspec.BpsMax).
 			Draw(t, "tax")
 	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
+	for _, rate := range []*eventspec.OwnRate{&c.FeeTax, &c.ExtraTax} {
+		if rate.Set = rapid.Bool().Draw(t, "own rate"); rate.Set {
+			rate.Bps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "rate")
+		}
+	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
 	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).
 		Draw(t, "pay again"),
@@ -339,7 +344,7 @@ func chargeable(s *eventspec.Spec) {
 	c := &s.PaymentRules
 	tenfold(&c.FeePerUnitMinor)
 	tenfold(&c.FeePerOrderMinor)
-	c.FeeBps, c.TaxIncluded = 0, c.TaxIncluded || c.TaxBps != 0
+	c.FeeBps, c.TaxIncluded = 0, c.TaxIncluded || c.TaxRates() != eventspec.TaxRates{}
 	for i := range c.Promos {
 		c.Promos[i].Bps, c.Promos[i].AmountMinor = 0, max(c.Promos[i].AmountMinor-c.Promos[i].AmountMinor%10, 10)
 	}

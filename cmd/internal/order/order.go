@@ -49,7 +49,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.orderResend(),
 		a.orderChange(),
 		a.orderRecall(),
-		a.orderTickets(),
+		a.orderTickets(), a.orderReceipts(),
 	)
 	return c
 }

@@ -118,7 +118,7 @@ func (f *saleFlags) add(c *cobra.Command) {
 	flags.BoolVar(&f.withName, "name", false, "read only the customer's name from standard input")
 	flags.StringVar(&f.answersFile, "answers", "", "file with the answers to the event's questions")
 	flags.BoolVar(&f.SkipQuestions, "skip-questions", false, "sell without answers, even required ones")
-	f.pdf.add(c)
+	f.pdf.add(c, "tickets")
 	cli.AddMasterKeysFlag(c)
 	cli.AddSecretFlags(c)
 }

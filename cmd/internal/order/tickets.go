@@ -41,17 +41,17 @@ Staff need only "holdfast login". An operator needs the secret of the frontends,
 			return a.Print(ticketsOutput(tickets))
 		},
 	}
-	pdf.add(c)
+	pdf.add(c, "tickets")
 	cli.AddSecretFlags(c)
 	cli.AddMasterKeysFlag(c)
 	return c
 }
 
-// pdfFlags say whether and how an order's tickets are written as a PDF.
+// pdfFlags say whether and how an order's tickets or receipts are written as a PDF.
 type pdfFlags struct{ path, language string }
 
-func (f *pdfFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.path, "pdf", "", "write the tickets into this file")
+func (f *pdfFlags) add(c *cobra.Command, what string) {
+	c.Flags().StringVar(&f.path, "pdf", "", "write the "+what+" into this file")
 	c.Flags().StringVar(&f.language, "language", "", "language of the PDF, such as de; by default the buyer's")
 }
 
@@ -60,8 +60,12 @@ func (f *pdfFlags) write(a *app, cmd *cobra.Command, order organizer.OrderRef) e
 	if f.path == "" {
 		return nil
 	}
-	file, err := cli.Call(a.App, cmd, organizer.PrintTickets,
-		organizer.PrintRequest{Event: order.Event, Order: order.Order, Language: f.language})
+	return f.save(cli.Call(a.App, cmd, organizer.PrintTickets,
+		organizer.PrintRequest{Event: order.Event, Order: order.Order, Language: f.language}))
+}
+
+// save writes the result of a call into the file.
+func (f *pdfFlags) save(file organizer.File, err error) error {
 	if err != nil {
 		return err
 	}

@@ -157,7 +157,8 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	for _, screen := range []screen{desktop, phone, dark} {
 		v := visit(t, s.Addresses[0], screen)
 		for _, page := range [][2]string{{"signin", "/dashboard/"}, {"overview", link}, {"events", "/dashboard/"},
-			{"controls", pages + "/controls"}, {"reports", pages + "/reports"}, {"guests", pages + "/guests"}} {
+			{"controls", pages + "/controls"}, {"reports", pages + "/reports"}, {"guests", pages + "/guests"},
+			{"ledger", "/dashboard/ledger"}} {
 			v.open(page[1])
 			v.check("dashboard-" + page[0])
 			v.wellBehaved()

@@ -120,6 +120,9 @@ func (d *Dashboard) routes() []route {
 		{"GET /invitations", nil, d.invitationsPage},
 		{"POST /invitations", nil, d.invitationsPage},
 
+		{"GET /ledger", organizer.GetLedger.Roles, d.ledgerPage},
+		{"GET /ledger/{file}", organizer.ExportLedger.Roles, d.downloadLedger},
+
 		{"GET /new", owners, d.newEvent},
 		{"POST /new", owners, d.newEvent},
 		{"GET /new/file", owners, d.newFromFile},

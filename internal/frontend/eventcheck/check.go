@@ -49,6 +49,7 @@ func Run(
 		checkFailedMails(ctx, c, e),
 		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
 		checkCluster(ctx, c, e, endpoints),
+		{Check: "receipts", Advice: checkSeller(&e.Spec)},
 		{Check: "printing", Advice: checkPrinting(&e.Spec)},
 		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
 	}
@@ -73,6 +74,13 @@ func checkDescription(s *eventspec.Spec) string {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""
+}
+
+func checkSeller(s *eventspec.Spec) string {
+	if slices.Max(s.NormalPrices()) == 0 || s.Seller.Name != "" && s.Seller.Address != "" && s.Seller.TaxID != "" {
+		return ""
+	}
+	return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
 }
 
 func checkPrices(e *view.Event) Result {

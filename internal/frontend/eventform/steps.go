@@ -172,8 +172,19 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 		{key: "checkout.fees.name", label: "What buyers read", example: "Fees"},
 		{key: "checkout.fees.keep", label: "Keep the fees when a buyer asks for a refund", kind: tick, width: 8},
 		{key: "checkout.tax.percent", label: "Tax rate", kind: percent, standIn: "0"},
+		{key: "checkout.tax.fees", label: "Other rate for fees", kind: percent},
+		{key: "checkout.tax.extras", label: "Other rate for extras", kind: percent},
 		{key: "checkout.tax.included", label: "Prices and fees include the tax", kind: tick, width: 8},
 	}},
+	{
+		title: "Seller",
+		intro: "Receipts and credit notes name the seller. A change applies to later ones.",
+		fields: []field{
+			{key: "seller.name", label: "Legal name"},
+			{key: "seller.address", label: "Postal address"},
+			{key: "seller.tax_id", label: "VAT or tax number"},
+		},
+	},
 	{title: "Payment", fields: []field{
 		currency,
 		{key: "checkout.account", label: "Account", kind: choice, options: accounts, standIn: "acct"},

@@ -42,6 +42,12 @@ func (l *Locale) Money(m holdfast.Money) string {
 	return text + after
 }
 
+// Percent formats a rate that is given in hundredths of a percent: 7.5% in English, 7,5 % in German.
+func (l *Locale) Percent(bps uint16) string {
+	number := strconv.FormatFloat(float64(bps)/100, 'f', -1, 64)
+	return l.Text("{number}%", "number", strings.Replace(number, ".", l.decimalSeparator, 1))
+}
+
 // Count formats a number with thousands separators, such as 12,345.
 func (l *Locale) Count(n int64) string {
 	digits, negative := strings.CutPrefix(strconv.FormatInt(n, 10), "-")

@@ -53,19 +53,31 @@ func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
 }
 
 func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
-	if in.Language != "" && locale.Find(in.Language) == nil {
-		return organizer.File{}, apierror.Invalid("language", "%q is not a language of the pages", in.Language)
-	}
-	language := func(o report.Order) *locale.Locale {
-		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
+	language, err := c.printLanguage(in)
+	if err != nil {
+		return organizer.File{}, err
 	}
 	o, set, err := c.tickets(in.Order, language)
 	if err != nil {
 		return organizer.File{}, err
 	}
 	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language(o))
-	return organizer.File{Name: set.FileName(), ContentType: ticket.PDFType, Write: func(w io.Writer) error {
-		_, err := w.Write(file)
+	return pdfFile(set.FileName(), file), err
+}
+
+// printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the shop's.
+func (c *Call) printLanguage(in *organizer.PrintRequest) (func(report.Order) *locale.Locale, error) {
+	if in.Language != "" && locale.Find(in.Language) == nil {
+		return nil, apierror.Invalid("language", "%q is not a language of the pages", in.Language)
+	}
+	return func(o report.Order) *locale.Locale {
+		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
+	}, nil
+}
+
+func pdfFile(name string, content []byte) organizer.File {
+	return organizer.File{Name: name, ContentType: ticket.PDFType, Write: func(w io.Writer) error {
+		_, err := w.Write(content)
 		return err
-	}}, err
+	}}
 }

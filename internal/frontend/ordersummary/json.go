@@ -13,6 +13,19 @@ func amountsJSON(a holdfast.Amounts) organizer.Amounts {
 		TaxMinor: a.TaxMinor, TaxIncludedMinor: a.TaxIncludedMinor, TotalMinor: a.Total()}
 }
 
+// TaxedJSON returns the JSON form of a sum at one tax rate.
+func TaxedJSON(t holdfast.Taxed) organizer.TaxTotal {
+	return organizer.TaxTotal{TaxBps: t.TaxBps, NetMinor: t.NetMinor(), TaxMinor: t.TaxMinor, GrossMinor: t.GrossMinor}
+}
+
+// TaxesJSON is TaxedJSON for each rate.
+func TaxesJSON(all holdfast.Taxes) (out []organizer.TaxTotal) {
+	for _, t := range all {
+		out = append(out, TaxedJSON(t))
+	}
+	return out
+}
+
 // Records returns the order's tickets and ledger.
 func (s Summary) Records() organizer.Records {
 	out := organizer.Records{Tickets: []organizer.OrderTicket{}, Ledger: []organizer.LedgerEntry{}}
@@ -40,7 +53,7 @@ func (s Summary) Records() organizer.Records {
 	}
 	for _, e := range s.Entries {
 		entry := organizer.LedgerEntry{Kind: e.Kind.String(), AtMs: e.At.UnixMilli(), AmountMinor: e.AmountMinor,
-			Amounts: amountsJSON(e.Amounts())}
+			Receipt: e.Receipt, Taxes: TaxesJSON(e.Taxes()), Amounts: amountsJSON(e.Amounts())}
 		for _, part := range e.Parts {
 			if part.Kind == holdfast.PartTicket {
 				entry.Tickets = append(entry.Tickets, TicketName(s.Code, part.Ticket))

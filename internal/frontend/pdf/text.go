@@ -21,6 +21,7 @@ type Style struct {
 	Colour  color.RGBA
 	Lines   int  // the most lines; 0 means 1
 	Centred bool // otherwise lines begin at the left, in every script
+	Right   bool // lines end at the right, as amounts do
 }
 
 const (
@@ -53,6 +54,8 @@ func (d *Document) Text(x, y, width float64, style Style, text string) (bottom f
 		left := x
 		if style.Centred {
 			left += (width - l.width*size/em) / 2
+		} else if style.Right {
+			left += width - l.width*size/em
 		}
 		// In these coordinates the font has the size em.
 		d.page = strconv.AppendFloat(d.page, size/em, 'f', 6, 64)

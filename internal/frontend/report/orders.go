@@ -138,10 +138,7 @@ func (o *Order) unrecordedRefunds() (minor int64) {
 }
 
 func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
-	for _, minor := range amounts {
-		row = append(row, holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
-	}
-	return row
+	return appendAmounts(row, e.Spec.Currency, amounts...)
 }
 
 var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",

@@ -34,8 +34,8 @@ var ContentTypes = map[string]string{
 type Table struct {
 	Name    string   // worksheet name; at most 28 characters
 	Columns []string // column names, in snake_case
-	// Rows yields the rows, each with one cell per column. A cell is a string, an int, a holdfast.Money, a time.Time or
-	// nil. A time is shown in its own time zone.
+	// Rows yields the rows, each with one cell per column. A cell is a string, an int, a float64 with up to two
+	// decimals, a holdfast.Money, a time.Time or nil. A time is shown in its own time zone.
 	Rows iter.Seq2[[]any, error]
 }
 

@@ -40,6 +40,8 @@ func toSpooledCell(cell any) spooledCell {
 	switch v := cell.(type) {
 	case int:
 		return spooledCell{Number: float64(v), Format: "0"}
+	case float64:
+		return spooledCell{Number: v, Format: "0.00"}
 	case holdfast.Money:
 		decimals := holdfast.CurrencyDecimals(v.Currency)
 		format := strings.TrimSuffix("#,##0."+strings.Repeat("0", decimals), ".")

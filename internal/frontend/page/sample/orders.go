@@ -95,6 +95,8 @@ func orders() []State {
 		}),
 		order("partly-refunded", func(v *page.OrderView) {
 			v.Refunded, v.NewTotal, v.Tickets[1].InvalidReason = euros(9100), euros(9100), "Refunded"
+			v.Receipts = []page.Link{{Text: "Receipt E7-000012", URL: "/o/1/receipts.pdf?number=E7-000012"},
+				{Text: "Credit note E7-000031", URL: "/o/1/receipts.pdf?number=E7-000031"}}
 			v.Changes = []page.Change{
 				{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)},
 			}

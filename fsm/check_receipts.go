@@ -1,0 +1,73 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file checks receipts and credit notes (I13).
+
+// issued is a document's serial and time.
+type issued struct {
+	serial uint32
+	atMs   int64
+}
+
+// checkReceiptsOf checks that exactly the entries of an order that move money have a document, that each document adds
+// up to its entry, and that no rate has given back more than it took. It appends the documents to all.
+func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []issued) []issued {
+	s, q, id := &c.state, &details.Quote, c.state.holds.At(o.Hold).ID.Order()
+	var left holdfast.Taxes
+	ledger := s.ledgerOfOrder(o, details)
+	for i, entry := range ledger {
+		if needed := s.movesMoney(o, q, entry); needed != (entry.Receipt != 0) {
+			c.require(false, RuleReceipts, "a %s of %s has the document %d; it needs one: %t", entry.Kind, id,
+				entry.Receipt, needed)
+		}
+		if entry.Receipt == 0 {
+			continue
+		}
+		all = append(all, issued{entry.Receipt, entry.AtMs})
+		receipt := s.receiptView(o, q, ledger[:i+1])
+		taxes, booked := receipt.Taxes(), holdfast.LedgerEntry{Parts: s.entryParts(o, q, entry)}.Amounts()
+		if sum := taxes.Sum(); sum.GrossMinor != booked.Total() || sum.TaxMinor != booked.Tax() {
+			c.require(false, RuleReceipts, "%s adds up to %+v, but its entry to %+v", receipt.Number, sum, booked)
+		}
+		for _, t := range taxes {
+			left.Add(t)
+		}
+	}
+	for _, t := range left {
+		if t.GrossMinor < 0 || t.TaxMinor < 0 || t.TaxMinor > 0 && (t.GrossMinor == 0 || t.TaxBps == 0) {
+			c.require(false, RuleReceipts, "the documents of %s leave %+v", id, t)
+		}
+	}
+	return all
+}
+
+// checkSeries checks that an event's documents have each serial once, in the order of time, and each a letterhead.
+func (c *checker) checkSeries(e *event, all []issued) {
+	slices.SortFunc(all, func(a, b issued) int { return cmp.Compare(a.serial, b.serial) })
+	c.require(len(all) == int(e.life.Receipts), RuleReceipts, "%s has given %d numbers, but has %d documents",
+		e.id, e.life.Receipts, len(all))
+	for i, d := range all {
+		if int(d.serial) != i+1 || i > 0 && d.atMs < all[i-1].atMs {
+			c.require(false, RuleReceipts, "document %d of %s has the serial %d, or is older than the one before",
+				i+1, e.id, d.serial)
+			break
+		}
+	}
+	var last letterhead
+	for i, l := range e.life.Letterheads {
+		seriesAfter := last.SeriesAfter
+		if l.Epoch != last.Epoch {
+			seriesAfter = l.First - 1
+		}
+		c.require(l.First > last.First && l.First <= e.life.Receipts && l.SeriesAfter == seriesAfter &&
+			(i > 0 || l.First == 1), RuleReceipts, "letterhead %d of %s leaves a gap: %+v", i+1, e.id, l)
+		last = l
+	}
+	c.require(len(all) == 0 || last.First != 0, RuleReceipts, "%s has documents, but no letterhead", e.id)
+}

@@ -1,0 +1,80 @@
+package eventspec
+
+import "cmp"
+
+// This file has an event's tax rates, and the seller that its receipts name.
+
+// TaxClass is a kind of thing that can have a tax rate of its own.
+type TaxClass uint8
+
+// The tax classes, and their number.
+const (
+	TaxOnTickets TaxClass = iota
+	TaxOnExtras
+	TaxOnFees
+	TaxClasses
+)
+
+// TaxClassOf returns the class of a ticket's or an extra's price.
+func TaxClassOf(extra bool) TaxClass {
+	if extra {
+		return TaxOnExtras
+	}
+	return TaxOnTickets
+}
+
+// TaxRates has the rate of each TaxClass, in basis points.
+type TaxRates [TaxClasses]uint16
+
+// Group returns the first class that has the same rate as c. Tax is rounded once for each rate, so sums are kept
+// under that class.
+func (r TaxRates) Group(c TaxClass) TaxClass {
+	for first := range c {
+		if r[first] == r[c] {
+			return first
+		}
+	}
+	return c
+}
+
+// TaxIn returns the tax that a sum of money contains at the rate of class c.
+func (r TaxRates) TaxIn(c TaxClass, minor int64) int64 {
+	return share(minor, int64(r[c]), BpsMax+int64(r[c]))
+}
+
+// OwnRate is a tax rate that replaces that of the tickets. The zero value replaces nothing.
+type OwnRate struct {
+	Set bool   `cbor:"1,keyasint,omitzero"`
+	Bps uint16 `cbor:"2,keyasint,omitzero"` // basis points; 0 unless Set
+}
+
+func (r OwnRate) or(bps uint16) uint16 {
+	if r.Set {
+		return r.Bps
+	}
+	return bps
+}
+
+func (r OwnRate) validate(field string) error {
+	if r.Bps > BpsMax || r.Bps != 0 && !r.Set {
+		return invalid(field, "%d hundredths of a percent: at most %d, and marked as set", r.Bps, BpsMax)
+	}
+	return nil
+}
+
+// TaxRates returns the rates that apply now.
+func (c *PaymentRules) TaxRates() TaxRates {
+	return TaxRates{TaxOnTickets: c.TaxBps, TaxOnExtras: c.ExtraTax.or(c.TaxBps), TaxOnFees: c.FeeTax.or(c.TaxBps)}
+}
+
+// Seller is the business that sells the tickets, as receipts name it.
+type Seller struct {
+	Name    string `cbor:"1,keyasint,omitzero"`
+	Address string `cbor:"2,keyasint,omitzero"` // one line
+	TaxID   string `cbor:"3,keyasint,omitzero"` // such as a VAT number
+}
+
+func (s *Seller) validate() error {
+	return cmp.Or(validDetail("seller.name", s.Name), validDetail("seller.address", s.Address),
+		validDetail("seller.tax_id", s.TaxID))
+}

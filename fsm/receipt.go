@@ -1,0 +1,229 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file numbers receipts and credit notes, and puts them together from the ledger. A ledger entry stores only its
+// serial: its position among all documents of its event, from 1. All else that a document shows is in the order, where
+// it never changes, or in a letterhead. See docs/decisions/0114-receipts-are-numbered-by-event.md.
+
+// A letterhead is what an event's documents show of its description. It applies from the serial First until the next
+// letterhead, and never changes.
+type letterhead struct {
+	First uint32 `cbor:"1,keyasint,omitzero"`
+	// Each restore epoch has a series of numbers. SeriesAfter is the last serial before this letterhead's series.
+	Epoch       holdfast.RestoreEpoch `cbor:"2,keyasint,omitzero"`
+	SeriesAfter uint32                `cbor:"3,keyasint,omitzero"`
+
+	Seller     eventspec.Seller `cbor:"4,keyasint,omitzero"`
+	Title      string           `cbor:"5,keyasint,omitzero"`
+	StartsMs   int64            `cbor:"6,keyasint,omitzero"`
+	TimeZone   string           `cbor:"7,keyasint,omitzero"`
+	Test       bool             `cbor:"8,keyasint,omitzero"`
+	FeeName    string           `cbor:"9,keyasint,omitzero"`
+	Tiers      []string         `cbor:"10,keyasint,omitempty"`
+	PriceTypes []string         `cbor:"11,keyasint,omitempty"`
+}
+
+const (
+	// With letterheadsEditable letterheads, an update may no longer change what they show. Postponements and restores
+	// can add more. Beyond letterheadsMax, the last one stays in use.
+	letterheadsEditable = 200
+	letterheadsMax      = 400
+	letterheadBytesMax  = 8 << 10
+)
+
+func letterheadOf(spec *eventspec.Spec) letterhead {
+	l := letterhead{Seller: spec.Seller, Title: cmp.Or(spec.Title, spec.Name), StartsMs: spec.Details.Starts.UnixMs,
+		TimeZone: spec.TimeZone.Name, Test: spec.PaymentRules.Mode == holdfast.ModeTest,
+		FeeName: spec.PaymentRules.FeeName}
+	l.Seller.Name = cmp.Or(l.Seller.Name, spec.Details.Contact.Name)
+	for _, t := range spec.Tiers {
+		l.Tiers = append(l.Tiers, t.Name)
+	}
+	for _, t := range spec.Prices.Types {
+		l.PriceTypes = append(l.PriceTypes, t.Name)
+	}
+	return l
+}
+
+// showsSame reports whether two letterheads show the same, apart from their numbers.
+func (l letterhead) showsSame(other letterhead) bool {
+	return l.Seller == other.Seller && l.Title == other.Title && l.StartsMs == other.StartsMs &&
+		l.TimeZone == other.TimeZone && l.Test == other.Test && l.FeeName == other.FeeName &&
+		slices.Equal(l.Tiers, other.Tiers) && slices.Equal(l.PriceTypes, other.PriceTypes)
+}
+
+// checkLetterheads refuses an update that would need one letterhead too many.
+func (m *Machine) checkLetterheads(e *event, u *update) *explanation {
+	if len(e.life.Letterheads) >= letterheadsEditable && !letterheadOf(e.spec).showsSame(letterheadOf(&u.next)) {
+		return conflict("seller", "what receipts show has changed %d times during the sale: keep the seller, the "+
+			"title, the time zone, and the names of prices and fees", letterheadsEditable)
+	}
+	return nil
+}
+
+// nextReceipt returns the serial of the event's next document. It allocates only for the first one after a change of
+// the description.
+func (s *state) nextReceipt(e *event) uint32 {
+	all := e.life.Letterheads
+	e.life.Receipts++
+	if len(all) > 0 && e.letterheadVersion == e.version && all[len(all)-1].Epoch == s.restoreEpoch {
+		return e.life.Receipts
+	}
+	next, last := letterheadOf(e.spec), e.letterheadFor(e.life.Receipts)
+	next.First, next.Epoch, next.SeriesAfter = e.life.Receipts, s.restoreEpoch, last.SeriesAfter
+	if next.Epoch != last.Epoch {
+		next.SeriesAfter = next.First - 1
+	}
+	if len(all) == 0 || len(all) < letterheadsMax && (next.Epoch != last.Epoch || !next.showsSame(*last)) {
+		e.life.Letterheads = append(slices.Clip(all), next)
+	}
+	e.letterheadVersion = e.version
+	return e.life.Receipts
+}
+
+// letterheadFor returns the letterhead of a document, or an empty one if there is none.
+func (e *event) letterheadFor(serial uint32) *letterhead {
+	all := e.life.Letterheads
+	if after := sort.Search(len(all), func(i int) bool { return all[i].First > serial }); after > 0 {
+		return &all[after-1]
+	}
+	return &letterhead{}
+}
+
+// receiptNumber returns the number that a document shows, or "" for the serial 0.
+func (e *event) receiptNumber(serial uint32) string {
+	if serial == 0 {
+		return ""
+	}
+	l, epoch := e.letterheadFor(serial), ""
+	if l.Epoch != 0 {
+		epoch = "R" + strings.ToUpper(strconv.FormatUint(uint64(l.Epoch), 36))
+	}
+	return fmt.Sprintf("E%d%s-%06d", uint32(e.id), epoch, serial-l.SeriesAfter)
+}
+
+// movesMoney reports whether a ledger entry needs a document.
+func (s *state) movesMoney(o *orderRecord, q *eventspec.Quote, entry *entryRecord) bool {
+	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
+	return lines.taxed != taxedSums{} || entry.Kept != taxedSums{} || entry.Credit != taxedSums{}
+}
+
+// receiptsOf returns the documents of an order, oldest first.
+func (s *state) receiptsOf(o *orderRecord) (all []holdfast.Receipt) {
+	details := s.detailsOf(o)
+	ledger := s.ledgerOfOrder(o, &details)
+	for i, entry := range ledger {
+		if entry.Receipt != 0 {
+			all = append(all, s.receiptView(o, &details.Quote, ledger[:i+1]))
+		}
+	}
+	return all
+}
+
+// receiptView returns the document of the last of these entries, which are the beginning of the order's ledger.
+func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryRecord) holdfast.Receipt {
+	h, entry := s.holds.At(o.Hold), ledger[len(ledger)-1]
+	e := s.events[h.Event]
+	l := e.letterheadFor(entry.Receipt)
+	r := holdfast.Receipt{Number: e.receiptNumber(entry.Receipt), Kind: entry.Kind, At: holdfast.WallTime(entry.AtMs),
+		TimeZone: l.TimeZone, Test: l.Test, SellerName: l.Seller.Name, SellerAddress: l.Seller.Address,
+		SellerTaxID: l.Seller.TaxID, Title: l.Title, Starts: holdfast.WallTime(l.StartsMs), Order: h.ID.Order(),
+		Code: o.Code, SaleKind: o.Kind, Currency: e.spec.Currency}
+	if r.IsCreditNote() {
+		for _, earlier := range ledger {
+			if earlier.Kind == holdfast.LedgerSale {
+				r.Corrects = e.receiptNumber(earlier.Receipt)
+			}
+		}
+	}
+	add := func(line holdfast.ReceiptLine) {
+		i := slices.IndexFunc(r.Lines, func(other holdfast.ReceiptLine) bool {
+			return other.Kind == line.Kind && other.Name == line.Name && other.TaxBps == line.TaxBps
+		})
+		if i >= 0 {
+			sum := &r.Lines[i]
+			sum.Count, sum.GrossMinor = sum.Count+line.Count, sum.GrossMinor+line.GrossMinor
+			sum.TaxMinor += line.TaxMinor
+		} else if line.Count > 0 || !line.IsZero() {
+			r.Lines = append(r.Lines, line)
+		}
+	}
+	sold := e.letterheadFor(o.Receipt) // a credit note calls things what the receipt called them
+	for _, part := range s.entryParts(o, q, entry) {
+		price, fees := part.Taxed()
+		line := holdfast.ReceiptLine{Kind: part.Kind, Taxed: price}
+		switch part.Kind {
+		case holdfast.PartTicket:
+			line.Name, line.Count = sold.nameOf(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1))), 1
+		case holdfast.PartOrderFee:
+			line.Name = sold.FeeName
+		}
+		add(line)
+		add(holdfast.ReceiptLine{Kind: holdfast.PartOrderFee, Name: sold.FeeName, Taxed: fees})
+	}
+	slices.SortStableFunc(r.Lines, func(a, b holdfast.ReceiptLine) int { return cmp.Compare(a.Kind, b.Kind) })
+	return r
+}
+
+func (l *letterhead) nameOf(t *ticketRecord) (name string) {
+	if int(t.Tier) < len(l.Tiers) {
+		name = l.Tiers[t.Tier]
+	}
+	if int(t.Type) < len(l.PriceTypes) && !t.Extra {
+		name += ", " + l.PriceTypes[t.Type]
+	}
+	return name
+}
+
+// Receipts returns the documents that an event, which must exist, has issued from fromMs until before untilMs on the
+// wall clock, in the order of their numbers. It scans the orders of the shard, and calls step for each.
+func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step func()) iter.Seq[holdfast.Receipt] {
+	return func(yield func(holdfast.Receipt) bool) {
+		type place struct{ serial, order, entry uint32 }
+		var places []place
+		s, e := &sv.state, sv.event(id)
+		for slot, o := range s.orders.All() {
+			if step(); s.holds.At(o.Hold).Event != e.index || o.SoldAtMs >= untilMs {
+				continue
+			}
+			details := s.detailsOf(o)
+			for i, entry := range s.ledgerOfOrder(o, &details) {
+				if entry.Receipt != 0 && entry.AtMs >= fromMs && entry.AtMs < untilMs {
+					places = append(places, place{entry.Receipt, slot, uint32(i)})
+				}
+			}
+		}
+		slices.SortFunc(places, func(a, b place) int { return cmp.Compare(a.serial, b.serial) })
+		for _, p := range places {
+			o := s.orders.At(p.order)
+			details := s.detailsOf(o)
+			if step(); !yield(s.receiptView(o, &details.Quote, s.ledgerOfOrder(o, &details)[:p.entry+1])) {
+				return
+			}
+		}
+	}
+}
+
+// WallMs returns the shard's wall clock in Unix milliseconds. No later ledger entry has an earlier time.
+func (sv *StateView) WallMs() int64 { return sv.state.wallMs }
+
+// OrderReceipts returns the documents of an order, oldest first. ok is false if the event has no such order.
+func (m *Machine) OrderReceipts(event holdfast.EventID, order holdfast.OrderID) (all []holdfast.Receipt, ok bool) {
+	_, slot, outcome := m.findOrder(event, order)
+	if outcome != holdfast.OK {
+		return nil, false
+	}
+	return m.state.receiptsOf(m.state.orders.At(m.state.holds.At(slot).Order)), true
+}

@@ -1,0 +1,187 @@
+package fsm
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// Tests of receipts and credit notes. All expected amounts are worked out by hand from docs/concepts/money.md.
+
+// twoRates has tickets with 7 % tax included, and a fee of 2.00 a seat and parking for 20.00 with 19 %. The organizer
+// keeps the fees. Promotion 1 takes 10 % off.
+func twoRates(spec *eventspec.Spec) {
+	r, other := &spec.PaymentRules, eventspec.OwnRate{Set: true, Bps: 1900}
+	r.TaxBps, r.FeeTax, r.ExtraTax, r.TaxIncluded = 700, other, other, true
+	r.FeeName, r.FeePerUnitMinor, r.KeepFees, r.AllowInvoices = "booking", 200, true, true
+	r.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 1000}}
+	spec.Seller = eventspec.Seller{Name: "Hall Ltd", Address: "1 Old Street", TaxID: "DE1"}
+	spec.AddExtra("parking", 2000, 9, 1)
+}
+
+func (s *shard) receipts() []holdfast.Receipt {
+	view := s.m.StateView()
+	defer view.Release()
+	return slices.Collect(view.Receipts(theEvent, 0, math.MaxInt64, func() {}))
+}
+
+// mustHaveReceipts compares the event's documents with one line for each. A sum is shown as gross/tax@rate.
+func (s *shard) mustHaveReceipts(want ...string) {
+	s.Helper()
+	var got []string
+	for _, r := range s.receipts() {
+		text := strings.TrimSpace(fmt.Sprint(r.Number, " ", r.Kind, " ", r.Corrects))
+		for _, l := range r.Lines {
+			name := l.Name
+			if name == "" {
+				name = l.Kind.String()
+			}
+			text += fmt.Sprintf(", %s %d/%d@%d", name, l.GrossMinor, l.TaxMinor, l.TaxBps/100)
+		}
+		got = append(got, text)
+	}
+	if !slices.Equal(got, want) {
+		s.Errorf("the documents are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func TestAPromotionAndPartialRefundsAcrossTwoRates(t *testing.T) {
+	s := newCheckout(t, twoRates)
+	s.compareWithRestored()
+	r := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(1), Selections: append(seatsWanted(0, 10),
+		command.SeatSelection{Kind: command.SelectExtra, Section: 3, Count: 1})})
+	r.Amount = eur(4500 + 2700 + 1800 + 400)
+	pay := begin(r, 1)
+	pay.Promo = holdfast.PromoCode{1}
+	s.must(holdfast.OK, pay)
+	s.respecify(
+		holdfast.OK,
+		func(spec *eventspec.Spec) { spec.PaymentRules.FeeTax.Bps = 2100 },
+	) // too late for this order
+	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
+	s.finishEffects()
+
+	s.mustRefund(2700, ofSeats(order, 10))
+	s.mustRefund(850, goodwill(order, 850)) // the kept fee, and 6.50 of 45.00 at 7 % and 20.00 at 19 %
+	s.mustRefund(1800, ofSeats(order, 60))  // the 6.50 are now off 45.00 at 7 % and 2.00 at 19 %
+	s.finishEffects()
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeOpened, Amount: eur(4050)})
+	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(4050)})
+	s.mustHaveReceipts(
+		"E7-000001 sale, gold 4500/294@7, silver 2700/177@7, parking 1800/287@19, booking 400/64@19",
+		"E7-000002 refund E7-000001, silver -2700/-177@7, booking -200/-32@19, kept_fees 200/32@19",
+		"E7-000003 refund E7-000001, kept_fees -200/-32@19, credit -450/-29@7, credit -200/-32@19",
+		"E7-000004 refund E7-000001, parking -1800/-287@19, credit -172/-12@7, credit 172/28@19",
+		"E7-000005 chargeback E7-000001, credit -3878/-253@7, credit -172/-28@19")
+	var left holdfast.Taxes
+	for _, entry := range s.orderOf(order).Entries {
+		for _, sum := range entry.Taxes() {
+			left.Add(sum)
+		}
+	}
+	equalAll(t, "what is left at each rate", left, holdfast.Taxed{TaxBps: 700}, holdfast.Taxed{TaxBps: 1900})
+}
+
+func TestOnlyMoneyGetsANumberAndAResaleHasBothDocuments(t *testing.T) {
+	s := newHandovers(t, twoRates)
+	first := s.capturingOrder("pi_1", 10)
+	s.sellAs("ann", holdfast.SoldComplimentary, 0, 1)
+	s.must(holdfast.OK, &command.FailPayment{Hold: first.Hold(), Attempt: 1, Payment: "pi_1"})
+	again := command.Result{Hold: first.Hold(), Amount: eur(3200)}
+	s.must(holdfast.OK, begin(again, 2))
+	s.must(holdfast.OK, paidBy(again, 2, "pi_2"))
+	s.finishEffects()
+	s.must(holdfast.OK, &command.ReturnTicket{Order: first, Ticket: 1})
+	s.sellAs("ann", holdfast.SoldForCash, 3200, 10)
+	const ticket, back = "silver 3000/196@7, booking 200/32@19", "silver -3000/-196@7, booking -200/-32@19"
+	s.mustHaveReceipts("E7-000001 sale, "+ticket, "E7-000002 capture_failed E7-000001, "+back,
+		"E7-000003 sale, "+ticket, "E7-000004 sale, "+ticket,
+		"E7-000005 refund E7-000003, "+back+", kept_fees 200/32@19")
+}
+
+func TestAReceiptNeverChanges(t *testing.T) {
+	s := newCheckout(t, dated, twoRates)
+	s.compareWithRestored()
+	order := s.paidOrder("pi", 0)
+	before := s.receipts()[0]
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+		spec.Seller.Address, spec.Title = "2 New Street", "Ball"
+		spec.PaymentRules.FeeName, spec.PaymentRules.TaxBps = "service", 1000
+	})
+	s.must(holdfast.OK, postponeTo(2*day, 0))
+	s.must(holdfast.OK, moveSeat(order, 0, 1))
+	s.must(holdfast.OK, &command.ErasePerson{Hold: order.Hold()})
+	s.mustRefund(5000, &command.Refund{Order: order, ReturnSeats: true})
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Tiers[0].Name = "platinum" })
+	s.paidOrder("pi_2", 2)
+	s.mustHaveReceipts("E7-000001 sale, gold 5000/327@7, booking 200/32@19",
+		"E7-000002 refund E7-000001, gold -5000/-327@7, booking -200/-32@19, kept_fees 200/32@19",
+		"E7-000003 sale, platinum 5000/455@10, service 200/32@19")
+	all := s.receipts()
+	if !reflect.DeepEqual(all[0], before) || before.SellerAddress != "1 Old Street" || before.SellerTaxID != "DE1" {
+		t.Errorf("the receipt was %+v, and is %+v", before, all[0])
+	}
+	equal(t, "the address on the credit note", all[1].SellerAddress, "2 New Street")
+	equal(t, "letterheads", len(s.m.event(theEvent).life.Letterheads), 3)
+}
+
+// Buyers may have documents of the lost time, whose numbers must not be given again.
+func TestARestoreBeginsANewSeries(t *testing.T) {
+	s := newCheckout(t)
+	s.compareWithRestored()
+	order := s.paidOrder("pi", 0)
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 36*36 + 10})
+	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 36*36 + 10, Reconciled: true})
+	s.mustRefund(100, goodwill(order, 100))
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "Ball" })
+	s.paidOrder("pi_2", 1)
+	s.mustHaveReceipts("E7-000001 sale, gold 5000/0@0", "E7R10A-000001 refund E7-000001, credit -100/0@0",
+		"E7R10A-000002 sale, gold 5000/0@0")
+}
+
+func TestLetterheadsHaveALimit(t *testing.T) {
+	s := newCheckout(t)
+	order := s.paidOrder("pi", 0)
+	for i := 1; i < letterheadsEditable; i++ {
+		s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = fmt.Sprint("Ball ", i) })
+		s.must(holdfast.OK, goodwill(order, 1))
+	}
+	s.refused(
+		holdfast.EventConflict,
+		"seller",
+		s.changed(true, func(spec *eventspec.Spec) { spec.Seller.Name = "Other" }),
+	)
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Tiers[0].PriceMinor++ })
+}
+
+func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
+	life := func(m *Machine) *eventLife { return &m.event(theEvent).life }
+	refund := func(m *Machine) *entryRecord { return m.state.entries.Edit(1) }
+	for _, c := range []struct {
+		want  string // part of the violation's text
+		plant func(*Machine)
+	}{
+		{"has given 3 numbers", func(m *Machine) { life(m).Receipts++ }},
+		{"has the serial 3", func(m *Machine) { refund(m).Receipt++ }},
+		{"has the serial 1", func(m *Machine) { refund(m).Receipt-- }},
+		{"is older than", func(m *Machine) { refund(m).Receipt, m.state.orders.Edit(1).Receipt = 1, 2 }},
+		{"needs one: true", func(m *Machine) { m.state.orders.Edit(1).Receipt = 0 }},
+		{"leave", func(m *Machine) { refund(m).Kept[2], refund(m).Credit[2] = taxedSum{}, taxedSum{-201, 0} }},
+		{"leaves a gap", func(m *Machine) { life(m).Letterheads[0].SeriesAfter++ }},
+		{"no letterhead", func(m *Machine) { life(m).Letterheads = nil }},
+	} {
+		s := newCheckout(t, twoRates, func(spec *eventspec.Spec) { spec.PaymentRules.ExtraTax = eventspec.OwnRate{} })
+		s.must(holdfast.OK, ofSeats(s.paidOrder("pi", 0, 10), 10))
+		c.plant(s.m)
+		if found := fmt.Sprint(s.m.Check()); !strings.Contains(found, c.want) {
+			t.Errorf("want a violation with %q, got %s", c.want, found)
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package rpc_test
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+)
+
+func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
+	inCluster(t, 1, 2, func(t *testing.T, s *served) {
+		c, ctx := s.client(), t.Context()
+		event, orders := soldAndClosed(t, s, c, "acme")
+		soldAndClosed(t, s, c, "other")
+		year := client.LedgerRequest{Period: sales.Period(time.Now().UTC().Format("2006")), Organization: "acme"}
+		list := func() (all []holdfast.Receipt) {
+			for r, err := range c.Receipts(ctx, year) {
+				must(t, err)
+				all = append(all, r)
+			}
+			return all
+		}
+		before := list()
+
+		event, err := admin.Of(c).MoveEvent(ctx, event, 3-event.Shard)
+		must(t, err)
+		must(t, c.OffloadEvent(ctx, event))
+		time.Sleep(2 * time.Second)
+		if got := list(); len(got) != 2 || !reflect.DeepEqual(got, before) {
+			t.Errorf("the receipts were %+v, and are %+v", before, got)
+		}
+		_, err = c.Refund(ctx, client.RefundRequest{Event: event, Order: orders[0].ID, All: true,
+			Reason: holdfast.RefundBuyer, ManualReference: "cash"})
+		must(t, err)
+		if got := list(); len(got) != 3 || got[2].Number != "E1-000003" || got[2].Corrects != "E1-000001" {
+			t.Errorf("after a refund, the documents are %+v", got)
+		}
+		ledger, err := c.Ledger(ctx, year)
+		must(t, err)
+		if len(ledger.Totals) != 1 || ledger.Totals[0].SalesMinor != 5000 || ledger.Totals[0].CreditsMinor != -2500 {
+			t.Errorf("the ledger is %+v", ledger)
+		}
+	})
+}
