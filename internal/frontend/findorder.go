@@ -117,7 +117,7 @@ func (s *Server) findForm(p *pageRequest) error {
 	v := page.FindView{Frame: p.frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
 	address, err := parseAddress(v.Mail)
 	if err != nil {
-		v.Errors = map[string]string{"mail": p.locale.Text("This is not a mail address.")}
+		v.Errors = map[string]string{"mail": p.locale.Text("Please enter an email address like name@example.org.")}
 	} else if err = s.requestOrderLinks(address, p.locale); err != nil {
 		return err
 	} else {

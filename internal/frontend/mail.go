@@ -97,7 +97,7 @@ func (s *Server) mailOrderForm(r *request, order holdfast.Order) error {
 		s.setNotice(
 			r.w,
 			page.NoticeSuccess,
-			s.locale(r).Text("Your tickets are on their way. The mail should arrive within a few minutes."),
+			s.locale(r).Text("Your tickets are on their way. The email should arrive within a few minutes."),
 		)
 	}
 	return r.seeOther(orderPath(order.ID, s.linkToken(r, order)))

@@ -127,7 +127,7 @@ func (s *Server) changeTicketForm(r *request, t heldTicket) error {
 			return s.writeChangeTicket(
 				s.pageRequest(r),
 				t,
-				map[string]string{"mail": l.Text("This is not a mail address.")},
+				map[string]string{"mail": l.Text("Please enter an email address like name@example.org.")},
 			)
 		}
 		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -33,19 +32,7 @@ func TestPictures(t *testing.T) {
 	if *pictures == "" {
 		t.Skip("needs -pictures; make pictures sets it")
 	}
-	example, err := exec.Command(*binary, "event", "example", "theatre").Output()
-	must(t, err)
-	unused := regexp.MustCompile(`(?m)^(allocations|phases|extras|questions):\n(  .*\n)*`)
-	file := filepath.Join(t.TempDir(), "event.yaml")
-	must(
-		t,
-		os.WriteFile(
-			file,
-			append(unused.ReplaceAll(example, nil), "queue: {rate: 2, call: 10m, idle: 10m}\n"...),
-			0o600,
-		),
-	)
-	s := startDemo(t, "--nodes", "1", "--event", file)
+	s := startDemo(t, "--nodes", "1", "--event", exampleOnSale(t, "theatre", "", "extras", "questions"))
 	buyer := visit(t, s.Addresses[1], phone)
 	buyer.about(s.Event)
 	buyer.open("/e/" + s.Event + "/queue")
@@ -79,7 +66,7 @@ func TestPictures(t *testing.T) {
 
 	buyer.until("the queue moves", `document.querySelector('progress')?.position > 0.4 &&
 		!document.querySelector('[data-show=wait]').textContent.includes('unknown')`)
-	pages := []image.Image{buyer.picture(".crumb")}
+	pages := []image.Image{buyer.picture("body")}
 	others.Wait()
 	owner := visit(t, s.Addresses[0], screen{name: "1280", width: 1280, height: 1320})
 	owner.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
@@ -91,20 +78,20 @@ func TestPictures(t *testing.T) {
 	buyer.do("go in", chromedp.Click(chromedp.CSS("#queue .turn .main")))
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	buyer.openSection(0)
-	pages = append(pages, buyer.picture(".crumb"))
+	pages = append(pages, buyer.picture("body"))
 	buyer.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")),
 		chromedp.WaitVisible(chromedp.CSS("#pay")),
 		chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"))
-	pages = append(pages, buyer.picture(".crumb"))
+	pages = append(pages, buyer.picture("body"))
 	buyer.payWith("pm_card_visa", "ada@example.org")
 	buyer.until("the ticket is valid", `document.querySelector('.ticket .stub img')?.complete`)
-	writePicture(t, "pages.png", sideBySide(append(pages, buyer.picture(".tickets"))))
+	writePicture(t, "pages.png", sideBySide(append(pages, buyer.picture("body"))))
 
 	night := visit(t, s.Addresses[1], screen{name: "night", width: phone.width, height: 660, mobile: true, dark: true})
 	night.open(eval[string](buyer, `location.pathname + location.search`))
 	printed := rasterize(t, eval[string](night, `document.querySelector('a[href*="tickets.pdf"]').href`), 660)
-	writePicture(t, "ticket.png", sideBySide([]image.Image{night.picture(".tickets"), printed}))
+	writePicture(t, "ticket.png", sideBySide([]image.Image{night.picture(".ticket"), printed}))
 }
 
 // rasterize returns the top of a PDF's first page.

@@ -69,10 +69,12 @@ func TestTour(t *testing.T) {
 }
 
 // exampleOnSale writes the file of an example event that is on sale now, with a slow queue, and returns its path.
-func exampleOnSale(t *testing.T, name, more string) string {
+// more is added to the file, and the top-level keys in without are removed.
+func exampleOnSale(t *testing.T, name, more string, without ...string) string {
 	example, err := exec.Command(*binary, "event", "example", name).Output()
 	must(t, err)
-	example = regexp.MustCompile(`(?m)^(allocations|phases|queue):.*\n(  .*\n)*`).ReplaceAll(example, nil)
+	keys := strings.Join(append(without, "allocations", "phases", "queue"), "|")
+	example = regexp.MustCompile(`(?m)^(`+keys+`):.*\n(  .*\n)*`).ReplaceAll(example, nil)
 	file := filepath.Join(t.TempDir(), "event.yaml")
 	must(t, os.WriteFile(file, append(example, "queue: {rate: 2, call: 10m, idle: 10m}\n"+more...), 0o600))
 	return file
@@ -94,11 +96,14 @@ func (v *tour) purchase(s *demoCluster) {
 	v.enter()
 	v.step("map", "body")
 	v.openFirstSection()
-	v.press(".plan .seat.free")
-	v.until(
-		"the seat is reserved",
-		`document.querySelector('#timer').dataset.hold || !document.querySelector('#held').hidden`,
+	// Near the middle, because the seats at the ends of the first row are for wheelchair users.
+	seat := eval[string](
+		v.tab,
+		`{ const far = e => { const r = e.getBoundingClientRect(); return Math.hypot(r.x - 195, r.y - 480) };
+		[...document.querySelectorAll('.plan .seat.free')].sort((a, b) => far(a) - far(b))[0].dataset.u }`,
 	)
+	v.press(`.seat[data-u="` + seat + `"]`)
+	v.until("the seat is reserved", `!document.querySelector('#held').hidden`)
 	v.step("seat", "body")
 	v.reserveBest()
 	v.step("checkout", "body")

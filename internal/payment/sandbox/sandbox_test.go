@@ -453,7 +453,7 @@ func TestBrowserConfirmsPayment(t *testing.T) {
 		t.Fatalf("a card that needs action: %d %v", status, object)
 	}
 	bankPage := object["next_action"].(map[string]any)["redirect_to_url"].(map[string]any)["url"].(string)
-	if _, page := b.send(http.MethodGet, bankPage, nil, nil); !strings.Contains(page, "Do you pay 5000 EUR") {
+	if _, page := b.send(http.MethodGet, bankPage, nil, nil); !strings.Contains(page, "50.00 EUR") {
 		t.Errorf("the page of the bank is %s", page)
 	}
 	answer, _ := b.send(http.MethodPost, bankPage, url.Values{"answer": {"yes"}}, nil)

@@ -35,7 +35,7 @@ async function ask(action) {
   askedAt = Date.now();
   if (before !== changes) return r;
   if (!r.ok) {
-    if ([401, 404, 410].includes(r.status)) leave();
+    if ([401, 403, 404, 410].includes(r.status)) leave();
   } else if (b.state === 'sold' || b.state === 'finished') show('', 0);
   else if (hold && b.remaining_ms) show(hold, b.remaining_ms, b.extendable);
   else if (b.hold) { // reserved in another tab
@@ -50,7 +50,7 @@ function tick() {
   if (box.hidden || busy) return;
   if (!event) return left() <= 0 && leave();
   const quiet = Date.now() - askedAt;
-  if (active && !hold && extendable && quiet > Math.min(REPORT_EVERY_MS, Math.max(left() / 4, 1000))) {
+  if (active && !hold && extendable && quiet > (left() > WARN_MS ? REPORT_EVERY_MS : 2000)) {
     active = false;
     ask(`${queue}/activity`);
   } else if (quiet > 2000 && (left() <= 0 || left() <= WARN_MS && !warning.matches('.shown'))) ask();

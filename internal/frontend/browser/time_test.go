@@ -1,0 +1,57 @@
+package browser
+
+import (
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+)
+
+// lastMinute gives buyers so little time that the warning is due at once. An extension ends it.
+func lastMinute(s *eventspec.Spec) {
+	s.Queue.IdleMs, s.HoldRules.HoldTTLMs, s.HoldRules.ExtensionMs = 60_000, 60_000, 1_200_000
+}
+
+// Using the map is reported as activity, and a warned buyer gets more time with the keyboard alone.
+func TestBuyWithMoreTime(t *testing.T) {
+	v := visit(t, testShop(t, lastMinute).URL, phone)
+	v.joinAndWait()
+	v.until("the warning", `document.querySelector('#time-warning').innerText.includes('Your turn ends')`)
+	v.eval("use the map", `void document.dispatchEvent(new CustomEvent('holdfast:activity'))`)
+	v.until("the shop hears of it",
+		`performance.getEntriesByType('resource').some(r => r.name.endsWith('/activity') && r.responseStatus === 200)`)
+	v.do("reserve", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.until("the warning", `document.querySelector('#time-warning.shown')?.innerText.includes('Your reservation ends')`)
+	v.tabTo("more time", `document.activeElement.id === 'more-time'`)
+	v.do("ask for it", chromedp.KeyEvent(kb.Enter))
+	v.untilText("it is said", "#announcer", "You have more time")
+	v.until(
+		"the timer has it",
+		`!document.querySelector('#time-warning.shown') && parseInt(document.querySelector('#timer .countdown').textContent) > 9`,
+	)
+	v.eval("scroll down", `scrollTo(0, 9999)`)
+	v.until(
+		"the timer stays in view",
+		`scrollY > 0 && document.querySelector('#timer').getBoundingClientRect().top >= 0`,
+	)
+	v.payWith("pm_card_chargeDeclinedExpiredCard", "ada@example.org")
+	v.untilText("the reason", "#payment-error", "it has expired. Please use another card.")
+	v.wellBehaved()
+}
+
+// Without JavaScript the style sheet shows the warning, and asking for more time keeps what the buyer has typed.
+func TestBuyWithMoreTimeWithoutJavaScript(t *testing.T) {
+	s := phone
+	s.noScripts = true
+	shop := testShop(t, func(s *eventspec.Spec) { lastMinute(s); s.Queue = eventspec.QueueRules{} })
+	v := visit(t, shop.URL, s)
+	v.open("/e/" + *event + "/seats")
+	v.do("reserve and type", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
+		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"))
+	v.until("the warning", `getComputedStyle(document.querySelector('#time-warning')).visibility === 'visible'`)
+	v.do("ask for more time", chromedp.Click(chromedp.CSS("#more-time")))
+	v.until("the timer has it, and the name is kept",
+		`document.querySelector('#timer').dataset.ms > 600000 && document.querySelector('#name').value === 'Ada'`)
+}
