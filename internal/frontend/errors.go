@@ -78,6 +78,7 @@ type errorBody struct {
 	Hold             string               `json:"hold,omitempty"`
 	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats,omitempty"` // requested seats that are not free
 	Alternatives     []holdfast.SeatIndex `json:"alternatives,omitempty"`      // the nearest free seats
+	Choices          []choiceResponse     `json:"choices,omitempty"`           // what is available instead of a wish
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
 
 	Command string                 `json:"command,omitempty"` // for organizers, with outcome_unknown: the id of the command
@@ -112,6 +113,7 @@ func httpError(err error) (status int, body errorBody) {
 			RetryAfterMs:     ceilMs(refused.RetryAfter),
 			UnavailableSeats: refused.Unavailable,
 			Alternatives:     refused.Alternatives,
+			Choices:          choiceResponses(refused.Choices),
 		}
 		if refused.Reason != "" {
 			body.Field, body.Message = refused.Field, refused.Reason+"; nothing was changed"

@@ -28,6 +28,8 @@ type createHoldRequest struct {
 	Best    *bestRequest         `json:"best,omitempty"`
 	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`
 	General *generalRequest      `json:"general,omitempty"`
+	// The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.
+	Wish *wishRequest `json:"wish,omitempty"`
 	// How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only
 	// extras.
 	Extras map[string]int `json:"extras,omitempty"`
@@ -107,6 +109,11 @@ func (s *Server) createHold(r *request, ref client.HoldRef) error {
 	if err := r.readJSON(&body); err != nil {
 		return err
 	}
+	if body.Wish != nil {
+		if err := s.takeTurn(r); err != nil {
+			return err
+		}
+	}
 	hold, err := s.holdSeats(r, ref, &body)
 	if err != nil {
 		return err
@@ -171,6 +178,9 @@ func (body *createHoldRequest) seatCount() int {
 	if body.General != nil {
 		n += body.General.Count
 	}
+	if body.Wish != nil {
+		n += body.Wish.Count
+	}
 	return n
 }
 
@@ -200,6 +210,13 @@ func (body *createHoldRequest) claim(event *eventcache.Event, ref client.HoldRef
 // selections converts the request to seat selections and validates them. The shard validates them too, but its errors
 // do not name the JSON field.
 func (body *createHoldRequest) selections() (list []command.SeatSelection, err error) {
+	if body.Wish != nil {
+		if body.Best != nil || len(body.Seats) > 0 || body.General != nil || body.Accessible {
+			return nil, apierror.Invalid("wish", "only extras and a code can go with it")
+		}
+		selection, err := body.Wish.selection()
+		return []command.SeatSelection{selection}, err
+	}
 	if body.Best != nil {
 		selection, err := body.Best.selection()
 		if err != nil {
@@ -261,16 +278,19 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 	return out, nil
 }
 
-// allocation returns the pool of seats to pick from: the wheelchair seats if body.Accessible is set, otherwise the
+// allocation returns the pool of seats to pick from: the wheelchair seats if the request needs one, otherwise the
 // public seats. A request cannot name any other pool; those are unlocked by access codes.
 func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
-	if !body.Accessible {
+	field := "accessible"
+	if body.Wish != nil && body.Wish.Wheelchairs > 0 {
+		field = "wish.wheelchairs"
+	} else if !body.Accessible {
 		return holdfast.Public, nil
 	}
 	if a := event.Spec().Accessible.Allocation; a != holdfast.Public {
 		return a, nil
 	}
-	return 0, apierror.Invalid("accessible", "the event has no wheelchair spaces")
+	return 0, apierror.Invalid(field, "the event has no wheelchair spaces")
 }
 
 // writeNewSeats sends the response to a request that created a hold or changed its seats.

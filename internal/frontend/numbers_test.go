@@ -60,11 +60,6 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		}
 		page.wantText(
 			fmt.Sprintf(`data-show="ahead">%d<`, ahead),
-			fmt.Sprintf(`data-show="position">%d<`, *p.Position+1),
-			fmt.Sprintf(
-				`"number">%d</span> <small>of <span data-show="joined">9<`,
-				p.Number+1,
-			),
 			`data-show="wait">about a minute or less<`,
 		)
 	}

@@ -447,6 +447,16 @@ components:
             hold: {type: string, description: The buyer's hold that prevents another one.}
             unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
             alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            choices:
+              items:
+                properties:
+                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  wish: {$ref: '#/components/schemas/Wish', description: send it to hold these tickets}
+                additionalProperties: false
+                type: object
+                required: [price_minor, wish]
+              type: array
+              description: what is available instead of a wish
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
             command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
             errors:
@@ -840,12 +850,25 @@ components:
           additionalProperties: false
           type: object
           required: [section, count]
+        wish: {$ref: '#/components/schemas/Wish', description: The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.}
         extras: {additionalProperties: {type: integer}, type: object, description: 'How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras.'}
         accessible: {type: boolean, description: 'The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.'}
         code: {type: string, description: 'Access code: some phases of a sale need one, and it can unlock seats.'}
       additionalProperties: false
       type: object
       description: SeatSelection is the request body for holding seats.
+    Wish:
+      properties:
+        count: {type: integer}
+        wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
+        allow_split: {type: boolean, description: accept seats that are not adjacent}
+        price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
+        sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
+        or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+      additionalProperties: false
+      type: object
+      required: [count]
+      description: Wish asks for the best tickets, seats or standing places, that meet all its conditions.
     Seat:
       properties:
         index: {type: integer}

@@ -55,7 +55,8 @@ var bodies = []namedBody{
 	{"TierStock", queue.TierStock{}}, {"QueueEntry", queueEntryResponse{}}, {"JoinWaitlist", joinWaitlistRequest{}},
 	{"WaitlistEntry", waitlistResponse{}},
 
-	{"PriceTypes", priceTypesRequest{}}, {"SeatSelection", createHoldRequest{}}, {"Seat", seatResponse{}},
+	{"PriceTypes", priceTypesRequest{}}, {"SeatSelection", createHoldRequest{}}, {"Wish", wishRequest{}},
+	{"Seat", seatResponse{}},
 	{"Hold", holdResponse{}}, {"Buyer", checkoutRequest{}}, {"Checkout", checkoutResponse{}},
 	{"Confirmation", paymentStatusResponse{}}, {"Order", orderResponse{}}, {"Tickets", ticketsResponse{}},
 	{"Offer", offerRequest{}}, {"Accept", acceptRequest{}}, {"Accepted", acceptResponse{}},

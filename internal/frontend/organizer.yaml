@@ -1411,6 +1411,27 @@ components:
             hold: {type: string, description: The buyer's hold that prevents another one.}
             unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
             alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            choices:
+              items:
+                properties:
+                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  wish:
+                    properties:
+                      count: {type: integer}
+                      wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
+                      allow_split: {type: boolean, description: accept seats that are not adjacent}
+                      price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
+                      sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
+                      or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+                    additionalProperties: false
+                    type: object
+                    required: [count]
+                    description: send it to hold these tickets
+                additionalProperties: false
+                type: object
+                required: [price_minor, wish]
+              type: array
+              description: what is available instead of a wish
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
             command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
             errors:

@@ -114,7 +114,7 @@ func (p *pageRequest) waitingRoom() page.WaitingRoomView {
 		Tiers:  p.tiers(),
 		Draw:   p.drawFacts(),
 	}
-	v.Phases = p.phases()
+	v.Phases, v.Wish = p.phases(), p.wishFormView()
 	if p.view.Queue != nil {
 		v.Paused, v.Message = p.view.Queue.Paused, p.view.Queue.Message
 	}
@@ -234,7 +234,7 @@ func queueEntryView(response *queueEntryResponse) page.QueueEntry {
 		Number:             response.Number,
 		Ahead:              response.Ahead,
 		CalledUpTo:         response.CalledUpTo,
-		Joined:             response.Joined,
+		HasHold:            response.Hold != "",
 		WaitMinMs:          response.WaitMinMs,
 		WaitMaxMs:          response.WaitMaxMs,
 		Availability:       pageAvailability[queue.Availability(response.Availability)],
@@ -340,6 +340,9 @@ func (s *Server) joinForm(r *request) error {
 		s.issueToken(r, &entry)
 	}
 	if status.State == holdfast.EntryAdmitted {
+		if wish := p.savedWish(); wish != nil {
+			return p.holdWish(wish, false)
+		}
 		return p.redirect("/seats")
 	}
 	return p.redirect("/queue")
@@ -370,6 +373,9 @@ func (s *Server) leaveForm(p *pageRequest) error {
 			return p.redirectError(err, "/queue")
 		}
 		s.dropToken(p.request)
+		if p.savedWish() != nil {
+			s.dropCookie(p.w, p.wishCookie())
+		}
 		s.setNotice(p.w, page.NoticeInfo, p.locale.Text("You left the queue."))
 	}
 	return p.redirect("")

@@ -115,6 +115,8 @@ func (s *Server) pageRoutes() []route {
 		{"GET /e/{event}/queue/shared", overload.Waiter, s.sharedQueuePage},
 		{"POST /e/{event}/queue", overload.Waiter, s.joinForm},
 		{"POST /e/{event}/queue/leave", overload.Waiter, s.form(s.leaveForm)},
+		{"GET /e/{event}/wish", overload.Waiter, s.page(s.wishPage)},
+		{"POST /e/{event}/wish", overload.Waiter, s.form(s.wishForm)},
 		{"POST /e/{event}/code", overload.Arrival, s.form(s.codeForm)},
 		{"GET /e/{event}/seats", overload.Viewer, s.page(s.seatsPage)},
 		{"POST /e/{event}/hold", overload.Buyer, s.form(s.holdForm)},

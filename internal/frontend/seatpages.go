@@ -36,6 +36,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	session := p.sessionOrNone()
 	v := page.SeatsView{Request: seatRequest(p.request), ReadOnly: p.view.Event.Spec.Queue.Enabled &&
 		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
+	v.Nearest = p.nearestChoices()
 	render := func(w io.Writer, frame page.Frame) error { return s.pages.Seats(w, p.completeSeatsView(v, frame)) }
 	h, held := p.openHold()
 	p.showTimer(h, session)
@@ -104,6 +105,9 @@ func (p *pageRequest) holdFormRequest() *createHoldRequest {
 // holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
 // has an open hold, its seats are exchanged for the new ones.
 func (s *Server) holdForm(p *pageRequest) error {
+	if choice := p.parseWish(p.PostFormValue("wish")); choice != nil {
+		return p.holdWish(choice, true)
+	}
 	ref, err := s.holdRef(p.request, holdfast.HoldID{})
 	if err != nil {
 		return p.redirectError(err, "/seats")

@@ -79,6 +79,7 @@ func (b *buyer) load(ctx context.Context, path string) (*resource, error) {
 	r, hit, err := b.cdn.get(path, path != b.pagePath(""), func() (*resource, error) { return b.fetch(ctx, path) })
 	if hit {
 		b.Live.FromCDN.Add(1)
+		b.sent++
 	}
 	return r, err
 }
@@ -127,6 +128,7 @@ func (b *buyer) openSeatMap(ctx context.Context) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
+	b.sent++
 	return b.FollowSeats(ctx), nil
 }
 

@@ -59,6 +59,8 @@ type buyer struct {
 	// plannedClick is the time at which the buyer planned to send the next request; latency is measured from it. It is
 	// zero if that request is sent without a pause.
 	plannedClick time.Time
+	answer       *wishAnswer // set once a buyer with a wish has had their turn
+	sent         int64       // requests since the last read of the queue's document, whoever answered them
 }
 
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
@@ -117,17 +119,9 @@ func (b *buyer) takeClickTime() (at time.Time) {
 func (b *buyer) shop(ctx context.Context) outcome {
 	b.Live.Shopping.Add(1)
 	defer b.Live.Shopping.Add(-1)
-	closeMap, err := b.openSeatMap(ctx)
-	if err != nil {
-		return b.outcomeOfError(err, gaveUp)
-	}
-	b.think(ctx)
-	hold, result := b.findSeats(ctx)
-	if closeMap(); result != ongoing {
+	hold, result := b.reachCheckout(ctx)
+	if b.Live.SeatRequests.Add(b.sent); result != ongoing {
 		return result
-	}
-	if err := b.open(ctx, "/checkout"); err != nil {
-		return b.outcomeOfError(err, abandonedHold)
 	}
 	b.think(ctx)
 	switch {
@@ -137,6 +131,27 @@ func (b *buyer) shop(ctx context.Context) outcome {
 		return abandonedHold
 	}
 	return b.pay(ctx, hold)
+}
+
+// reachCheckout finds seats, unless the buyer's wish has held some, and opens the checkout.
+func (b *buyer) reachCheckout(ctx context.Context) (hold buyerHold, result outcome) {
+	if b.answer != nil && b.answer.err == nil {
+		hold = b.answer.hold
+	} else {
+		closeMap, err := b.openSeatMap(ctx)
+		if err != nil {
+			return hold, b.outcomeOfError(err, gaveUp)
+		}
+		b.think(ctx)
+		hold, result = b.findSeats(ctx)
+		if closeMap(); result != ongoing {
+			return hold, result
+		}
+	}
+	if err := b.open(ctx, "/checkout"); err != nil {
+		return hold, b.outcomeOfError(err, abandonedHold)
+	}
+	return hold, ongoing
 }
 
 // outcomeOfError decides how a visit ends after a failed request. If a frontend responded with an error, the result is
@@ -156,6 +171,9 @@ func (b *buyer) hold(ctx context.Context, want visitor.SeatSelection) (hold buye
 		hold.earliestExpiry = sent.Add(time.Duration(hold.RemainingMs) * time.Millisecond)
 		return err
 	})
+	if _, refused := errors.AsType[*visitor.APIError](err); refused {
+		b.Live.RefusedHolds.Add(1)
+	}
 	b.updateRecord(func(r *Record) { r.Holds = append(r.Holds, sampleSince(asked)) })
 	return hold, err
 }
@@ -174,6 +192,7 @@ func (b *buyer) recordHoldViolation(format string, args ...any) {
 // request sends a request, with retries, and counts its answer.
 func (b *buyer) request(ctx context.Context, send func(context.Context) error) error {
 	err := send(ctx)
+	b.sent++
 	var p *visitor.APIError
 	switch {
 	case err == nil:

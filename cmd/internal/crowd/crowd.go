@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/timing"
 )
 
-// Config describes a crowd. All fields but Seed, CDN and EagerPolling are required.
+// Config describes a crowd. All fields but Seed, CDN, EagerPolling and WishPercent are required.
 type Config struct {
 	Frontends []string // base URLs
 	Provider  string   // base URL of the payment sandbox
@@ -38,6 +38,7 @@ type Config struct {
 	// are never finished.
 	PayMin, PayMax time.Duration
 	AbandonPercent int
+	WishPercent    int // the percentage of buyers who have a seat wish
 }
 
 // Crowd simulates the buyers of one sale. It is safe for concurrent use.
@@ -68,6 +69,8 @@ type Counters struct {
 	Arrived, InQueue, Shopping atomic.Int64 // numbers of buyers
 	Answers, FromCDN           atomic.Int64 // requests answered by frontends and by the CDN, respectively
 	Orders, PaidMinor          atomic.Int64 // totals of confirmed sales
+	// SeatRequests counts all that browsers ask of a frontend or the CDN between their turn and the checkout's form.
+	SeatRequests, RefusedHolds atomic.Int64
 }
 
 // connsMax limits the connections to each frontend, so that this process does not run out of file descriptors. Time

@@ -17,8 +17,17 @@ import (
 // findSeats tries to hold the buyer's first choice, and then any seats that the event's page shows as free. It retries
 // a few times while other buyers' holds might still be released.
 func (b *buyer) findSeats(ctx context.Context) (buyerHold, outcome) {
-	count := []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)]
-	selections := []visitor.SeatSelection{b.firstChoice(count)}
+	if b.answer != nil {
+		return b.takeChoice(ctx, b.answer.err)
+	}
+	count := b.ticketCount()
+	return b.searchSeats(ctx, count, []visitor.SeatSelection{b.firstChoice(count)})
+}
+
+func (b *buyer) ticketCount() int { return []int{1, 2, 2, 2, 2, 3, 4, 4}[b.rng.IntN(8)] }
+
+// searchSeats is findSeats with the selections to try first.
+func (b *buyer) searchSeats(ctx context.Context, count int, selections []visitor.SeatSelection) (buyerHold, outcome) {
 	for round := 0; ; round++ {
 		for _, want := range selections {
 			if hold, result := b.tryHold(ctx, want); result != soldOut && result != gaveUp {

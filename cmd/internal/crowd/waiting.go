@@ -27,6 +27,7 @@ type waiter struct {
 	position               holdfast.QueuePosition
 	hasPosition            bool
 	joined, admitted, left bool // what the frontends have confirmed
+	called                 bool // the queue's document has shown the buyer's turn
 	screen                 screen
 	queueMovedAt           time.Duration // when the buyer last saw the queue move, as an offset from epoch
 	visitorsAhead          int64
@@ -155,6 +156,12 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 		return 0, unanswered
 	}
 	o, err := b.readDocument(ctx)
+	b.sent = 0
+	if err == nil && o.TurnHasCome && b.wishes() && !b.called {
+		if b.called = true; b.sendWish(ctx) {
+			return 0, ongoing
+		}
+	}
 	eager := b.cfg.EagerPolling && o.Ahead >= 0 && o.Ahead < eagerAhead
 	if err == nil && (o.TurnHasCome || eager) {
 		if o, err = b.askFrontend(ctx); eager {
@@ -223,6 +230,9 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 		return queue.Outlook{}, err
 	}
 	b.admitted = b.admitted || !visitor.IsWaiting(entry.State)
+	if entry.State == holdfast.EntryAdmitted.String() && b.wishes() && b.sendWish(ctx) {
+		return queue.Outlook{TurnHasCome: true}, nil
+	}
 	if now := newScreen(entry.Page, entry.Sale, false, false); now != b.screen {
 		b.screen = now
 		_, err = b.fetch(ctx, b.pagePath("/queue"))

@@ -40,11 +40,12 @@ type measurements struct {
 
 // meters holds the cumulative counters read at one point in time.
 type meters struct {
-	nodes, frontends time.Duration // CPU time
-	generator        time.Duration // CPU time of this process, which simulates buyers, CDN and payment provider
-	joined           int           // visitors who have joined the queue
-	requests, cdn    int64         // requests answered by the frontends, and by the CDN
-	provider         sandbox.Counts
+	nodes, frontends           time.Duration // CPU time
+	generator                  time.Duration // CPU time of this process, which simulates buyers, CDN and payment provider
+	joined                     int           // visitors who have joined the queue
+	requests, cdn              int64         // requests answered by the frontends, and by the CDN
+	seatRequests, refusedHolds int64         // as in crowd.Counters
+	provider                   sandbox.Counts
 }
 
 // serverCPU returns the CPU time of the nodes and frontends, without that of the load generator.
@@ -53,7 +54,8 @@ func (m meters) serverCPU() time.Duration { return m.nodes + m.frontends }
 func (d *demonstration) readMeters() meters {
 	return meters{nodes: localcluster.TotalCPUTime(d.cluster.Members), provider: d.shop.Sandbox.Counts(),
 		frontends: localcluster.TotalCPUTime(d.shop.Frontends), generator: localcluster.CPUTime(os.Getpid()),
-		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load()}
+		joined: d.crowd.Record().QueueNumbers, requests: d.crowd.Live.Answers.Load(), cdn: d.crowd.Live.FromCDN.Load(),
+		seatRequests: d.crowd.Live.SeatRequests.Load(), refusedHolds: d.crowd.Live.RefusedHolds.Load()}
 }
 
 // measureWhenMostlySold reads the counters when 95% of the seats are sold. It does not wait for the last seats, which

@@ -30,6 +30,7 @@ type minuteFlags struct {
 	demoFlags
 	duration       time.Duration
 	noCDN          bool
+	wishPercent    int
 	short          bool
 	baselineBinary string
 	ratioMax       float64
@@ -57,6 +58,7 @@ Exit code 3: the audit of "holdfast demo" found an error, seats stayed unsold, h
 or a cost exceeds --max-ratio. CPU times need Linux.`,
 		Example: `  holdfast bench minute -o json
   holdfast bench minute --provider-limit 100
+  holdfast bench minute --wishes 80
   holdfast bench minute --buyers 10000 --seats 1000 --duration 10s --against ./holdfast-old`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -69,6 +71,8 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 				return console.Usage(cmd, "--duration must be positive")
 			case f.providerLimit < 10 || f.providerLimit > 100_000:
 				return console.Usage(cmd, "--provider-limit must be 10 to 100000")
+			case f.wishPercent < 0 || f.wishPercent > 100:
+				return console.Usage(cmd, "--wishes must be 0 to 100")
 			case f.ratioMax < 0 || f.ratioMax > 0 && f.baselineBinary == "":
 				return console.Usage(cmd, "--max-ratio must be positive, and needs --against")
 			}
@@ -88,6 +92,7 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 		localcluster.ProviderLimitDefault,
 		"requests per second that the payment provider allows in all, a quarter of them for each endpoint; an ordinary Stripe account has 100",
 	)
+	flags.IntVar(&f.wishPercent, "wishes", 0, "percentage of buyers who choose seats with a wish while they wait")
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at 95 % of the seats")
@@ -184,9 +189,9 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	}
 	cfg := d.crowdConfig()
 	cfg.CDN, cfg.PayMin, cfg.PayMax, cfg.AbandonPercent = !f.noCDN, time.Second, 3*time.Second, 10
-	cfg.EagerPolling = false
+	cfg.EagerPolling, cfg.WishPercent = false, f.wishPercent
 	d.crowd = crowd.New(cfg)
-	r = &MinuteReport{CDN: cfg.CDN, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
+	r = &MinuteReport{CDN: cfg.CDN, WishPercent: f.wishPercent, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
 	if r.BasicCosts, err = d.measureBasicCosts(ctx); err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ import (
 type MinuteReport struct {
 	demoReport
 	CDN           bool   `json:"cdn"`
+	WishPercent   int    `json:"wishes"`
 	ProviderLimit uint32 `json:"provider_limit"`
 	Cores         int    `json:"cores"`
 
@@ -38,14 +39,16 @@ type MinuteReport struct {
 	BytesPerVisitor        float64 `json:"bytes_per_waiting_visitor"`
 	ClusterBytesPerVisitor float64 `json:"cluster_bytes_per_waiting_visitor"`
 
-	RequestsPerBuyer   float64            `json:"requests_per_buyer"`
-	RequestsPerOrder   float64            `json:"requests_per_order"`
-	CDNRequests        int64              `json:"cdn_requests"`
-	EntriesPerOrder    float64            `json:"log_entries_per_order"`
-	CommandsPerOrder   map[string]float64 `json:"commands_per_order"`
-	ProviderPerOrder   float64            `json:"provider_requests_per_order"` // includes browsers' requests
-	ProviderLimited    uint64             `json:"provider_requests_limited"`
-	HoldsExpiredPaying int                `json:"holds_expired_while_paying"`
+	RequestsPerBuyer     float64            `json:"requests_per_buyer"`
+	RequestsPerOrder     float64            `json:"requests_per_order"`
+	SeatRequestsPerOrder float64            `json:"seat_requests_per_order"` // from the turn to the checkout's form
+	RefusedHoldsPerOrder float64            `json:"refused_holds_per_order"`
+	CDNRequests          int64              `json:"cdn_requests"`
+	EntriesPerOrder      float64            `json:"log_entries_per_order"`
+	CommandsPerOrder     map[string]float64 `json:"commands_per_order"`
+	ProviderPerOrder     float64            `json:"provider_requests_per_order"` // includes browsers' requests
+	ProviderLimited      uint64             `json:"provider_requests_limited"`
+	HoldsExpiredPaying   int                `json:"holds_expired_while_paying"`
 
 	Against *MinuteReport      `json:"against,omitempty"`
 	Ratios  map[string]float64 `json:"ratios,omitempty"` // this build's figures divided by those of Against
@@ -78,6 +81,7 @@ func (r *MinuteReport) setCosts(m *measurements) {
 	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.serverCPU()) })
 	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })
 	r.RequestsPerBuyer, r.RequestsPerOrder = split(func(m meters) float64 { return float64(m.requests) })
+	r.SeatRequestsPerOrder, r.RefusedHoldsPerOrder = per(last.seatRequests, orders), per(last.refusedHolds, orders)
 	product, generator := ms(m.end.serverCPU()-m.start.serverCPU()), ms(m.end.generator-m.start.generator)
 	r.CPUSeconds, r.GeneratorShare = per(product, 1000), per(generator, product+generator)
 	r.BytesPerVisitor = per(m.memoryAtDraw.frontends-m.memoryAtStart.frontends, early)
@@ -128,6 +132,8 @@ func (r *MinuteReport) figures() []figure {
 		{"bytes_per_waiting_visitor", r.BytesPerVisitor, false},
 		{"requests_per_buyer", r.RequestsPerBuyer, false},
 		{"requests_per_order", r.RequestsPerOrder, false},
+		{"seat_requests_per_order", r.SeatRequestsPerOrder, false},
+		{"refused_holds_per_order", r.RefusedHoldsPerOrder, false},
 		{"log_entries_per_order", r.EntriesPerOrder, false},
 		{"provider_requests_per_order", r.ProviderPerOrder, false},
 		{

@@ -83,7 +83,7 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 		tab.until(
 			"the page shows the position",
 			fmt.Sprintf(`document.querySelector('[data-show=ahead]')?.textContent === '%d' &&
-			document.querySelector('[data-show=number]').textContent === '%d' && location.pathname.endsWith('/queue')`, i, i+1),
+			location.pathname.endsWith('/queue')`, i),
 		)
 	}
 	leaving.do("leave", chromedp.Click(chromedp.CSS("form[action$=leave] button")))

@@ -44,6 +44,7 @@ var pageNames = []string{
 	"list",
 	"event",
 	"queue",
+	"wish",
 	"seats",
 	"checkout",
 	"expired",
@@ -110,7 +111,7 @@ func parseTemplates(l *locale.Locale, a *assets) (map[string]*template.Template,
 		return t.Parse(l.Template(string(source)))
 	}
 	shared, err := parse(template.New("").Funcs(funcs(l, a)), "frame")
-	for _, name := range []string{"parts", "timer", "tickets"} {
+	for _, name := range []string{"parts", "timer", "tickets", "wishparts"} {
 		if err == nil {
 			shared, err = parse(shared, name)
 		}

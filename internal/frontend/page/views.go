@@ -154,6 +154,7 @@ type WaitingRoomView struct {
 	// buying.
 	SignIn bool
 	Entry  QueueEntry
+	Wish   WishForm
 	Draw   *Draw
 	// Message is the organizer's announcement to waiting visitors; may be empty.
 	Message string
@@ -203,9 +204,9 @@ type QueueEntry struct {
 	Position uint32
 	// Ahead is the number of people ahead of the visitor in the queue; -1 means unknown.
 	Ahead int64
-	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn. Joined is the total number
-	// of visitors who have joined.
-	CalledUpTo, Joined uint32
+	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn.
+	CalledUpTo uint32
+	HasHold    bool // the visitor has reserved seats
 	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0 means unknown.
 	WaitMinMs, WaitMaxMs int64
 	Availability         Availability
@@ -256,6 +257,7 @@ type SeatsView struct {
 	PerHold, RemainingLimit int
 	// Request has the initial values of the form for the best available seats.
 	Request SeatRequest
+	Nearest *Nearest // nil unless the visitor's wish was refused
 	// AcceptsCode is true if some seats need an access code, so the page has a field for it.
 	AcceptsCode bool
 	// Accessible is true if the event has wheelchair spaces. The page then asks whether the buyer needs one.

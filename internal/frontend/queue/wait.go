@@ -55,7 +55,7 @@ const (
 	// There is no wait estimate until the samples cover this much time and this many admissions.
 	observedTimeMin  = 10 * time.Second
 	observedTurnsMin = 5
-	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or resumed.
+	// reasonLifetime is how long a WaitReason is shown after the queue has slowed down or run out of free seats.
 	reasonLifetime = time.Minute
 	// A queue is reported as slower (WaitSlower) when its admission rate falls below slowdownFactor times its earlier
 	// rate. Smaller drops are treated as noise.
@@ -69,6 +69,9 @@ const (
 func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReason) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if (e.reason == WaitPaused || e.reason == WaitNoLeader) && stopReason != e.reason {
+		e.reason = WaitNormal // unlike a slowdown, these are over at a definite moment
+	}
 	if n := len(e.samples); n > 0 {
 		if last := e.samples[n-1]; turns < last.turns {
 			e.samples = e.samples[:0] // the count went down, so a new queue has started: drop the old samples

@@ -84,6 +84,18 @@ func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	}
 }
 
+func TestAStopIsNotReportedAfterItsEnd(t *testing.T) {
+	for _, stop := range []WaitReason{WaitPaused, WaitNoLeader} {
+		var o WaitEstimator
+		o.Observe(noon, 5, stop)
+		at := noon.Add(100 * time.Millisecond)
+		o.Observe(at, 5, WaitNormal)
+		if _, _, reason := o.Rates(at); reason != WaitNormal {
+			t.Errorf("the queue moves again, and the reason is %q", reason)
+		}
+	}
+}
+
 func TestAvailabilityDependsOnSeatsAndPeopleAhead(t *testing.T) {
 	for _, c := range []struct {
 		free, held int

@@ -95,6 +95,22 @@ type SeatSelection struct {
 	Best    *Best    `json:"best,omitempty"`
 	Seats   []uint32 `json:"seats,omitempty"`
 	General *General `json:"general,omitempty"`
+	Wish    *Wish    `json:"wish,omitempty"`
+}
+
+// Wish asks for the best tickets that meet its conditions. It also starts the session of a browser whose turn has come.
+type Wish struct {
+	Count         int   `json:"count"`
+	Wheelchairs   int   `json:"wheelchairs,omitempty"`
+	AllowSplit    bool  `json:"allow_split,omitempty"`
+	PriceMaxMinor int64 `json:"price_max_minor,omitempty"`
+	Sections      []int `json:"sections,omitempty"`
+	OrAnywhere    bool  `json:"or_anywhere,omitempty"`
+}
+
+// Choice is what a refusal offers instead of a wish.
+type Choice struct {
+	Wish Wish `json:"wish"`
 }
 
 // Best asks for the best available seats.

@@ -71,6 +71,7 @@ type APIError struct {
 	RetryAfter   time.Duration
 	Unavailable  []uint32 // requested seats that are not available
 	Alternatives []uint32 // nearest available seats
+	Choices      []Choice
 }
 
 func (apiErr *APIError) Error() string {
@@ -200,6 +201,7 @@ func parseAPIError(res *http.Response, text []byte) error {
 			RetryAfterMs int64    `json:"retry_after_ms"`
 			Unavailable  []uint32 `json:"unavailable_seats"`
 			Alternatives []uint32 `json:"alternatives"`
+			Choices      []Choice `json:"choices"`
 		} `json:"error"`
 	}
 	apiErr := &APIError{Status: res.StatusCode}
@@ -213,7 +215,7 @@ func parseAPIError(res *http.Response, text []byte) error {
 	}
 	e := &parsed.Error
 	apiErr.Code, apiErr.Message, apiErr.Unavailable, apiErr.Alternatives = e.Code, e.Message, e.Unavailable, e.Alternatives
-	apiErr.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
+	apiErr.Choices, apiErr.RetryAfter = e.Choices, time.Duration(e.RetryAfterMs)*time.Millisecond
 	return apiErr
 }
 

@@ -69,6 +69,13 @@ func buying() []State {
 				Text: "These seats are not available at the moment. Some may become available again.",
 			}
 		}),
+		seatMap("nearest", func(v *page.SeatsView) {
+			v.Nearest = &page.Nearest{Choices: []page.Choice{
+				{Count: 3, Section: "Circle", Price: euros(6400), Wish: "3.0.0.6400.0.3"},
+				{Count: 3, Apart: true, Price: euros(8900), Wish: "3.0.1.8900.0"},
+				{Count: 2, Wheelchairs: 1, Section: "Stalls left", Price: euros(8900), Wish: "2.1.0.8900.0.0"},
+				{Count: 3, Standing: true, Section: "Standing", Price: euros(4500), Wish: "3.0.0.4500.0.6"}}}
+		}),
 		seatMap("read-only", func(v *page.SeatsView) { v.ReadOnly, v.Timer = true, nil }),
 		checkout("details", func(*page.CheckoutView) {}),
 		checkout("price-types", func(v *page.CheckoutView) {

@@ -1,17 +1,31 @@
 package sample
 
 import (
+	"slices"
+
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
 // Waiting returns a sample entry in the middle of the queue.
 func Waiting() page.QueueEntry {
-	return page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: 2311, CalledUpTo: 5811, Joined: 51_402,
+	return page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: 2311, CalledUpTo: 5811,
 		WaitMinMs: 8 * 60_000, WaitMaxMs: 13 * 60_000, Availability: page.AvailabilityPossible, NextPollMs: 4000}
 }
 
+func wishForm() page.WishForm {
+	f := page.WishForm{TicketsMax: 6, WheelchairsMax: 2, Seated: true, Sections: Sections(), Count: 2, OrAnywhere: true,
+		Preferred: [...]int{-1, -1, -1}}
+	for _, tier := range slices.Backward(Tiers()) {
+		f.Prices = append(f.Prices, tier.Price)
+	}
+	return f
+}
+
 func waitingRoom() []State {
+	wish := variants("wish-", (*page.Pages).Wish, func() page.WishView {
+		return page.WishView{Frame: frame(), Event: Head(), Wish: wishForm()}
+	})
 	queue := variants("queue-", (*page.Pages).WaitingRoom, func() page.WaitingRoomView {
 		v := page.WaitingRoomView{
 			Frame:  frame(),
@@ -20,6 +34,7 @@ func waitingRoom() []State {
 			Sale:   open(),
 			Tiers:  Tiers(),
 			Entry:  Waiting(),
+			Wish:   wishForm(),
 			Draw:   DrawFacts(true),
 		}
 		v.Refresh = 15
@@ -33,6 +48,9 @@ func waitingRoom() []State {
 		})
 	}
 	return []State{
+		wish("saved", func(v *page.WishView) {
+			v.Wish.Saved, v.Wish.Preferred[0], v.Wish.PriceMaxMinor = true, 1, v.Wish.Prices[1].AmountMinor
+		}),
 		outside("join", joinOpen()),
 		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
 		outside("join-account", page.JoinForm{Open: true, NeedsAccount: true, SignIn: "/signin?event=moonlight"}),
@@ -65,7 +83,6 @@ func waitingRoom() []State {
 				false,
 			), soon(), page.QueueEntry{
 				Number:     30_117,
-				Joined:     30_200,
 				Ahead:      -1,
 				NextPollMs: 5000,
 			}
@@ -75,7 +92,6 @@ func waitingRoom() []State {
 			d.Drawn, d.Seed = false, ""
 			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, d, soon(), page.QueueEntry{
 				Number:     30_117,
-				Joined:     48_211,
 				Ahead:      -1,
 				NextPollMs: 1000,
 			}
@@ -90,7 +106,6 @@ func waitingRoom() []State {
 				Drawn:      true,
 				Position:   8123,
 				Ahead:      -1,
-				Joined:     51_402,
 				NextPollMs: 4000,
 			}
 		}),

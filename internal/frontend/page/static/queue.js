@@ -1,11 +1,12 @@
 // The waiting room: polls the queue's document, which is the same for all visitors, and computes the visitor's position
 // and waiting time from it. It asks a frontend only when the visitor's turn has come.
-import { $, $$, api, count, el, jitter, money, plural, refresh, retryAfter, t } from './live.js';
+import { $, $$, api, announce, count, el, jitter, money, pause, plural, refresh, retryAfter, t } from './live.js';
 import { computePosition, outlook } from './outlook.js';
+import { claim, showWish, store, stored } from './wish.js';
 import './join.js';
 
 const finalScreens = ['outside', 'finished', 'left', 'sale_over', 'admitted'];
-let updated = Date.now(), timer, audio;
+let updated = Date.now(), timer, audio, claiming;
 // me holds the visitor's queue entry while they are still waiting. If it is unset, each poll asks a frontend.
 let me;
 const root = () => $('#queue');
@@ -26,11 +27,9 @@ const availabilityTags = { likely: ['good', '●', t('likely')], possible: ['war
 
 function show(entry) {
   const put = (name, text) => $$(`[data-show=${name}]`).forEach(e => { e.textContent = text; });
-  put('ahead', entry.ahead >= 0 ? count(entry.ahead) : t('unknown'));
+  put('ahead', entry.ahead >= 0 ? count(entry.ahead) : '…');
   put('wait', range(entry.wait_min_ms, entry.wait_max_ms));
-  put('joined', count(Math.max(entry.joined, entry.number + 1)));
-  put('number', count(entry.number + 1));
-  put('position', count(entry.position + 1));
+  put('connection', t('You keep your place if you reload or close this page.'));
   entry.tiers.forEach((tier, i) => {
     const price = $(`[data-tier-price="${i}"]`), free = $(`[data-tier-free="${i}"]`);
     if (price) price.textContent = money(tier.price_minor, root().dataset);
@@ -70,21 +69,46 @@ async function fromDocument() {
 async function showShared(entry) {
   const shown = await refresh(`/e/${me.event}/queue/shared?lang=${document.documentElement.lang}`);
   if (shown && root()) show(entry);
+  showWish();
   return shown;
 }
 
 async function showOwn() {
   if (!await refresh()) return;
   readEntry();
+  showWish();
   if (['called', 'admitted'].includes(root()?.dataset.screen)) playSound();
 }
 
+// holdWish holds the seats of the visitor's wish, if there is one, and leaves the page. It returns false if the page stays.
+async function holdWish() {
+  const card = $('#claiming');
+  if (claiming || !stored() || !card) return claiming;
+  claiming = true;
+  card.hidden = false;
+  announce(card.textContent);
+  playSound();
+  const [next] = await Promise.all([claim(), audio && pause(800)]);
+  if (next) location.assign(next);
+  card.hidden = !next;
+  return claiming = !!next;
+}
+
 async function poll() {
-  if (!root() || finalScreens.includes(root().dataset.screen)) return;
-  const r = me && await fromDocument() || await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
+  if (!root() || claiming) return;
+  if (root().dataset.screen === 'admitted') return holdWish();
+  if (finalScreens.includes(root().dataset.screen)) return;
+  let r = me && await fromDocument();
+  // The first sign of the turn is enough: the wish starts the session. If that is too early, a frontend says when.
+  if (me && !r && !me.called) {
+    me.called = true;
+    if (await holdWish()) return;
+  }
+  r ||= await api('GET', `/api/v1/events/${root().dataset.event}/queue/entry`);
+  if (r.body.state === 'admitted' && await holdWish()) return;
   if (r.status === 401) await showOwn(); // renews an expired token
   if (!r.ok) {
-    const note = $('[data-show=updated]');
+    const note = $('[data-show=connection]');
     if (note) note.textContent = t('Reconnecting. You keep your place.');
     return wait(retryAfter(r, 4000));
   }
@@ -108,11 +132,13 @@ document.addEventListener('joined', async ({ detail: entry }) => {
 });
 
 // The end of a countdown does not reload the page, because all visitors see it at once. The next poll shows the change.
-addEventListener('expired', e => { if (me) e.preventDefault(); }, true);
+addEventListener('expired', e => { if (me || claiming) e.preventDefault(); }, true);
 
 // A visitor who has seen only shared pages has no CSRF token, and leaves through the API.
 document.addEventListener('submit', async e => {
-  if (!me || e.target.elements.csrf?.value !== 'shared') return;
+  if (!e.target.matches('.leave')) return;
+  store(null);
+  if (!me || e.target.elements.csrf.value !== 'shared') return;
   e.preventDefault();
   if ((await api('DELETE', `/api/v1/events/${me.event}/queue/entry`)).ok) location.assign(`/e/${me.event}`);
   else if (await refresh()) $('form[action$=leave]')?.submit();
@@ -134,11 +160,8 @@ document.addEventListener('change', e => {
   playSound();
 });
 
-setInterval(() => {
-  const note = $('[data-show=updated]'), s = Math.round((Date.now() - updated) / 1000);
-  if (note && s < 60) note.textContent = t('Updated {time} ago.', { time: plural(s, 'second', 'seconds') });
-}, 1000);
 addEventListener('visibilitychange', () => { if (!document.hidden && Date.now() - updated > 5000) wait(Math.random() * 500); });
 document.documentElement.classList.add('polling'); // hides the warning that this script has not started
 readEntry();
-wait(me ? 500 : Number(root()?.dataset.poll) || 2000);
+showWish();
+wait(me || stored() ? 500 : Number(root()?.dataset.poll) || 2000);
