@@ -415,7 +415,9 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "order list hall", `^ORDER.*\n`+order+`.*Ann Müller\n$`)
 	run("sam", "", "order list hall --state paid -o json", `"name":"Ann Müller"`)
 	run("sam", "", "order list hall --state refunded", `^ORDER.*\n$`)
-	run("sam", "", "event cancel hall --yes", "may not")
+	run("sam", "", "event cancel hall --yes", "your role does not allow")
+	run("sam", "ann miller", "order search", `hall .*~Ann Müller`)
+	run("sam", "", "order history hall "+order, `Moved from Floor to Gallery .*acme/sam@example.org`)
 	run(
 		"operator",
 		"",
