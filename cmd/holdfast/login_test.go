@@ -257,7 +257,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("eve", "event show yard", exitOK, "yard")
 	s.prints("anna", "event show yard", exitNotFound, "")
 	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
-	s.prints("vic", "event list", exitDenied, `^holdfast: [a-z ]+: denied: this address works for no organization here`)
+	s.prints("vic", "event list", exitDenied, `^holdfast: event list: this address works for no organization here`)
 	s.prints("anna", "logout", exitOK, "")
 
 	// The frontend must refuse to forward a gRPC call that has no user token. Such a call would run with the frontend's

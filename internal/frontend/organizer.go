@@ -118,8 +118,11 @@ func (s *Server) staffRoles(r *request) ([]holdfast.User, error) {
 		s.recentCredits.Credit([16]byte(hash[:]), 1) // so that the hour begins again
 		s.recentCredits.Take([16]byte(hash[:]))
 	}
-	if token == "" || err == nil && len(roles) == 0 {
+	if token == "" {
 		return nil, errStaffToken
+	} else if err == nil && len(roles) == 0 {
+		return nil, &apierror.Error{Status: errStaffToken.Status, Code: errStaffToken.Code,
+			Message: "this address works for no organization here; nothing was changed"}
 	}
 	return roles, err
 }
