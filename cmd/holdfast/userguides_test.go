@@ -115,7 +115,7 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 8 {
+	if len(pages) != 11 {
 		t.Fatalf("this test does not know all of %v: %v", pages, err)
 	}
 	r.follow("organizers/tickets.md", "K7M3QXA", code) // its settings are not used: they need a wallet's keys

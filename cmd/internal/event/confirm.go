@@ -37,7 +37,7 @@ func (o announcementOutput) String() string {
 	}
 	text += fmt.Sprintf("%s\nOrders with tickets: %d. Buyers who get a mail: %d.\n", o.Change, o.Orders, o.Mails)
 	if o.Refund != nil {
-		text += fmt.Sprintf("Refunded through the payment provider: %s. For you to return by hand: %s.\n",
+		text += fmt.Sprintf("To be refunded through the payment provider: %s. For you to return by hand: %s.\n",
 			console.Money(*o.Refund), console.Money(*o.ByHand))
 	}
 	return text

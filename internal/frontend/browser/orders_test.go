@@ -59,7 +59,7 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	buyer.open(tickets)
 	inspect(buyer, "postponed", "Return my tickets")
 	owner.do("review the cancellation", chromedp.Click(chromedp.CSS("#cancel button")))
-	inspect(owner, "cancel", "Refunded through the payment provider")
+	inspect(owner, "cancel", "To be refunded through the payment provider")
 	submit("#announce-change", "confirm", s.Event, "The event is cancelled\nDone")
 	// Wait until the frontends have seen the cancellation. They refresh the event every 5 s.
 	time.Sleep(7 * time.Second)
