@@ -479,7 +479,8 @@ func (f *frontendFlags) startWorker(
 	if p != nil {
 		f.Payments = checkout.NewDirectPayments(c, p, worker, f.browserSettings())
 	}
-	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger}
+	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger,
+		Brands: brand.NewCache(c, f.Theme), PublicURL: f.PublicURL}
 	running.Go(func() { watcher.Run(ctx) })
 	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
 }

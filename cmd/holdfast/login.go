@@ -37,6 +37,8 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.
 			}
 			switch {
 			case organization != "":
+			case len(session.Roles) == 0:
+				return console.Usage(cmd, "you have no role yet: accept your invitation in the dashboard first")
 			case len(session.Roles) == 1:
 				organization = session.Roles[0].Organization
 			default:

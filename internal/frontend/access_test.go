@@ -154,7 +154,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	o := &seatOwner{
 		what:    what,
 		browser: newBrowser(a),
-		paths:   map[string]string{"{event}": a.s.g.event.Name},
+		paths:   map[string]string{"{event}": a.s.g.event.Name, "{organization}/{file}": "acme/logo"},
 		secrets: map[string]string{},
 	}
 	address := fmt.Sprintf("owner%d@example.org", len(a.owners))

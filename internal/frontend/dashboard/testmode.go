@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -90,6 +91,9 @@ func (d *Dashboard) mailPage(req *request) error {
 	}
 	var letters []letter
 	for _, kept := range d.Mailbox.Messages() {
+		if req.FormValue("show") == strconv.FormatInt(kept.At.UnixNano(), 10) {
+			return req.showMail(kept.Message)
+		}
 		l, links := letter{Kept: kept}, append(linkInText.FindAllString(kept.Text, -1), "")
 		for i, text := range linkInText.Split(kept.Text, -1) {
 			l.Parts = append(l.Parts, letterPart{text, links[i]})

@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/frontend/brand"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -23,7 +25,9 @@ import (
 type Watcher struct {
 	Client    *client.Client
 	Endpoints []string
-	Sender    mail.Sender // nil means problems are only logged
+	Sender    mail.Sender  // nil means problems are only logged
+	Brands    *brand.Cache // nil means the default look
+	PublicURL string       // for the mail's link to the dashboard; may be empty
 	Logger    *slog.Logger
 	Now       func() time.Time // default: time.Now
 
@@ -118,9 +122,26 @@ func dueCheck(e *view.Event, o opening, now time.Time) (key string) {
 // alert logs the problems found with an event and mails them to the organizer. It returns false if sending failed and
 // should be retried.
 func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key string, problems []Result) (done bool) {
-	var text strings.Builder
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
-	fmt.Fprintf(&text, "%s opens at %s (%s), and buyers would have problems:\n\n", e.Spec.Title, at, o.field)
+	title, what := eventinfo.Title(&e.Spec), "sale"
+	if strings.Contains(o.field, "queue.opens") {
+		what = "waiting room"
+	}
+	look, _ := w.Brands.Of(ctx, e.Spec.Organization) // the warning matters more than its look
+	letter := mail.Letter{
+		Brand:   look,
+		Site:    w.PublicURL,
+		Subject: "Problem before the opening: " + title,
+		Paragraphs: []string{
+			fmt.Sprintf("The %s for %s opens at %s, and buyers would have problems:", what, title, at),
+		},
+		Footnote: "You receive this email because this address is the event's contact.",
+	}
+	if w.PublicURL != "" {
+		letter.Buttons = []brand.Link{
+			{Text: "Check the event", URL: w.PublicURL + "/dashboard/events/" + e.Name + "/edit/publish"},
+		}
+	}
 	for _, p := range problems {
 		w.Logger.Error(
 			"an event has a problem before it opens",
@@ -133,20 +154,17 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 			"problem",
 			p.Problem,
 		)
-		fmt.Fprintf(&text, "- %s: %s\n", p.Check, p.Problem)
+		letter.Paragraphs = append(letter.Paragraphs, "• "+p.Problem)
 	}
-	fmt.Fprintf(&text, "\nAfter a correction run: holdfast event check %s\n", e.Name)
 	contact := e.Spec.Details.Contact
 	if contact.Mail == "" || w.Sender == nil {
 		return true
 	}
-	message := mail.Message{
-		To:      person.Person{Name: contact.Name, Mail: contact.Mail},
-		ID:      key,
-		Subject: "Problem before the opening: " + e.Spec.Title,
-		Text:    text.String(),
+	message, err := letter.To(person.Person{Name: contact.Name, Mail: contact.Mail})
+	if message.ID = key; err == nil {
+		err = w.Sender.Deliver(ctx, message)
 	}
-	if err := w.Sender.Deliver(ctx, message); err != nil {
+	if err != nil {
 		w.Logger.Error("the organizer could not be told about a problem of an event", "event", e.Name, "err", err)
 		return !payment.KindOf(err).Retryable()
 	}

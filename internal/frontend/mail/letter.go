@@ -66,10 +66,11 @@ var formsByLanguage = sync.OnceValue(func() map[*locale.Locale]forms {
 // style returns the rules for narrow and dark screens, which cannot be inline. Some mail programs ignore them.
 func style(dark brand.Palette) html.HTML {
 	return html.HTML(fmt.Sprintf(`<style>
+.ink p a,.ink li a{color:inherit}
 @media (max-width:480px){.pad{padding-left:20px!important;padding-right:20px!important}}
 @media (prefers-color-scheme:dark){.ground{background:#111318!important}.card{background:#1b1e25!important}
 .soft{background:#272b34!important}.line{border-color:#363a45!important}.ink{color:#eceef2!important}
-.muted{color:#a9aeba!important}.link,.ink p a{color:%s!important}
+.muted{color:#a9aeba!important}.link{color:%s!important}
 .button{background:%s!important}.button a{color:%s!important}}
 </style>`, dark.Accent, dark.Brand, dark.OnBrand))
 }

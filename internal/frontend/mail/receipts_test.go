@@ -1,13 +1,13 @@
 package mail_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
 	"io"
 	"mime"
 	"mime/multipart"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -153,7 +153,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	text, err := mixed.NextPart()
 	must(t, err)
 	body, _ := io.ReadAll(text)
-	body = bytes.ReplaceAll(body, []byte("=\r\n"), nil) // the soft line breaks of quoted-printable
+	body = regexp.MustCompile(`=\r?\n`).ReplaceAll(body, nil) // the soft line breaks of quoted-printable
 	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "One interval.", "Stadttheater, Theaterplatz 1, Berlin"} {
 		if strings.Count(string(body), want) != 2 {
 			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)

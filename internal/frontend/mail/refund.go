@@ -24,9 +24,9 @@ func (v *messageView) addRefund(data *messageData) {
 	}
 	switch {
 	case len(about) > 0 && data.TicketsValid():
-		add(tr.Text("What is listed here is no longer valid. Your other tickets stay valid."))
+		add(tr.Text("Refunded tickets are no longer valid. Your other tickets stay valid."))
 	case len(about) > 0:
-		add(tr.Text("What is listed here is no longer valid."))
+		add(tr.Text("Refunded tickets are no longer valid."))
 	case data.TicketsValid():
 		add(tr.Text("This refund does not change your tickets."))
 	}
