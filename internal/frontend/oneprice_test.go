@@ -55,6 +55,12 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 				e.drawFeesAndTax(w.random)
 				_, err := w.g.client.ApplyEvent(t.Context(), w.parse(e))
 				must(t, err)
+				applied, err := w.g.client.Event(t.Context(), e.ref)
+				must(t, err)
+				until(t, "the frontend has the new fees", func() bool {
+					cached, err := w.site.events.Get(t.Context(), e.name)
+					return err == nil && cached.Settings().Version == applied.Version
+				})
 				w.refundEach(e)
 			})
 			w.day(func(e *pricedEvent) {

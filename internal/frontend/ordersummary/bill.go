@@ -100,7 +100,7 @@ func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
 // soldWithFeesOf reports whether the event's fees and tax are still those with which the ticket was sold. Only then do
 // they give its advertised price.
 func soldWithFeesOf(spec *eventspec.Spec, t holdfast.Ticket, orderFee holdfast.Amounts) bool {
-	const roundingMax = 3 // minor units: the fee, the tax and the tax on the fee per order are each rounded
+	const roundingMax = 8 // minor units: the fee and three taxes are each rounded, and spread over the tickets
 	if int(t.Tier) >= len(spec.Tiers) {
 		return false
 	}
