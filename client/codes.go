@@ -2,11 +2,14 @@ package client
 
 import (
 	"context"
+	"errors"
 	"iter"
+	"reflect"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/conn"
 	"github.com/holdfast-db/holdfast/internal/query"
@@ -15,6 +18,9 @@ import (
 // PutCodes creates access codes that unlock what scope names, or changes the scope of existing ones. It sends them in
 // batches, so after an error only some may have been stored; repeat the call to store the rest. Storing a revoked code
 // again makes it valid. An event can have at most holdfast.CodesPerEventMax codes.
+//
+// The other dates of the event's show get the codes too, unless they lack what scope names. A code's uses are counted
+// across all dates.
 func (c *Client) PutCodes(
 	ctx context.Context,
 	event holdfast.EventRef,
@@ -22,20 +28,129 @@ func (c *Client) PutCodes(
 	codes ...holdfast.AccessCode,
 ) error {
 	const op = "put codes"
-	e, err := c.Event(ctx, event)
+	dates, err := c.datesForCodes(ctx, event)
 	if err != nil {
 		return conn.WithOp(op, err)
 	}
-	terms, err := e.Layout.CodeTerms(scope)
-	if err != nil {
-		return conn.WithOp(op, err)
+	for i, e := range dates {
+		terms, err := e.Layout.CodeTerms(scope)
+		if err != nil && i > 0 {
+			continue
+		} else if err != nil {
+			return conn.WithOp(op, err)
+		}
+		if err := c.putCodes(ctx, op, e.EventRef, terms, codes); err != nil {
+			return err
+		}
 	}
-	return c.putCodes(ctx, op, e.EventRef, terms, codes)
+	return nil
 }
 
-// RevokeCodes makes access codes invalid. Holds and orders that use them stay. It is safe to repeat the call.
+// datesForCodes returns the event, and then the other dates of its show that are neither over nor cancelled.
+func (c *Client) datesForCodes(ctx context.Context, event holdfast.EventRef) ([]view.Event, error) {
+	e, err := c.Event(ctx, event)
+	if err != nil {
+		return nil, err
+	}
+	dates, err := c.Dates(ctx, &e)
+	return append(
+		[]view.Event{e},
+		slices.DeleteFunc(dates, func(d view.Event) bool { return d.ID == e.ID || d.IsPast() })...), err
+}
+
+// InheritCodes gives a draft the access codes of the latest date that its show had before, if possible one that is still to
+// come. It leaves out codes that the draft has, and those for something that it lacks. It is safe to repeat.
+func (c *Client) InheritCodes(ctx context.Context, event holdfast.EventRef) error {
+	const op = "copy codes"
+	e, err := c.Event(ctx, event)
+	if err != nil || e.Spec.Status != eventspec.StatusDraft {
+		return err
+	}
+	var from view.Event
+	for _, id := range slices.Backward(e.Dates[:max(slices.Index(e.Dates, e.ID), 0)]) {
+		date, err := c.Event(ctx, holdfast.EventRef{ID: id})
+		if err != nil {
+			return conn.WithOp(op, err)
+		}
+		if from.ID == 0 || !date.IsPast() {
+			from = date
+		}
+		if !date.IsPast() {
+			break
+		}
+	}
+	if from.ID == 0 {
+		return nil
+	}
+	has, err := c.codeSet(ctx, e.EventRef)
+	if err != nil {
+		return err
+	}
+	var groups []command.PutCodes // of codes that follow each other and have the same terms
+	var revoked []holdfast.AccessCode
+	renumbering := from.Layout.Renumber(&e.Spec, true)
+	for code, err := range c.Codes(ctx, from.EventRef) {
+		if err != nil {
+			return err
+		}
+		terms, lacking, _ := renumbering.Terms(code.CodeTerms)
+		if lacking != "" || has[code.Code] && !code.Revoked {
+			continue
+		}
+		if terms.Revoked = false; code.Revoked {
+			revoked = append(revoked, code.Code)
+		}
+		if len(groups) == 0 || !reflect.DeepEqual(groups[len(groups)-1].CodeTerms, terms) {
+			groups = append(groups, command.PutCodes{CodeTerms: terms})
+		}
+		groups[len(groups)-1].Codes = append(groups[len(groups)-1].Codes, code.Code)
+	}
+	for _, group := range groups {
+		if err := c.putCodes(ctx, op, e.EventRef, group.CodeTerms, group.Codes); err != nil {
+			return err
+		}
+	}
+	return c.putCodes(ctx, op, e.EventRef, holdfast.CodeTerms{Revoked: true}, revoked)
+}
+
+// RevokeCodes makes access codes invalid, on all dates of the event's show. Holds and orders that use them stay. It is
+// safe to repeat the call.
 func (c *Client) RevokeCodes(ctx context.Context, event holdfast.EventRef, codes ...holdfast.AccessCode) error {
-	return c.putCodes(ctx, "revoke codes", event, holdfast.CodeTerms{Revoked: true}, codes)
+	const op = "revoke codes"
+	revoked := holdfast.CodeTerms{Revoked: true}
+	dates, err := c.datesForCodes(ctx, event)
+	if err != nil {
+		return conn.WithOp(op, err)
+	}
+	for i, e := range dates {
+		err := c.putCodes(ctx, op, e.EventRef, revoked, codes)
+		if i > 0 && errors.Is(err, holdfast.CodeInvalid) { // this date has only some of the codes
+			var has map[holdfast.AccessCode]bool
+			if has, err = c.codeSet(ctx, e.EventRef); err == nil {
+				known := slices.DeleteFunc(
+					slices.Clone(codes),
+					func(code holdfast.AccessCode) bool { return !has[code] },
+				)
+				err = c.putCodes(ctx, op, e.EventRef, revoked, known)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// codeSet returns the event's access codes, revoked ones included.
+func (c *Client) codeSet(ctx context.Context, event holdfast.EventRef) (map[holdfast.AccessCode]bool, error) {
+	has := map[holdfast.AccessCode]bool{}
+	for code, err := range c.Codes(ctx, event) {
+		if err != nil {
+			return nil, err
+		}
+		has[code.Code] = true
+	}
+	return has, nil
 }
 
 func (c *Client) putCodes(

@@ -1,7 +1,10 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -36,6 +39,27 @@ func (c *Client) Event(ctx context.Context, event holdfast.EventRef, opts ...Rea
 // The event method reads an event's current state, even if the event was deleted.
 func (c *Client) event(ctx context.Context, event holdfast.EventRef, opts []ReadOption) (view.Event, error) {
 	return conn.Ask(ctx, c.conn(), event, query.Event, query.None{}, opts)
+}
+
+// Dates returns all dates of an event's show, drafts included, ordered by their start. e is one of them, and is the only
+// one if the show has no others. It makes one read for each other date.
+func (c *Client) Dates(ctx context.Context, e *view.Event, opts ...ReadOption) ([]view.Event, error) {
+	dates := []view.Event{*e}
+	for _, id := range e.Dates {
+		if id == e.ID {
+			continue
+		}
+		date, err := c.Event(ctx, holdfast.EventRef{ID: id}, opts...)
+		if err == nil {
+			dates = append(dates, date)
+		} else if !errors.Is(err, holdfast.NotFound) {
+			return nil, err
+		}
+	}
+	slices.SortFunc(dates, func(a, b view.Event) int {
+		return cmp.Or(cmp.Compare(a.Spec.Details.Starts.UnixMs, b.Spec.Details.Starts.UnixMs), cmp.Compare(a.ID, b.ID))
+	})
+	return dates, nil
 }
 
 // Events returns all events of the cluster, ordered by id. The client remembers their shards.

@@ -117,3 +117,23 @@ func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 		})
 	return err
 }
+
+// MoveTicketsRequest asks to move tickets of an order to another date of its show.
+type MoveTicketsRequest struct {
+	Event holdfast.EventRef // the order's
+	Order holdfast.OrderID
+	// Tickets[i] is replaced by the i-th of the Seats of the hold To, which comes from StaffHold for the other date.
+	Tickets []holdfast.TicketNumber
+	To      holdfast.HoldID
+	// MailHash is for holdfast's own programs, which first store the buyer's address with the hold.
+	MailHash holdfast.MailHash
+}
+
+// MoveTickets atomically voids tickets and turns a staff hold for another date into their buyer's order, whose id is
+// req.To.Order(). Nothing is charged or refunded; a later refund of the new order comes from the payment of the old one.
+// The tickets must be paid, valid and unused. After an error of kind holdfast.Unknown, look for the new order.
+func (c *Client) MoveTickets(ctx context.Context, req MoveTicketsRequest) error {
+	_, err := c.conn().Submit(ctx, "move tickets", req.Event,
+		&command.MoveTickets{Order: req.Order, Tickets: req.Tickets, To: req.To, MailHash: req.MailHash})
+	return err
+}

@@ -38,7 +38,7 @@ func (m *Machine) putCodes(c *command.PutCodes) holdfast.Outcome {
 		return holdfast.CodesFull
 	}
 	if changesTerms {
-		e.changeTerms()
+		m.changeTerms(e)
 	}
 	return holdfast.OK
 }
@@ -81,7 +81,7 @@ func (m *Machine) checkAccess(
 	if slot == 0 {
 		return 0, holdfast.CodeInvalid
 	}
-	found := m.state.accessCodes.At(slot)
+	found := m.codeOfShow(e, slot)
 	if outcome = codeOutcome(&found, e.phaseIndex); outcome == holdfast.CodeUsedUp && slot == currentSlot {
 		outcome = holdfast.OK
 	}
@@ -213,7 +213,7 @@ func (m *Machine) Code(event holdfast.EventID, code holdfast.AccessCode) (holdfa
 	if slot == 0 {
 		return holdfast.Code{}, false
 	}
-	return e.codeView(m.state.accessCodes.At(slot)), true
+	return e.codeView(m.codeOfShow(e, slot)), true
 }
 
 // CodeCount returns the number of an event's access codes, revoked ones included.
@@ -235,7 +235,9 @@ func (sv *StateView) Codes(event holdfast.EventID) iter.Seq[holdfast.Code] {
 			if e.id != event {
 				continue
 			}
+			elsewhere := sv.state.accessCodes.UsesIn(e.otherDates)
 			for found := range sv.state.accessCodes.OfEvent(e.index) {
+				found.Uses += elsewhere[found.Hash]
 				if !yield(e.codeView(found)) {
 					return
 				}

@@ -33,7 +33,7 @@ func (m *Machine) addBuyer(e *event, id holdfast.BuyerID) uint32 {
 
 // checkMayHold returns OK if the buyer may have a new hold with this many tickets. buyerSlot locates the buyer's
 // record, and is 0 if there is none.
-func (m *Machine) checkMayHold(e *event, buyerSlot uint32, tickets uint32) holdfast.Outcome {
+func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint32, tickets uint32) holdfast.Outcome {
 	var b buyerRecord
 	if buyerSlot != 0 {
 		b = *m.state.buyers.At(buyerSlot)
@@ -46,7 +46,7 @@ func (m *Machine) checkMayHold(e *event, buyerSlot uint32, tickets uint32) holdf
 		return holdfast.BuyerHasHold
 	case b.CoolDownUntil > m.state.clock:
 		return holdfast.BuyerCoolingDown
-	case tickets > e.remainingLimit(b.Tickets):
+	case tickets > m.remainingLimit(e, buyer, b.Tickets):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK
@@ -65,7 +65,16 @@ func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast
 	return holdfast.OK
 }
 
-// remainingLimit returns how many more tickets a buyer may take, given the number they already have. It returns 0 if
+// remainingLimit returns how many more tickets a buyer may take, given the number they already have for this date. Those
+// for the show's other dates count too.
+func (m *Machine) remainingLimit(e *event, buyer holdfast.BuyerID, tickets uint32) uint32 {
+	if e.rules.SeatsPerBuyer > 0 {
+		tickets += m.ticketsOnOtherDates(e, buyer)
+	}
+	return e.remainingLimit(tickets)
+}
+
+// remainingLimit returns how many more tickets a buyer may take, given the number they have in all. It returns 0 if
 // the buyer is over the limit, which can happen after the limit is lowered.
 func (e *event) remainingLimit(tickets uint32) uint32 {
 	if e.rules.SeatsPerBuyer == 0 {

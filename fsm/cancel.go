@@ -39,7 +39,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	o := *m.state.orders.At(order)
 	h := m.state.holds.At(o.Hold)
 	switch {
-	case h.Event != e.index || m.unrefundedUnits(&o) == 0:
+	case h.Event != e.index || m.state.ownTickets(&o) == 0:
 		return false
 	case reason != holdfast.NotificationEventCancelled:
 		m.notify(order, reason)
@@ -47,7 +47,7 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 	}
 	// Record the refund even if the payment is disputed. In that case the refund waits for the bank's decision, and is
 	// not paid out if a chargeback returns the money.
-	m.refundInFull(order, m.state.allTickets(&o), false)
+	m.refundInFull(order, m.state.ownTickets(&o), false)
 	m.notify(order, holdfast.NotificationEventCancelled)
 	return true
 }
@@ -55,21 +55,29 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 // Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now.
 func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s, e := &sv.state, sv.event(id)
-	for slot, o := range s.orders.All() {
-		if s.holds.At(o.Hold).Event != e.index || s.unrefundedUnits(o) == 0 {
+	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
+	for _, o := range s.orders.All() {
+		if s.holds.At(o.Hold).Event != e.index || s.ownTickets(o) == 0 {
 			continue
 		}
-		details := s.detailsOf(o)
 		if a.Orders++; a.Mails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
-		if details.MailHash != (holdfast.MailHash{}) {
+		if s.detailsOf(o).MailHash != (holdfast.MailHash{}) {
 			a.Mails++
 		}
-		switch owed := s.planRefund(slot, s.allTickets(o), 0, false).owed; {
+		payer, paid := s.paidIn(o, s.ownTickets(o))
+		toRefund[payer] |= paid
+	}
+	for slot, o := range s.orders.All() {
+		tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
+		if tickets == 0 {
+			continue
+		}
+		switch owed := s.planRefund(slot, tickets, 0, false).owed; {
 		case o.Payment != 0:
 			a.RefundMinor += owed
-		case !details.InvoiceOpen:
+		case !s.detailsOf(o).InvoiceOpen:
 			a.ByHandMinor += owed
 		}
 	}
@@ -86,19 +94,21 @@ func (m *Machine) returnOrder(c *command.ReturnOrder) holdfast.Outcome {
 	}
 	o := m.state.orders.At(m.state.holds.At(slot).Order)
 	details := m.state.detailsOf(o)
-	own := m.state.valueOf(o).open &^ m.state.passedOn(&details)
+	own := m.state.ownTickets(o) &^ m.state.passedOn(&details)
 	for index, t := range m.state.ticketsOf(o) {
 		if e.wasUsed(t) {
 			own &^= 1 << index
 		}
 	}
+	payer, _ := m.payerOf(m.state.holds.At(slot).Order, 0)
+	paid := m.state.orders.At(payer)
 	switch {
-	case m.unrefundedUnits(o) == 0:
+	case m.state.ownTickets(o) == 0:
 		return holdfast.OK
 	case m.state.wallMs >= m.state.returnUntilMs(e, m.state.holds.At(slot).Order),
-		o.Payment == 0 && details.RemainingMinor > 0, own == 0:
+		paid.Payment == 0 && m.state.detailsOf(paid).RemainingMinor > 0, own == 0:
 		return holdfast.ReturnNotAllowed
-	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
+	case paid.Payment != 0 && m.state.payments.At(paid.Payment).Dispute == holdfast.DisputeOpened:
 		return holdfast.OrderDisputed
 	}
 	plan := m.refundInFull(m.state.holds.At(slot).Order, own, true)

@@ -20,6 +20,7 @@ func (m *Machine) Check() []Violation {
 	c.checkTransfers()
 	c.checkEvents()
 	c.checkEntitlements()
+	c.checkShows()
 	c.checkDedupTable()
 	c.checkQueues()
 	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
@@ -61,6 +62,7 @@ const (
 	RuleEntersOnce   = "I17 enters once"            // the shard has admitted no ticket that was inside
 	RuleHolder       = "I18 one holder"             // a ticket has one holder, whose version no earlier holder had
 	RuleResale       = "I18 returns are refunded"   // a returned ticket is refunded as soon as its seat is sold again
+	RuleMoved        = "I15 one date"               // a ticket that moved to another date has one successor, until it is refunded
 	RuleOutbox       = "outbox"                     // the outbox has exactly the tasks that the payments need
 	RulePromo        = "promotion uses"             // the uses of promotion codes are counted correctly
 	RuleCodes        = "access code uses"           // each use of an access code is counted and has a hold or order

@@ -63,7 +63,8 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 	}
 	if details.Refunded>>count != 0 || details.Returned>>count != 0 ||
 		(details.RefundedWithEvent|details.RefundUnsent)&^details.Refunded != 0 ||
-		details.Returned&^details.Refunded&^details.ForResale != 0 && o.State != holdfast.OrderCancelled {
+		details.Returned&^details.Refunded&^details.ForResale&^details.Moved != 0 &&
+			o.State != holdfast.OrderCancelled {
 		c.require(false, RulePrice, "%s has %d tickets, of which %b are refunded and %b returned",
 			id, count, details.Refunded, details.Returned)
 	}

@@ -78,6 +78,7 @@ var handlers = byKind(
 	newHandler((*Machine).erasePerson, nil),
 	newHandler((*Machine).mailOrder, nil),
 	newHandler((*Machine).reseatOrder, (*Machine).fillReseatResult),
+	newHandler((*Machine).moveTickets, nil),
 	newHandler((*Machine).returnOrder, nil),
 
 	newHandler((*Machine).scan, (*Machine).fillScanResult),

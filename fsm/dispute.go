@@ -48,8 +48,10 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 	case holdfast.DisputeLost:
 		m.recordChargeback(slot, c.Amount.AmountMinor)
 	}
-	if p := m.state.payments.At(slot); p.Order != 0 && c.State == holdfast.DisputeOpened {
-		m.notify(p.Order, holdfast.NotificationDisputed)
+	if order := m.state.payments.At(slot).Order; order != 0 {
+		if m.shareDispute(order); c.State == holdfast.DisputeOpened {
+			m.notify(order, holdfast.NotificationDisputed)
+		}
 	}
 	m.enqueueRefund(slot)
 	m.requireBalance(slot)

@@ -222,14 +222,15 @@ func (m *Machine) checkPlan(e *event) holdfast.Outcome {
 
 // checkTicketCount returns OK if the limits of an order and of its buyer allow the hold of m.plan this many tickets.
 func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
-	others := uint32(0)
+	left := e.remainingLimit(0) // for a buyer without a record, checkMayHold counts the other dates
 	if m.plan.buyer != 0 {
-		others = m.state.buyers.At(m.plan.buyer).Tickets - m.plan.ticketsBefore
+		b := m.state.buyers.At(m.plan.buyer)
+		left = m.remainingLimit(e, b.ID, b.Tickets-m.plan.ticketsBefore)
 	}
 	switch {
 	case tickets > uint32(e.rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
-	case tickets > e.remainingLimit(others) && !faultinject.Active(faultinject.LimitLate):
+	case tickets > left && !faultinject.Active(faultinject.LimitLate):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK
@@ -343,8 +344,10 @@ func (m *Machine) applyPlan(e *event, slot uint32) {
 }
 
 // changeTerms records that what buyers may hold, or its price, can have changed.
-func (e *event) changeTerms() {
-	if e.termsVersion < math.MaxUint16 {
-		e.termsVersion++
+func (m *Machine) changeTerms(e *event) {
+	e.termsVersion = min(e.termsVersion, math.MaxUint16-1) + 1
+	for _, index := range e.otherDates { // they share limits and codes
+		other := m.state.events[index]
+		other.termsVersion = min(other.termsVersion, math.MaxUint16-1) + 1
 	}
 }

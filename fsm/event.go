@@ -69,8 +69,12 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 	e.setRules()
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 
+	e.life.FirstDate = m.firstDateOf(spec.ShowKey())
 	m.state.events = append(m.state.events, e)
 	m.eventIndex[id] = e.index
+	if e.life.FirstDate != 0 {
+		m.linkDates()
+	}
 	m.announce(e)
 	return holdfast.OK
 }
@@ -100,7 +104,7 @@ func (m *Machine) setSpec(e *event, spec *eventspec.Spec) {
 	e.spec = spec
 	m.removeUnusedPicture(old.Details.Picture.Hash)
 	e.setRules()
-	e.changeTerms()
+	m.changeTerms(e)
 	e.units.SetSpec(spec, spec.AllocationsAt(m.state.wallMs))
 }
 

@@ -59,7 +59,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if tickets > uint32(e.rules.SeatsPerHold) {
 		return holdfast.HoldTooLarge
 	}
-	if outcome := m.checkMayHold(e, buyerSlot, tickets); outcome != holdfast.OK {
+	if outcome := m.checkMayHold(e, c.Buyer, buyerSlot, tickets); outcome != holdfast.OK {
 		return outcome
 	}
 	m.beginPlan(e, buyerSlot, 0, codeSlot, c.Allocation)

@@ -112,7 +112,7 @@ type orderValue struct {
 func (s *state) valueOf(o *orderRecord) orderValue {
 	details := s.detailsOf(o)
 	v := orderValue{quote: details.Quote, remaining: details.RemainingMinor, kept: details.Kept}
-	v.open = s.allTickets(o) &^ details.Refunded &^ (details.Returned &^ details.ForResale)
+	v.open = s.allTickets(o) &^ details.Refunded &^ (details.Returned &^ details.ForResale &^ details.Moved)
 	v.lines, _ = s.sumLines(o, &v.quote, v.open, v.open != 0)
 	return v
 }

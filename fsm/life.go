@@ -31,13 +31,17 @@ type eventLife struct {
 	// Receipts is the number of receipts and credit notes that it has issued. Letterheads are sorted by First.
 	Receipts    uint32       `cbor:"13,keyasint,omitzero"`
 	Letterheads []letterhead `cbor:"14,keyasint,omitempty"`
+	// Moves links orders to those of other dates. It is sorted by order, and then by age: see movetickets.go.
+	Moves []dateMove `cbor:"16,keyasint,omitempty"`
+	// FirstDate is the event with which the show began; 0 if that is this one.
+	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.
 const lifeBytesMax = keptOffMax*(4*holdfast.NameBytesMax+32) + cashiersMax*(command.AuthorBytesMax+2) +
-	letterheadsMax*letterheadBytesMax + 1<<20
+	letterheadsMax*letterheadBytesMax + dateMovesMax*dateMoveBytesMax + 1<<20
 
 func (l *eventLife) write(f *frame.Writer) {
 	packed := codec.Append(nil, l)
@@ -64,7 +68,8 @@ func (l *eventLife) read(f *frame.Reader) {
 
 func (l *eventLife) withinLimits() bool {
 	return len(l.Postponements) <= postponementsMax+1 && len(l.Allocated)+len(l.RemovedBlocks) <= keptOffMax &&
-		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax
+		len(l.Refusals) <= refusalsMax && len(l.Cashiers) <= cashiersMax && len(l.Letterheads) <= letterheadsMax &&
+		len(l.Moves) <= dateMovesMax
 }
 
 // liveEvent returns the event with this id; nil if the shard does not have it, or if it is deleted.
@@ -140,6 +145,7 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 
 	e.saleState, e.life = holdfast.SaleClosed, eventLife{Refusals: e.life.Refusals}
 	m.applyUpdate(e, u)
+	m.linkDates()
 	return holdfast.OK
 }
 

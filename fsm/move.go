@@ -54,7 +54,8 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleOpen, e.holdCount+e.orderCount > moveRecordsMax, m.hasRefundEffects(e):
+	case e.saleState == holdfast.SaleOpen, e.holdCount+e.orderCount > moveRecordsMax, m.hasRefundEffects(e),
+		len(m.state.datesOf(e)) > 0:
 		return holdfast.EventNotMovable
 	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
@@ -185,11 +186,11 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	e := from.event(id)
 	e.offersDue = false // this shard makes the offers, unless it is paused after a restore
 	m.state.takeEvents(&from.state, e)
-	e.changeTerms() // a phase may have begun during the move
 	for _, r := range from.state.audit.Records() {
 		m.state.audit.Add(r)
 	}
 	m.rebuildIndexes(m.hashSeed)
+	m.changeTerms(e) // a phase may have begun during the move
 	m.markOffersDue(e)
 	m.publishEventChange(e)
 }

@@ -41,6 +41,8 @@ type ColdEvent struct {
 	OffloadedMs                   int64 // wall clock of the OffloadEvent command
 	closedMs                      int64 // wall clock since which the sale is known to be closed
 	mails                         mailFilter
+	show                          eventspec.ShowKey
+	firstDate                     holdfast.EventID // see eventLife
 }
 
 // MayHaveOrdersOf returns false if no order of the event has this hash of a mail address. A search through all events
@@ -165,14 +167,14 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 		return holdfast.OK
 	case e == nil:
 		return holdfast.EventUnknown
-	case !e.isFinished(), m.eventsWithPendingWork()[e.index]:
+	case !m.showIsFinished(e, m.eventsWithPendingWork()):
 		return holdfast.EventNotFinished
 	case m.state.pausedAfterRestore:
 		return holdfast.PaymentsPaused
 	}
 
 	cold := ColdEvent{Event: e.id, Sold: int(e.units.Total()[holdfast.Sold]), OffloadedMs: m.state.wallMs,
-		closedMs: m.state.wallMs, mails: m.state.mailFilterOf(e)}
+		closedMs: m.state.wallMs, mails: m.state.mailFilterOf(e), show: e.spec.ShowKey(), firstDate: e.life.FirstDate}
 	if e.life.Over {
 		cold.closedMs = e.endMs()
 	}
@@ -181,6 +183,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
 	cold.Hash, cold.Bytes = sha256.Sum256(cold.Data), len(cold.Data)
 	m.state.cold, m.output.cold.Offloaded = m.state.cold.with(cold), true
+	m.linkDates()
 	return holdfast.OK
 }
 
@@ -226,7 +229,7 @@ func (m *Machine) DueForOffload(nowMs, afterMs int64) (due []holdfast.EventID) {
 		if pending == nil {
 			pending = m.eventsWithPendingWork()
 		}
-		if !pending[e.index] {
+		if m.showIsFinished(e, pending) {
 			due = append(due, e.id)
 		}
 	}
@@ -302,17 +305,25 @@ type SharedView struct {
 	restoreEpoch       holdfast.RestoreEpoch
 	pausedAfterRestore bool
 	audit              auditlog.Log
+	shows              showTable
 }
 
 // SharedView returns a value that later entries do not change.
 func (m *Machine) SharedView() SharedView {
-	return SharedView{m.state.wallMs, m.state.restoreEpoch, m.state.pausedAfterRestore, m.state.audit.Freeze()}
+	return SharedView{
+		m.state.wallMs,
+		m.state.restoreEpoch,
+		m.state.pausedAfterRestore,
+		m.state.audit.Freeze(),
+		m.state.shows,
+	}
 }
 
 // ShareView brings a machine from ColdEvent.Open up to date with its shard.
 func (m *Machine) ShareView(v SharedView) {
 	s := &m.state
 	s.wallMs, s.restoreEpoch, s.pausedAfterRestore, s.audit = v.wallMs, v.restoreEpoch, v.pausedAfterRestore, v.audit
+	s.shows = v.shows
 }
 
 // refuseIfOffloaded refuses a command that needs an offloaded event, and asks for a reload. The outcome is not
@@ -322,18 +333,22 @@ func (m *Machine) ShareView(v SharedView) {
 // once no request from the time of the sale can be repeated with its idempotency key.
 func (m *Machine) refuseIfOffloaded(cmd []byte) (refused bool) {
 	cold, kind := m.Cold(command.EventOf(cmd)), command.KindOf(cmd)
+	var wanted []holdfast.EventID
 	switch {
-	case cold == nil, kind.IsForOffloaded():
-		return false
+	case kind.IsForOffloaded():
+	case cold == nil:
+		wanted = m.coldDatesFor(m.event(command.EventOf(cmd)), kind)
 	case kind.IsShopping() && isDue(cold.closedMs+holdfast.IdempotencyKeyLife.Milliseconds(), m.state.wallMs):
 		m.closedLongAgo = true
-		return false
+	default:
+		wanted = []holdfast.EventID{cold.Event}
 	}
-	m.output.result.Outcome = holdfast.EventOffloaded
-	if !slices.Contains(m.output.cold.Wanted, cold.Event) {
-		m.output.cold.Wanted = append(m.output.cold.Wanted, cold.Event)
+	for _, id := range wanted {
+		if m.output.result.Outcome = holdfast.EventOffloaded; !slices.Contains(m.output.cold.Wanted, id) {
+			m.output.cold.Wanted = append(m.output.cold.Wanted, id)
+		}
 	}
-	return true
+	return len(wanted) > 0
 }
 
 // write writes nothing if no event is offloaded.
@@ -354,12 +369,18 @@ func (t coldEvents) write(f *frame.Writer) {
 		}
 		f.U64(uint64(c.OffloadedMs))
 		f.U64(uint64(c.closedMs))
+		f.U32(uint32(c.firstDate))
 		f.U32(uint32(len(c.Title)))
 		f.U32(uint32(len(c.Data)))
 		f.U32(uint32(len(c.mails)))
 		f.Long(c.mails)
 		f.Long([]byte(c.Title))
 		f.Long(c.Data)
+		for _, name := range []string{c.show.Organization, c.show.Name} {
+			f.Record()
+			f.U32(uint32(len(name)))
+			f.Long([]byte(name))
+		}
 	}
 }
 
@@ -371,9 +392,13 @@ func (s *state) readColdEvents(f *frame.Reader) {
 		c.Bytes, c.Published = f.Count("bytes of an export", moves.DataBytesMax), f.Bool()
 		c.Sold, c.Units, c.AccessCodes, c.SpecBytes = int(f.U32()), int(f.U32()), int(f.U32()), int(f.U32())
 		c.OffloadedMs, c.closedMs = int64(f.U64()), int64(f.U64())
+		c.firstDate = holdfast.EventID(f.U32())
 		title, data := f.Count("bytes of a title", holdfast.SpecBytesMax), f.Count("bytes of an export", c.Bytes)
 		c.mails = f.Long(f.Count("bytes of a filter", 2*moveRecordsMax+1))
 		c.Title, c.Data = string(f.Long(title)), f.Long(data)
+		for _, name := range []*string{&c.show.Organization, &c.show.Name} {
+			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
+		}
 		if c.Event == 0 || len(c.mails) == 0 || len(s.cold) > 0 && s.cold[len(s.cold)-1].Event >= c.Event {
 			f.Fail("the offloaded %s is invalid or out of order", c.Event)
 		}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -404,6 +405,12 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 // and effects of the shard.
 func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &sv.state
+	payers := map[holdfast.OrderID]*orderRecord{} // of tickets that have moved
+	for _, o := range s.orders.All() {
+		if o.Details != 0 && s.orderDetails.At(o.Details).Moved != 0 {
+			payers[s.holds.At(o.Hold).ID.Order()] = o
+		}
+	}
 	for slot, o := range s.orders.All() {
 		e := s.events[s.holds.At(o.Hold).Event]
 		if e.id != id {
@@ -413,11 +420,17 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 		if e.orderSweeps.await(slot) {
 			p.Unprocessed++
 		}
+		hasTickets := s.ownTickets(o) != 0
+		if p.RefundedMinor += s.detailsOf(o).ManuallyRefunded; o.Payment != 0 {
+			p.RefundedMinor += s.payments.At(o.Payment).Refunded
+		}
+		if o.Kind == holdfast.SoldByMove {
+			o = cmp.Or(payers[s.linkToPayer(o).Other], o)
+		}
 		if o.Payment == 0 {
 			details := s.detailsOf(o)
-			p.RefundedMinor += details.ManuallyRefunded
 			switch {
-			case o.State != holdfast.OrderUnpaid && details.RemainingMinor+details.ManualRefundDue > 0:
+			case o.State != holdfast.OrderUnpaid && (hasTickets && details.RemainingMinor > 0 || details.ManualRefundDue > 0):
 				p.PaidElsewhere++
 			case details.ManuallyRefunded > 0:
 				p.Refunded++
@@ -425,7 +438,6 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			continue
 		}
 		payment := s.payments.At(o.Payment)
-		p.RefundedMinor += payment.Refunded
 		switch {
 		case payment.Owed > 0 && payment.Dispute == holdfast.DisputeOpened:
 			p.Disputed++
@@ -435,7 +447,7 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			p.RefundsAtBank++
 		case payment.Owed > 0:
 			p.RefundsPending++
-		case o.State == holdfast.OrderRefunded:
+		case o.State == holdfast.OrderRefunded, !hasTickets && payment.Refunded > 0:
 			p.Refunded++
 		}
 	}

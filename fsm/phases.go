@@ -25,7 +25,7 @@ func (m *Machine) applyPhase(e *event) {
 		}
 		e.phaseIndex = phase
 		e.setRules()
-		e.changeTerms()
+		m.changeTerms(e)
 		e.units.SetSpec(e.spec, soldAs)
 		m.markOffersDue(e)
 	}

@@ -30,10 +30,13 @@ func (m *Machine) promoUses(event uint16, code holdfast.PromoCode) uint32 {
 	return 0
 }
 
-// canUsePromo reports whether a promotion code is below its usage limit. Set replacesUse if the new payment attempt
-// replaces one with the same code, so that the replaced attempt is not counted.
+// canUsePromo reports whether a promotion code is below its usage limit, on all dates together. Set replacesUse if the
+// new payment attempt replaces one with the same code, so that the replaced attempt is not counted.
 func (m *Machine) canUsePromo(e *event, promo *eventspec.Promo, replacesUse bool) bool {
 	uses := m.promoUses(e.index, promo.Code)
+	for _, index := range e.otherDates {
+		uses += m.promoUses(index, promo.Code)
+	}
 	if replacesUse {
 		uses--
 	}

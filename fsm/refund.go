@@ -29,12 +29,19 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 	} else {
 		m.notifyOfRefundWithoutMoney(&plan)
 	}
+	m.finishRefund(&plan, c.ReturnSeats)
+	return holdfast.OK
+}
+
+// finishRefund updates the orders of a refund that is recorded, and puts the seats back on sale if returnSeats is set.
+func (m *Machine) finishRefund(plan *refundPlan, returnSeats bool) {
 	slot := m.state.orders.At(plan.order).Hold
-	if c.ReturnSeats {
+	if plan.named != plan.order {
+		m.voidMovedTickets(plan.named, plan.selected, returnSeats)
+	} else if returnSeats {
 		m.returnSeats(slot, plan.selected)
 	}
 	m.updateRefundedOrder(slot)
-	return holdfast.OK
 }
 
 // manualReference returns the reference under which the organizer pays out a refund directly, or "" if it does not.
@@ -48,8 +55,9 @@ func manualReference(c *command.Refund, o *orderRecord) string {
 
 // A refundPlan is a refund that is computed, but not yet recorded.
 type refundPlan struct {
-	order    uint32      // slot in state.orders
-	selected ticketSet   // the tickets that the command names; may include refunded ones whose seats are to be returned
+	order    uint32      // slot in state.orders of the order that has the money
+	named    uint32      // slot of the order that the command names; it differs if its tickets came from another date
+	selected ticketSet   // the tickets of that order; may include refunded ones whose seats are to be returned
 	tickets  ticketSet   // the tickets to refund
 	owed     int64       // what the buyer gets
 	kept     int64       // what the organizer keeps of the tickets
@@ -69,13 +77,13 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	if outcome != holdfast.OK {
 		return plan, outcome
 	}
-	order := m.state.holds.At(slot).Order
-	o := m.state.orders.At(order)
-	manual := manualReference(c, o) != ""
-	details, selected, inOrder := m.state.detailsOf(o), ticketSet(0), true
+	named, selected, inOrder := m.state.holds.At(slot).Order, ticketSet(0), true
 	if !c.NoTickets {
-		selected, inOrder = m.state.selectTickets(o, c.Seats, c.ReturnSeats)
+		selected, inOrder = m.state.selectTickets(m.state.orders.At(named), c.Seats, c.ReturnSeats)
 	}
+	order, paid := m.payerOf(named, selected)
+	o := m.state.orders.At(order)
+	manual, details := manualReference(c, o) != "", m.state.detailsOf(o)
 	switch {
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
 		(o.State == holdfast.OrderCapturing || details.InvoiceOpen) && manual:
@@ -88,11 +96,12 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 		return plan, holdfast.SeatNotInOrder
 	case amount > details.RemainingMinor+details.Kept.minor():
 		return plan, holdfast.RefundTooLarge
-	case amount != 0 && selected&^details.Refunded == 0 && m.state.isLedgerFull(o):
+	case amount != 0 && paid&^details.Refunded == 0 && m.state.isLedgerFull(o):
 		return plan, holdfast.LedgerFull
 	}
-	return m.state.planRefund(order, selected, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees),
-		holdfast.OK
+	plan = m.state.planRefund(order, paid, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
+	plan.named, plan.selected = named, selected
+	return plan, holdfast.OK
 }
 
 // planRefund computes a refund of the selected tickets, of which it skips those that are refunded already. If amount is
@@ -100,7 +109,7 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepFees bool) refundPlan {
 	o := s.orders.At(order)
 	before := s.valueOf(o)
-	plan := refundPlan{order: order, selected: selected, tickets: selected & before.open, after: before}
+	plan := refundPlan{order: order, named: order, selected: selected, tickets: selected & before.open, after: before}
 	after := &plan.after
 	after.open &^= plan.tickets
 	lines, fees := s.sumLines(o, &before.quote, plan.tickets, plan.tickets != 0 && after.open == 0)
@@ -158,11 +167,13 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 	}
 }
 
-// refundInFull refunds those of an order's tickets that are not refunded yet, with their fees, even if the payment is
+// refundInFull refunds some of an order's own tickets (see ownTickets), with their fees, even if the payment is
 // disputed. If returnSeats is set, their seats go back on sale. For an order that was paid outside the provider, it
 // records that the organizer owes the money.
-func (m *Machine) refundInFull(order uint32, tickets ticketSet, returnSeats bool) refundPlan {
-	plan := m.state.planRefund(order, tickets, 0, false)
+func (m *Machine) refundInFull(named uint32, tickets ticketSet, returnSeats bool) refundPlan {
+	order, paid := m.payerOf(named, tickets)
+	plan := m.state.planRefund(order, paid, 0, false)
+	plan.named, plan.selected = named, tickets
 	wasPaid := !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
 	m.applyRefund(&plan, "")
 	o := *m.state.orders.At(order)
@@ -170,10 +181,7 @@ func (m *Machine) refundInFull(order uint32, tickets ticketSet, returnSeats bool
 		details.ManualRefundDue += plan.owed
 		details.RefundUnsent |= plan.tickets
 	}
-	if returnSeats {
-		m.returnSeats(o.Hold, plan.tickets)
-	}
-	m.updateRefundedOrder(o.Hold)
+	m.finishRefund(&plan, returnSeats)
 	return plan
 }
 
@@ -183,9 +191,12 @@ func (m *Machine) PreviewRefund(c *command.Refund) holdfast.RefundPreview {
 	if outcome != holdfast.OK {
 		return holdfast.RefundPreview{Refused: outcome}
 	}
+	named := m.state.orders.At(plan.named)
 	return holdfast.RefundPreview{
-		Entry:   m.state.entryView(m.state.orders.At(plan.order), &plan.after.quote, &plan.entry),
-		Tickets: plan.tickets.numbers(), KeptMinor: plan.kept, Currency: m.event(c.Event).spec.Currency,
+		Entry:     m.state.entryView(m.state.orders.At(plan.order), &plan.after.quote, &plan.entry),
+		Tickets:   (plan.selected & m.state.ownTickets(named)).numbers(),
+		KeptMinor: plan.kept,
+		Currency:  m.event(c.Event).spec.Currency,
 	}
 }
 
@@ -382,14 +393,18 @@ func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
 	m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, plan.owed)
 }
 
-// unrefundedUnits returns the number of units that are not refunded.
+// unrefundedUnits returns the number of units that are not refunded, including those that moved to another date.
 func (m *Machine) unrefundedUnits(o *orderRecord) int { return m.state.unrefundedUnits(o) }
 
 func (s *state) unrefundedUnits(o *orderRecord) int {
 	n := int(s.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
 		details := s.orderDetails.At(o.Details)
-		n += bits.OnesCount64(uint64(details.ForResale)) - bits.OnesCount64(uint64(details.Refunded&^details.Returned))
+		n += bits.OnesCount64(
+			uint64(details.ForResale|details.Moved&^details.Refunded),
+		) - bits.OnesCount64(
+			uint64(details.Refunded&^details.Returned),
+		)
 	}
 	return n
 }

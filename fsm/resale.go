@@ -28,6 +28,7 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	o, ticket := m.state.orders.At(t.order), m.state.tickets.At(t.slot)
 	switch {
 	case !t.e.spec.Resale.IsOpen(t.e.spec, m.state.wallMs), t.e.saleState == holdfast.SaleClosed,
+		o.Kind == holdfast.SoldByMove,
 		o.Payment == 0 && t.details.RemainingMinor+t.details.Kept.minor() > 0, // the provider could not refund it
 		m.state.passedOn(&t.details).has(t.index), ticket.Returns >= holdfast.ReturnsPerTicketMax:
 		return holdfast.ReturnNotAllowed
@@ -66,11 +67,11 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	o, ticket := m.state.orders.At(t.order), *m.state.tickets.At(t.slot)
 	hold, buyer := o.Hold, m.state.holds.At(o.Hold).Buyer
 	switch {
-	case t.details.Refunded.has(t.index):
+	case (t.details.Refunded | t.details.Moved).has(t.index):
 		return holdfast.TicketNotValid
 	case !t.details.ForResale.has(t.index): // a repeated request
 		return holdfast.OK
-	case !ticket.Extra && t.e.remainingLimit(m.state.buyers.At(buyer).Tickets) == 0:
+	case !ticket.Extra && m.remainingLimit(t.e, m.state.buyers.At(buyer).ID, m.state.buyers.At(buyer).Tickets) == 0:
 		return holdfast.BuyerOverLimit
 	case t.e.units.State(ticket.Seat) != holdfast.Free:
 		return holdfast.SeatTaken

@@ -52,7 +52,7 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 		m.transitionUnit(e, unit, holdfast.Held, holdfast.Sold, slot)
 	}
 	m.state.holds.Edit(slot).TermsVersion = 0
-	moved := m.moveTickets(h.Order, tickets, c.From, c.To)
+	moved := m.reseatTickets(h.Order, tickets, c.From, c.To)
 	m.notifyAbout(h.Order, holdfast.NotificationMoved, moved, 0)
 	m.mailHolders(h.Order, holdfast.NotificationMoved, moved)
 	return holdfast.OK

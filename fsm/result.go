@@ -64,7 +64,7 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome hol
 	}
 	r := &m.output.result
 	if e.rules.SeatsPerBuyer > 0 {
-		r.RemainingLimit = uint16(e.remainingLimit(b.Tickets))
+		r.RemainingLimit = uint16(m.remainingLimit(e, buyer, b.Tickets))
 	}
 	switch outcome {
 	case holdfast.BuyerHasHold:

@@ -374,6 +374,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		}
 		m.eventIndex[e.id] = e.index
 	}
+	m.linkDates()
 	m.buyerByID = container.NewIndex(m.state.buyers.Len(), nil)
 	for slot, b := range m.state.buyers.All() {
 		m.buyerByID.Add(m.hashBuyer(b.Event, b.ID), slot)

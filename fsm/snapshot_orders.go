@@ -111,7 +111,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	writeQuote(f, &d.Quote)
 	writeAmounts(f, d.RemainingMinor, d.ManuallyRefunded, d.ManualRefundDue)
 	d.Kept.write(f)
-	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent, d.ForResale} {
+	for _, set := range [...]ticketSet{d.Refunded, d.RefundedWithEvent, d.Returned, d.RefundUnsent, d.ForResale, d.Moved} {
 		f.U64(uint64(set))
 	}
 	f.Bytes(d.Promo[:])
@@ -119,6 +119,7 @@ func (s *state) writeDetails(d *orderDetails, f *frame.Writer) {
 	f.U16(d.TicketVersion)
 	f.U16(d.Cashier)
 	f.Bool(d.InvoiceOpen)
+	f.Bool(d.PayerDisputed)
 	f.U32(uint32(d.EntryCount))
 	for _, entry := range s.entriesOf(d) {
 		entry.write(f)
@@ -132,11 +133,11 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	d.Quote = readQuote(f)
 	readAmounts(f, &d.RemainingMinor, &d.ManuallyRefunded, &d.ManualRefundDue)
 	d.Kept.read(f)
-	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale} {
+	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale, &d.Moved} {
 		*set = ticketSet(f.U64())
 	}
 	d.Promo, d.MailHash, d.TicketVersion = f.ID(), f.ID(), f.U16()
-	d.Cashier, d.InvoiceOpen = f.U16(), f.Bool()
+	d.Cashier, d.InvoiceOpen, d.PayerDisputed = f.U16(), f.Bool(), f.Bool()
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
 		if entry.read(f); f.Failed() {
@@ -208,6 +209,9 @@ func (s *state) validateTickets(o *orderRecord) error {
 		if int(t.Seat) >= e.units.Len() || int(t.Tier) >= len(e.spec.Tiers) || int(t.Type) >= e.spec.PriceTypes() {
 			return fmt.Errorf("invalid ticket %d of %s: %+v", index+1, h.ID.Order(), *t)
 		}
+	}
+	if !s.validateMoves(o) {
+		return fmt.Errorf("invalid links of %s to other dates", h.ID.Order())
 	}
 	return nil
 }

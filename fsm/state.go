@@ -33,6 +33,7 @@ type state struct {
 	// change with it, so that entries of the release before give the same results: see docs/operating/upgrades.md.
 	clusterVersion uint8
 
+	shows        showTable // derived from events and cold
 	pictures     pictures.Store
 	moves        moves.Table // events that have moved to or from this shard
 	cold         coldEvents  // finished events that have left memory
@@ -184,6 +185,7 @@ type orderDetails struct {
 	RefundUnsent      ticketSet // part of Refunded: money is owed for them, and is not yet in a refund effect
 	Returned          ticketSet // tickets whose seats went back on sale
 	ForResale         ticketSet // part of Returned: not refunded until their seats are sold again
+	Moved             ticketSet // part of Returned: replaced by tickets for another date, whose refund is theirs
 
 	NewestTransfer uint32 // slot in state.transfers of the latest offer of a ticket; 0: none
 
@@ -198,6 +200,7 @@ type orderDetails struct {
 	// TicketVersion starts at 0, and increases when the buyer's email address is corrected. Order links depend on
 	// it, and the buyer's tickets get new versions, so the links and codes that were mailed to the old address stop working.
 	TicketVersion uint16
+	PayerDisputed bool // the order came from a move, and the payment for its tickets is disputed
 
 	// The last fields are used only by orders without a payment record, such as invoiced ones.
 	Cashier          uint16 // who sold the order: see event.cashierNumber
@@ -249,8 +252,13 @@ type event struct {
 	queue          *queueRecord           // nil until OpenQueue
 
 	// termsVersion starts at 1, and rises whenever what buyers may hold can have changed: with the spec, the phase, and
-	// the terms of an access code. It stops at the largest uint16.
+	// the terms of an access code, on any date of its show. It stops at the largest uint16.
 	termsVersion uint16
+
+	// otherDates has the indexes in state.events of the other dates of its show, and hasColdDates says whether further
+	// ones are offloaded. See linkDates.
+	otherDates   []uint16
+	hasColdDates bool
 
 	units seating.Inventory // each unit's state and the hold that owns it
 

@@ -132,9 +132,9 @@ func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex, withRe
 	return set, len(seats) == 0 || found == len(seats)
 }
 
-// moveTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i]. It returns the tickets
+// reseatTickets gives the tickets the seats to which the order is moving: from[i] becomes to[i]. It returns the tickets
 // whose seat changed.
-func (m *Machine) moveTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) (moved ticketSet) {
+func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []holdfast.SeatIndex) (moved ticketSet) {
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
@@ -152,6 +152,8 @@ func (m *Machine) moveTickets(order uint32, tickets ticketSet, from, to []holdfa
 // ticketStatus decides whether the order's ticket with this index can be used. Nothing else may decide that.
 func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) holdfast.TicketStatus {
 	switch {
+	case details.Moved.has(index):
+		return holdfast.TicketMoved
 	case (details.Refunded &^ details.RefundedWithEvent).has(index):
 		return holdfast.TicketRefunded
 	case s.events[s.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled:
@@ -166,10 +168,10 @@ func (s *state) ticketStatus(o *orderRecord, details *orderDetails, index int) h
 	return holdfast.TicketValid
 }
 
-// isDisputed reports whether a dispute of the order's payment is open, or was lost.
+// isDisputed reports whether a dispute of the order's payment, or of its payer's, is open or was lost.
 func (s *state) isDisputed(o *orderRecord) bool {
 	if o.Payment == 0 {
-		return false
+		return o.Details != 0 && s.orderDetails.At(o.Details).PayerDisputed
 	}
 	dispute := s.payments.At(o.Payment).Dispute
 	return dispute == holdfast.DisputeOpened || dispute == holdfast.DisputeLost

@@ -123,7 +123,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	buyerSlot := m.findBuyer(e, p.Buyer)
-	if o := m.checkMayHold(e, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
+	if o := m.checkMayHold(e, p.Buyer, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
 	if promo := e.paymentRules.Promo(
@@ -133,7 +133,8 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	if m.planAgain(e, buyerSlot, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
+	if m.planAgain(e, buyerSlot, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor ||
+		buyerSlot == 0 && m.plan.tickets > m.remainingLimit(e, p.Buyer, 0) {
 		return false
 	}
 	var basket eventspec.Basket

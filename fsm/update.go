@@ -104,6 +104,8 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 		return conflict("name", "the name is fixed")
 	case next.Organization != old.Organization:
 		return conflict("organization", "the event stays with the organization that created it")
+	case next.ShowName() != old.ShowName():
+		return conflict("show", "the event stays a date of the show %q", old.ShowName())
 	case !next.IsAsWritten():
 		return notAsWritten()
 	}

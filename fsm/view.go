@@ -110,6 +110,7 @@ func (m *Machine) eventView(e *event) view.Event {
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
 		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist), Over: e.life.Over,
 		Offloaded: m.offloaded,
+		Dates:     m.state.datesOf(e), FirstDate: e.life.FirstDate,
 		Suspended: m.state.pausedAfterRestore,
 	}
 	for i, price := range v.Prices {
@@ -209,6 +210,7 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 		Amounts:        details.Quote.Amounts(),
 		OrderFee:       details.Quote.AmountsOf(details.Quote.OrderFee()),
 	}
+	e.addMovesToView(&v)
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)

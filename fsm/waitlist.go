@@ -69,7 +69,7 @@ func (m *Machine) joinWaitlist(c *command.JoinWaitlist) holdfast.Outcome {
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
-	case uint32(c.Count) > e.remainingLimit(b.Tickets):
+	case uint32(c.Count) > m.remainingLimit(e, c.Key.Buyer(), b.Tickets):
 		return holdfast.BuyerOverLimit
 	case m.picker.Pick(&e.units, &seating.Request{Selections: selections, NoOrphans: e.rules.NoOrphans}) == holdfast.OK:
 		return holdfast.WaitlistNotNeeded
@@ -278,7 +278,7 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 		return holdfast.HoldInPayment
 	}
 	count := e.ticketCount(&h)
-	if o := m.checkMayHold(e, buyerSlot, count); o != holdfast.OK {
+	if o := m.checkMayHold(e, c.Buyer, buyerSlot, count); o != holdfast.OK {
 		return o
 	}
 

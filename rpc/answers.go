@@ -50,7 +50,8 @@ func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSu
 		if a.Spec.Status != eventspec.StatusDeleted && c.MaySee(a.Spec.Organization) {
 			byShard[a.Shard] = append(byShard[a.Shard], len(events))
 			ref := holdfast.EventRef{Name: a.Spec.Name, ID: a.Event, Shard: a.Shard}
-			events = append(events, holdfast.EventSummary{EventRef: ref, Title: a.Spec.Title})
+			events = append(events, holdfast.EventSummary{EventRef: ref, Title: a.Spec.Title,
+				Show: a.Spec.ShowName(), Organization: a.Spec.Organization})
 		}
 	}
 	for shard, indexes := range byShard {

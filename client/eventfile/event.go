@@ -19,7 +19,8 @@ type Event struct {
 	// The organization that owns the event: its users may see and change it. Without one, only operators may. It
 	// cannot be changed.
 	Organization string `yaml:"organization,omitempty" spec:"Organization" example:"stadttheater"`
-	// An organization's events with the same show are its dates: the home page lists them together.
+	// An organization's events with the same show are its dates. Write it only for dates that have files of their own,
+	// such as those of a tour. Without it, the show is `name`. It cannot be changed.
 	Show string `yaml:"show,omitempty" spec:"Details.Show" example:"hamlet"`
 	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
 	// no HTML.
@@ -37,6 +38,9 @@ type Event struct {
 	Starts Time `yaml:"starts,omitempty" spec:"Details.Starts" example:"2027-03-12 19:30"`
 	// When it ends.
 	Ends Time `yaml:"ends,omitempty" spec:"Details.Ends" example:"2027-03-12 22:15"`
+	// List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its
+	// own, and the rest of this file describes them all. They share codes and limits per person.
+	Dates []Date `yaml:"dates,omitempty"`
 	// Who performs.
 	Performers []string `yaml:"performers,omitempty" spec:"Details.Performers" example:"[Ensemble]"`
 	// Whom buyers can ask: the organizer's name and mail address.
@@ -100,7 +104,7 @@ type HoldRules struct {
 	CoolDown DurationOrNone `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
 	// Largest hold, and so the largest order.
 	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" spec:"SeatsPerHold" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
-	// How many seats one buyer may hold and buy in total.
+	// How many seats one buyer may hold and buy in total, on all dates of the show together.
 	SeatsPerBuyer uint16 `yaml:"seats_per_buyer,omitempty" spec:"SeatsPerBuyer" default:"no limit" example:"8"`
 	// Refuse a choice that leaves a single free seat, if another choice would not.
 	NoOrphans bool `yaml:"no_orphans,omitempty" spec:"NoOrphans"`
@@ -146,6 +150,7 @@ func (f *reader) readEvent(in *Event) {
 	f.readPhases(in.Phases)
 	f.readExtras(in.Extras)
 	f.readCheckout(in.Checkout)
+	f.readDates(in)
 }
 
 // Describe is the inverse of Event.Build: it describes a valid spec with names. Use it to change an event that the

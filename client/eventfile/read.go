@@ -71,6 +71,7 @@ type reader struct {
 	tooLarge   bool
 	folder     fs.FS // where referenced files are read from; nil if there is no such folder
 	spec       eventspec.Spec
+	dates      []DateSpec
 	picture    []byte
 	errs       []*FieldError
 	// fileFields maps the spec's field paths to paths in the file, so that errors point to the right line. The paths can
@@ -80,7 +81,9 @@ type reader struct {
 
 // File is a valid event, together with the picture that it refers to.
 type File struct {
+	// Spec is the event. If there are Dates, it is what they share, and is not applied itself: see Events.
 	Spec    eventspec.Spec
+	Dates   []DateSpec
 	Picture []byte // nil if there is no picture, or the file refers to it only by hash
 }
 
@@ -128,9 +131,9 @@ func ParseIn(folder fs.FS, name string, text []byte) (File, error) {
 // of the fields that occur only in event files, so a single misspelt field does not get a file skipped. Invalid YAML
 // also counts as an event file, so that its syntax error is reported.
 func LooksLikeEvent(text []byte) bool {
-	var top struct{ Currency, Starts, Venue, Checkout any }
+	var top struct{ Currency, Starts, Dates, Venue, Checkout any }
 	return yaml.Unmarshal(text, &top) != nil ||
-		top.Currency != nil || top.Starts != nil || top.Venue != nil || top.Checkout != nil
+		top.Currency != nil || top.Starts != nil || top.Dates != nil || top.Venue != nil || top.Checkout != nil
 }
 
 // Build checks an event that does not refer to files, and returns it as Parse would. Errors name fields by their keys
@@ -159,10 +162,13 @@ func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
 	if len(f.errs) == 0 {
 		f.checkSpec()
 	}
+	if len(f.errs) == 0 {
+		f.checkDates()
+	}
 	if len(f.errs) > 0 {
 		return File{}, invalidFile(f.errors())
 	}
-	return File{Spec: f.spec, Picture: f.picture}, nil
+	return File{Spec: f.spec, Dates: f.dates, Picture: f.picture}, nil
 }
 
 func invalidFile(err error) error {
@@ -261,11 +267,14 @@ func join(field, name string) string {
 }
 
 // Format writes a valid spec as an event file, abbreviating ranges where possible. It is the inverse of Parse.
-func Format(s *eventspec.Spec) ([]byte, error) {
+func Format(s *eventspec.Spec) ([]byte, error) { return (&File{Spec: *s}).Format() }
+
+// Format is like the function Format, and includes the dates.
+func (f *File) Format() ([]byte, error) {
 	var b bytes.Buffer
 	enc := yaml.NewEncoder(&b)
 	enc.SetIndent(2)
-	if err := enc.Encode(Describe(s)); err != nil {
+	if err := enc.Encode(f.Describe()); err != nil {
 		return nil, fmt.Errorf("event file: %w", err)
 	}
 	return b.Bytes(), enc.Close()

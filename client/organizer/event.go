@@ -13,6 +13,7 @@ type Event struct {
 	Event       string             `json:"event"`
 	Name        string             `json:"name"`
 	Title       string             `json:"title"`
+	Show        string             `json:"show"` // events with the same show are its dates
 	Shard       holdfast.ShardID   `json:"shard"`
 	DoorsAt     *time.Time         `json:"doors_at,omitempty"`
 	StartsAt    *time.Time         `json:"starts_at,omitempty"`
@@ -107,6 +108,14 @@ type Plan struct {
 	Warnings    []string     `json:"warnings,omitempty"`
 	Version     uint32       `json:"version,omitempty"` // of the event that was planned; send it with the change
 	Capacity    int          `json:"capacity"`
+	// For the file of a show: what happens to each date, where action can also be "delete". The fields above sum them up.
+	Dates []DatePlan `json:"dates,omitempty"`
+}
+
+// DatePlan is what the file of a show would do to one date.
+type DatePlan struct {
+	Name   string `json:"name"`
+	Action string `json:"action"`
 }
 
 // Impact is something that changes for people who have tickets.

@@ -25,6 +25,7 @@ type EventSummary struct {
 	Event     string           `json:"event"`
 	Name      string           `json:"name"`
 	Title     string           `json:"title"`
+	Show      string           `json:"show"` // events with the same show are its dates
 	Published bool             `json:"published"`
 	Shard     holdfast.ShardID `json:"shard"`
 }
@@ -35,7 +36,7 @@ var GetEvent = define[EventRef, Event](Row{Name: "getEvent", Route: "GET /events
 	Summary: "Read the state of an event and its seats"})
 
 // CreateEvent creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the
-// request is refused. So it is safe to repeat.
+// request is refused. So it is safe to repeat. The file of a show creates a draft for each date, and the first is returned.
 var CreateEvent = define[EventFile, Event](Row{Name: "createEvent", Route: "POST /events",
 	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
 	Summary: "Create an event from its file"})
@@ -53,9 +54,10 @@ type EventFile struct {
 	Files map[string][]byte `json:"files,omitempty"`
 }
 
-// UpdateEvent makes an event match its file.
+// UpdateEvent makes an event match its file. The file of a show changes, adds and removes dates, one after the other;
+// the path then has the show's name, or that of any date.
 var UpdateEvent = define[EventUpdate, Event](Row{Name: "updateEvent", Route: "PUT /events/{event}",
-	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
+	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax, TakesShow: true,
 	Summary: "Change an event"})
 
 // EventUpdate has the whole new description of an event.
@@ -63,15 +65,17 @@ type EventUpdate struct {
 	Event          string `json:"-" path:"event"`
 	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
 	EventFile
-	// The version that you have read. If the event has another by now, the request is refused with event_changed.
+	// The version that you have read. If the event has another by now, the request is refused with event_changed. For the
+	// file of a show, take it from the export or the plan.
 	Version uint32 `json:"version"`
 	Confirm bool   `json:"confirm,omitempty"` // allow a change for people who have tickets, which may mail them
 }
 
-// ExportEvent returns the event as a file. Applying it changes nothing.
+// ExportEvent returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all
+// dates that are still to come.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
 	Roles: AllStaff, Command: "event export",
-	Summary: "Read an event as its file"})
+	TakesShow: true, Summary: "Read an event as its file"})
 
 // ExportedEvent is the file of an event.
 type ExportedEvent struct {
@@ -84,7 +88,7 @@ var GetPicture = define[EventRef, File](Row{Name: "getPicture", Route: "GET /eve
 	Roles: AllStaff, Command: "event show",
 	Summary: "Download the picture"})
 
-// PutPicture replaces the event's picture.
+// PutPicture replaces the event's picture, on all dates that its file has.
 var PutPicture = define[PictureRequest, Event](Row{Name: "putPicture", Route: "PUT /events/{event}/picture",
 	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
 	Summary: "Replace the picture"})
@@ -118,10 +122,10 @@ var DeleteEvent = define[EventRef, None](Row{Name: "deleteEvent", Route: "DELETE
 	Roles: Owners, Command: "event delete",
 	Summary: "Delete a draft"})
 
-// PublishEvent shows a draft to visitors, and starts its schedule.
+// PublishEvent shows a draft to visitors, and starts its schedule. The name of a show publishes all its drafts.
 var PublishEvent = define[EventAction, Event](Row{Name: "publishEvent", Route: "POST /events/{event}/publish",
 	Roles: Owners, Command: "event publish",
-	Summary: "Publish a draft"})
+	TakesShow: true, Summary: "Publish a draft"})
 
 // OpenSale opens the sale now, or continues a paused one. It publishes a draft.
 var OpenSale = define[EventAction, Event](Row{Name: "openSale", Route: "POST /events/{event}/open",

@@ -45,6 +45,10 @@ type Order struct {
 
 	Promo string `json:"promo,omitempty"`
 
+	// If the tickets came from another date: the order that has paid for them, and from which their refunds come.
+	PaidBy  *DateMove  `json:"paid_by,omitempty"`
+	MovedTo []DateMove `json:"moved_to,omitempty"` // the orders that replace tickets of this one, oldest first
+
 	Records
 }
 

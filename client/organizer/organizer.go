@@ -41,6 +41,7 @@ type Row struct {
 
 	BodyBytesMax int64 // 0 means 64 KiB
 	Unlimited    bool  // exempt from the caller's rate limit
+	TakesShow    bool  // {event} may also be the name of a show, which stands for one of its dates
 
 	Request, Response reflect.Type
 }

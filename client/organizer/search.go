@@ -9,7 +9,7 @@ var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route:
 	Roles: OrderReaders, Command: "order search",
 	Summary: "Find a caller's orders in all events, by name, address, code or seat"})
 
-// FindRequest needs a query, a state or an event.
+// FindRequest needs a query, a state, an event or a show.
 type FindRequest struct {
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
@@ -17,6 +17,7 @@ type FindRequest struct {
 	Query string `json:"query,omitempty"`
 	State string `json:"state,omitempty"` // as for the search in one event
 	Event string `json:"event,omitempty"` // search only this event
+	Show  string `json:"show,omitempty"`  // search only the dates of the show that has this name
 }
 
 // FoundOrders has the orders that match as they are written, and then the similar ones.

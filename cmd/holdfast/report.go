@@ -34,6 +34,7 @@ explains the columns.`,
 			c.Flags().StringVar(&keys, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
 				"file with the master keys, for names and addresses; also from "+cli.MasterKeysEnv)
 		}
+		c.Flags().Bool("all-dates", false, "report on all dates of the event's show")
 		all.AddCommand(c)
 	}
 	all.AddCommand(a.ledgerCommands()...)
@@ -48,12 +49,25 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 	if kind.Personal && keys == "" && (session == nil || a.Format == console.FormatTable) {
 		a.Progress("Names are left out: give --master-keys-file, or use holdfast login and -o csv, xlsx or json.")
 	}
+	all, _ := cmd.Flags().GetBool("all-dates")
 	if a.Format != console.FormatTable {
-		return a.downloadReport(cmd, event, kind.Name)
+		request := organizer.ReportRequest{Event: event, Report: kind.Name, Format: a.Format}
+		if all {
+			request.Dates = "all"
+		}
+		return a.downloadReport(cmd, request)
 	}
-	c, e, err := a.ConnectEvent(cmd.Context(), event)
+	c, err := a.Connect()
 	if err != nil {
 		return err
+	}
+	e, wholeShow, err := cli.FindEventOrShow(cmd.Context(), c, event)
+	if err != nil {
+		return err
+	}
+	open := report.Open
+	if all || wholeShow && e.Name != e.Spec.ShowName() {
+		open = report.OpenShow
 	}
 	var vault *person.Vault
 	if keys != "" {
@@ -63,14 +77,14 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 		}
 		vault = person.NewVault(masters, plumbing.Of(c))
 	}
-	table, err := report.Open(cmd.Context(), c, vault, &e, kind.Name)
+	table, err := open(cmd.Context(), c, vault, &e, kind.Name)
 	if err != nil {
 		return err
 	}
 	return a.PrintSheet(cmd, table)
 }
 
-func (a *app) downloadReport(cmd *cobra.Command, event, kind string) error {
+func (a *app) downloadReport(cmd *cobra.Command, request organizer.ReportRequest) error {
 	if err := a.CheckBinaryOutput(cmd); err != nil {
 		return err
 	}
@@ -78,7 +92,7 @@ func (a *app) downloadReport(cmd *cobra.Command, event, kind string) error {
 		a.App,
 		cmd,
 		organizer.GetReport,
-		organizer.ReportRequest{Event: event, Report: kind, Format: a.Format},
+		request,
 	)
 	if err != nil {
 		return err

@@ -7,7 +7,7 @@ import (
 
 // Details describe the show to buyers.
 type Details struct {
-	// Groups events that are different dates of the same show.
+	// Groups events that are different dates of the same show: see Spec.ShowKey.
 	Show        string  `cbor:"1,keyasint,omitzero"`
 	Description string  `cbor:"2,keyasint,omitzero"` // Markdown
 	Picture     Picture `cbor:"3,keyasint,omitzero"`

@@ -122,6 +122,7 @@ var statusVerdicts = map[TicketStatus]Verdict{
 	TicketRefunded:       ScanRefunded,
 	TicketEventCancelled: ScanCancelled,
 	TicketReturned:       ScanOnResale,
+	TicketMoved:          ScanWrongEvent,
 }
 
 // DoorTicket is what a door needs to know about a ticket. It has no personal data.

@@ -14,8 +14,10 @@ type EventRef struct {
 // EventSummary is one entry of the list of events.
 type EventSummary struct {
 	EventRef
-	Title     string
-	Published bool // false for drafts, which visitors cannot see
+	Title string
+	// Show is the name of its show, or its own name: see eventspec.Spec.ShowKey.
+	Show, Organization string `cbor:",omitzero"`
+	Published          bool   // false for drafts, which visitors cannot see
 	// OffloadedAt is when the finished event left the nodes' memory, or zero while it is in memory. Every read and
 	// command still works, but costs a node more: programs that go through all events regularly should skip it.
 	OffloadedAt time.Time `cbor:",omitzero"`

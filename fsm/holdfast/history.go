@@ -48,12 +48,14 @@ const (
 	HistoryScannedOut      HistoryKind = 20
 	HistoryScanRefused     HistoryKind = 21
 	HistoryScanUndone      HistoryKind = 22 // a scan at this time, which was taken back later
+	HistoryMovedOut        HistoryKind = 23 // to another date
+	HistoryMovedIn         HistoryKind = 24 // from another date
 )
 
 var historyKindNames = []string{"", "booked", "captured", "refund_paid", "refund_retried", "mail_requested",
 	"mail_sent", "mail_failed", "friend_mailed", "address_changed", "details_changed", "erased", "reseated", "offered",
 	"offer_withdrawn", "passed_on", "recalled", "returned", "return_withdrawn", "scanned_in", "scanned_out",
-	"scan_refused", "scan_undone"}
+	"scan_refused", "scan_undone", "moved_out", "moved_in"}
 
 func (k HistoryKind) String() string { return enumName(historyKindNames, "history_kind_", uint8(k)) }
 

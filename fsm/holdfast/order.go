@@ -30,6 +30,11 @@ type Order struct {
 	// Transfers has every offer of one of the tickets to a friend, oldest first.
 	Transfers []Transfer `cbor:",omitempty"`
 
+	// PaidBy is set if the tickets came from another date. It leads to the order that has their money, from which their
+	// refunds are paid. MovedTo has the orders that replace tickets of this one, oldest first. If a ticket has moved
+	// several times, the order that paid for it lists each step.
+	PaidBy  *DateMove  `cbor:",omitempty"`
+	MovedTo []DateMove `cbor:",omitempty"`
 	// Cashier names the user or operator who sold the order, as the audit log does. It is empty for a sale in the shop.
 	Cashier string `cbor:",omitzero"`
 	// InvoiceOpen is true until the order's invoice is paid or cancelled. The tickets are valid meanwhile.
@@ -74,6 +79,16 @@ func (o *Order) InvoiceDueMinor() int64 {
 	return o.RemainingMinor + o.Ledger.RetainedFees
 }
 
+// DateMove links an order to an order for another date of its show, after tickets have moved.
+type DateMove struct {
+	Event EventID // of the other order, like Order and Code
+	Order OrderID
+	Code  OrderCode
+	// Tickets[i] is the number that ticket i+1 of the later order has in the earlier order.
+	Tickets []TicketNumber
+	At      time.Time // by the shard's wall clock
+}
+
 // FailedRefund is a refund that failed permanently. The organizer still owes the money, and can send it again with
 // RetryEffect, or pay it in another way and call MarkRefunded.
 type FailedRefund struct {
@@ -101,17 +116,18 @@ const (
 	SoldForCash       SaleKind = 4
 	SoldByCard        SaleKind = 5 // on the venue's own terminal
 	SoldComplimentary SaleKind = 6 // given away: the whole price is booked as a discount
+	SoldByMove        SaleKind = 7 // the tickets came from another date, and Order.PaidBy has their money; Sell refuses it
 )
 
-var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary"}
+var saleKindNames = []string{"", "payment", "free", "invoice", "cash", "card", "complimentary", "move"}
 
 func (k SaleKind) String() string { return enumName(saleKindNames, "sale_kind_", uint8(k)) }
 
 // Valid reports whether k is one of the constants.
-func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldComplimentary }
+func (k SaleKind) Valid() bool { return k >= SoldByPayment && k <= SoldByMove }
 
 // ByStaff reports whether only staff can sell in this way. The payment provider has no part in such a sale.
-func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice }
+func (k SaleKind) ByStaff() bool { return k >= SoldByInvoice && k <= SoldComplimentary }
 
 // AtCounter reports whether a cashier takes the money, and pays out its refunds.
 func (k SaleKind) AtCounter() bool { return k == SoldForCash || k == SoldByCard }

@@ -58,8 +58,8 @@ const (
 	// EventMoved: the event has moved to another shard, or is moving. Send a new command to the shard that the result
 	// names. During the move, that can be the same shard again.
 	EventMoved Outcome = 180
-	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, or it
-	// has more than 250,000 holds and orders.
+	// EventNotMovable: the event cannot move to another shard, because its sale is open, refunds are outstanding, it has
+	// more than 250,000 holds and orders, or its show has other dates.
 	EventNotMovable Outcome = 181
 	// EventOffloaded: the event is finished and has left the nodes' memory. The command was not executed. The leader
 	// now reloads the event, and the Go client repeats the command with the same id.
@@ -284,6 +284,9 @@ const (
 	TransferLimit Outcome = 207
 	// ReturnTooEarly: the order's payment is not captured yet, so it could still fail.
 	ReturnTooEarly Outcome = 208
+	// MoveNotAllowed: the tickets cannot move to the other date. A friend holds one of them, the new seats and extras are
+	// not as many, the dates differ in their currency, or a date has had too many moves.
+	MoveNotAllowed Outcome = 151
 
 	// SeatTaken: the command cannot block or unblock a seat, or move an order to it, because the seat is held or sold.
 	// The result names the seat.
@@ -402,6 +405,7 @@ func Outcomes() []Outcome {
 		TransferPending,
 		TransferLimit,
 		ReturnTooEarly,
+		MoveNotAllowed,
 		SeatTaken,
 	}
 }
@@ -455,7 +459,7 @@ var outcomeTexts = map[Outcome]outcomeText{
 	},
 	EventNotMovable: {
 		"event_not_movable",
-		"the sale is open, refunds are outstanding, or the event has more than 250,000 orders; nothing was changed: pause the sale, and see holdfast payments status",
+		"the sale is open, refunds are outstanding, the event has more than 250,000 orders, or it is one of several dates of a show, which stay on their shard; nothing was changed: pause the sale, and see holdfast payments status",
 	},
 	EventOffloaded: {
 		"event_offloaded",
@@ -665,6 +669,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 		"the ticket is offered to someone already; nothing was sent: withdraw that offer first",
 	},
 	TransferLimit: {"transfer_limit", "the ticket was offered too often; nothing was sent: ask the organizer"},
+	MoveNotAllowed: {
+		"move_not_allowed",
+		"a friend holds one of the tickets, the new seats are not as many as the tickets, or the date cannot take them; nothing was changed: recall the ticket, or choose one seat for each",
+	},
 	ReturnTooEarly: {
 		"return_too_early",
 		"the payment is not complete yet; the ticket stays valid: try again in a few minutes",

@@ -234,11 +234,13 @@ const (
 	NotificationRecalled        NotificationReason = 16 // a ticket that was passed on is back with the buyer
 	NotificationReturned        NotificationReason = 17 // a ticket is returned for resale
 	NotificationReturnWithdrawn NotificationReason = 18 // a returned ticket is valid again
+
+	NotificationDateChanged NotificationReason = 19 // tickets have moved to another date; the new order gets the mail
 )
 
 var notificationReasonNames = []string{"", "paid", "refunded", "unpaid", "cancelled", "disputed",
 	"moved", "event_cancelled", "postponed", "offered", "venue_changed", "event_changed", "address_changed",
-	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn"}
+	"transfer_offered", "ticket_received", "passed_on", "recalled", "returned", "return_withdrawn", "date_changed"}
 
 func (t NotificationReason) String() string {
 	return enumName(notificationReasonNames, "notification_reason_", uint8(t))

@@ -75,8 +75,9 @@ const (
 	TicketRefunded       TicketStatus = 4
 	TicketEventCancelled TicketStatus = 5
 	TicketReturned       TicketStatus = 6 // its seat is on sale again, and the refund follows when that is sold
+	TicketMoved          TicketStatus = 7 // replaced by a ticket for another date: see Order.MovedTo
 )
 
-var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned"}
+var ticketStatusNames = []string{"", "valid", "unpaid", "disputed", "refunded", "event_cancelled", "returned", "moved"}
 
 func (s TicketStatus) String() string { return enumName(ticketStatusNames, "ticket_status_", uint8(s)) }

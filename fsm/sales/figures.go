@@ -51,7 +51,7 @@ type Figures struct {
 // Group holds the totals for a set of seats, such as a section or tier.
 type Group struct {
 	Name         string `json:"name,omitempty"`
-	Sold         int    `json:"sold"`               // tickets sold, less those whose capture failed or whose invoice was cancelled
+	Sold         int    `json:"sold"`               // tickets sold, less those that were never paid or have moved to another date
 	Refunded     int    `json:"refunded"`           // tickets refunded, whether or not their seats are back on sale
 	OffSale      int    `json:"off_sale"`           // refunded tickets whose seats are not back on sale; not in Days
 	Unpaid       int    `json:"unpaid"`             // tickets of orders that wait to be paid again; not in Sold, and not in Days
@@ -249,6 +249,10 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 		t.OpenInvoicesMinor += o.InvoiceDueMinor()
 	}
 	for _, ticket := range o.Tickets {
+		if ticket.Status == holdfast.TicketMoved {
+			t.addMove(o, ticket, dayOf)
+			continue
+		}
 		if ticket.SeatReturned && !ticket.Refunded && o.State != holdfast.OrderCancelled {
 			t.addToTier(ticket.Tier, ticket.Type, soldAtMs, Group{Returned: 1})
 		}
@@ -295,7 +299,9 @@ func (t *Tally) addPart(o *holdfast.Order, kind holdfast.LedgerEntryKind, part h
 	case holdfast.LedgerCaptureFailed, holdfast.LedgerInvoiceCancelled:
 		count.Sold = -1
 	default:
-		count.Refunded = 1
+		if o.Tickets[part.Ticket-1].Status != holdfast.TicketMoved { // the other date counts its refund
+			count.Refunded = 1
+		}
 	}
 	// The money stays in the tier in which the ticket was sold. The count follows the seat, like the free seats that
 	// are shown next to it.
@@ -390,3 +396,15 @@ type Sample struct {
 
 // Waiting returns the length of the queue.
 func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
+
+// addMove takes a ticket that has moved to another date out of the count. Its revenue stays, and the other date counts it
+// as sold by a move. So the dates add up to the show.
+func (t *Tally) addMove(o *holdfast.Order, ticket holdfast.Ticket, dayOf func(ms int64) string) {
+	at := slices.IndexFunc(
+		o.MovedTo,
+		func(x holdfast.DateMove) bool { return slices.Contains(x.Tickets, ticket.Number) },
+	)
+	added := t.addToTier(ticket.Tier, ticket.Type, holdfast.WallMs(o.SoldAt), Group{Sold: -1})
+	groupNamed(&t.Days, dayOf(holdfast.WallMs(o.MovedTo[at].At))).add(added)
+	groupNamed(&t.SaleKinds, holdfast.SoldByMove.String()).add(added)
+}

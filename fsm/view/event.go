@@ -22,6 +22,12 @@ type Event struct {
 	Version   uint32 // version of Spec; ApplyEvent increments it on each change
 	Revision  holdfast.Revision
 	Spec      eventspec.Spec
+	// Dates has the ids of all dates of the event's show, its own and drafts included, in rising order. It is empty if
+	// the event is the only date. A watch does not report when it changes.
+	Dates []holdfast.EventID `cbor:",omitempty"`
+	// FirstDate is the event with which the show began, or 0 if that is this one. It never changes, even if that event is
+	// deleted. Frontends derive buyers' ids from it.
+	FirstDate holdfast.EventID `cbor:",omitzero"`
 	// Layout converts between SeatIndex and the names of sections, rows and seats. The client builds it from Spec and
 	// GrowthSteps, the order in which units were added.
 	Layout      *eventspec.Layout `cbor:"-"`
@@ -43,6 +49,9 @@ type Event struct {
 	// knows them, so the list may be empty with AllowStale. A user sees only those of their organization and of this event.
 	PaymentAccounts []holdfast.PaymentAccount
 }
+
+// IsPast reports whether the event is over or cancelled.
+func (e *Event) IsPast() bool { return e.Over || e.Spec.Status == eventspec.StatusCancelled }
 
 // CodesHidden reports whether Spec lacks promotion codes or invited addresses, because the caller's role may not see them.
 // Such a Spec is not valid.

@@ -35,7 +35,7 @@ var table = [256]row{
 	96: define[SetPriceTypes]("set_price_types", sellers, keyed|shopping),
 	81: define[CancelPayment]("cancel_payment", sellers, priority|preparatory|shopping),
 
-	85: define[StaffHold]("staff_hold", owners|role.BoxOffice, keyed),
+	85: define[StaffHold]("staff_hold", owners|role.BoxOffice|role.Support, keyed),
 	86: define[MarkInvoicePaid]("mark_invoice_paid", owners|role.BoxOffice, audited|keyed),
 	87: define[CancelInvoice]("cancel_invoice", owners|role.BoxOffice, audited|keyed),
 
@@ -78,6 +78,7 @@ var table = [256]row{
 	73:  define[Refund]("refund", owners|role.BoxOffice|role.Support, priority|audited|keyed),
 	80:  define[MailOrder]("mail_order", sellers|role.Support, audited|keyed),
 	110: define[ReseatOrder]("reseat_order", owners|role.BoxOffice|role.Support, audited|keyed),
+	91:  define[MoveTickets]("move_tickets", owners|role.BoxOffice|role.Support, audited|keyed),
 	111: define[ReturnOrder]("return_order", frontends, priority),
 
 	100: define[Scan]("scan", owners|role.BoxOffice|role.CheckIn, priority),

@@ -2,6 +2,8 @@ package command
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -82,6 +84,33 @@ func (c *ReseatOrder) Validate() error {
 		return malformed("seats", "%d old and %d new seats; give one new seat for each old one", len(c.From), len(c.To))
 	}
 	return cmp.Or(validSeats(c.From, 1, holdfast.UnitsPerHoldMax), validSeats(c.To, 1, holdfast.UnitsPerHoldMax))
+}
+
+// MoveTickets atomically replaces tickets of an order by those of a staff hold for another date of the show. The hold
+// becomes an order of the same buyer, which costs nothing: see docs/concepts/money.md.
+type MoveTickets struct {
+	Header `cbor:"-"`
+	Order  holdfast.OrderID `cbor:"1,keyasint,omitzero"`
+	// Tickets[i] is replaced by the i-th unit of the hold To. Both must be extras, or neither.
+	Tickets []holdfast.TicketNumber `cbor:"2,keyasint,omitempty"`
+	To      holdfast.HoldID         `cbor:"3,keyasint,omitzero"`
+	// MailHash identifies the buyer's address on the other date. Without it, the new order gets no mails.
+	MailHash holdfast.MailHash `cbor:"4,keyasint,omitzero" audit:"-"`
+}
+
+func (c *MoveTickets) Validate() error {
+	err := inRange("tickets", len(c.Tickets), 1, holdfast.UnitsPerHoldMax)
+	for i := 0; err == nil && i < len(c.Tickets); i++ {
+		if err = validTicket(c.Tickets[i]); slices.Contains(c.Tickets[:i], c.Tickets[i]) {
+			err = malformed("tickets", "ticket %d stands twice", c.Tickets[i])
+		}
+	}
+	return err
+}
+
+// AuditValues shows the tickets as numbers, and the new order.
+func (c *MoveTickets) AuditValues() map[string]any {
+	return map[string]any{"order": c.Order, "tickets": fmt.Sprint(c.Tickets), "to": c.To.Order()}
 }
 
 // ReturnOrder refunds an order, including its fees, at the request of a buyer whose event was postponed. See

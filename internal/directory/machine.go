@@ -51,10 +51,11 @@ type Machine struct {
 	records       []*records              // sorted by organization; views copy the slice
 	recordsBytes  int                     // the sum of their sizes
 
-	// The next three fields are derived from the list of events and their shards (assignments).
+	// The next four fields are derived from the list of events and their shards (assignments).
 	byName         map[string]holdfast.EventID
-	eventsPerShard []int // number of events of each shard; shard 1 is at index 0
-	specBytes      int   // total encoded size of all event specs
+	dates          map[eventspec.ShowKey][]holdfast.EventID // of each show, without deleted ones
+	eventsPerShard []int                                    // number of events of each shard; shard 1 is at index 0
+	specBytes      int                                      // total encoded size of all event specs
 
 	hashRequested bool // the last entry had a HashState command
 	decoder       command.Decoder
@@ -67,6 +68,7 @@ func New(cfg Config) *Machine {
 	return &Machine{
 		shardCount:     cfg.Shards,
 		byName:         map[string]holdfast.EventID{},
+		dates:          map[eventspec.ShowKey][]holdfast.EventID{},
 		eventsPerShard: make([]int, cfg.Shards),
 	}
 }
@@ -183,6 +185,12 @@ func (m *Machine) assign(spec eventspec.Spec) command.Result {
 		return command.Result{Outcome: holdfast.EventsFull}
 	}
 	a := Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
+	if dates := m.dates[spec.ShowKey()]; len(dates) > 0 {
+		a.Shard = m.assignments[dates[0]-1].Shard
+		if len(dates) >= eventspec.DatesMax || m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax {
+			return command.Result{Outcome: holdfast.EventsFull}
+		}
+	}
 	m.add(a, len(encoded))
 	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
 }
@@ -195,6 +203,8 @@ func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.
 		return command.Result{Outcome: holdfast.EventUnknown}
 	}
 	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
+	show := a.Spec.ShowKey()
+	m.dates[show] = slices.DeleteFunc(m.dates[show], func(date holdfast.EventID) bool { return date == id })
 	a.Spec = &deleted
 	m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
 	m.assignments[a.Event-1] = a
@@ -229,6 +239,7 @@ func (m *Machine) add(a Assignment, specBytes int) {
 	m.assignments = append(m.assignments, a)
 	if a.Spec.Status != eventspec.StatusDeleted {
 		m.byName[a.Spec.Name] = a.Event
+		m.dates[a.Spec.ShowKey()] = append(m.dates[a.Spec.ShowKey()], a.Event)
 	}
 	m.eventsPerShard[a.Shard-1]++
 	m.specBytes += specBytes

@@ -16,7 +16,12 @@ var Arena = upcoming(arena, time.Now())
 // Theatre is an event file with a seating plan, sale phases, price types, add-ons and checkout questions.
 var Theatre = upcoming(theatre, time.Now())
 
+// Show is the file of a play with three dates.
+var Show = upcoming(show, time.Now())
+
 var (
+	//go:embed show.yaml
+	show []byte
 	//go:embed event.yaml
 	arena []byte
 	//go:embed theatre.yaml

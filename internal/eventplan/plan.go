@@ -83,14 +83,18 @@ func Warnings(p *view.Plan) (warnings []string) {
 	return warnings
 }
 
-// Apply creates the event of a file as a draft, or changes it; an existing event keeps its status. It uploads the
-// file's picture unless the cluster has it. It is safe to repeat after an error.
+// Apply creates the event of a file without dates as a draft, or changes it; an existing event keeps its status. It
+// uploads the file's picture unless the cluster has it. It is safe to repeat after an error.
 func Apply(
 	ctx context.Context,
 	c *client.Client,
 	f eventfile.File,
 	opts ...client.ChangeOption,
 ) (client.Applied, error) {
+	if len(f.Dates) > 0 {
+		return client.Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
+			Message: "this takes the file of a single event; nothing was changed"}
+	}
 	f.Spec.Status = eventspec.StatusDraft
 	applied, err := c.ApplyEvent(ctx, f.Spec, opts...)
 	if err != nil || f.Picture == nil {
@@ -108,6 +112,9 @@ func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef) (vi
 	e, err := c.Event(ctx, event)
 	if err == nil {
 		err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
+	}
+	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
+		err = c.InheritCodes(ctx, event)
 	}
 	if err == nil {
 		err = c.PublishEvent(ctx, event)

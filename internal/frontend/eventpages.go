@@ -5,7 +5,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -24,8 +23,11 @@ import (
 // must subscribe to the changes of every listed event.
 const listedEventsMax = 50
 
+// listedDatesMax limits the dates of one show on that page. The page of each date has them all.
+const listedDatesMax = 8
+
 func (s *Server) listPage(p *pageRequest) error {
-	shows, err := p.shows()
+	shows, err := p.shows(listedEventsMax, listedDatesMax, func(holdfast.EventSummary) bool { return true })
 	if err != nil {
 		return err
 	}
@@ -35,16 +37,22 @@ func (s *Server) listPage(p *pageRequest) error {
 	)
 }
 
-// The shows method returns all published events that are not over. Events that are different dates of the same show are
-// grouped together.
-func (p *pageRequest) shows() ([]page.ListedShow, error) {
+// The shows method returns the wanted events that are published and not over, up to limits for all and for each show.
+// Events that are different dates of the same show are grouped together.
+func (p *pageRequest) shows(
+	eventsMax, datesMax int,
+	wanted func(holdfast.EventSummary) bool,
+) ([]page.ListedShow, error) {
 	list, err := p.s.events.List(p.Context())
 	if err != nil {
 		return nil, err
 	}
 	var events []*eventcache.View
+	counts := map[eventspec.ShowKey]int{}
 	for _, e := range list {
-		if !e.Published || !e.OffloadedAt.IsZero() || len(events) == listedEventsMax {
+		show := eventspec.ShowKey{Organization: e.Organization, Name: e.Show}
+		if !e.Published || !e.OffloadedAt.IsZero() || !wanted(e) || len(events) == eventsMax ||
+			counts[show] == datesMax {
 			continue
 		}
 		event, err := p.s.events.Get(p.Context(), e.Name)
@@ -53,6 +61,7 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 		}
 		if view := event.Summary(p.s.now()); !view.Event.Spec.IsOver(p.s.now().UnixMilli()) {
 			events = append(events, &view)
+			counts[show]++
 		}
 	}
 	var shows []page.ListedShow
@@ -76,18 +85,45 @@ func (p *pageRequest) shows() ([]page.ListedShow, error) {
 }
 
 // otherDates returns the other events that are performances of the same show as this event.
-func (p *pageRequest) otherDates() (dates []page.ListedEvent) {
-	if p.view.Event.Spec.Details.Show == "" {
+func (p *pageRequest) otherDates() []page.ListedEvent {
+	spec := &p.view.Event.Spec
+	if spec.Details.Show == "" && len(p.view.Event.Dates) == 0 {
 		return nil
 	}
-	shows, _ := p.shows() // on error, render the page without the other dates
-	isThis := func(e page.ListedEvent) bool { return e.Name == p.event.Ref.Name }
-	for _, s := range shows {
-		if slices.ContainsFunc(s.Dates, isThis) {
-			return slices.DeleteFunc(s.Dates, isThis)
+	shows, _ := p.shows(eventspec.DatesMax, eventspec.DatesMax, func(e holdfast.EventSummary) bool {
+		return e.Show == spec.ShowName() && e.Organization == spec.Organization && e.ID != p.event.Ref.ID
+	})
+	if len(shows) == 0 { // also after an error: the page then lacks the other dates
+		return nil
+	}
+	return shows[0].Dates
+}
+
+// redirectToNextDate answers a request for the page of a show, which no event is named after. It reports whether a show
+// of this name has a date to come. If several organizations have one, the oldest counts.
+func (s *Server) redirectToNextDate(r *request, show string) bool {
+	list, _ := s.events.List(r.Context()) // after an error, there is no such page
+	var next *eventspec.Spec
+	for _, listed := range list {
+		if listed.Show != show || !listed.Published || !listed.OffloadedAt.IsZero() ||
+			next != nil && listed.Organization != next.Organization {
+			continue
+		}
+		if e, err := s.events.Get(r.Context(), listed.Name); err == nil && !e.Spec().IsOver(s.now().UnixMilli()) &&
+			e.Spec().Status != eventspec.StatusCancelled &&
+			(next == nil || e.Spec().Details.Starts.UnixMs < next.Details.Starts.UnixMs) {
+			next = e.Spec()
 		}
 	}
-	return nil
+	if next != nil {
+		http.Redirect(
+			r.w,
+			r.Request,
+			(&url.URL{Path: "/e/" + next.Name, RawQuery: r.URL.RawQuery}).String(),
+			http.StatusFound,
+		)
+	}
+	return next != nil
 }
 
 func (s *Server) eventPage(r *request) error {

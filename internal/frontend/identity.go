@@ -177,7 +177,8 @@ func errIdentityRequired(kind eventspec.Identity) error {
 	}
 }
 
-// queueKey returns the key that identifies the visitor in the event's queue.
+// queueKey returns the key that identifies the visitor in the event's queue. It is the same for all dates of a show, so
+// that the shard can count the visitor's tickets together.
 func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
 	if key, ok := s.tabKey(r); ok {
 		return key, nil
@@ -188,12 +189,12 @@ func (s *Server) queueKey(r *request) (holdfast.QueueKey, error) {
 		if !v.account.isGoodFor(event.Spec()) {
 			return holdfast.QueueKey{}, errIdentityRequired(kind)
 		}
-		return s.accountKey(v.account, event.Ref.ID), nil
+		return s.accountKey(v.account, event.FirstDate()), nil
 	}
 	if !v.hasSecret {
 		return holdfast.QueueKey{}, errTokenMissing
 	}
-	return anonymousKey(v, event.Ref.ID), nil
+	return anonymousKey(v, event.Ref.ID, event.FirstDate()), nil
 }
 
 func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey {
@@ -203,13 +204,13 @@ func (s *Server) accountKey(a account, event holdfast.EventID) holdfast.QueueKey
 }
 
 // anonymousKey derives the key that identifies an anonymous visitor in a queue. It hashes the browser's secret with the
-// event id, so that the browser cannot be tracked across events. If an API client chose the secret, the event id is
-// left out.
-func anonymousKey(v *visitor, event holdfast.EventID) holdfast.QueueKey {
+// id of the show's first date, so that the browser cannot be tracked across shows. If an API client chose the secret,
+// the id is left out.
+func anonymousKey(v *visitor, event, firstDate holdfast.EventID) holdfast.QueueKey {
 	secret := v.secret
 	if !v.ownSecret {
 		h := hmac.New(sha256.New, secret[:])
-		_ = binary.Write(h, binary.LittleEndian, uint32(event))
+		_ = binary.Write(h, binary.LittleEndian, uint32(firstDate))
 		if n := v.rejoins[event]; n > 0 {
 			h.Write([]byte{n})
 		}

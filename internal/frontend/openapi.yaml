@@ -880,7 +880,7 @@ components:
         price_type: {type: string, description: 'such as child, if the event has price types'}
         extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
         price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
-        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned]}
+        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
       additionalProperties: false
       type: object
       required: [index, label, section, tier, price_minor]

@@ -33,6 +33,9 @@ func (s *Server) orderPage(r *request, order holdfast.Order) error {
 		BoughtMs:     order.SoldAt.UnixMilli(),
 		Bill:         p.bill(summary.Bill),
 	}
+	if v.HasMoved = len(order.MovedTo) > 0; order.PaidBy != nil {
+		v.MovedFrom = order.PaidBy.Code
+	}
 	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
 		changes, newTotal := summary.Changes(p.locale)
 		v.NewTotal = newTotal

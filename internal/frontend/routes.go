@@ -231,6 +231,9 @@ func (s *Server) serve(route route) http.HandlerFunc {
 		}
 		if name := r.PathValue("event"); name != "" {
 			if r.event, err = s.events.Get(r.Context(), name); err != nil {
+				if r.URL.Path == "/e/"+name && s.redirectToNextDate(r, name) {
+					return nil
+				}
 				return err
 			}
 		}

@@ -138,7 +138,7 @@ func writeStored(t *testing.T, g *testCluster) {
 	once := visitor{secret: [32]byte{7}, hasSecret: true}
 	again := once
 	again.rejoins = map[holdfast.EventID]uint8{1: 2}
-	keys := []holdfast.QueueKey{anonymousKey(&once, 1), anonymousKey(&again, 1), holdfast.QueueKey(f.PlaceKey)}
+	keys := []holdfast.QueueKey{anonymousKey(&once, 1, 1), anonymousKey(&again, 1, 1), holdfast.QueueKey(f.PlaceKey)}
 	for _, key := range keys {
 		f.Buyers = append(f.Buyers, key.Buyer().String())
 	}

@@ -33,7 +33,7 @@ func (s *Server) choicesFor(r *request, link ticketLink, t holdfast.Ticket) (c t
 		c.offer, _ = link.order.OpenOffer(t.Number, now)
 	}
 	c.passOn = usable && s.canMailTickets() && spec.Transfers.IsOpen(spec, now.UnixMilli())
-	c.canReturn = usable && link.only == 0 && spec.Resale.IsOpen(spec, now.UnixMilli()) &&
+	c.canReturn = usable && link.only == 0 && link.order.PaidBy == nil && spec.Resale.IsOpen(spec, now.UnixMilli()) &&
 		!ordersummary.New(link.order, *spec, event.Layout).PaidExternally
 	c.returned = t.Status == holdfast.TicketReturned && !spec.IsOver(now.UnixMilli())
 	return c

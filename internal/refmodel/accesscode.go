@@ -42,7 +42,7 @@ func (e *modelEvent) codeIsValid(code holdfast.AccessCode) bool {
 }
 
 func (m *model) codeUses(e *modelEvent, code holdfast.AccessCode) int {
-	return len(filter(m.holdsIn(e), func(h *modelHold) bool { return h.code == code }))
+	return len(filter(m.holdsInShow(e), func(h *modelHold) bool { return h.code == code }))
 }
 
 // codeOutcome returns OK if the code can be used for another hold.

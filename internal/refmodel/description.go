@@ -94,6 +94,7 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	case c.ExpectedVersion != e.version:
 		return holdfast.EventChanged
 	case !valid,
+		next.ShowName() != e.spec.ShowName(),
 		m.conflicts(e, &next),
 		!anew && e.seatsConflict(&next),
 		lostCodes && e.spec.Status != eventspec.StatusDraft:

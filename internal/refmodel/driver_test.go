@@ -26,6 +26,7 @@ type driver struct {
 	events    []*modelEvent     // all that were created, on whichever shard they are
 	holdIDs   []holdfast.HoldID // of all holds and offers so far
 	lastEvent holdfast.EventID
+	hasShows  bool                                  // new events are dates of a show
 	serial    uint64                                // makes command ids unique
 	written   map[holdfast.EventID][]eventspec.Spec // the descriptions that each event has accepted
 	offers    int                                   // makes the ids of mailed offers unique

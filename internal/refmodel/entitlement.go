@@ -127,7 +127,7 @@ func (h *modelHold) setTypes(before *modelHold) {
 // checkNumber returns OK if the limits of an order and of a person let the hold have this many tickets.
 func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 	e, rules := h.event, h.event.rules()
-	switch others := m.ticketCount(e, h.buyer) - len(e.withoutExtras(h.units)); {
+	switch others := m.ticketsInShow(e, h.buyer) - len(e.withoutExtras(h.units)); {
 	case tickets > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
 	case tickets > 0 && rules.SeatsPerBuyer > 0 && others+tickets > int(rules.SeatsPerBuyer):

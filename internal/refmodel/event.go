@@ -13,8 +13,9 @@ import (
 
 type modelEvent struct {
 	id             holdfast.EventID
-	shard          *model  // where it is or, during a move, where it last was
-	parcel         *parcel // of its latest move
+	firstDate      holdfast.EventID // of its show; 0 if it is the first itself
+	shard          *model           // where it is or, during a move, where it last was
+	parcel         *parcel          // of its latest move
 	spec           eventspec.Spec
 	version        uint32            // counts the changes of spec
 	revision       holdfast.Revision // counts the changes that watchers are told about
@@ -76,6 +77,7 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 	}
 	e := &modelEvent{
 		id:            c.Event,
+		firstDate:     m.firstDateOf(&modelEvent{spec: c.Spec}),
 		phase:         phaseAt(&c.Spec, m.wallMs),
 		holdsOf:       map[holdfast.BuyerID][]*modelHold{},
 		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{},

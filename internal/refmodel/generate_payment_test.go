@@ -82,7 +82,7 @@ func (d *driver) drawRef(t *dice, p *modelPayment) string {
 
 func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, mayPay)
-	if isOrder(held) && often(t, "the same again", 1, 2) {
+	if isOrder(held) && held.payer() == held && often(t, "the same again", 1, 2) {
 		sale := held.sale()
 		return &command.Sell{Header: h, Hold: held.id, SaleKind: sale.kind, Attempt: sale.attempt,
 			Amount: sale.amount, Payment: sale.ref}

@@ -88,6 +88,7 @@ var generators = []generator{
 	{command.KindFor[command.MarkRefunded](), "orders", 1, (*driver).markRefunded},
 	{command.KindFor[command.MailOrder](), "orders", 1, (*driver).mailOrder},
 	{command.KindFor[command.ReseatOrder](), "orders", 2, (*driver).reseatOrder},
+	{command.KindFor[command.MoveTickets](), "orders", 2, (*driver).moveTickets},
 	{command.KindFor[command.ReturnOrder](), "orders", 1, (*driver).returnOrder},
 	{command.KindFor[command.MarkInvoicePaid](), "orders", 1, (*driver).markInvoicePaid},
 	{command.KindFor[command.CancelInvoice](), "orders", 1, (*driver).cancelInvoice},

@@ -104,7 +104,7 @@ func (m *model) checkBuyer(e *modelEvent, buyer holdfast.BuyerID, tickets int) h
 		return holdfast.BuyerHasHold
 	case e.coolDownUntil[buyer] > m.clock:
 		return holdfast.BuyerCoolingDown
-	case limit > 0 && m.ticketCount(e, buyer)+tickets > limit:
+	case limit > 0 && m.ticketsInShow(e, buyer)+tickets > limit:
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK

@@ -148,19 +148,21 @@ func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outc
 	if h == nil {
 		return holdfast.OrderUnknown
 	}
-	tickets := filter(h.order.openTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() && t.Door == "" })
+	tickets := filter(h.order.ownTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() && t.Door == "" })
+	payer := h.payer()
 	switch {
-	case len(h.order.openTickets()) == 0:
+	case len(h.order.ownTickets()) == 0:
 		return holdfast.OK
-	case h.returnUntilMs() <= m.wallMs, len(tickets) == 0, h.order.payment == nil && h.order.remaining > 0:
+	case h.returnUntilMs() <= m.wallMs, len(tickets) == 0, payer.order.payment == nil && payer.order.remaining > 0:
 		return holdfast.ReturnNotAllowed
-	case h.order.payment.isDisputed():
+	case payer.order.payment.isDisputed():
 		return holdfast.OrderDisputed
 	}
-	gets := m.refundInFull(h, tickets)
-	m.tellOfVoidTickets(h, tickets, gets)
+	gets := m.refundInFull(payer, paidTickets(tickets))
+	m.voidMoved(h, tickets)
+	m.tellOfVoidTickets(payer, paidTickets(tickets), gets)
 	m.returnSeats(h, tickets)
-	m.afterRefund(h)
+	m.afterRefund(payer)
 	return holdfast.OK
 }
 
@@ -253,15 +255,17 @@ func (m *model) sweepOrders(e *modelEvent) {
 	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationEventCancelled,
 		holdfast.NotificationPostponed, holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged} {
 		for _, h := range e.orders[:e.toTell[reason]] {
-			if len(h.order.openTickets()) == 0 {
+			if len(h.order.ownTickets()) == 0 {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				tickets := h.order.openTickets()
-				if gets := m.refundInFull(h, tickets); h.order.payment == nil && !h.order.onCredit {
-					h.order.dueByHand, h.order.unsentTickets = gets, numbersOf(tickets)
+				tickets, o := h.order.ownTickets(), h.payer().order
+				paid := paidTickets(tickets)
+				if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
+					o.dueByHand, o.unsentTickets = o.dueByHand+gets, append(o.unsentTickets, numbersOf(paid)...)
 				}
-				m.afterRefund(h)
+				m.voidMoved(h, tickets)
+				m.afterRefund(h.payer())
 			}
 			m.notify(h, modelEffect{reason: reason})
 		}

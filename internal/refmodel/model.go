@@ -167,7 +167,7 @@ func (m *model) decide(c command.Command) (r command.Result) {
 		r.Effect = m.newEffect
 		// Defer the offers to the waitlist, because the command's result must show the state before those offers.
 		defer m.offerWaitlists()
-		defer m.refundResales(e)
+		defer m.refundResalesOfShow(e)
 		if r.Outcome == holdfast.CommandReused { // the id of an offer or a transfer is in use
 			break
 		}

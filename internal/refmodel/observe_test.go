@@ -166,6 +166,12 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 			func(a, b holdfast.FailedRefund) int { return cmp.Compare(a.Effect, b.Effect) },
 		)
 		got.Code = 0 // Check verifies that it is unique
+		if got.PaidBy != nil {
+			got.PaidBy.Code = 0
+		}
+		for j := range got.MovedTo {
+			got.MovedTo[j].Code = 0
+		}
 		must(t, "order", got, orderView(e.orders[i]))
 	}
 }
@@ -233,7 +239,8 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		Version:   e.version,
 		Revision:  e.revision,
 		Spec:      e.spec,
-		Total:     shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
+		Dates:     d.model.datesView(e), FirstDate: e.firstDate,
+		Total: shown(func(u holdfast.SeatIndex) bool { return !e.isExtra(u) }),
 	}
 	if e.queueSpec().Enabled {
 		v.Queue = new(d.model.queueView(e).QueueSummary)

@@ -27,16 +27,8 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	case e == nil, e.isDeleted():
 		return holdfast.EventUnknown
 	}
-	hasEnd := e.isVisible() && e.spec.EndMs() != 0
-	waits := func(h *modelHold) bool { return h.order == nil || h.deadline != 0 }
-	disputed := func(p *modelPayment) bool { return p.dispute == holdfast.DisputeOpened }
-	hasBuyersToTell := false
-	for _, orders := range e.toTell {
-		hasBuyersToTell = hasBuyersToTell || orders > 0
-	}
 	switch {
-	case e.sale != holdfast.SaleClosed, hasEnd && !e.over && !e.isCancelled(), len(e.effects) > 0, hasBuyersToTell,
-		slices.ContainsFunc(m.holdsIn(e), waits), slices.ContainsFunc(e.payments, disputed):
+	case slices.ContainsFunc(m.datesOf(e), m.goesOn):
 		return holdfast.EventNotFinished
 	case m.suspended:
 		return holdfast.PaymentsPaused
@@ -47,6 +39,23 @@ func (m *model) offloadEvent(e *modelEvent, c *command.OffloadEvent) holdfast.Ou
 	}
 	m.cold[e.id] = cold
 	return holdfast.OK
+}
+
+// goesOn reports whether an event is not finished, or has pending work.
+func (m *model) goesOn(e *modelEvent) bool {
+	hasEnd := e.isVisible() && e.spec.EndMs() != 0
+	waits := func(h *modelHold) bool { return h.order == nil || h.deadline != 0 }
+	disputed := func(p *modelPayment) bool { return p.dispute == holdfast.DisputeOpened }
+	hasBuyersToTell := false
+	for _, orders := range e.toTell {
+		hasBuyersToTell = hasBuyersToTell || orders > 0
+	}
+	switch {
+	case e.sale != holdfast.SaleClosed, hasEnd && !e.over && !e.isCancelled(), len(e.effects) > 0, hasBuyersToTell,
+		slices.ContainsFunc(m.holdsIn(e), waits), slices.ContainsFunc(e.payments, disputed):
+		return true
+	}
+	return false
 }
 
 // coldWith returns the offloaded event if its export has this hash, and otherwise nil.
@@ -92,14 +101,14 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 // outcomeIfOffloaded returns what a command gets because its event is offloaded, or 0 if it runs as usual.
 func (m *model) outcomeIfOffloaded(c command.Command) holdfast.Outcome {
 	cold := m.cold[c.Head().Event]
-	if cold == nil {
+	if cold == nil && !m.needsColdDates(m.events[c.Head().Event], c) {
 		return 0
 	}
 	switch c.(type) {
 	case *command.OffloadEvent, *command.FinishOffload, *command.ReloadEvent:
 		return 0
 	}
-	if command.KindOfCommand(c).IsShopping() && cold.closedMs+dayMs <= m.wallMs {
+	if cold != nil && command.KindOfCommand(c).IsShopping() && cold.closedMs+dayMs <= m.wallMs {
 		return holdfast.EventClosed
 	}
 	return holdfast.EventOffloaded

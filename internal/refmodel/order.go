@@ -24,6 +24,9 @@ type modelOrder struct {
 	soldMs      int64
 	onCredit    bool // sold with an open invoice, and not marked as paid
 
+	paidBy *modelHold // if its tickets came from another date
+	moves  []modelDateMove
+
 	bill      modelBill
 	tickets   []*modelTicket
 	transfers []*holdfast.Transfer
@@ -43,10 +46,15 @@ type modelTicket struct {
 	feeTax          int64 // the part of the tax that is on the fees
 	withEvent       bool  // it was refunded after the event had been cancelled
 	returns         int   // how often it was returned for resale
+
+	moved bool         // to another date
+	paid  *modelTicket // if it came from another date: the ticket that has its money
 }
 
 func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
-	switch o := h.order; {
+	switch o := h.payer().order; {
+	case t.moved:
+		return holdfast.TicketMoved
 	case t.Refunded && !t.withEvent:
 		return holdfast.TicketRefunded
 	case h.event.isCancelled():
@@ -64,7 +72,7 @@ func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
 // ticketFor returns the ticket that has a seat, or waits for its resale; nil if there is none.
 func (o *modelOrder) ticketFor(seat holdfast.SeatIndex) *modelTicket {
 	return first(o.tickets, func(t *modelTicket) bool {
-		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && o.state != holdfast.OrderCancelled)
+		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && !t.moved && o.state != holdfast.OrderCancelled)
 	})
 }
 

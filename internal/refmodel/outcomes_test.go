@@ -59,6 +59,8 @@ var possibleOutcomes = map[string]string{
 		ledger_full`,
 	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
 	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken",
+	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
+		move_not_allowed`,
 	"mail_order":   ofEvent + "order_unknown order_without_mail",
 	"put_person":   ofHold,
 	"erase_person": ofEvent,

@@ -96,7 +96,7 @@ func (m *model) promoUsedUp(h *modelHold, promo *eventspec.Promo) bool {
 		return false
 	}
 	others := filter(
-		m.holdsIn(h.event),
+		m.holdsInShow(h.event),
 		func(other *modelHold) bool { return other != h && other.usesPromo == promo.Code },
 	)
 	return len(others) >= int(promo.UsesMax)

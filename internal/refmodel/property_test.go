@@ -22,6 +22,7 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
+	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
 	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
 	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
@@ -58,7 +59,13 @@ func randomRun(t *dice, reached reachedPairs) {
 		cfg.OutcomesMax = 150
 	}
 	d := newDriver(t, cfg, reached)
-	for len(d.events) < 2 {
+	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
+	// name, in another organization.
+	events := 2
+	if d.hasShows = often(t, "shows", 1, 3); d.hasShows && cfg.TablesMax == 0 {
+		events = 3
+	}
+	for len(d.events) < events {
 		d.setUpEvent(t)
 	}
 	for range stepsPerRun {
@@ -73,7 +80,10 @@ func randomRun(t *dice, reached reachedPairs) {
 			continue
 		}
 		d.keepSelling(t, e)
-		d.step(t, e)
+		if d.step(t, e); d.hasShows && often(t, "move tickets", 1, 4) {
+			d.goTo(e.shard)
+			d.changeDates(t, e)
+		}
 	}
 	for _, e := range d.events {
 		d.latePayments(t, e)
@@ -168,7 +178,11 @@ func (d *driver) everyKind(t *dice, e *modelEvent) {
 
 func (d *driver) newEvent(t *dice) *command.PutEvent {
 	d.lastEvent++
-	return &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawSpec(t, d.lastEvent)}
+	c := &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawSpec(t, d.lastEvent)}
+	if d.hasShows {
+		c.Spec.Details.Show = "gala-1"
+	}
+	return c
 }
 
 // setUpEvent creates an event with some access codes. Usually it also opens the sale.

@@ -19,12 +19,14 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	case h == nil:
 		return holdfast.OrderUnknown
 	}
+	named, ok := h.order.ticketsNamedBy(c)
+	own := filter(named, func(t *modelTicket) bool { return !t.Refunded })
+	holder := h
+	h, fresh := h.payer(), paidTickets(own)
 	o := h.order
 	reference := cmp.Or(c.ManualReference,
 		map[holdfast.SaleKind]string{holdfast.SoldForCash: "cash", holdfast.SoldByCard: "card"}[o.kind])
 	byHand := reference != ""
-	named, ok := o.ticketsNamedBy(c)
-	fresh := filter(named, func(t *modelTicket) bool { return !t.Refunded })
 	switch {
 	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
 		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
@@ -40,8 +42,9 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	}
 	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
 	total, paidFor := gets, numbersOf(fresh)
-	if byHand && !c.NoTickets && o.dueByHand > 0 { // no ticket is open then
-		total, paidFor, o.dueByHand = total+o.dueByHand, o.unsentTickets, 0
+	if byHand && !c.NoTickets && o.dueByHand > 0 {
+		total, paidFor = total+o.dueByHand, slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
+		o.dueByHand, o.unsentTickets = 0, nil
 	}
 	if byHand && total > 0 {
 		if o.payment != nil {
@@ -54,8 +57,8 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		o.owe(gets, fresh)
 		m.tellOfVoidTickets(h, fresh, gets)
 	}
-	if c.ReturnSeats {
-		m.returnSeats(h, named)
+	if m.voidMoved(holder, own); c.ReturnSeats {
+		m.returnSeats(holder, named)
 	}
 	m.afterRefund(h)
 	return holdfast.OK
@@ -71,7 +74,7 @@ func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int
 // ticketsNamedBy returns the tickets that a refund is about. A refunded one may be named to return its seat.
 func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, ok bool) {
 	if len(c.Seats) == 0 && !c.NoTickets {
-		return o.tickets, true
+		return filter(o.tickets, func(t *modelTicket) bool { return !t.moved }), true
 	}
 	for _, seat := range c.Seats {
 		t := o.ticketFor(seat)

@@ -149,7 +149,7 @@ func (m *model) fillSelections(e *modelEvent, buyer holdfast.BuyerID, ask seatRe
 // it adds that hold too.
 func (m *model) addBuyerToResult(e *modelEvent, buyer holdfast.BuyerID, r *command.Result) {
 	if limit := int(e.rules().SeatsPerBuyer); limit > 0 {
-		r.RemainingLimit = uint16(max(limit-m.ticketCount(e, buyer), 0))
+		r.RemainingLimit = uint16(max(limit-m.ticketsInShow(e, buyer), 0))
 	}
 	switch r.Outcome {
 	case holdfast.BuyerHasHold:

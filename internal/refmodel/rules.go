@@ -34,6 +34,7 @@ var ruleOf = byKind(
 	forEvent((*model).refund),
 	forEvent((*model).returnOrder),
 	forEvent((*model).reseatOrder),
+	forEvent((*model).moveTickets),
 	forEvent((*model).mailOrder),
 	forEvent((*model).putPerson),
 	forEvent((*model).erasePerson),

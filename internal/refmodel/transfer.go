@@ -209,6 +209,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 		return outcome
 	case !m.allows(e, e.spec.Resale),
 		e.sale == holdfast.SaleClosed,
+		h.payer() != h,
 		h.order.payment == nil && h.order.remaining+h.order.kept.sum() > 0,
 		!t.Holder.IsZero(),
 		t.returns == holdfast.ReturnsPerTicketMax:
@@ -229,7 +230,7 @@ func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Ou
 
 // awaitsResale reports whether the buyer has given up the ticket's seat, and has no refund yet.
 func (h *modelHold) awaitsResale(t *modelTicket) bool {
-	return t.SeatReturned && !t.Refunded && h.order.state != holdfast.OrderCancelled
+	return t.SeatReturned && !t.Refunded && !t.moved && h.order.state != holdfast.OrderCancelled
 }
 
 func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfast.Outcome {
@@ -239,11 +240,11 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 		return holdfast.EventPaused
 	case e.over, e.isCancelled():
 		return holdfast.EventClosed
-	case t != nil && t.Refunded:
+	case t != nil && (t.Refunded || t.moved):
 		return holdfast.TicketNotValid
 	case t == nil || !h.awaitsResale(t):
 		return outcome
-	case !t.Extra && limit > 0 && m.ticketCount(e, h.buyer) >= limit:
+	case !t.Extra && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit:
 		return holdfast.BuyerOverLimit
 	case e.units[t.Seat].state != holdfast.Free:
 		return holdfast.SeatTaken

@@ -276,6 +276,10 @@ func orderView(h *modelHold) holdfast.Order {
 	for _, x := range o.transfers {
 		v.Transfers = append(v.Transfers, *x)
 	}
+	v.PaidBy, v.MovedTo = movesView(h)
+	if paid := h.payer().order.payment; paid != nil {
+		v.Disputed = paid.isDisputed() || paid.dispute == holdfast.DisputeLost
+	}
 	if p == nil {
 		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum()}
 		for _, r := range o.manualRefunds {
@@ -284,7 +288,7 @@ func orderView(h *modelHold) holdfast.Order {
 		}
 		return v
 	}
-	v.Ledger, v.Disputed = paymentView(p).Ledger, p.isDisputed() || p.dispute == holdfast.DisputeLost
+	v.Ledger = paymentView(p).Ledger
 	for _, x := range p.refunds() {
 		if x.dead && !p.isDisputed() {
 			v.FailedRefunds = append(

@@ -12,13 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/frontend/mail"
@@ -44,13 +42,13 @@ describe the events as they are, and 3 if there are changes, or if a change woul
 	}
 	paths := filesFlag(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		_, plans, err := a.planEvents(cmd, *paths)
+		plans, err := a.planEvents(cmd, *paths)
 		if err != nil {
 			return err
 		}
 		out, changes := planOutput{Events: []organizer.Plan{}}, 0
 		for i := range plans {
-			one, err := operation.NewPlan(&plans[i])
+			one, err := operation.NewPlan(&plans[i].Plan)
 			if err != nil {
 				return err
 			}
@@ -64,30 +62,30 @@ describe the events as they are, and 3 if there are changes, or if a change woul
 }
 
 // planEvents reads the files, and asks the cluster what applying them would change.
-func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventfile.File, []view.Plan, error) {
+func (a *app) planEvents(cmd *cobra.Command, paths []string) ([]eventplan.Step, error) {
 	if len(paths) == 0 {
-		return nil, nil, console.Usage(cmd, "no file: give -f FILE")
+		return nil, console.Usage(cmd, "no file: give -f FILE")
 	}
 	files, err := loadAll(paths, cmd.InOrStdin(), cmd.ErrOrStderr())
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	c, err := a.Connect()
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	var plans []view.Plan
+	var plans []eventplan.Step
 	for i := range files {
 		if err := a.defaultOrganization(cmd.Context(), c, &files[i].Spec); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		plan, err := eventplan.Make(cmd.Context(), c, files[i].Spec)
+		steps, _, err := eventplan.Steps(cmd.Context(), c, files[i])
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
-		plans = append(plans, plan)
+		plans = append(plans, steps...)
 	}
-	return files, plans, nil
+	return plans, nil
 }
 
 // defaultOrganization completes a file that names no organization. A signed-in user means their own. In a shop of
@@ -107,6 +105,14 @@ func (a *app) defaultOrganization(ctx context.Context, c *client.Client, spec *e
 	if existing, err := c.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
 		spec.Organization = existing.Spec.Organization
 		return err
+	}
+	all, err := c.Events(ctx)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(all, func(e holdfast.EventSummary) bool { return e.Show == spec.ShowName() }); i >= 0 {
+		spec.Organization = all[i].Organization
+		return nil
 	}
 	users, err := c.Users(ctx, "")
 	if len(users) > 0 &&
@@ -164,6 +170,8 @@ func (a *app) eventApply() *cobra.Command {
 		Long: `Create or update events from their files. Applying the same file again changes nothing. If one of several files cannot
 be applied, none is.
 
+The file of a show has a list of dates, and each becomes an event. A draft that is no longer in the list is deleted.
+
 A new event is a draft: visitors do not see it, and its schedule does not start, until "event publish", or until its
 sale or queue is opened by hand. A draft can change completely, except for its name. Its blocked seats and access codes
 follow by name.
@@ -181,7 +189,7 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 	}
 	paths, yes := filesFlag(c), yesFlag(c)
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		files, plans, err := a.planEvents(cmd, *paths)
+		plans, err := a.planEvents(cmd, *paths)
 		if err != nil {
 			return err
 		}
@@ -190,7 +198,7 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 				a.Layout = p.Current.Layout
 				p.Refusal.Op = "apply " + p.Next.Name
 			}
-			if err := eventplan.Refusal(&p); err != nil {
+			if err := eventplan.Refusal(&p.Plan); err != nil {
 				return err
 			}
 		}
@@ -199,13 +207,20 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 			return err
 		}
 		var out appliedOutput
-		for i, f := range files {
-			one, err := a.applyFile(cmd.Context(), f, confirmations[i])
+		for i, step := range plans {
+			if step.Untouched() {
+				continue
+			}
+			one, err := a.applyStep(cmd.Context(), &step, confirmations[i])
 			if err != nil {
 				return err
 			}
+			if step.Deletes() {
+				fmt.Fprintln(a.Err, "!", one.Name+": the draft is deleted, because the file no longer has this date")
+				continue
+			}
 			out = append(out, one)
-			for _, warning := range eventplan.Warnings(&plans[i]) {
+			for _, warning := range eventplan.Warnings(&step.Plan) {
 				fmt.Fprintln(a.Err, "!", one.Name+":", warning)
 			}
 		}
@@ -219,13 +234,13 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 
 // confirmPlans gets the confirmation of every plan that needs one, before any is applied. It returns the options for
 // each plan. A confirmation holds only for the version of the event that was planned.
-func (a *app) confirmPlans(cmd *cobra.Command, plans []view.Plan, yes bool) ([][]client.ChangeOption, error) {
+func (a *app) confirmPlans(cmd *cobra.Command, plans []eventplan.Step, yes bool) ([][]client.ChangeOption, error) {
 	options := make([][]client.ChangeOption, len(plans))
 	for i, p := range plans {
 		if len(p.Impacts) == 0 {
 			continue
 		}
-		for _, impact := range operation.Impacts(&p) {
+		for _, impact := range operation.Impacts(&p.Plan) {
 			if a.Format != console.FormatJSON || canAsk(cmd) {
 				fmt.Fprintln(a.Err, "!", p.Next.Name+":", impact)
 			}
@@ -243,15 +258,16 @@ func (a *app) confirmPlans(cmd *cobra.Command, plans []view.Plan, yes bool) ([][
 	return options, nil
 }
 
-func (a *app) applyFile(ctx context.Context, f eventfile.File, opts []client.ChangeOption) (appliedEvent, error) {
+func (a *app) applyStep(ctx context.Context, step *eventplan.Step, opts []client.ChangeOption) (appliedEvent, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return appliedEvent{}, err
 	}
-	applied, err := eventplan.Apply(ctx, c, f, opts...)
-	if err != nil {
-		return appliedEvent{}, err
+	applied, err := step.Apply(ctx, c, opts...)
+	if err != nil || step.Deletes() {
+		return appliedEvent{Name: applied.Name}, err
 	}
+	f := &step.File
 	current, err := c.Event(ctx, applied.EventRef)
 	if err == nil {
 		err = eventcheck.Payable(&f.Spec, current.PaymentAccounts, false)
@@ -292,7 +308,8 @@ func (a *app) eventPublish() *cobra.Command {
 		Use:   "publish EVENT",
 		Short: "Show a draft to visitors, and start its schedule",
 		Long: `Show a draft to visitors, and start its schedule: the waiting room and the sale open at their times. The event needs
-a title, a date and a venue. Other problems that "event check" finds are printed as warnings.`,
+a title, a date and a venue. Other problems that "event check" finds are printed as warnings. The name of a show publishes
+all its dates.`,
 		Example: "  holdfast event publish hamlet-2027-03-12",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -308,6 +325,9 @@ a title, a date and a venue. Other problems that "event check" finds are printed
 				if c.Problem != "" {
 					fmt.Fprintf(a.Err, "! %s: %s\n", c.Check, c.Problem)
 				}
+			}
+			if e.Name != args[0] && e.Event != args[0] { // the argument names a show
+				return a.printDates(cmd, []string{e.Name})
 			}
 			if e.Sale == holdfast.SaleDraft.String() {
 				fmt.Fprintln(a.Err, `Visitors see the event now. Its sale opens by its schedule, or with "event open".`)

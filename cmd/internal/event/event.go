@@ -39,6 +39,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.eventList(),
 		a.eventShow(),
 		a.eventExport(),
+		a.eventDates(),
 		a.eventWatch(),
 		a.eventAllocate(),
 		a.eventBlock("block", "Take free seats off sale: all of them or none", organizer.BlockSeats),
@@ -60,14 +61,16 @@ func Command(shared *cli.App) *cobra.Command {
 
 func (a *app) eventExample() *cobra.Command {
 	return &cobra.Command{
-		Use:       "example [arena|theatre]",
-		Short:     "Print an example event file: an arena, or a theatre with a presale, child prices, extras and questions",
+		Use:       "example [arena|theatre|show]",
+		Short:     "Print an example event file: an arena, a theatre with a presale and child prices, or a show with dates",
 		Args:      cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: []string{"arena", "theatre"},
+		ValidArgs: []string{"arena", "theatre", "show"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text := eventexample.Arena
 			if slices.Contains(args, "theatre") {
 				text = eventexample.Theatre
+			} else if slices.Contains(args, "show") {
+				text = eventexample.Show
 			}
 			_, err := a.Out.Write(text)
 			return err

@@ -82,3 +82,32 @@ func (r *orderRun) changeBuyer(fields []string) error {
 	return printOrder(r, organizer.ChangeBuyer,
 		organizer.BuyerChange{Event: r.Event.Name, Order: r.id.String(), Name: form["name"], Mail: form["mail"]})
 }
+
+func (a *app) orderChangeDate() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "change-date EVENT ORDER --date DATE",
+		Short: "Move tickets to another date of the show: all of them or none",
+		Long: `Move tickets to another date of the show: all of them or none. They get a new order, which is printed and mailed to the
+buyer, and the old ones no longer open the door. Nothing is charged or refunded, whatever the new seats cost.`,
+		Example: `  holdfast order change-date hamlet-2027-03-12-1930 K7M3QXA --date hamlet-2027-03-13-1930
+  holdfast order change-date hamlet-2027-03-12-1930 K7M3QXA --date hamlet-2027-03-13-1930 --ticket 2 --to Stalls/C/7`,
+		Args: cobra.ExactArgs(2),
+	}
+	var move organizer.MoveRequest
+	c.Flags().StringVar(&move.Date, "date", "", `the other date, as "event dates" lists it`)
+	c.Flags().
+		StringArrayVar(&move.Tickets, "ticket", nil, "number or name of a ticket; can be repeated; by default all valid ones")
+	c.Flags().StringArrayVar(&move.Seats, "to", nil, "the new seat, one for each ticket; by default the same seats")
+	_ = c.MarkFlagRequired("date") // cannot fail: the flag exists
+	return a.orderDesk(c, func(r *orderRun, _ []string) error {
+		move.Event, move.Order = r.Event.Name, r.id.String()
+		if r.wantsSheet() { // the sheet is read from the date that has the new order
+			_, date, err := a.ConnectEvent(r.cmd.Context(), move.Date)
+			if err != nil {
+				return err
+			}
+			r.Event = &date
+		}
+		return printOrder(r, organizer.MoveTickets, move)
+	})
+}

@@ -47,7 +47,7 @@ func Command(shared *cli.App) *cobra.Command {
 		a.orderCancel(),
 		a.orderTakings(),
 		a.orderResend(),
-		a.orderChange(),
+		a.orderChange(), a.orderChangeDate(),
 		a.orderRecall(),
 		a.orderTickets(), a.orderReceipts(),
 	)

@@ -267,6 +267,17 @@ func (t *Table) OfEvent(event uint16) iter.Seq[Code] {
 	}
 }
 
+// UsesIn adds up the uses of each code in some events. It also works on a copy made by Freeze.
+func (t *Table) UsesIn(events []uint16) map[holdfast.AccessCode]uint32 {
+	uses := map[holdfast.AccessCode]uint32{}
+	for _, u := range t.uses.All() {
+		if r := t.codes.At(u.Code); slices.Contains(events, r.Event) {
+			uses[r.Code]++
+		}
+	}
+	return uses
+}
+
 // Freeze returns a read-only copy that is unaffected by later changes, and valid until pin is released. It has no
 // indexes, so methods that need them, such as Find, do not work on it.
 func (t *Table) Freeze(pin *container.Pin) Table {

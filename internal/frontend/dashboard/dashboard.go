@@ -171,6 +171,8 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
 		{"GET /events/{event}/orders/{order}/move", orderEditors, d.reseatPage},
 		{"POST /events/{event}/orders/{order}/move", orderEditors, d.reseat},
+		{"GET /events/{event}/orders/{order}/change-date", orderEditors, d.changeDate},
+		{"POST /events/{event}/orders/{order}/change-date", orderEditors, d.changeDate},
 		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
 		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
 		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},
@@ -180,6 +182,7 @@ func (d *Dashboard) routes() []route {
 		{"POST /events/{event}/date/venue", owners, d.changeVenue},
 		{"POST /events/{event}/date/cancel", owners, d.cancel},
 
+		{"GET /events/{event}/dates", allStaff, d.datesPage},
 		{"GET /events/{event}/reports", allStaff, d.reportsPage},
 		// The handler further restricts each report to the roles listed in reportReaders.
 		{"GET /events/{event}/reports/{file}", allStaff, d.download},
@@ -213,6 +216,7 @@ var tabs = []tab{
 	{"Orders", "/orders", orderReaders},
 	{"Door", "/door", allStaff},
 	{"Reports", "/reports", allStaff},
+	{"All dates", "/dates", allStaff},
 	{"Postpone or cancel", "/date", owners},
 }
 

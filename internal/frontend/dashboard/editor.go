@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/accesscode"
+	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
 )
@@ -41,6 +42,7 @@ type editor struct {
 	NewCodes   *newCodes
 
 	surprises []string // in an uploaded plan
+	version   uint32   // of the event or show that the form was filled from
 }
 
 // stepLink is one entry of the editor's navigation.
@@ -91,11 +93,16 @@ func (d *Dashboard) editStep(req *request) error {
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
 	}
-	form, err := eventform.New(steps[at], &req.Event.Spec)
+	stored, version, err := eventplan.Export(req.Context(), d.Client, req.Event)
 	if err != nil {
 		return err
 	}
-	page := &editor{Form: form}
+	form, err := eventform.New(steps[at], &stored.Spec, stored.Dates...)
+	if err != nil {
+		return err
+	}
+	form.OneOfSeveralFiles = req.IsShow() && len(stored.Dates) == 0
+	page := &editor{Form: form, version: version}
 	if req.Method == http.MethodPost {
 		if saved := page.submit(req); saved {
 			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), "Saved: "+form.Step.Title+".")
@@ -171,7 +178,7 @@ func (e *editor) submit(req *request) (saved bool) {
 			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))),
 		)
 	}
-	e.Review, err = req.apply(file, e.Step == eventform.ReplaceHall)
+	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
 	if err != nil {
 		e.FailAt(req.objection(err))
 	} else if e.Review != nil {
@@ -193,6 +200,7 @@ func (req *request) objection(err error) (field, message string) {
 type review struct {
 	Changes  []organizer.Difference // with the forms' labels as their fields
 	More     int                    // changes that are not listed
+	Orders   int
 	Impacts  []organizer.Impact
 	Warnings []string
 	// Token identifies the version that was shown and all that would change, so that a confirmation holds only for that.
@@ -203,9 +211,13 @@ var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
 	"a colleague saved the event at the same moment; nothing was changed: save again")
 
 // apply changes req.Event to match a file. It returns a review instead if the organizer should see the change first, and
-// has not confirmed exactly this one: for a published event, with side effects, or if always is set.
-func (req *request) apply(file eventfile.File, always bool) (*review, error) {
+// has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
+// unless it is 0, is that from which the file was made.
+func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
 	in, err := fileRequest(&file)
+	if err == nil {
+		err = req.loadDates()
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -213,15 +225,15 @@ func (req *request) apply(file eventfile.File, always bool) (*review, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case plan.Version != req.Event.Version:
+	case version != 0 && plan.Version != version:
 		return nil, errSameMoment
 	case plan.Action == "refuse":
 		return nil, req.refusalOf(&plan)
 	}
-	r := &review{Impacts: plan.Impacts, Warnings: plan.Warnings}
+	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
 	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, file.Spec.Details.Picture.Hash,
 		plan.Version, len(plan.Warnings), len(plan.Impacts))))
-	ask := always || !req.IsDraft() || len(r.Warnings)+len(r.Impacts) > 0
+	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
 	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
 		if before := req.Event.Spec.WithoutRemoved(); before.Capacity() != file.Spec.Capacity() {
 			r.Changes = []organizer.Difference{
@@ -231,17 +243,24 @@ func (req *request) apply(file eventfile.File, always bool) (*review, error) {
 		r.listChanges(plan.Changes)
 		return r, nil
 	}
-	err = call(req, organizer.UpdateEvent, organizer.EventUpdate{Event: req.Event.Name, EventFile: in,
-		Version: plan.Version, Confirm: len(plan.Impacts) > 0})
+	updated, err := organizer.UpdateEvent.Call(
+		req.Context(),
+		req.caller(),
+		organizer.EventUpdate{Event: req.Event.Name, EventFile: in,
+			Version: plan.Version, Confirm: len(plan.Impacts) > 0},
+	)
 	if errors.Is(err, holdfast.EventChanged) {
 		return nil, errSameMoment
+	}
+	if err == nil {
+		req.Event.Name = updated.Name // another date, if the file no longer has this one
 	}
 	return nil, err
 }
 
 // fileRequest returns an event file as the operations take it.
 func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
-	described := eventfile.Describe(&file.Spec)
+	described := file.Describe()
 	if file.Picture != nil {
 		described.Picture, in.Files = &eventfile.Picture{File: "picture"}, map[string][]byte{"picture": file.Picture}
 	}
@@ -343,6 +362,14 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	}
 	// The operation would also accept an event that exists and equals the file.
 	if _, err := d.Client.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
+		return cmp.Or[error](err, errNameTaken)
+	}
+	if dates, err := eventplan.Dates(
+		ctx,
+		d.Client,
+		spec.ShowKey(),
+	); spec.Details.Show == "" &&
+		(err != nil || len(dates) > 0) {
 		return cmp.Or[error](err, errNameTaken)
 	}
 	accounts, err := req.paymentAccounts(user)

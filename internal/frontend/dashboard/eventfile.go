@@ -81,7 +81,7 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 		p.fail("%v", cmp.Or(errors.Unwrap(err), err))
 	}
 	if err == nil && len(uploads) > 1 { // from now on, the text must do without the other files
-		text, _ := eventfile.Format(&file.Spec)
+		text, _ := file.Format()
 		p.Text = string(text)
 	}
 	if kept := req.kept(keptPicture); file.Picture == nil && sha256.Sum256(kept) == file.Spec.Details.Picture.Hash {
@@ -107,8 +107,12 @@ func (d *Dashboard) editFile(req *request) error {
 func (p *filePage) submit(req *request) bool {
 	file, ok := p.read(req)
 	file.Spec.Organization = cmp.Or(file.Spec.Organization, req.User.Organization)
-	if ok && (file.Spec.Name != req.Event.Name || file.Spec.Organization != req.User.Organization) {
-		p.fail("the name and the organization cannot change: they are %s and %s", req.Event.Name, req.User.Organization)
+	given, name := file.Spec.Name, req.Event.Name
+	if len(file.Dates) > 0 {
+		given, name = file.Spec.ShowName(), req.Event.Spec.ShowName()
+	}
+	if ok && (given != name || file.Spec.Organization != req.User.Organization) {
+		p.fail("the name and the organization cannot change: they are %s and %s", name, req.User.Organization)
 	}
 	if loaded := req.PostFormValue("version"); loaded != "" && loaded != strconv.Itoa(int(p.Version)) {
 		p.fail(
@@ -119,7 +123,7 @@ func (p *filePage) submit(req *request) bool {
 		return false
 	}
 	var err error
-	if p.Review, err = req.apply(file, true); err != nil {
+	if p.Review, err = req.apply(file, 0, true); err != nil {
 		p.failWith(req, err)
 	}
 	return err == nil && p.Review == nil

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -26,8 +27,13 @@ func (d *Dashboard) eventsPage(req *request) error {
 		Before int // cursor for the next page; 0 on the last page
 	}
 	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return int(b.ID) - int(a.ID) })
-	for _, listed := range slices.Compact(all) {
-		if before > 0 && int(listed.ID) >= before {
+	shows := map[eventspec.ShowKey]bool{} // a show stands where its newest date would
+	for _, listed := range all {
+		show := eventspec.ShowKey{Organization: listed.Organization, Name: listed.Show}
+		if shows[show] {
+			continue
+		}
+		if shows[show] = true; before > 0 && int(listed.ID) >= before {
 			continue
 		}
 		if len(page.Events) == eventsPerPage {
@@ -39,7 +45,12 @@ func (d *Dashboard) eventsPage(req *request) error {
 			return err
 		}
 		if user, ok := req.userFor(&e); ok {
-			page.Events = append(page.Events, &request{User: user, Event: &e})
+			card := &request{Request: req.Request, d: d, User: user, Event: &e}
+			if err := card.loadDates(client.AllowStale()); err != nil {
+				return err
+			}
+			card.Event = card.ComingDates(1)[0].Event
+			page.Events = append(page.Events, card)
 		}
 	}
 	if len(page.Events) == 1 && req.URL.Query().Has("start") {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -61,6 +62,9 @@ func (req *request) order() (report.Order, error) {
 
 func (d *Dashboard) orderPage(req *request) error {
 	o, err := req.order()
+	if err == nil {
+		err = req.loadDates(client.AllowStale())
+	}
 	if err != nil {
 		return err
 	}

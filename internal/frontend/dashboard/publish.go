@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -29,7 +30,13 @@ func (req *request) OpensByHand() bool {
 	return req.Event.Sale == holdfast.SaleDraft && len(req.Event.Spec.Phases) == 0 && !req.Event.Spec.Queue.Enabled
 }
 
+// DatesToOpen reports whether any of req.Dates waits for its sale to be opened by hand.
+func (req *request) DatesToOpen() bool { return slices.ContainsFunc(req.Dates, (*request).OpensByHand) }
+
 func (d *Dashboard) publishPage(req *request) error {
+	if err := req.loadDates(); err != nil {
+		return err
+	}
 	checks, err := organizer.CheckEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
 	if err != nil {
 		return err
@@ -57,10 +64,16 @@ func (d *Dashboard) publishPage(req *request) error {
 }
 
 func (d *Dashboard) publish(req *request) error {
-	action := organizer.EventAction{Event: req.Event.Name}
-	e, err := organizer.PublishEvent.Call(req.Context(), req.caller(), action)
-	if err == nil && req.PostFormValue("open") != "" && req.OpensByHand() {
-		e, err = organizer.OpenSale.Call(req.Context(), req.caller(), action)
+	var e organizer.Event
+	err := req.loadDates()
+	for _, date := range req.Dates {
+		action := organizer.EventAction{Event: date.Event.Name}
+		if err == nil && (date.IsDraft() || date.Event.ID == req.Event.ID && !date.Event.IsPast()) {
+			e, err = organizer.PublishEvent.Call(req.Context(), req.caller(), action)
+		}
+		if err == nil && req.PostFormValue("open") != "" && date.OpensByHand() {
+			e, err = organizer.OpenSale.Call(req.Context(), req.caller(), action)
+		}
 	}
 	switch {
 	case err != nil:
@@ -74,8 +87,17 @@ func (d *Dashboard) publish(req *request) error {
 }
 
 func (d *Dashboard) deleteDraft(req *request) error {
-	if err := call(req, organizer.DeleteEvent, organizer.EventRef{Event: req.Event.Name}); err != nil {
-		return req.redirectWithError("/edit/publish", err)
+	if err := req.loadDates(); err != nil {
+		return err
+	}
+	var others []*request
+	if req.IsDraft() {
+		others = slices.DeleteFunc(req.DraftDates(), func(date *request) bool { return date.Event.ID == req.Event.ID })
+	}
+	for _, date := range append(others, req) { // this date comes last, so that its page can show an error
+		if err := call(req, organizer.DeleteEvent, organizer.EventRef{Event: date.Event.Name}); err != nil {
+			return req.redirectWithError("/edit/publish", err)
+		}
 	}
 	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
 	return nil

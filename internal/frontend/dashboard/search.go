@@ -32,6 +32,9 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
 	if req.Event != nil {
 		page.Event = req.Event.Name
+		if req.IsShow() && strings.TrimSpace(page.Query) != "" { // a caller may be wrong about the date
+			page.Event, page.Show = "", req.Event.Spec.ShowName()
+		}
 	}
 	for _, u := range req.users {
 		if req.Event != nil || !slices.Contains(orderReaders, u.Role) {
@@ -48,7 +51,7 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	}
 	if format := req.PostFormValue("format"); format != "" && req.Event != nil {
 		file, err := organizer.ExportOrders.Call(req.Context(), req.caller(),
-			organizer.OrderExport{Event: page.Event, Query: page.Query, State: page.State, Format: format})
+			organizer.OrderExport{Event: req.Event.Name, Query: page.Query, State: page.State, Format: format})
 		if err != nil {
 			return err
 		}

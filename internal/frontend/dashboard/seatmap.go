@@ -21,6 +21,7 @@ type seatMap struct {
 	// Parts names the parts of a hall that is too large for one map. Their links set the query parameter "part".
 	Parts []string
 	Part  int
+	Date  string // if set, the links also set the query parameter "date"
 }
 
 type mapRow struct {

@@ -1,6 +1,7 @@
 package eventcache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -120,6 +121,9 @@ func (e *Event) Settings() *view.Event { return &e.settings.Load().Event }
 // Spec returns the event's cached settings, including any limits and queue settings that the current sale phase
 // overrides.
 func (e *Event) Spec() *eventspec.Spec { return &e.settings.Load().Spec }
+
+// FirstDate returns the id of the event with which this event's show began: see view.Event.FirstDate.
+func (e *Event) FirstDate() holdfast.EventID { return cmp.Or(e.settings.Load().FirstDate, e.Ref.ID) }
 
 // Phase returns the open sale phase or, between phases, the next one. It returns nil if there is neither.
 func (e *Event) Phase() *eventspec.Phase {

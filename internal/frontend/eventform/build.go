@@ -84,7 +84,7 @@ func (f *Form) parse(written object) (eventfile.File, error) {
 		return file, err
 	}
 	f.Step.finish(f, &file.Spec)
-	return eventfile.Describe(&file.Spec).Build()
+	return file.Describe().Build()
 }
 
 // write returns the stored file with the inputs that were changed, apart from the skipped inputs and rows.

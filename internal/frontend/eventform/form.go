@@ -25,6 +25,8 @@ type Form struct {
 	Taken         func(string) bool // reports whether an event has this name; may be nil
 	Picture       []byte            // a new picture, or nil
 	Plan          []byte            // a seating plan from ConvertPlan, or nil
+	// OneOfSeveralFiles is true if the event has other dates that this file does not describe. It then gets none.
+	OneOfSeveralFiles bool
 	// Marked are the seats that the step Allocations gives to the allocation whose row has the id Target, or to public
 	// sale if that is empty. Their indexes are those of the event as written: see eventspec.Spec.FreshLayout.
 	Marked []holdfast.SeatIndex
@@ -48,9 +50,9 @@ const (
 	removeKey  = ".remove" // after a row's name: the box that removes it
 )
 
-// New returns a step's form, filled in from a stored event.
-func New(step *Step, stored *eventspec.Spec) (*Form, error) {
-	file, err := objectOf(eventfile.Describe(stored))
+// New returns a step's form, filled in from a stored event, or from a show and its dates.
+func New(step *Step, stored *eventspec.Spec, dates ...eventfile.DateSpec) (*Form, error) {
+	file, err := objectOf((&eventfile.File{Spec: *stored, Dates: dates}).Describe())
 	return newForm(step, file, new(stored.WithoutRemoved())), err
 }
 

@@ -88,7 +88,7 @@ var Create = &Step{Path: "new", Title: "New event", edit: setHall, groups: []gro
 }}
 
 // Details is the step for what buyers read about the event.
-var Details = &Step{Path: "details", Title: "Details", groups: []group{
+var Details = &Step{Path: "details", Title: "Details", edit: joinDates, groups: []group{
 	{title: "About the event", fields: []field{
 		title,
 		{key: "description", label: "Description", kind: paragraphs, width: 12,
@@ -98,9 +98,13 @@ var Details = &Step{Path: "details", Title: "Details", groups: []group{
 		{key: "performers", label: "Performers", kind: lines, width: 6, hint: "One on each line."},
 	}},
 	{title: "When and where", intro: "All times are local times of the venue.", fields: []field{
-		{key: "doors", label: "Doors open", kind: dateTime}, starts, {key: "ends", label: "Ends", kind: dateTime},
+		{key: "doors", label: "Doors open", kind: dateTime, shown: isSingle},
+		{key: "starts", label: "Starts", kind: dateTime, shown: isSingle},
+		{key: "ends", label: "Ends", kind: dateTime, shown: isSingle},
 		{key: "venue.name", label: "Venue"}, {key: "venue.address", label: "Address"}, timeZone,
 	}},
+	allDates,
+	furtherDates,
 	{title: "Whom buyers can ask", fields: []field{
 		{key: "contact.name", label: "Organizer", width: 6},
 		{key: "contact.mail", label: "Mail address", kind: mail, width: 6},
@@ -109,15 +113,21 @@ var Details = &Step{Path: "details", Title: "Details", groups: []group{
 
 // Hall is the step for the sections of the hall.
 var Hall = &Step{Path: "hall", Title: "Hall", groups: []group{
-	{title: "Sections", list: "sections", add: "Add a section", refs: []string{"allocations.*.seats.*.section"},
-		shown: func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax }, fields: []field{
+	{
+		title: "Sections",
+		list:  "sections",
+		add:   "Add a section",
+		refs:  []string{"allocations.*.seats.*.section", "dates.*.allocations.*.seats.*.section"},
+		shown: func(f *Form) bool { return len(f.stored.list("sections")) <= sectionsShownMax },
+		fields: []field{
 			name,
 			{key: "tier", label: "Price category", kind: choice, options: namesOf("tiers", "Choose…")},
 			{key: "capacity", label: "Standing places", kind: number, shown: lacks("rows")},
 			{key: "seats", label: "Seats", kind: fixed, shown: has("rows"), get: seatsOfSection},
 			{key: "rows", label: "Or rows of seats", example: "A-M x 20", shown: isNew,
 				hint: "A-M x 20 means the rows A to M, with 20 seats each."},
-		}},
+		},
+	},
 }}
 
 // sectionsShownMax is the number of sections up to which a form can list them.
@@ -198,7 +208,7 @@ var Prices = &Step{Path: "prices", Title: "Prices", prepare: liftPriceSteps, edi
 var Allocations = &Step{Path: "allocations", Title: "Allocations", finish: allocate, groups: []group{
 	{title: "Allocations", list: "allocations", add: "Add an allocation", columns: standingColumns,
 		intro: "Keep seats off public sale, for sponsors, the press or members. A code or a phase unlocks them.",
-		refs:  []string{"phases.*.allocations.*"}, fields: []field{
+		refs:  []string{"phases.*.allocations.*", "dates.*.allocations.*.name"}, fields: []field{
 			name,
 			{key: "owner", label: "For whom"},
 			{key: "release", label: "The rest goes on sale", kind: dateTime},

@@ -81,11 +81,10 @@ func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E
 	events = slices.Clone(events)
 	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
 	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
-	type show struct{ organization, name string }
-	at := map[show]int{}
+	at := map[eventspec.ShowKey]int{}
 	for _, e := range events {
-		key := show{specOf(e).Organization, specOf(e).Details.Show}
-		if i, ok := at[key]; ok && key.name != "" {
+		key := specOf(e).ShowKey()
+		if i, ok := at[key]; ok {
 			shows[i] = append(shows[i], e)
 			continue
 		}

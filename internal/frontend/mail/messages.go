@@ -94,6 +94,15 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 			),
 		},
 	},
+	holdfast.NotificationDateChanged: {
+		subject:  locale.Message("Your tickets for {title} on another date"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message(
+				"We have moved your tickets to another date. Please use these new tickets: the ones that they replace are no longer valid. There is nothing to pay.",
+			),
+		},
+	},
 	holdfast.NotificationEventCancelled: {
 		subject:  locale.Message("{title} is cancelled"),
 		linkText: locale.Message("View my order"),
@@ -222,7 +231,7 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 		return message, err
 	}
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived ||
-		reason == holdfast.NotificationPostponed ||
+		reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
 		reason == holdfast.NotificationVenueChanged ||
 		reason == holdfast.NotificationEventChanged {
 		// People share calendar entries, so the entry links to the event page. A link to the order would give others
@@ -265,6 +274,8 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 			seat.Status = tr.Text("refunded")
 		case holdfast.TicketEventCancelled:
 			seat.Status = tr.Text("cancelled")
+		case holdfast.TicketMoved:
+			seat.Status = tr.Text("moved to another date")
 		case holdfast.TicketReturned:
 			seat.Status = tr.Text("returned for resale")
 		default:
@@ -343,7 +354,15 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
-		if data.PaidExternally {
+		if data.PaidBy != nil {
+			add(
+				tr.Text(
+					"You get back what you paid for these tickets with order {order}.",
+					"order",
+					data.PaidBy.Code.String(),
+				),
+			)
+		} else if data.PaidExternally {
 			add(tr.Text("The organizer returns what you have paid."))
 		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {
 			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))

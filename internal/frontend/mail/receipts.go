@@ -141,7 +141,7 @@ func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notificatio
 var reasonsWithTickets = []holdfast.NotificationReason{
 	holdfast.NotificationPaid, holdfast.NotificationMoved, holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
-	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled,
+	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationDateChanged,
 }
 
 // attachTickets adds a holder's valid tickets to a message, if there are any.

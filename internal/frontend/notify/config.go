@@ -79,6 +79,7 @@ var topics = []holdfast.NotificationReason{
 	holdfast.NotificationCancelled,
 	holdfast.NotificationDisputed,
 	holdfast.NotificationMoved,
+	holdfast.NotificationDateChanged,
 	holdfast.NotificationEventCancelled,
 	holdfast.NotificationPostponed,
 	holdfast.NotificationVenueChanged,

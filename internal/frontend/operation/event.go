@@ -2,8 +2,10 @@ package operation
 
 import (
 	"errors"
+	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -33,6 +35,7 @@ func NewEvent(e view.Event) organizer.Event {
 		Event:     e.ID.String(),
 		Name:      e.Name,
 		Title:     e.Spec.Title,
+		Show:      e.Spec.ShowName(),
 		Shard:     e.Shard,
 		Sale:      e.Sale.String(),
 		Suspended: e.Suspended,
@@ -146,17 +149,67 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 	if q := p.Current.Queue; q != nil {
 		out.Waiting = max(int(q.Tail)-int(q.CalledUpTo), 0)
 	}
+	if p.Next.Status == eventspec.StatusDeleted && p.Refusal == nil {
+		out.Action = "delete"
+		return out, nil
+	}
 	if p.Refusal != nil {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
 		out.Seats = seatsOf(p.Current.Layout, p.Refusal.Unavailable)
 	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
 		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
 	}
+	if p.Next.Status == eventspec.StatusDeleted {
+		return out, nil
+	}
 	out.Reallocated, out.Warnings = seatsOf(p.Current.Layout, p.Reallocated), eventplan.Warnings(p)
 	out.Impacts = Impacts(p)
 	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
 	return out, err
+}
+
+// newShowPlan sums up the plans of a show's dates. A change that several dates share is listed once.
+func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (organizer.Plan, error) {
+	out := organizer.Plan{Name: file.Spec.ShowName(), Action: "none", Changes: []eventplan.Difference{},
+		Capacity: file.Spec.Capacity(), Version: version}
+	for i := range steps {
+		p, err := NewPlan(&steps[i].Plan)
+		if err != nil {
+			return out, err
+		}
+		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action})
+		date := "dates[" + p.Name + "]"
+		switch {
+		case p.Action == "create":
+			p.Changes = []eventplan.Difference{{Field: date, After: "new"}}
+		case p.Action == "delete":
+			p.Changes = []eventplan.Difference{{Field: date, After: "deleted"}}
+		case p.Action == "refuse" && out.Action != "refuse":
+			out.Action, out.Field, out.Refusal, out.Seats = p.Action, p.Field, p.Name+": "+p.Refusal, p.Seats
+		}
+		if p.Action != "none" && out.Action == "none" {
+			out.Action = map[bool]string{true: "create", false: "change"}[version == 0]
+		}
+		for j, change := range p.Changes {
+			if slices.Contains([]string{"doors", "starts", "ends"}, change.Field) {
+				p.Changes[j].Field = date + "." + change.Field
+			}
+		}
+		out.Changes, out.Impacts = appendNew(out.Changes, p.Changes), appendNew(out.Impacts, p.Impacts)
+		out.Warnings, out.Reallocated = appendNew(out.Warnings, p.Warnings), appendNew(out.Reallocated, p.Reallocated)
+		out.Orders, out.Holds, out.Waiting = out.Orders+p.Orders, out.Holds+p.Holds, out.Waiting+p.Waiting
+	}
+	return out, nil
+}
+
+// appendNew appends the items that the list does not have yet.
+func appendNew[T comparable](list, items []T) []T {
+	has := make(map[T]bool, len(list))
+	for _, item := range list {
+		has[item] = true
+	}
+	return append(list, slices.DeleteFunc(items, func(item T) bool { return has[item] })...)
 }
 
 func seatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) (all []organizer.Seat) {

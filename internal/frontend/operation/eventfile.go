@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"slices"
 	"testing/fstest"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -21,23 +22,26 @@ import (
 
 func init() {
 	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
-		_, plan, err := c.plan(in)
-		if err != nil {
+		p, err := c.plan(in)
+		switch {
+		case err != nil:
 			return organizer.Plan{}, err
+		case len(p.file.Dates) > 0:
+			return newShowPlan(&p.file, p.steps, p.version)
 		}
-		return NewPlan(&plan)
+		return NewPlan(&p.steps[0].Plan)
 	})
 	handle(organizer.CreateEvent, createEvent)
 	handleChange(organizer.UpdateEvent, func(c *Call, in *organizer.EventUpdate) error {
 		if in.Version == 0 {
 			return apierror.Invalid("version", "send the version that you have read; nothing was changed")
 		}
-		file, plan, err := c.plan(&in.EventFile)
+		p, err := c.plan(&in.EventFile)
 		if err == nil {
-			err = eventplan.Refusal(&plan)
+			err = p.check(in.Version, in.Confirm)
 		}
 		if err == nil {
-			_, err = eventplan.Apply(c, c.Client, file, append(confirmed(in.Confirm), client.IfVersion(in.Version))...)
+			err = c.apply(&p, in.Confirm)
 		}
 		return err
 	}, showEvent)
@@ -48,20 +52,84 @@ func init() {
 			Write: func(w io.Writer) error { _, err := w.Write(data); return err }}, err
 	})
 	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
-		described := eventfile.Describe(&c.Event.Spec)
+		file, version, err := eventplan.Export(c, c.Client, c.Event)
+		if err != nil {
+			return err
+		}
+		described, p := file.Describe(), filePlan{}
 		described.Picture = &eventfile.Picture{File: "data"}
-		file, err := described.BuildIn(fstest.MapFS{"data": {Data: in.Data}})
+		if file, err = described.BuildIn(fstest.MapFS{"data": {Data: in.Data}}); err == nil {
+			p.steps, p.version, err = eventplan.Steps(c, c.Client, file)
+		}
 		if err == nil {
-			_, err = eventplan.Apply(c, c.Client, file, client.IfVersion(c.Event.Version))
+			err = p.check(version, false)
+		}
+		if err == nil {
+			err = c.apply(&p, false)
 		}
 		return err
 	}, showEvent)
 }
 
+// filePlan is what an event file would change.
+type filePlan struct {
+	file    eventfile.File
+	steps   []eventplan.Step
+	version uint32 // of the event or the show as it is now
+}
+
+// check refuses a file before any of its steps is applied.
+func (p *filePlan) check(version uint32, confirm bool) error {
+	for _, step := range p.steps {
+		if err := eventplan.Refusal(&step.Plan); err != nil {
+			return err
+		}
+		switch {
+		case step.Changes() && version != p.version:
+			return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.EventChanged, Version: p.version}
+		case len(step.Impacts) > 0 && !confirm && len(p.steps) > 1: // for one event, the shard says it
+			return &holdfast.Refusal{
+				Op:      "apply event",
+				Outcome: holdfast.ConfirmationRequired,
+				Field:   step.Impacts[0].Field,
+				Reason:  "this change needs a confirmation, because people have tickets: " + step.Impacts[0].Text,
+			}
+		}
+	}
+	return nil
+}
+
+// apply carries out a plan. If the call has no event, or its date is deleted, it gets the file's first date.
+func (c *Call) apply(p *filePlan, confirm bool) error {
+	first := p.steps[0].Current.EventRef
+	for i, step := range p.steps {
+		if step.Untouched() {
+			continue
+		}
+		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), client.IfVersion(step.Current.Version))...)
+		if err != nil && slices.ContainsFunc(p.steps[:i], func(s eventplan.Step) bool { return s.Changes() }) {
+			return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
+				Message: "only the dates before " + step.Next.Name + " are changed: plan and apply the file again"}
+		} else if err != nil {
+			return err
+		}
+		if i == 0 {
+			first = applied.EventRef
+		}
+		if step.Deletes() && c.Event != nil && c.Event.ID == applied.ID {
+			c.Event = nil
+		}
+	}
+	if c.Event == nil {
+		c.Event = &view.Event{EventRef: first}
+	}
+	return nil
+}
+
 // plan reads an event file, and asks the cluster what it would change. The file need not name the caller's organization.
-func (c *Call) plan(in *organizer.EventFile) (file eventfile.File, plan view.Plan, err error) {
+func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	if (in.File == "") == (len(in.Spec) == 0) {
-		return file, plan, apierror.Invalid("file", "give either file or spec")
+		return p, apierror.Invalid("file", "give either file or spec")
 	}
 	folder, text := fstest.MapFS{}, []byte(in.File)
 	for name, data := range in.Files {
@@ -75,39 +143,41 @@ func (c *Call) plan(in *organizer.EventFile) (file eventfile.File, plan view.Pla
 			text, _ = json.Marshal(spec) // cannot fail: it came from JSON
 		}
 	}
-	if file, err = eventfile.ParseIn(folder, "event", text); err != nil {
-		return file, plan, err
+	if p.file, err = eventfile.ParseIn(folder, "event", text); err != nil {
+		return p, err
 	}
-	spec := &file.Spec
+	spec := &p.file.Spec
 	switch spec.Organization = cmp.Or(spec.Organization, c.User.Organization); {
 	case !c.owns(spec.Organization):
-		return file, plan, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
-	case c.Event != nil && spec.Name != c.Event.Name:
-		return file, plan, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
+		return p, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
+	case c.Event != nil && len(p.file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():
+		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Spec.ShowName())
+	case c.Event != nil && len(p.file.Dates) == 0 && spec.Name != c.Event.Name:
+		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
 	}
-	plan, err = eventplan.Make(c, c.Client, *spec)
-	if err == nil && !plan.IsNew() && !c.owns(plan.Current.Spec.Organization) {
+	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
+	if err == nil && slices.ContainsFunc(p.steps, func(s eventplan.Step) bool {
+		return !s.IsNew() && !c.owns(s.Current.Spec.Organization)
+	}) {
 		err = errNameTaken
 	}
-	return file, plan, err
+	return p, err
 }
 
 var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict,
 	Reason: "an event of this name exists, with another description"}
 
 func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
-	file, plan, err := c.plan(in)
-	if err == nil && !plan.IsNew() && plan.Changes() {
+	p, err := c.plan(in)
+	if err == nil && slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() }) {
 		err = errNameTaken
 	}
+	if err == nil {
+		err = c.apply(&p, false)
+	}
 	if err != nil {
 		return organizer.Event{}, err
 	}
-	applied, err := eventplan.Apply(c, c.Client, file)
-	if err != nil {
-		return organizer.Event{}, err
-	}
-	c.Event = &view.Event{EventRef: applied.EventRef}
 	return showEvent(c, in)
 }
 
@@ -121,6 +191,10 @@ func exportEvent(c *Call, _ *organizer.EventRef) (organizer.ExportedEvent, error
 		return organizer.ExportedEvent{}, &holdfast.Error{Kind: holdfast.Denied, Message: "your role may not see the " +
 			"event's promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
 	}
-	text, err := eventfile.Format(&e.Spec)
-	return organizer.ExportedEvent{File: string(text), Version: e.Version}, err
+	file, version, err := eventplan.Export(c, c.Client, &e)
+	if err != nil {
+		return organizer.ExportedEvent{}, err
+	}
+	text, err := file.Format()
+	return organizer.ExportedEvent{File: string(text), Version: version}, err
 }

@@ -35,6 +35,10 @@ func init() {
 		return c.Client.Progress(c, c.Event.EventRef)
 	})
 	handleChange(organizer.PublishEvent, func(c *Call, _ *organizer.EventAction) error {
+		if c.namesShow {
+			_, err := eventplan.PublishAll(c, c.Client, c.Event)
+			return err
+		}
 		_, err := eventplan.Publish(c, c.Client, c.Event.EventRef)
 		return err
 	}, showEvent)
@@ -130,6 +134,7 @@ func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error)
 				Event:     e.ID.String(),
 				Name:      e.Name,
 				Title:     e.Title,
+				Show:      e.Show,
 				Published: e.Published,
 				Shard:     e.Shard,
 			},

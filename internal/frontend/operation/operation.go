@@ -71,6 +71,8 @@ type Call struct {
 	User   holdfast.User  // for an operator, it has no role and no address, and may have no organization
 	Event  *view.Event    // nil if the route names no event
 	Client *client.Client // acts as User
+
+	namesShow bool // the request has the name of a show with several dates, of which Event is one
 }
 
 // May reports whether the caller is an operator, or has one of the roles.
@@ -135,7 +137,14 @@ var (
 func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
 	if strings.Contains(row.Route, "{event}") {
-		e, err := a.event(ctx, row, reflect.ValueOf(in).Elem().FieldByName("Event").String())
+		name := reflect.ValueOf(in).Elem().FieldByName("Event").String()
+		e, err := a.event(ctx, row, name)
+		if row.TakesShow && (errors.Is(err, holdfast.NotFound) || err == nil && !a.worksFor(e.Spec.Organization)) {
+			if date, showErr := a.firstDateOf(ctx, name); !errors.Is(showErr, holdfast.NotFound) {
+				e, err = date, showErr
+			}
+		}
+		c.namesShow = len(e.Dates) > 0 && strings.EqualFold(name, e.Spec.ShowName())
 		if errors.Is(err, holdfast.NotFound) && !a.operator {
 			return errEvent
 		} else if err != nil {

@@ -20,6 +20,7 @@ var saleKindNames = map[holdfast.SaleKind]string{
 	holdfast.SoldForCash:       "cash",
 	holdfast.SoldByCard:        "card",
 	holdfast.SoldComplimentary: "complimentary",
+	holdfast.SoldByMove:        "move",
 }
 
 // NewOrder returns the JSON form of an order, without the link to its page.
@@ -52,6 +53,12 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 	}
 	for i, t := range o.Tickets {
 		out.Tickets[i].HolderName, out.Tickets[i].HolderMail = o.Holders[t.Holder].Name, o.Holders[t.Holder].Mail
+	}
+	if o.PaidBy != nil {
+		out.PaidBy = new(newDateMove(o.PaidBy, o.PaidBy.Code))
+	}
+	for _, move := range o.MovedTo {
+		out.MovedTo = append(out.MovedTo, newDateMove(&move, o.Code))
 	}
 	for _, l := range o.Amounts.LineItems() {
 		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})

@@ -22,12 +22,18 @@ func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err e
 		return file, ErrRole
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
+	case in.Dates != "" && in.Dates != "all":
+		return file, apierror.Invalid("dates", "give all, or leave it out")
 	}
 	free, err := c.Reports.Acquire(c.User.Organization, "reports")
 	if err != nil {
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	table, err := report.Open(c, c.DataClient, c.Vault, c.Event, in.Report)
-	return TableFile(c.Event.Name+"-"+in.Report, format, table), err
+	open, name := report.Open, c.Event.Name
+	if in.Dates != "" || c.namesShow && name != c.Event.Spec.ShowName() {
+		open, name = report.OpenShow, name+"-all-dates"
+	}
+	table, err := open(c, c.DataClient, c.Vault, c.Event, in.Report)
+	return TableFile(name+"-"+in.Report, format, table), err
 }

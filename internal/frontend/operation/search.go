@@ -36,7 +36,7 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	if s.limit, err = pageLimit(in.Limit); err != nil {
 		return out, err
 	}
-	if strings.TrimSpace(in.Query)+in.State+in.Event == "" {
+	if strings.TrimSpace(in.Query)+in.State+in.Event+in.Show == "" {
 		return out, apierror.Invalid("query", "give a name, an address, a code or a seat")
 	}
 	free, err := c.beginSearch(in.State)
@@ -80,7 +80,9 @@ func (s *orderSearch) events() ([]holdfast.EventSummary, error) {
 		return nil, errCursor
 	}
 	all, err := s.Client.Events(s)
-	all = slices.DeleteFunc(all, func(e holdfast.EventSummary) bool { return after != 0 && e.ID >= after })
+	all = slices.DeleteFunc(all, func(e holdfast.EventSummary) bool {
+		return after != 0 && e.ID >= after || s.in.Show != "" && e.Show != s.in.Show
+	})
 	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return cmp.Compare(b.ID, a.ID) })
 	return all, err
 }

@@ -162,7 +162,10 @@ func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, er
 	layout := d.Event.Layout
 	var untyped []holdfast.Ticket // chosen by a name without a price type
 	seats, err := d.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
-		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded })
+		i := slices.IndexFunc(
+			o.Tickets,
+			func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved },
+		)
 		if i >= 0 && priceType == "" {
 			untyped = append(untyped, o.Tickets[i])
 		}
@@ -188,25 +191,33 @@ func (d Desk) Seats(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, er
 // such as K7M3QXA-2, or its id, in any case.
 func TicketSeats(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex, err error) {
 	for _, name := range names {
-		at := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool {
-			return name == strconv.Itoa(int(t.Number)) || strings.EqualFold(name, o.TicketID(t).String()) ||
-				strings.EqualFold(name, ordersummary.TicketName(o.Code, t.Number))
-		})
+		t, err := ticketNamed(o, name)
 		switch {
-		case at < 0:
+		case err != nil:
+			return nil, err
+		case t.Status == holdfast.TicketMoved:
 			return nil, invalid(
 				"ticket",
-				"order %s has the tickets 1 to %d, and no ticket %q",
-				o.Code,
-				len(o.Tickets),
+				"ticket %s has moved to another date: use its new order; nothing was changed",
 				name,
 			)
-		case o.Tickets[at].SeatReturned && o.Tickets[at].Status != holdfast.TicketReturned:
+		case t.SeatReturned && t.Status != holdfast.TicketReturned:
 			return nil, invalid("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}
-		seats = append(seats, o.Tickets[at].Seat)
+		seats = append(seats, t.Seat)
 	}
 	return seats, nil
+}
+
+func ticketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
+	for _, t := range o.Tickets {
+		if name == strconv.Itoa(int(t.Number)) || strings.EqualFold(name, o.TicketID(t).String()) ||
+			strings.EqualFold(name, ordersummary.TicketName(o.Code, t.Number)) {
+			return t, nil
+		}
+	}
+	return holdfast.Ticket{},
+		invalid("ticket", "order %s has the tickets 1 to %d, and no ticket %q", o.Code, len(o.Tickets), name)
 }
 
 // findSeats is Layout.PickSeats for the seats of one order.

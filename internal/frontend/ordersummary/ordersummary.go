@@ -34,7 +34,8 @@ type Summary struct {
 	TicketVersion  uint16 // incremented each time the tickets are reissued
 	State          holdfast.OrderState
 	Disputed       bool
-	PaidExternally bool // paid outside the payment provider, for example by invoice
+	PaidExternally bool               // paid outside the payment provider, for example by invoice
+	PaidBy         *holdfast.DateMove // set if the tickets came from another date: see holdfast.Order
 	SoldAt         time.Time
 	ReturnUntil    time.Time // see holdfast.Order
 	// Tickets lists all tickets that were sold. With OrderFee they add up to Amounts, whose total is Total.
@@ -187,6 +188,7 @@ func New(o holdfast.Order, spec eventspec.Spec, layout *eventspec.Layout) Summar
 		Entries:       o.Entries,
 		Transfers:     o.Transfers,
 		ReturnUntil:   o.ReturnUntil,
+		PaidBy:        o.PaidBy,
 		Bill:          NewBill(&spec, layout, o.Tickets, o.OrderFee, o.Amount),
 		Order:         o.ID,
 		TicketVersion: o.TicketVersion,

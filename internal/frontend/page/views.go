@@ -384,6 +384,10 @@ type OrderView struct {
 	Code  holdfast.OrderCode
 	State OrderState
 	Bill  // as sold
+	// MovedFrom is the code of the order that has paid for the tickets, if they came from another date. HasMoved is true if
+	// tickets of this order have gone to another date.
+	MovedFrom holdfast.OrderCode
+	HasMoved  bool
 	// Changes lists refunds and the like. With Total they add up to NewTotal.
 	Changes  []Change
 	NewTotal holdfast.Money

@@ -87,6 +87,8 @@ func (o *Order) DisplayState() string {
 		return "refund_pending"
 	case o.InvoiceOpen:
 		return "invoice_open"
+	case len(o.MovedTo) > 0 && !slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Status != holdfast.TicketMoved }):
+		return "moved"
 	}
 	return o.State.String()
 }
@@ -258,7 +260,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		var tiers []string
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {
-			if t.Refunded || t.Status == holdfast.TicketReturned {
+			if t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketMoved {
 				continue
 			}
 			seats = append(seats, t.Seat)

@@ -1,0 +1,69 @@
+package eventfile
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+)
+
+const showFile = `name: hamlet
+title: Hamlet
+currency: eur
+venue: {name: Hall, time_zone: Europe/Berlin}
+tiers: [{name: A, price: "10.00"}]
+sections: [{name: Stalls, tier: A, rows: [{rows: A-C, seats: 1-5}]}]
+allocations: [{name: Press, seats: [{section: Stalls, rows: A}]}]
+dates:
+  - {starts: 2027-03-12 19:30, name: premiere, allocations: [{name: Press, seats: [{section: Stalls, rows: B}]}]}
+  - {starts: 2027-03-13 19:30, doors: 2027-03-13 19:00}
+  - {starts: 2027-03-14 15:00, venue: {name: Park}}
+`
+
+func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
+	f, err := Parse("show", []byte(showFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dates := f.Events()
+	var got []string
+	for _, s := range dates {
+		got = append(
+			got,
+			s.Name+" "+s.ShowName()+" "+s.Details.Venue.Name+" "+strings.Repeat("+", len(s.Allocations[0].Spans)),
+		)
+	}
+	want := "premiere hamlet Hall ++, hamlet-2027-03-13-1930 hamlet Hall +, hamlet-2027-03-14-1500 hamlet Park +"
+	if strings.Join(got, ", ") != want {
+		t.Errorf("got  %s\nwant %s", strings.Join(got, ", "), want)
+	}
+
+	back, ok := ShowOf(dates)
+	text, err := back.Format()
+	if !ok || err != nil {
+		t.Fatalf("the dates have no file: %v", err)
+	}
+	if f, err = Parse("export", text); err != nil || !eventspec.Equal(f.Events(), dates) {
+		t.Errorf("the export describes other events (%v):\n%s", err, text)
+	}
+	dates[1].Title = "Hamlet, sung"
+	if _, ok := ShowOf(dates); ok {
+		t.Error("one file describes dates that have different titles")
+	}
+}
+
+func TestMistakesOfDatesAreAtTheirFields(t *testing.T) {
+	for _, c := range []struct{ old, mistake, field string }{
+		{"title: Hamlet", "starts: 2027-03-12 19:30", "starts"},
+		{"2027-03-14 15:00", "2027-03-13 19:30", "dates[2].starts"},
+		{"2027-03-13 19:00", "2027-03-13 20:00", "dates[1].starts"},
+		{"name: premiere", "name: Premiere", "dates[0].name"},
+		{"venue: {name: Park}", "name: premiere", "dates[2].name"},
+		{"premiere, allocations: [{name: Press", "premiere, allocations: [{name: Guests", "dates[0].allocations[0].name"},
+	} {
+		_, err := Parse("show", []byte(strings.Replace(showFile, c.old, c.mistake, 1)))
+		if all := Errors(err); len(all) != 1 || all[0].Field != c.field {
+			t.Errorf("%s: %v, want a mistake at %s", c.mistake, err, c.field)
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/eventexample"
+)
+
+const showFile = `name: hamlet
+organization: north
+title: Hamlet
+venue: {name: Hall, time_zone: Europe/Berlin}
+currency: eur
+rules: {seats_per_buyer: 3}
+checkout: {mode: test, account: acct_sandbox}
+price_types: [{name: Adult}, {name: Child}]
+tiers: [{name: a, price: 20, prices: {Child: 10}}]
+sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
+allocations: [{name: press, seats: [{section: Hall, rows: C, seats: "1"}]}]
+extras: [{name: Parking, price: 5, stock: 4}]
+dates:
+  - {starts: 2041-03-12 19:30, name: first}
+  - {starts: 2041-03-13 19:30, name: second}
+`
+
+// exportChangesNothing returns the show's file, after it has checked that applying it would change nothing.
+func (s *shell) exportChangesNothing(show string) string {
+	s.t.Helper()
+	file := s.must("event", "export", show)
+	s.must("event", "plan", "-f", tempFile(s.t, file))
+	return file
+}
+
+func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
+	s := newShell(t)
+	s.applies(string(eventexample.Show), exitOK, "")
+	mustContain(t, s.exportChangesNothing("storm-warning"), "dates:", "storm-warning-premiere", "rows: B")
+
+	s.applies(showFile+"  - {starts: 2041-03-20 19:30}\n", exitOK, "")
+	s.applies(showFile, exitOK, "hamlet-2041-03-20-1930: the draft is deleted")
+	mustContain(t, s.must("event", "publish", "hamlet"), "first", "second", "published")
+	s.applies(
+		strings.Replace(showFile, "  - {starts: 2041-03-13 19:30, name: second}\n", "", 1),
+		exitConflict,
+		"cancel it",
+	)
+	s.applies(strings.Replace(showFile, ", name: second", "", 1), exitOK, "") // it is recognized by its start
+	s.prints(exitConflict, "dates of a show", "event", "move", "first", "--shard", s.otherShardThan("first"))
+
+	// What is done to one date alone is in the export, and an edit of that file reaches both dates.
+	s.must("event", "allocate", "second", "Hall/B/1", "--to", "press")
+	s.must("event", "postpone", "second", "--starts", "2041-04-01 20:00")
+	s.must("event", "venue", "first", "--name", "Park")
+	s.applies(strings.Replace(s.exportChangesNothing("first"), "title: Hamlet", "title: Amleth", 1), exitOK, "")
+	mustContain(t, s.exportChangesNothing("second"), "title: Amleth", "2041-04-01 20:00", "Park")
+	s.must("event", "cancel", "first")
+	if file := s.exportChangesNothing("hamlet"); strings.Contains(file, "first") {
+		t.Errorf("the export has a cancelled date:\n%s", file)
+	}
+}
+
+func (s *shell) otherShardThan(event string) string {
+	var e organizer.Event
+	must(s.t, json.Unmarshal([]byte(s.must("event", "show", event, "-o", "json")), &e))
+	return map[bool]string{true: "2", false: "1"}[e.Shard == 1]
+}
+
+func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
+	s := newShell(t)
+	s.applies(showFile, exitOK, "")
+	s.applies(
+		strings.NewReplacer("north", "south", "first", "south-1", "second", "south-2").Replace(showFile),
+		exitOK,
+		"",
+	)
+	for _, date := range []string{"first", "south-1"} {
+		s.must("code", "import", date, "-f", tempFile(t, "MEMBER-1\nMEMBER-2\n"), "--uses", "2")
+	}
+	s.must("code", "revoke", "second", "MEMBER-2")
+	s.applies(showFile+"  - {starts: 2041-03-14 19:30, name: third}\n", exitOK, "")
+	for _, date := range []string{"first", "second", "third", "south-2"} {
+		s.must("event", "open", date)
+	}
+	hold := func(date, buyer, count string, more ...string) []string {
+		return append([]string{"hold", "create", date, "--buyer", buyer, "--best", count}, more...)
+	}
+	refused := func(text string, args []string) {
+		t.Helper()
+		if code, _, errs := s.run(args...); code == exitOK || !strings.Contains(errs, text) {
+			t.Errorf("%s: exit code %d, %s; want %s", args, code, errs, text)
+		}
+	}
+	s.must(hold("first", "ann", "2", "--code", "MEMBER-1")...)
+	refused("limit", hold("second", "ann", "2"))
+	s.must(hold("third", "ann", "1", "--code", "MEMBER-1")...)
+	refused("used", hold("second", "bob", "1", "--code", "MEMBER-1"))
+	refused("code", hold("third", "bob", "1", "--code", "MEMBER-2"))
+	s.must(hold("south-2", "ann", "3", "--code", "MEMBER-1")...)
+}
+
+func TestOneOfTwoTicketsMovesAndIsRefunded(t *testing.T) {
+	s := newShell(t)
+	s.applies(showFile, exitOK, "")
+	s.must("event", "publish", "hamlet")
+	order := field(t, s.must("order", "sell", "first", "--seat", "Hall/A/1", "--seat", "Hall/A/2", "--price-type",
+		"Adult,Child", "--extra", "Parking=1", "--by", "cash", "-o", "json"), "order")
+	s.must("event", "block", "second", "Hall/A/2")
+	move := []string{
+		"order",
+		"change-date",
+		"first",
+		order,
+		"--date",
+		"second",
+		"--ticket",
+		"3",
+		"--ticket",
+		"2",
+		"-o",
+		"json",
+	}
+	s.prints(exitUsage, "choose another seat", move...)
+	moved := s.must(append(move, "--to", "Hall/B/4")...)
+	mustContain(t, moved, "Hall, row B, seat 4", `"Child"`, "Parking", `"paid_by"`)
+	s.prints(exitUsage, "is not valid, but moved", append(move, "--to", "Hall/B/3")...)
+	mustContain(t, s.must("report", "sales", "hamlet", "-o", "csv"),
+		"total,,1,eur,0.00,0.00,35.00", "total,,1,eur,0.00,0.00,0.00", "all,,total,,2,eur,0.00,0.00,35.00")
+
+	s.must("event", "cancel", "first", "--yes")
+	s.must("order", "refund", "first", order, "--by-hand", "at the counter")
+	s.prints(exitOK, `"status": "valid"`, "order", "show", "second", field(t, moved, "order"), "-o", "json")
+	s.must("order", "refund", "second", field(t, moved, "order"))
+	s.prints(exitOK, `"refunded_minor": 3500`, "order", "show", "first", order, "-o", "json")
+	s.prints(exitOK, "all,,total,,0,eur,0.00,0.00,0.00", "report", "sales", "first", "--all-dates", "-o", "csv")
+}

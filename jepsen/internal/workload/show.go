@@ -1,0 +1,67 @@
+package workload
+
+import (
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// playShow sells two dates of a show. They must share a code and a buyer's limit. One of two tickets moves to the other
+// date, and when that is cancelled, the payment for the first date must give back the price of that ticket.
+func playShow(s *script) {
+	var dates [2]holdfast.EventRef
+	code := eventspec.AccessCodeOf("one use")
+	for i, name := range []string{"show", "show-later"} {
+		spec := s.scriptSpec(name, 4)
+		spec.TimeZone.Name, spec.HoldRules.SeatsPerBuyer = "UTC", 2
+		spec.Details = eventspec.Details{Show: s.scriptSpec("show", 4).Name, Venue: eventspec.Venue{Name: "Hall"},
+			Starts: eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, i).Truncate(time.Minute).UnixMilli()}}
+		s.create(spec)
+		s.send(
+			holdfast.OK,
+			&command.PutCodes{CodeTerms: holdfast.CodeTerms{UsesMax: 1}, Codes: []holdfast.AccessCode{code}},
+		)
+		s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
+		dates[i] = s.event
+	}
+	s.expect("the shard of the second date", dates[1].Shard, dates[0].Shard)
+	seat := func(n holdfast.SeatIndex) []command.SeatSelection {
+		return []command.SeatSelection{{Kind: command.SelectSeats, Count: 1, Seats: []holdfast.SeatIndex{n}}}
+	}
+	statuses := func(date int, id holdfast.HoldID) (all []holdfast.TicketStatus) {
+		s.retry("read the order", func(ctx context.Context) error {
+			o, err := s.Client.GetOrder(ctx, dates[date], id.Order())
+			all = nil
+			for _, t := range o.Tickets {
+				all = append(all, t.Status)
+			}
+			return err
+		})
+		return all
+	}
+
+	s.event = dates[0]
+	p := s.hold(holdfast.OK, code, 0, 1)
+	s.sell(p)
+	s.complete(holdfast.EffectCapture, p)
+	s.event = dates[1]
+	s.hold(holdfast.CodeUsedUp, code, 0)
+	s.send(holdfast.BuyerOverLimit, &command.Hold{Buyer: p.buyer, Selections: seat(0)})
+	hold := &command.StaffHold{Selections: seat(3)}
+	s.send(holdfast.OK, hold)
+
+	s.event = dates[0]
+	to := holdfast.HoldID(hold.ID)
+	s.send(holdfast.OK, &command.MoveTickets{Order: p.hold.Order(), Tickets: []holdfast.TicketNumber{2}, To: to})
+	s.expect("the tickets of both dates", append(statuses(0, p.hold), statuses(1, to)...), "[valid moved valid]")
+
+	s.event = dates[1]
+	s.send(holdfast.OK, &command.CancelEvent{Confirm: true})
+	s.event = dates[0]
+	s.complete(holdfast.EffectRefund, purchase{hold: p.hold, seats: p.seats[1:]})
+	s.expect("the tickets after the cancellation", append(statuses(0, p.hold), statuses(1, to)...),
+		"[valid moved event_cancelled]")
+}
