@@ -459,6 +459,32 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/receipts:
+    get:
+      operationId: getOrderReceipts
+      summary: "Read the receipts and credit notes of an order"
+      description: "It reads the documents of an order. One that cost nothing has none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Receipts"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/receipts.pdf:
+    get:
+      operationId: printOrderReceipts
+      summary: "Download the receipts and credit notes of an order as a PDF"
+      description: "It returns the documents of GetReceipts as a PDF. It fails with not_found if there is none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: language, in: query, required: false, schema: {type: string}}
+        - {name: number, in: query, required: false, description: "only this one, such as E7-000012", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/refunds:
     post:
       operationId: refund
@@ -867,6 +893,32 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/ledger:
+    get:
+      operationId: getLedger
+      summary: "Read net and tax by month, way of payment and tax rate, across events"
+      description: "It adds up the receipts and credit notes of all events of the organization. Roles: owner, auditor. Command: holdfast report ledger."
+      parameters:
+        - {name: period, in: query, required: false, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
+        - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Ledger"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/ledger/{report}:
+    get:
+      operationId: exportLedger
+      summary: "Download the ledger's totals, or its receipts and credit notes"
+      description: "It downloads the totals of GetLedger, or the documents that they add up. Roles: owner, auditor. Command: holdfast report receipts."
+      parameters:
+        - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
+        - {name: period, in: query, required: false, schema: {type: string}}
+        - {name: show, in: query, required: false, schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/orders/search:
@@ -1606,12 +1658,22 @@ components:
       type: object
       required: [role]
       description: InvitationRequest describes an invitation.
+    Ledger:
+      properties:
+        months: {items: {$ref: '#/components/schemas/LedgerMonth'}, type: array}
+        shows: {items: {type: string}, type: array, description: those that have a part in the totals}
+      additionalProperties: false
+      type: object
+      required: [months, shows]
+      description: Ledger has every month of a period, in order.
     LedgerEntry:
       properties:
         kind: {type: string}
         at_ms: {type: integer}
         amount_minor: {type: integer}
         tickets: {items: {type: string}, type: array, description: names}
+        receipt: {type: string, description: the number of its receipt or credit note}
+        taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: 'the change of the revenue, by tax rate'}
         price_minor: {type: integer}
         discount_minor: {type: integer}
         fees_minor: {type: integer}
@@ -1622,6 +1684,31 @@ components:
       type: object
       required: [kind, at_ms, amount_minor, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
       description: LedgerEntry is a ledger entry.
+    LedgerMonth:
+      properties:
+        month: {type: string}
+        closed: {type: boolean, description: 'closed is true from the second day of the next month, 00:00 UTC. The totals then never change.'}
+        totals: {items: {$ref: '#/components/schemas/LedgerTotal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [month, closed, totals]
+      description: LedgerMonth has one total for each currency, way of payment and tax rate that was used in a month.
+    LedgerTotal:
+      properties:
+        month: {type: string, description: 'such as 2027-03, in the time zone of each venue'}
+        test: {type: boolean, description: of events whose payments are in test mode}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        sales_minor: {type: integer, description: 'the receipts, with tax'}
+        credits_minor: {type: integer, description: 'the credit notes, with tax; money that went back is negative'}
+        net_minor: {type: integer, description: 'both together, without tax'}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer, description: 'both together, with tax'}
+      additionalProperties: false
+      type: object
+      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor]
+      description: LedgerTotal is the sum of one month's documents for one currency, way of payment and tax rate, in minor units.
     LineItem:
       properties:
         kind: {type: string}
@@ -1730,7 +1817,7 @@ components:
         holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
         holder_mail: {type: string}
         extra: {type: boolean}
-        tax_bps: {type: integer}
+        tax_bps: {type: integer, description: the tax rate of its price; fees may have another}
         price_minor: {type: integer}
         discount_minor: {type: integer}
         fees_minor: {type: integer}
@@ -1889,6 +1976,45 @@ components:
       type: object
       required: [ticket]
       description: RecallRequest names one ticket of an order.
+    Receipt:
+      properties:
+        number: {type: string}
+        kind: {type: string, description: receipt or credit_note}
+        reason: {type: string, description: 'the kind of its ledger entry, such as sale, refund or chargeback'}
+        corrects: {type: string, description: the number of the receipt that a credit note corrects}
+        issued_at: {type: string, description: 'RFC 3339, in the venue''s time zone'}
+        test: {type: boolean, description: the event's payments were in test mode}
+        seller_name: {type: string}
+        seller_address: {type: string}
+        seller_tax_id: {type: string}
+        title: {type: string, description: of the event}
+        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        currency: {type: string}
+        lines: {items: {$ref: '#/components/schemas/ReceiptLine'}, type: array}
+        taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: the sums of the lines}
+      additionalProperties: false
+      type: object
+      required: [number, kind, reason, issued_at, seller_name, seller_address, seller_tax_id, title, by, currency, lines, taxes]
+      description: Receipt is a receipt or a credit note.
+    ReceiptLine:
+      properties:
+        text: {type: string}
+        count: {type: integer, description: of tickets or extras}
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        net_minor: {type: integer}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [text, tax_bps, net_minor, tax_minor, gross_minor]
+      description: ReceiptLine is the sum of things of one kind, name and tax rate, after any discount.
+    Receipts:
+      properties:
+        receipts: {items: {$ref: '#/components/schemas/Receipt'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [receipts]
+      description: Receipts has the documents of an order, oldest first.
     RefundPart:
       properties:
         kind: {type: string, description: 'ticket, order_fee, kept_fees or credit'}
@@ -2055,6 +2181,16 @@ components:
       type: object
       required: [day, totals]
       description: Takings has one total for each cashier, currency and way of payment.
+    TaxTotal:
+      properties:
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        net_minor: {type: integer}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [tax_bps, net_minor, tax_minor, gross_minor]
+      description: TaxTotal is a sum of money at one tax rate.
     TicketCode:
       properties:
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
