@@ -147,7 +147,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	b.get(s, bobs).want(200).wantText("Bob Baum", held[0].Code).wantNoText(old[0].Code, "Ann Vogel", "Order details")
 	b.get(s, w.link).wantText("Passed on", old[0].Code).wantNoText(held[0].Code, old[1].Code, "Bob Baum")
 	b.get(s, below(w.link, "/tickets.pdf")).wantText("/Count 1")
-	b.get(s, below(bobs, "/receipts.pdf")).want(401)
+	b.get(s, below(bobs, "/receipts.pdf")).want(404)
 	b.api(s, "POST", apiOf(w.link, "/tickets/2/return"), nil).wantError(409, "passed_on")
 	token := bobs[strings.Index(bobs, "?"):]
 	for path, status := range map[string]int{"/o/" + w.order.String() + token: 404, "/o/" + w.order.String() + "-1" + token: 401,
