@@ -16,9 +16,9 @@ import (
 
 // LedgerRequest selects receipts and credit notes among those of all events that the client may see.
 type LedgerRequest struct {
-	Period       sales.Period // a year or a month, in the time zone of each venue
-	Organization string       // if not empty, only its events
-	Show         string       // if not empty, only its dates
+	Period       holdfast.Period // a year or a month, in the time zone of each venue
+	Organization string          // if not empty, only its events
+	Show         string          // if not empty, only its dates
 }
 
 // Ledger adds up the receipts and credit notes of a period by month, currency, way of payment and tax rate. It makes
@@ -39,8 +39,8 @@ func (c *Client) Ledger(ctx context.Context, r LedgerRequest) (sum sales.Ledger,
 		for _, total := range one.Totals {
 			sum.Totals.Add(total)
 		}
-		if sum.Shows = append(sum.Shows, one.Shows...); !read || one.WallClock.Before(sum.WallClock) {
-			sum.WallClock, read = one.WallClock, true
+		if sum.Shows = append(sum.Shows, one.Shows...); !read || one.WallMs < sum.WallMs {
+			sum.WallMs, read = one.WallMs, true
 		}
 	}
 	slices.Sort(sum.Shows)

@@ -19,16 +19,16 @@ import (
 const receiptsPerPage = 256
 
 // receiptsByMonth yields documents, each with its month.
-type receiptsByMonth = iter.Seq2[sales.Period, holdfast.Receipt]
+type receiptsByMonth = iter.Seq2[holdfast.Period, holdfast.Receipt]
 
 func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (ledger sales.Ledger, err error) {
 	pacer := pace.Pacer{Limit: 5 * time.Second} // as for the sales figures
 	err = r.withReceipts(c, q, pacer.Step, func(show string, wallMs int64, all receiptsByMonth) error {
-		ledger.WallClock = holdfast.WallTime(wallMs)
+		ledger.WallMs = wallMs
 		for month, receipt := range all {
 			ledger.Totals.AddReceipt(month, &receipt)
 		}
-		if len(ledger.Totals) > 0 && show != "" {
+		if len(ledger.Totals) > 0 {
 			ledger.Shows = []string{show}
 		}
 		return nil
@@ -39,7 +39,7 @@ func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (ledger sales.Led
 func (r *reading) receipts(c *query.Call, q query.PeriodRequest, send func([]holdfast.Receipt) error) error {
 	return r.withReceipts(c, q, c.Pause, func(_ string, _ int64, all receiptsByMonth) error {
 		return query.InPages(func(yield func(holdfast.Receipt) bool) {
-			all(func(_ sales.Period, receipt holdfast.Receipt) bool { return yield(receipt) })
+			all(func(_ holdfast.Period, receipt holdfast.Receipt) bool { return yield(receipt) })
 		}, receiptsPerPage, nil, send)
 	})
 }
@@ -57,14 +57,14 @@ func (r *reading) withReceipts(c *query.Call, q query.PeriodRequest, step func()
 	if spec == nil {
 		return query.NotFound("event", c.Event)
 	}
-	show := spec.Details.Show
-	return use(show, state.WallMs(), func(yield func(sales.Period, holdfast.Receipt) bool) {
+	show := spec.ShowName()
+	return use(show, state.WallMs(), func(yield func(holdfast.Period, holdfast.Receipt) bool) {
 		if cmp.Or(q.Organization, spec.Organization) != spec.Organization || cmp.Or(q.Show, show) != show {
 			return
 		}
 		from, until := q.Period.Span()
 		for receipt := range state.Receipts(c.Event, from.UnixMilli(), until.UnixMilli(), step) {
-			month := sales.Period(timezone.In(receipt.At.UnixMilli(), receipt.TimeZone).Format(sales.MonthLayout))
+			month := holdfast.Period(timezone.In(receipt.At.UnixMilli(), receipt.TimeZone).Format(holdfast.MonthLayout))
 			if q.Period.Has(month) && !yield(month, receipt) {
 				return
 			}

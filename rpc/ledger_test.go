@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 )
 
 func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
@@ -16,7 +15,7 @@ func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
 		c, ctx := s.client(), t.Context()
 		event, orders := soldAndClosed(t, s, c, "acme")
 		soldAndClosed(t, s, c, "other")
-		year := client.LedgerRequest{Period: sales.Period(time.Now().UTC().Format("2006")), Organization: "acme"}
+		year := client.LedgerRequest{Period: holdfast.Period(time.Now().UTC().Format("2006")), Organization: "acme"}
 		list := func() (all []holdfast.Receipt) {
 			for r, err := range c.Receipts(ctx, year) {
 				must(t, err)

@@ -3,55 +3,15 @@ package sales
 import (
 	"cmp"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // This file adds up receipts and credit notes by month. docs/concepts/money.md has the rules in words.
 
-// MonthLayout is the form of a month's name, for time.Parse.
-const MonthLayout = "2006-01"
-
-// Period is a year such as "2027", or a month such as "2027-03".
-type Period string
-
-// Days returns the midnights in UTC at which the period's first day begins and its last day ends. ok is false if the
-// period has another form.
-func (p Period) Days() (from, until time.Time, ok bool) {
-	if from, err := time.Parse(MonthLayout, string(p)); err == nil {
-		return from, from.AddDate(0, 1, 0), true
-	}
-	from, err := time.Parse("2006", string(p))
-	return from, from.AddDate(1, 0, 0), err == nil
-}
-
-// Validate returns an error of kind holdfast.Invalid unless p is a year or a month.
-func (p Period) Validate() error {
-	if _, _, ok := p.Days(); !ok {
-		return &holdfast.Error{
-			Kind:    holdfast.Invalid,
-			Field:   "period",
-			Message: "give a month such as 2027-03, or a year",
-		}
-	}
-	return nil
-}
-
-// Span returns the times between which it is this period in some time zone, with ten hours or more to spare for wrong
-// clocks. The period is closed when the shards' clocks have reached until.
-func (p Period) Span() (from, until time.Time) {
-	from, until, _ = p.Days()
-	return from.AddDate(0, 0, -1), until.AddDate(0, 0, 1)
-}
-
-// Has reports whether a month is in the period.
-func (p Period) Has(month Period) bool { return strings.HasPrefix(string(month), string(p)) }
-
 // LedgerTotal is the sum of one month's documents for one currency, way of payment and tax rate, in minor units.
 type LedgerTotal struct {
-	Month    Period            `json:"month"` // such as 2027-03, in the time zone of each venue
+	Month    holdfast.Period   `json:"month"` // such as 2027-03, in the time zone of each venue
 	Test     bool              `json:"test"`  // of events whose payments are in test mode
 	Currency holdfast.Currency `json:"currency"`
 	By       string            `json:"by"`      // the way of payment: payment (online), cash, card or invoice
@@ -94,7 +54,7 @@ func (all *LedgerTotals) Add(t LedgerTotal) {
 }
 
 // AddReceipt adds a document of the given month.
-func (all *LedgerTotals) AddReceipt(month Period, r *holdfast.Receipt) {
+func (all *LedgerTotals) AddReceipt(month holdfast.Period, r *holdfast.Receipt) {
 	for _, sum := range r.Taxes() {
 		t := LedgerTotal{Month: month, Test: r.Test, Currency: r.Currency, By: r.SaleKind.String(), TaxBps: sum.TaxBps,
 			SalesMinor: sum.GrossMinor, NetMinor: sum.NetMinor(), TaxMinor: sum.TaxMinor, GrossMinor: sum.GrossMinor}
@@ -109,12 +69,7 @@ func (all *LedgerTotals) AddReceipt(month Period, r *holdfast.Receipt) {
 type Ledger struct {
 	Totals LedgerTotals
 	Shows  []string `cbor:",omitempty"` // those that have a part in Totals, sorted
-	// WallClock is the shard's clock or, for several events, the earliest of theirs. Nothing can be booked before it.
-	WallClock time.Time
-}
-
-// IsClosed reports whether nothing more can be booked in a period.
-func (l *Ledger) IsClosed(p Period) bool {
-	_, until := p.Span()
-	return !l.WallClock.Before(until)
+	// WallMs is the shard's clock in Unix milliseconds or, for several events, the earliest of theirs: see
+	// holdfast.Period.IsClosedAt.
+	WallMs int64
 }

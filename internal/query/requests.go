@@ -4,7 +4,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -29,7 +28,7 @@ type TakingsRequest struct {
 // PeriodRequest asks for the receipts and credit notes of a year or a month, in the time zone that each of them names.
 // An event of another organization or show than those given has none.
 type PeriodRequest struct {
-	Period       sales.Period
+	Period       holdfast.Period
 	Organization string `cbor:",omitzero"`
 	Show         string `cbor:",omitzero"`
 }

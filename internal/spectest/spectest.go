@@ -87,6 +87,10 @@ func Any(t *rapid.T) eventspec.Spec {
 	phases(t, &s)
 	s.PaymentRules, s.Notify = paymentRules(t), rapid.Bool().Draw(t, "notify")
 	s.Details = details(t)
+	if text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`); rapid.Bool().Draw(t, "seller") {
+		s.Seller = eventspec.Seller{Name: text.Draw(t, "seller's name"), Address: text.Draw(t, "seller's address"),
+			TaxID: text.Draw(t, "tax id")}
+	}
 	s.Embed = rapid.SampledFrom([][]string{nil, {"any"}, {"https://*.a.example", "http://b.example:81"}}).
 		Draw(t, "embed")
 	s.Prices = prices(t, len(s.Tiers))

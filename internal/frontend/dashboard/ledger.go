@@ -90,7 +90,7 @@ func (d *Dashboard) ledgerPage(req *request) error {
 		page.Shows = []string{page.Show}
 	}
 	for _, m := range slices.Backward(ledger.Months) {
-		if first, _ := time.Parse(sales.MonthLayout, m.Month); len(m.Totals) > 0 {
+		if first, _ := time.Parse(holdfast.MonthLayout, m.Month); len(m.Totals) > 0 {
 			page.Months = append(
 				page.Months,
 				ledgerMonth{

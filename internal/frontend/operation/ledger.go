@@ -27,7 +27,7 @@ func init() {
 // ledgerRequest names the caller's organization, because an operator's client sees all, and so does a user's in a
 // cluster without certificates.
 func (c *Call) ledgerRequest(in *organizer.LedgerRequest) client.LedgerRequest {
-	return client.LedgerRequest{Period: sales.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
+	return client.LedgerRequest{Period: holdfast.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
 }
 
 func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err error) {
@@ -41,11 +41,11 @@ func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err 
 		return out, err
 	}
 	out.Shows = append([]string{}, ledger.Shows...)
-	for day, until, _ := sales.Period(in.Period).Days(); day.Before(until); day = day.AddDate(0, 1, 0) {
-		name := sales.Period(day.Format(sales.MonthLayout))
+	for day, until, _ := holdfast.Period(in.Period).Days(); day.Before(until); day = day.AddDate(0, 1, 0) {
+		name := holdfast.Period(day.Format(holdfast.MonthLayout))
 		month := organizer.LedgerMonth{
 			Month:  string(name),
-			Closed: ledger.IsClosed(name),
+			Closed: name.IsClosedAt(ledger.WallMs),
 			Totals: []sales.LedgerTotal{},
 		}
 		for _, t := range ledger.Totals {
@@ -69,7 +69,7 @@ func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err
 		ledger, err := getLedger(c, &in.LedgerRequest)
 		return TableFile("ledger-"+in.Period, format, report.LedgerTable(ledger)), err
 	}
-	if err := sales.Period(in.Period).Validate(); err != nil {
+	if err := holdfast.Period(in.Period).Validate(); err != nil {
 		return file, err
 	}
 	free, err := c.Reports.Acquire(c.User.Organization, "reports")

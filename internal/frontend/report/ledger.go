@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/internal/frontend/receipt"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
 )
@@ -16,7 +15,7 @@ import (
 func LedgerTable(ledger organizer.Ledger) sheet.Table {
 	var rows [][]any
 	for _, month := range ledger.Months {
-		first, _, _ := sales.Period(month.Month).Days()
+		first, _, _ := holdfast.Period(month.Month).Days()
 		state := "open"
 		if month.Closed {
 			state = "closed"
