@@ -129,42 +129,6 @@ func formatPoints(in []eventspec.Point) (out []Point) {
 	return out
 }
 
-// These are the default distances between seats and between rows on the seat map, in tenths of the unit that event
-// files use for coordinates.
-const (
-	seatPitch = 250
-	rowPitch  = 300
-)
-
-// arrange lays out the rows that have no explicit positions. Rows are centred one behind another, and aisles are one
-// seat wide. The first row is centred on the Point `at`, and the section is rotated around it by `turn` degrees
-// clockwise.
-func arrange(rows []eventspec.Row, at eventspec.Point, turn float64) {
-	sin, cos := math.Sincos(turn * math.Pi / 180)
-	for i := range rows {
-		if len(rows[i].Points) > 0 || rows[i].Seats == 0 { // a row with an error has no seats
-			continue
-		}
-		var x []float64
-		next := 0.0
-		for _, s := range rows[i].SeatList() {
-			if s.Aisle {
-				next += seatPitch
-			}
-			x = append(x, next)
-			next += seatPitch
-		}
-		middle, y := x[len(x)-1]/2, float64(i*rowPitch)
-		for _, x := range x {
-			x -= middle
-			rows[i].Points = append(
-				rows[i].Points,
-				eventspec.Point{X: at.X + int32(math.Round(x*cos-y*sin)), Y: at.Y + int32(math.Round(x*sin+y*cos))},
-			)
-		}
-	}
-}
-
 func (f *reader) readShapes(in []Shape) {
 	for _, s := range in {
 		points := pointsInTenths(s.Points)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 )
 
 // PlanBytesMax is the size limit of a seating plan file. It is large because plans imported from pretix, another
@@ -180,6 +181,7 @@ func (p *PlanWriter) encode(v any) error {
 
 // Arrange assigns positions to all seats that have none. Sections with rows are placed one behind the other.
 func (p *Plan) Arrange() {
+	const rowPitch = 10 * floorplan.RowPitch // in tenths, like the positions
 	bottom := int32(0)
 	for i := range p.Spec.Sections {
 		for _, row := range p.Spec.Sections[i].Rows {
@@ -193,7 +195,7 @@ func (p *Plan) Arrange() {
 			rows,
 			func(r eventspec.Row) bool { return len(r.Points) == 0 },
 		) {
-			arrange(rows, eventspec.Point{Y: bottom}, 0)
+			floorplan.Block{Y: float64(bottom) / 10}.Place(rows)
 			bottom += int32(len(rows)+1) * rowPitch
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 )
 
 // This file reads and writes sections and their rows.
@@ -26,10 +27,13 @@ type Section struct {
 	// in each of the rows A to C, and the seats 5 to 22 in each of the rows D to F.
 	Rows Rows `yaml:"rows,omitempty" example:"A-Z x 24"`
 	// Where the section is in the drawing of the hall: x and y of the middle of its first row. The other rows follow
-	// behind it. The stage is at the top, and neighbouring seats are 25 apart.
+	// behind it. The stage is at the top, and neighbouring seats are 25 apart. With `names`, each further section is on
+	// the audience's right of the one before. Without positions, holdfast draws a schematic hall.
 	At *Point `yaml:"at,omitempty,flow" example:"[400, 100]"`
 	// Turns the section around this point, in degrees clockwise.
 	Turn float64 `yaml:"turn,omitempty" example:"-15"`
+	// Bends the rows around a point that is this far in front of the first row.
+	Radius float64 `yaml:"radius,omitempty" jsonschema:"minimum=0,maximum=1000000" example:"900"`
 	// Number of tickets for general admission, instead of `rows`.
 	Capacity uint32 `yaml:"capacity,omitempty" max:"UnitsPerEventMax" example:"3600"`
 }
@@ -129,11 +133,17 @@ func (f *reader) readSections(in []Section) {
 		if tooLarge(field, len(names), rows, seats) {
 			return
 		}
+		block := floorplan.Block{Turn: in[i].Turn, Radius: in[i].Radius}
+		if at := in[i].At; at != nil {
+			block.X, block.Y = at[0], at[1]
+		}
+		rowsOfEntry := sec.Rows
 		for _, name := range names {
 			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
-			sec.Name, sec.Rows = name, slices.Clone(sec.Rows)
+			sec.Name, sec.Rows = name, slices.Clone(rowsOfEntry)
 			if in[i].At != nil {
-				arrange(sec.Rows, in[i].At.inTenths(), in[i].Turn)
+				block.Place(sec.Rows)
+				block = block.Next(sec.Rows)
 			}
 			f.spec.Sections = append(f.spec.Sections, sec)
 		}

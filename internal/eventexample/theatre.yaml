@@ -24,11 +24,12 @@ tiers:
 
 # Odd numbers are on the left of the aisle, even ones on the right. Each price has wheelchair spaces.
 shapes:
-  - {text: Stage, points: [[250, 0], [750, 60]]}
+  - {text: Stage, points: [[220, -90], [780, -90], [780, 10], [690, 46], [595, 64], [500, 70], [405, 64], [310, 46], [220, 10]]}
 sections:
   - name: Stalls
     tier: Stalls
-    at: [500, 110]
+    at: [500, 170]
+    radius: 1000   # the rows curve around the stage
     rows:
       - {row: A, seats: 31-1 odd | 2-32 even, wheelchair: "31, 32", companion: "29-25 odd, 26-30 even"}
       - {rows: B-L, seats: 31-1 odd | 2-32 even}
@@ -36,7 +37,8 @@ sections:
       - {row: U, seats: 35-1 odd | 2-36 even, tier: Rear stalls, wheelchair: "35, 36", companion: "33-29 odd, 30-34 even"}
   - name: Balcony
     tier: Balcony
-    at: [500, 800]
+    at: [500, 880]
+    radius: 1710
     rows:
       - {rows: I-XI roman, seats: 41-1 odd | 2-40 even}
       - {row: XII, seats: 41-1 odd | 2-40 even, wheelchair: "41, 40", companion: "39-35 odd, 34-38 even"}

@@ -530,11 +530,12 @@ components:
         price_types:
           items:
             properties:
+              index: {type: integer}
               name: {type: string}
               price_minor: {type: integer}
             additionalProperties: false
             type: object
-            required: [name, price_minor]
+            required: [index, name, price_minor]
           type: array
           description: The full price of each price type, the default first; without price types there is none.
       additionalProperties: false
@@ -563,11 +564,10 @@ components:
               aisles: {items: {type: integer}, type: array, description: 'Positions of the seats that follow an aisle, from 0.'}
               wheelchairs: {items: {type: integer}, type: array, description: positions of the wheelchair spaces}
               companions: {items: {type: integer}, type: array, description: positions of the seats for companions}
-              x: {items: {type: integer}, type: array, description: each seat's coordinates in the plan; neighbours are 25 apart}
-              y: {items: {type: integer}, type: array}
+              course: {items: {items: {type: integer}, type: array, maxItems: 3, minItems: 3}, type: array, description: 'Position, x and y of the first seat, the last seat, and some between. The others are evenly spaced between these.'}
             additionalProperties: false
             type: object
-            required: [label, first, seats, number, tier]
+            required: [label, first, seats, number, tier, course]
           type: array
         runs:
           items:
@@ -579,6 +579,18 @@ components:
             required: [first, count]
           type: array
           description: general-admission sections only
+        points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array, description: x and y of each corner}
+        label: {items: {type: integer}, type: array, description: 'Where a name fits: x and y of its middle, and the width and height that are free around that point.'}
+        zones:
+          items:
+            properties:
+              tier: {type: integer}
+              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array}
+            additionalProperties: false
+            type: object
+            required: [tier, points]
+          type: array
+          description: 'Only in the map: the parts of the outline by price.'
       additionalProperties: false
       type: object
       required: [index, name, tier, general, total]
@@ -686,12 +698,15 @@ components:
           items:
             properties:
               text: {type: string}
-              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array}
+              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array, description: x and y of each corner}
+              label: {items: {type: integer}, type: array, description: 'Where a name fits: x and y of its middle, and the width and height that are free around that point.'}
+              stage: {type: boolean, description: the audience looks at this shape}
             additionalProperties: false
             type: object
-            required: [text, points]
+            required: [text]
           type: array
           description: areas in the drawing of the hall that are no seats
+        schematic: {type: boolean, description: 'The event does not say where its seats are, so the positions are those of a typical hall.'}
       additionalProperties: false
       type: object
       required: [event, version, units, currency, tiers, sections]

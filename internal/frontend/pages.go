@@ -178,29 +178,12 @@ func (p *pageRequest) sections() []page.Section {
 			Tier:    sec.Tier.Index(),
 			Free:    n.Free,
 			Total:   totalSeats(n),
-			Outline: planPoints(p.view.Geometry.Outlines[i]),
 		}
 	}
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
 		return spec.IsExtra(s.Index) || totalSeats(p.view.Event.Sections[s.Index]) == 0
 	})
-}
-
-// planPoints converts seating plan coordinates to the page's point type.
-func planPoints(points []eventspec.Point) []page.Point {
-	out := make([]page.Point, len(points))
-	for i, p := range points {
-		out[i] = page.Point(p)
-	}
-	return out
-}
-
-func (p *pageRequest) shapes() (out []page.Shape) {
-	for _, s := range p.view.Event.Spec.Shapes {
-		out = append(out, page.Shape{Text: s.Text, Points: planPoints(s.Points)})
-	}
-	return out
 }
 
 func (p *pageRequest) seat(t holdfast.Ticket) page.Seat {

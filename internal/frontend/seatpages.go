@@ -42,6 +42,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	p.showTimer(h, session)
 	if held {
 		v.Hold = p.holdView(h)
+		v.Hold.Seats = p.withPriceTypeChoices(v.Hold.Seats)
 		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
 	}
 	return p.writeVariant(fmt.Sprint(v.ReadOnly), render)
@@ -51,8 +52,8 @@ func (s *Server) seatsPage(p *pageRequest) error {
 func (p *pageRequest) completeSeatsView(v page.SeatsView, frame page.Frame) page.SeatsView {
 	spec := &p.view.Event.Spec
 	v.Frame, v.Event, v.Sale = frame, p.eventHead(), p.sale()
-	v.Tiers, v.Sections, v.Shapes, v.Revision = p.tiers(), p.sections(), p.shapes(), p.view.Revision
-	v.PerHold, v.RemainingLimit = p.seatsPerHold(), -1
+	v.Tiers, v.Sections, v.Plan, v.Revision = p.tiers(), p.sections(), p.view.Geometry.Plan, p.view.Revision
+	v.PriceTypes, v.PerHold, v.RemainingLimit = p.priceTypes(0, nil), p.seatsPerHold(), -1
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
 	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
 		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
@@ -62,6 +63,9 @@ func (p *pageRequest) completeSeatsView(v page.SeatsView, frame page.Frame) page
 // seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.
 func seatRequest(r *request) page.SeatRequest {
 	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
+	if n, err := strconv.ParseUint(r.FormValue("count"), 10, 8); err == nil && n > 0 {
+		v.Count = int(n)
+	}
 	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
 		v.Section = holdfast.SectionIndex(n)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 )
 
 // fitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and
@@ -19,7 +20,8 @@ func fitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
 	if floor < 0 {
 		return spec, fmt.Errorf("an event without general admission cannot be scaled to %d seats", units)
 	}
-	spec.Sections = slices.Clone(spec.Sections)
+	plan := floorplan.New(&spec, spec.FreshLayout())
+	spec.Sections, spec.Shapes = slices.Clone(spec.Sections), slices.Clone(spec.Shapes)
 	if units < had {
 		for i := range spec.Sections {
 			sec := &spec.Sections[i]
@@ -31,6 +33,13 @@ func fitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
 	for i := range spec.Sections {
 		if sec := &spec.Sections[i]; len(sec.Rows) == 0 && sec.Capacity == 0 {
 			sec.Capacity = 1
+			if !plan.Schematic && len(plan.Sections[i].Rows) > 0 { // it keeps its place on the map
+				shape := eventspec.Shape{Text: sec.Name}
+				for _, p := range plan.Sections[i].Outline {
+					shape.Points = append(shape.Points, eventspec.Point{X: int32(10 * p.X), Y: int32(10 * p.Y)})
+				}
+				spec.Shapes = append(spec.Shapes, shape)
+			}
 		}
 	}
 	rest := units - spec.Units() + int(spec.Sections[floor].Capacity)

@@ -1,10 +1,16 @@
 package browser
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/accessibility"
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -120,9 +126,12 @@ func (v *tab) joinAndWait() {
 // openFirstSection opens the first section with an available numbered seat.
 func (v *tab) openFirstSection() {
 	v.t.Helper()
-	for i := range eval[int](v, `document.querySelectorAll('.sections a').length`) {
-		v.do("open a section", chromedp.Click(fmt.Sprintf(`.sections li:nth-child(%d) a`, i+1)))
-		if eval[bool](v, `document.querySelector('.plan .seat.free') !== null`) {
+	for _, index := range eval[[]int](v, `[...document.querySelectorAll('.sections a')].map(a => +a.dataset.section)`) {
+		v.openSection(index)
+		if eval[bool](
+			v,
+			`document.querySelector('#unavailable').hidden && !!document.querySelector('.plan .seat.free')`,
+		) {
 			return
 		}
 	}
@@ -149,20 +158,16 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	)
 	v.do("go in", chromedp.KeyEvent(kb.Enter))
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
-	for {
-		v.tabTo("a section", `document.activeElement.matches('.sections a:not([aria-current=true])')`)
-		v.do("open it", chromedp.KeyEvent(kb.Enter))
-		if eval[bool](v, `document.activeElement.matches('#section h3')`) {
-			break
-		}
-		// This section has no numbered seats, so the focus has moved to its ticket count field. Press Shift+Tab until
-		// the focus is back in the list of sections.
-		for !eval[bool](v, `document.activeElement.matches('.sections a[aria-current=true]')`) {
-			v.do("go back", chromedp.KeyEvent(kb.Tab, chromedp.KeyModifiers(chromedp.ModifierShift)))
-		}
-		v.do("the next section", chromedp.KeyEvent(kb.Tab))
+	v.tabTo("the map", `document.activeElement.matches('.plan')`)
+	if name := v.spoken(); name != "application: Seat map" {
+		t.Errorf("a screen reader calls the map %q", name)
 	}
-	v.tabTo("a seat", `document.activeElement.matches('.seat')`)
+	v.do("go to a seat", chromedp.KeyEvent(kb.Enter))
+	v.until("a seat has the focus", `document.activeElement.matches('.seat.free')`)
+	if name := v.spoken(); !regexp.MustCompile(`^button: .+, row \w+, seat \d+, .+, €[\d.]+, available$`).
+		MatchString(name) {
+		t.Errorf("a screen reader calls the seat %q", name)
+	}
 	from := v.focused()
 	v.do("go along the row", chromedp.KeyEvent(kb.ArrowRight))
 	if v.focused() == from {
@@ -176,12 +181,6 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	)
 	if got := v.focused(); got != from {
 		t.Errorf("left, down and up lead to %q, not back to %q", got, from)
-	}
-	for range 200 {
-		if strings.HasSuffix(v.focused(), "free") {
-			break
-		}
-		v.do("look for a free seat", chromedp.KeyEvent(kb.ArrowRight))
 	}
 	v.shoot("keyboard-seat")
 	v.do("hold it", chromedp.KeyEvent(kb.Enter))
@@ -207,6 +206,32 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 func (v *tab) focused() (label string) {
 	v.t.Helper()
 	return eval[string](v, `document.activeElement.getAttribute('aria-label') || ''`)
+}
+
+// spoken returns the role and the name that the browser tells a screen reader about the element with the focus.
+func (v *tab) spoken() (text string) {
+	v.t.Helper()
+	v.do("read the accessibility tree", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		focused, err := cdp.Call(
+			ctx,
+			tab,
+			runtime.Evaluate,
+			runtime.EvaluateParams{Expression: "document.activeElement"},
+		)
+		if err != nil {
+			return err
+		}
+		tree, err := cdp.Call(ctx, tab, accessibility.GetPartialAXTree,
+			accessibility.GetPartialAXTreeParams{ObjectID: focused.Result.ObjectID})
+		if err != nil {
+			return err
+		}
+		var both []string
+		err = json.Unmarshal(fmt.Appendf(nil, "[%s, %s]", tree.Nodes[0].Role.Value, tree.Nodes[0].Name.Value), &both)
+		text = strings.Join(both, ": ")
+		return err
+	}))
+	return text
 }
 
 // tabTo presses Tab until the JavaScript expression `there` is true.

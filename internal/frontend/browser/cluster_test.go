@@ -138,7 +138,7 @@ func TestTabsShareHold(t *testing.T) {
 	second.until("two seats are reserved there", `document.querySelectorAll('.plan .seat.mine').length === 2`)
 	v.do(
 		"reserve a third seat in the first tab, which does not know of the second",
-		chromedp.Click(chromedp.CSS(`.plan .seat.free:last-of-type`)),
+		chromedp.Click(chromedp.CSS(`.plan .seat.free:last-child`)),
 	)
 	v.until("the first tab has reserved seats", `document.querySelectorAll('.plan .seat.mine').length > 0`)
 	v.open("/e/rows/checkout")

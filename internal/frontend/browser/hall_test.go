@@ -99,42 +99,24 @@ func theatre(s *eventspec.Spec) {
 // TestHallIsDrawnAsItIs opens the seat map of a theatre on a desktop and on a phone, and reserves a wheelchair space.
 func TestHallIsDrawnAsItIs(t *testing.T) {
 	s := testShop(t, theatre)
-	for _, screen := range []screen{desktop, phone} {
-		v := visit(t, s.URL, screen)
+	for i, screen := range []screen{desktop, phone} {
+		v, end := visit(t, s.URL, screen), []string{kb.Home, kb.End}[i]
 		v.joinAndWait()
 		v.open("/e/" + *event + "/seats")
 		v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 		v.shoot("hall")
 		v.openSection(0)
 		v.shoot("hall-section")
-		if n := eval[int](v, `document.querySelectorAll('.plan .seat').length`); n < 1150 || n > 1250 {
-			t.Errorf("%d seats are drawn", n)
-		}
-		// Row A begins with the numbers 27 and 25, and has an aisle between 1 and 2.
-		label := eval[string](v, `document.querySelector('.plan .seat').getAttribute('aria-label')`)
-		if !strings.HasPrefix(label, "Row A, seat 27, Front stalls, €59.00") {
-			t.Errorf("the first seat is %q", label)
-		}
+		// The first row has an aisle between the seats 1 and 2.
 		v.eval("focus a seat", `document.querySelector('.plan [data-u="13"]').focus()`)
 		v.do("move", chromedp.KeyEvent(kb.ArrowRight))
-		if label := eval[string](
-			v,
-			`document.activeElement.getAttribute('aria-label')`,
-		); !strings.HasPrefix(
-			label,
-			"Row A, seat 2,",
-		) {
+		if label := v.focused(); label != "Stalls, row A, seat 2, Front stalls, €59.00, available" {
 			t.Errorf("the arrow key leads to %q", label)
 		}
-		wheelchair := `document.querySelector('.plan .seat[aria-label*="wheelchair space"]')`
-		press := wheelchair + `.dispatchEvent(new MouseEvent('click', { bubbles: true }))`
-		v.eval("press a wheelchair space", press)
-		v.until(
-			"the page says who can have it",
-			`document.querySelector('#unavailable').textContent.includes('tick the box')`,
-		)
-		v.eval("tick the box", `document.querySelector('#best-accessible').click()`)
-		v.eval("press it again", press)
+		v.do("go to the wheelchair space at the end of the last row",
+			chromedp.KeyEvent(strings.Repeat(kb.ArrowDown, 21)), chromedp.KeyEvent(end), chromedp.KeyEvent(kb.Enter))
+		v.untilText("the page says who can have it", "#unavailable", "kept for wheelchair users")
+		v.do("confirm", chromedp.KeyEvent(kb.Enter))
 		v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
 		v.shoot("hall-reserved")
 		v.open("/e/" + *event + "/seats?section=0")

@@ -24,13 +24,15 @@ func openSeatMap(t *testing.T) (*tab, *frontendtest.Shop) {
 	return v, s
 }
 
+// openSection chooses a section from the list, which a phone shows on request.
 func (v *tab) openSection(index int) {
 	v.t.Helper()
-	v.do(
-		"open the section",
-		chromedp.Click(chromedp.CSS(fmt.Sprintf(`.sections a[data-section="%d"]`, index))),
-		chromedp.WaitVisible(chromedp.CSS(".plan")),
-	)
+	if eval[bool](v, `!document.querySelector('#panel').offsetParent`) {
+		v.do("show the list", chromedp.Click(chromedp.CSS("#show-list")))
+	}
+	link := fmt.Sprintf(`.sections a[data-section="%d"]`, index)
+	v.do("open the section", chromedp.Click(chromedp.CSS(link)))
+	v.until("it is open", `document.querySelector('`+link+`').ariaCurrent === 'true'`)
 }
 
 func seatSelector(seat int) string { return fmt.Sprintf(`.seat[data-u="%d"]`, seat) }
@@ -59,6 +61,8 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 	v.beforeEveryPage("load the page without its event stream", `window.EventSource = class { addEventListener() {} }`)
 	v.open("/e/" + *event + "/seats?section=1")
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	v.do("press its neighbour", chromedp.Click(chromedp.CSS(seatSelector(firstSeat+1))))
+	v.until("that is reserved", `document.querySelector('.plan .seat.mine')`)
 	takeSeat(t, s, firstSeat)
 	v.do(
 		"press the seat",
@@ -72,10 +76,10 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 		!strings.Contains(text, "Nearest available: Stalls centre, row") {
 		t.Errorf("the page shows %q", text)
 	}
-	v.do("take the alternative", chromedp.Click(chromedp.CSS("#unavailable button")))
+	v.do("take the alternative", chromedp.Click(chromedp.CSS("#unavailable .main")))
 	v.until(
-		"it is reserved, and the message is gone",
-		`document.querySelectorAll('.plan .seat.mine').length === 1 && document.querySelector('#unavailable').hidden`,
+		"two seats are reserved, and the message is gone",
+		`document.querySelectorAll('.plan .seat.mine').length === 2 && document.querySelector('#unavailable').hidden`,
 	)
 	v.wellBehaved()
 }
@@ -134,6 +138,12 @@ func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
 	s := testShop(t, func(s *eventspec.Spec) { s.Sections = s.Sections[3:] })
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
+	v.do(
+		"press the standing room",
+		chromedp.Click(chromedp.CSS(".plan")),
+		chromedp.Click(chromedp.CSS("#unavailable .main")),
+		chromedp.WaitVisible(chromedp.CSS("#pay")),
+	)
 	v.wellBehaved()
 }
 

@@ -285,11 +285,11 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	all.want(200, "ready", "GET /dashboard/", "sold sold", "Seats:[7").lacks("mann", "juergen")
 }
 
-// The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. A hall too large for one dot
-// per seat is drawn as one tile per section.
+// The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. Standing room is on the same
+// drawing, with a sample of its places.
 func TestHeatMap(t *testing.T) {
 	for standing, parts := range map[uint32][]string{
-		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0"`, ">Stalls</text>"},
+		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0m`, ">Stalls</text>"},
 		50_000: {"Stalls: 2 of 3 sold", "Field: 0 of 50,000 sold"},
 	} {
 		s := newSite(t, func(e *eventspec.Spec) {

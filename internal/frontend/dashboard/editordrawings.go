@@ -22,25 +22,23 @@ func colourOf(kind int) sales.Heat { return sales.Heat(1 + kind%int(sales.HeatLe
 func classOf(kind int) string { return fmt.Sprint("heat", colourOf(kind)) }
 
 type hallPreview struct {
-	hall
+	*drawing
 	Capacity int
 	Legend   []legendEntry
 }
 
 // previewHall draws the hall of an event as it is written, with a colour for each tier.
 func previewHall(spec *eventspec.Spec) *hallPreview {
-	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout(),
-		Sections: make([]holdfast.Counts, len(spec.Sections))}}
+	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout()}}
 	s.Seats = make([]sales.Heat, spec.Units())
 	places := make([]int, len(spec.Tiers))
 	for seat := range s.Seats {
 		at, _ := s.Event.Layout.SeatLocation(holdfast.SeatIndex(seat))
 		tier := spec.TierAt(at)
 		s.Seats[seat] = colourOf(int(tier))
-		s.Event.Sections[at.Section].Free++
 		places[tier]++
 	}
-	p := &hallPreview{hall: renderHall(&s), Capacity: spec.Capacity()}
+	p := &hallPreview{drawing: renderHall(&s), Capacity: spec.Capacity()}
 	for i, t := range spec.Tiers {
 		if !t.Extra {
 			price := locale.English.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})

@@ -5,43 +5,36 @@ import (
 	"image"
 	"math"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 )
 
-// hall is a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold (sales.Heat).
-type hall struct {
-	Plan  *drawing  // one drawing of all sections whose seats have coordinates; nil if there are none
-	Tiles []drawing // one drawing for each remaining section
-}
-
-// drawing is an SVG image of the hall or of one section. Neighbouring seats are drawn seatWidth units apart.
+// drawing is an SVG image of the hall, in the units of floorplan.
 type drawing struct {
-	Name           string
-	Sold, Capacity int
-	Box            image.Rectangle
-	Outlines       []string // outlines of the stage and other shapes
-	Labels         []label
+	Box      image.Rectangle
+	Outlines []outline // of sections, the stage and other shapes
+	Labels   []label
+	DotSize  int
 
 	dots [sales.HeatLevels][]byte      // SVG path of each colour
 	last [sales.HeatLevels]image.Point // the last dot of each colour
 }
 
+type outline struct{ Path, Title string }
+
 type label struct {
 	Text string
 	image.Point
+	Size int // of the font; 0 if the text has no room
 }
 
 const (
-	seatWidth = 25
-	// A hall with more than dotsMax seats is too large to draw every seat. Each section's tile then shows an evenly
-	// spaced sample of at most sampleMax seats. Standing room is always sampled.
-	dotsMax   = 30_000
-	sampleMax = 384
-
-	largeTilesMax = 6 // with more tiles than this, all are drawn small: see overview.html
+	seatWidth = floorplan.SeatPitch
+	// A hall with more than dotsMax seats is too large to draw every seat. It then shows every second or third seat of
+	// every second or third row, and so on. Standing room shows a sample of at most sampleMax places.
+	dotsMax   = 20_000
+	sampleMax = 1500
 )
 
 // add draws one seat as a dot. In SVG, the dot is a zero-length line with round caps. Its position is written relative
@@ -49,104 +42,85 @@ const (
 func (d *drawing) add(at image.Point, heat sales.Heat) {
 	move := at.Sub(d.last[heat])
 	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
-	d.Box = d.Box.Union(seatBox(at))
 }
 
 // Dots returns one SVG path for each colour of the heat map. Each path draws the seats of that colour.
-func (d drawing) Dots() (paths []string) {
+func (d *drawing) Dots() (paths []string) {
 	for _, path := range d.dots {
 		paths = append(paths, string(path))
 	}
 	return paths
 }
 
-// FontSize returns a size that is legible however large the hall is.
-func (d drawing) FontSize() int { return max(d.Box.Dx(), d.Box.Dy()) / 42 }
-
-func (d *drawing) addLabel(text string, in image.Rectangle) {
-	d.Labels, d.Box = append(d.Labels, label{text, in.Min.Add(in.Max).Div(2)}), d.Box.Union(in)
-}
-
 func seatBox(p image.Point) image.Rectangle {
 	return image.Rectangle{Min: p, Max: p}.Inset(-seatWidth / 2)
 }
-func pointOf(p eventspec.Point) image.Point { return image.Pt(int(p.X/10), int(p.Y/10)) }
 
-func renderHall(s *view.Sales) (h hall) {
-	e, plan := &s.Event, &drawing{Name: "The hall"}
-	units := make([][]holdfast.SeatIndex, len(e.Spec.Sections))
-	for unit := range holdfast.SeatIndex(len(s.Seats)) {
-		at, _ := e.Layout.SeatLocation(unit)
-		units[at.Section] = append(units[at.Section], unit)
+// renderHall draws a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold
+// (sales.Heat). Sections say how much of them is sold, if s has their counts.
+func renderHall(s *view.Sales) *drawing {
+	plan, seats := floorplan.New(&s.Event.Spec, s.Event.Layout), 0
+	for _, row := range hallRows(plan) {
+		seats += len(row.At)
 	}
-	for i, n := range e.Sections {
-		section := &e.Spec.Sections[i]
-		tile := drawing{Name: section.Name, Sold: n.Sold, Capacity: n.Sold + n.Held + n.Paying + n.Free}
-		switch {
-		case tile.Capacity+n.Blocked == 0, len(units[i]) == 0,
-			e.Spec.IsExtra(holdfast.SectionIndex(i)):
-			// Removed sections are not drawn. Neither are extras such as parking.
-		case section.General() || len(s.Seats) > dotsMax || len(units) > largeTilesMax && isStrip(section):
-			dots := min(len(units[i]), sampleMax, dotsMax/len(units))
-			columns := int(math.Ceil(math.Sqrt(1.5 * float64(dots))))
-			for dot := range dots {
-				tile.add(image.Pt(dot%columns, dot/columns).Mul(seatWidth), s.Seats[units[i][dot*len(units[i])/dots]])
-			}
-		default:
-			renderSeats(s, units[i], plan, &tile)
-		}
-		if !tile.Box.Empty() {
-			// Pad narrow tiles to five seat widths, so that a single seat is not scaled up to fill the tile.
-			tile.Box = tile.Box.Inset(min(tile.Box.Dx()-5*seatWidth, 0) / 2)
-			h.Tiles = append(h.Tiles, tile)
-		}
-	}
-	if plan.Box.Empty() {
-		return h
-	}
-	plan.addShapes(e.Spec.Shapes)
-	h.Plan = plan
-	return h
-}
-
-func (d *drawing) addShapes(shapes []eventspec.Shape) {
-	for _, shape := range shapes {
-		outline, box := "M", image.Rectangle{}
-		for _, p := range shape.Points {
-			outline, box = fmt.Sprintf("%s %d %d", outline, pointOf(p).X, pointOf(p).Y), box.Union(seatBox(pointOf(p)))
-		}
-		d.Outlines = append(d.Outlines, outline+"z")
-		d.addLabel(shape.Text, box)
-	}
-}
-
-// isStrip reports whether a section would be drawn as a thin strip: it has no seat coordinates, and is more than twice
-// as wide as it is deep. In a small tile, such a section is drawn as a compact grid instead.
-func isStrip(s *eventspec.Section) bool {
-	return len(s.Rows[0].Points) == 0 && int(s.Rows[0].Seats) > 2*len(s.Rows)
-}
-
-// renderSeats draws the seats of one section. Seats with coordinates go on the plan of the whole hall. Seats without
-// them go in centred rows on tile, a separate drawing of this section.
-func renderSeats(s *view.Sales, units []holdfast.SeatIndex, plan, tile *drawing) {
-	var box image.Rectangle
-	first, _ := s.Event.Layout.SeatLocation(units[0])
-	rows, indexes := s.Event.Spec.WrittenRows(first.Section)
-	for _, unit := range units {
-		at, _ := s.Event.Layout.SeatLocation(unit)
-		position, kept := s.Event.Spec.Sections[at.Section].Rows[at.Row].Position(at.Seat)
-		if at.Row, at.Seat = indexes[at.Row], position; !kept || at.Row < 0 {
+	step := max(int(math.Ceil(math.Sqrt(float64(seats)/dotsMax))), 1)
+	d := &drawing{Box: plan.Box.Inset(-seatWidth), DotSize: step * seatWidth * 21 / 25}
+	d.addShapes(plan)
+	for i := range plan.Sections {
+		section, title := &plan.Sections[i], plan.Sections[i].Name
+		if section.Outline == nil {
 			continue
 		}
-		if row := &rows[at.Row]; len(row.Points) > 0 {
-			plan.add(pointOf(row.Points[at.Seat]), s.Seats[unit])
-			box = box.Union(seatBox(pointOf(row.Points[at.Seat])))
-		} else {
-			tile.add(image.Pt(int(at.Seat)*seatWidth-int(row.Seats)*seatWidth/2, at.Row*seatWidth), s.Seats[unit])
+		if i < len(s.Event.Sections) {
+			n := s.Event.Sections[i]
+			title = fmt.Sprintf("%s: %s of %s sold", title, count(n.Sold), count(n.Sold+n.Held+n.Paying+n.Free))
+		}
+		d.addArea(plan, section.Area, section.Name, title)
+		for j := 0; j < len(section.Rows); j += step {
+			row := &section.Rows[j]
+			for k := min(step/2, len(row.At)-1); k < len(row.At); k += step {
+				d.add(row.At[k], s.Seats[row.Indexes[k]])
+			}
+		}
+		grid := standingGrid(section, step*seatWidth)
+		for k, at := range grid {
+			d.add(at, s.Seats[section.Places[k*len(section.Places)/len(grid)]])
 		}
 	}
-	if !box.Empty() {
-		box.Min.Y, box.Max.Y = box.Min.Y-5*seatWidth/4, box.Min.Y // place the section's label above its first row
-		plan.addLabel(tile.Name, box)
+	return d
+}
+
+// standingGrid returns evenly spaced points in a section with standing places, at least pitch apart.
+func standingGrid(s *floorplan.Section, pitch int) (grid []image.Point) {
+	if len(s.Places) == 0 {
+		return nil
 	}
+	box := s.Bounds()
+	dots := min(len(s.Places), sampleMax)
+	pitch = max(
+		pitch,
+		int(math.Sqrt(float64(box.Dx())*float64(box.Dy())/float64(dots))),
+		max(box.Dx(), box.Dy())/sampleMax,
+	)
+	first := func(length int) int { return (length - (max(length/pitch, 1)-1)*pitch) / 2 }
+	for y := box.Min.Y + first(box.Dy()); y < box.Max.Y; y += pitch {
+		for x := box.Min.X + first(box.Dx()); x < box.Max.X; x += pitch {
+			if at := image.Pt(x, y); s.Contains(at) && len(grid) < len(s.Places) {
+				grid = append(grid, at)
+			}
+		}
+	}
+	return grid
+}
+
+func (d *drawing) addShapes(plan *floorplan.Plan) {
+	for _, shape := range plan.Shapes {
+		d.addArea(plan, shape.Area, shape.Text, "")
+	}
+}
+
+func (d *drawing) addArea(plan *floorplan.Plan, a floorplan.Area, name, title string) {
+	d.Outlines = append(d.Outlines, outline{floorplan.Path(a.Outline), title})
+	d.Labels = append(d.Labels, label{name, a.Label, plan.FontSize(a, name)})
+	d.Box = d.Box.Union(a.Bounds())
 }

@@ -29,7 +29,7 @@ type figures struct {
 	Time        string
 	SalesCharts []chart
 	QueueChart  *chart
-	Hall        hall
+	Hall        *drawing
 }
 
 // figureCache caches the sales figures of each event, so that many open dashboards cause only one read from the

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 )
 
@@ -45,11 +46,10 @@ type mapSeat struct {
 // mapSeatsMax is how many seats one map has, unless a single row has more.
 const mapSeatsMax = 3000
 
-// hallRow is a row as the organizer wrote it, with the index of the seat at each position.
+// hallRow is a row with its section.
 type hallRow struct {
-	section *eventspec.Section
-	*eventspec.Row
-	seats []holdfast.SeatIndex
+	section *floorplan.Section
+	*floorplan.Row
 }
 
 // newSeatMap draws the hall, or the part that the request names. It has no Rows if the hall has only standing room.
@@ -58,7 +58,8 @@ func (req *request) newSeatMap(
 	layout *eventspec.Layout,
 	look func(holdfast.SeatIndex) seatLook,
 ) *seatMap {
-	m, parts := &seatMap{}, splitHall(hallRows(spec, layout))
+	plan := floorplan.New(spec, layout)
+	m, parts := &seatMap{}, splitHall(hallRows(plan))
 	if len(parts) == 0 {
 		return m
 	}
@@ -74,11 +75,9 @@ func (req *request) newSeatMap(
 			}
 			m.Parts = append(m.Parts, name)
 		}
-	} else if slices.ContainsFunc(rows, func(r hallRow) bool { return len(r.Points) > 0 }) {
-		m.addShapes(spec.Shapes)
+	} else {
+		m.addShapes(plan)
 	}
-	// Rows without coordinates go below all others.
-	slices.SortStableFunc(rows, func(a, b hallRow) int { return min(len(b.Points), 1) - min(len(a.Points), 1) })
 	for len(rows) > 0 {
 		n := slices.IndexFunc(rows, func(r hallRow) bool { return r.section != rows[0].section })
 		if n < 0 {
@@ -93,40 +92,18 @@ func (req *request) newSeatMap(
 
 func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook) {
 	var box image.Rectangle
-	below := image.Pt((m.Box.Min.X+m.Box.Max.X)/2, m.Box.Max.Y+3*seatWidth)
-	for i, row := range rows {
-		points := row.positions(below.Add(image.Pt(0, i*seatWidth*6/5)))
-		out := mapRow{Label: label{row.Label, beforeRow(points)}}
-		for position, seat := range row.seats {
-			out.Seats = append(out.Seats, mapSeat{look(seat), seat, layout.Label(seat), seatBox(points[position])})
-			box = box.Union(seatBox(points[position]))
+	for _, row := range rows {
+		out := mapRow{Label: label{Text: row.Label, Point: beforeRow(row.At)}}
+		for position, seat := range row.Indexes {
+			out.Seats = append(out.Seats, mapSeat{look(seat), seat, layout.Label(seat), seatBox(row.At[position])})
+			box = box.Union(seatBox(row.At[position]))
 		}
 		m.Rows, box = append(m.Rows, out), box.Union(seatBox(out.Label.Point))
 	}
 	m.Box = m.Box.Union(box)
 	box.Min.Y, box.Max.Y = box.Min.Y-seatWidth, box.Min.Y
-	m.addLabel(rows[0].section.Name, box)
-}
-
-// positions returns where the row's seats are drawn. A row without coordinates is centred on middle.
-func (r hallRow) positions(middle image.Point) (points []image.Point) {
-	for _, p := range r.Points {
-		points = append(points, pointOf(p))
-	}
-	if points != nil {
-		return points
-	}
-	x := 0
-	for _, seat := range r.SeatList() {
-		if x += seatWidth; seat.Aisle {
-			x += seatWidth
-		}
-		points = append(points, image.Pt(x, 0))
-	}
-	for i := range points {
-		points[i] = points[i].Add(middle).Sub(image.Pt((x+seatWidth)/2, 0))
-	}
-	return points
+	m.Labels = append(m.Labels, label{Text: rows[0].section.Name, Point: box.Min.Add(box.Max).Div(2)})
+	m.Box = m.Box.Union(box)
 }
 
 // beforeRow returns the point one seat before the first one.
@@ -135,38 +112,26 @@ func beforeRow(points []image.Point) image.Point {
 	return points[0].Sub(step.Mul(seatWidth).Div(int(math.Hypot(float64(step.X), float64(step.Y)))))
 }
 
-// hallRows returns the rows of all sections, without the seats that were removed during the sale.
-func hallRows(spec *eventspec.Spec, layout *eventspec.Layout) []hallRow {
-	sections, indexes := make([][]hallRow, len(spec.Sections)), make([][]int, len(spec.Sections))
-	for i := range spec.Sections {
-		var written []eventspec.Row
-		written, indexes[i] = spec.WrittenRows(holdfast.SectionIndex(i))
-		for j := range written {
-			seats := make([]holdfast.SeatIndex, written[j].Seats)
-			sections[i] = append(sections[i], hallRow{&spec.Sections[i], &written[j], seats})
+// hallRows returns the rows of all sections.
+func hallRows(plan *floorplan.Plan) (rows []hallRow) {
+	for i := range plan.Sections {
+		for j := range plan.Sections[i].Rows {
+			rows = append(rows, hallRow{&plan.Sections[i], &plan.Sections[i].Rows[j]})
 		}
 	}
-	for seat := range holdfast.SeatIndex(spec.Units()) {
-		at, _ := layout.SeatLocation(seat)
-		if section := &spec.Sections[at.Section]; !section.General() {
-			if position, kept := section.Rows[at.Row].Position(at.Seat); kept && indexes[at.Section][at.Row] >= 0 {
-				sections[at.Section][indexes[at.Section][at.Row]].seats[position] = seat
-			}
-		}
-	}
-	return slices.Concat(sections...)
+	return rows
 }
 
 // splitHall returns all rows as one part if they fit on one map. Otherwise each section has one part or more.
 func splitHall(rows []hallRow) (parts [][]hallRow) {
 	total, inPart := 0, 0
 	for _, row := range rows {
-		total += len(row.seats)
+		total += len(row.Indexes)
 	}
 	for i, row := range rows {
-		inPart += len(row.seats)
+		inPart += len(row.Indexes)
 		if i == 0 || inPart > mapSeatsMax || total > mapSeatsMax && row.section != rows[i-1].section {
-			parts, inPart = append(parts, nil), len(row.seats)
+			parts, inPart = append(parts, nil), len(row.Indexes)
 		}
 		parts[len(parts)-1] = append(parts[len(parts)-1], row)
 	}
@@ -175,8 +140,8 @@ func splitHall(rows []hallRow) (parts [][]hallRow) {
 
 // partWith returns the number of the part of the map that has a seat, or 0.
 func partWith(e *view.Event, seat holdfast.SeatIndex) int {
-	return max(0, slices.IndexFunc(splitHall(hallRows(&e.Spec, e.Layout)), func(part []hallRow) bool {
-		return slices.ContainsFunc(part, func(row hallRow) bool { return slices.Contains(row.seats, seat) })
+	return max(0, slices.IndexFunc(splitHall(hallRows(floorplan.New(&e.Spec, e.Layout))), func(part []hallRow) bool {
+		return slices.ContainsFunc(part, func(row hallRow) bool { return slices.Contains(row.Indexes, seat) })
 	}))
 }
 

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"hash/fnv"
+	"image"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
 )
 
@@ -18,8 +20,7 @@ import (
 type Geometry struct {
 	Document *httpcache.Body
 	ETag     string
-	// Outlines holds one polygon per section for the seating plan. An entry is nil if the seats have no coordinates.
-	Outlines [][]eventspec.Point
+	Plan     *floorplan.Plan
 
 	section    []uint16 // the section of each seat
 	tier       []uint8  // the tier of each seat
@@ -38,12 +39,42 @@ type MapDocument struct {
 	Tiers    []Tier    `json:"tiers"`
 	Sections []Section `json:"sections"`
 	Shapes   []Shape   `json:"shapes,omitempty"` // areas in the drawing of the hall that are no seats
+	// The event does not say where its seats are, so the positions are those of a typical hall.
+	Schematic bool `json:"schematic,omitempty"`
+}
+
+// Area is a polygon in the drawing of the hall. X grows to the right and y downwards; neighbouring seats are 25 apart.
+type Area struct {
+	Points [][2]int `json:"points,omitempty"` // x and y of each corner
+	// Where a name fits: x and y of its middle, and the width and height that are free around that point.
+	Label []int `json:"label,omitempty"`
+}
+
+func newArea(a floorplan.Area) Area {
+	if a.Outline == nil {
+		return Area{}
+	}
+	return Area{Points: pairs(a.Outline), Label: []int{a.Label.X, a.Label.Y, a.Room.X, a.Room.Y}}
+}
+
+func pairs(points []image.Point) (out [][2]int) {
+	for _, p := range points {
+		out = append(out, [2]int{p.X, p.Y})
+	}
+	return out
+}
+
+// Zone is the part of a section in which most seats have one price category.
+type Zone struct {
+	Tier   int      `json:"tier"`
+	Points [][2]int `json:"points"`
 }
 
 // Shape is a non-seating area of the seating plan, such as the stage.
 type Shape struct {
-	Text   string     `json:"text"`
-	Points [][2]int32 `json:"points"`
+	Text string `json:"text"`
+	Area
+	Stage bool `json:"stage,omitempty"` // the audience looks at this shape
 }
 
 // Tier is a price category in the API.
@@ -64,6 +95,7 @@ type Tier struct {
 
 // PriceType is a named price in the API, such as the price for children.
 type PriceType struct {
+	Index      int    `json:"index"`
 	Name       string `json:"name"`
 	PriceMinor int64  `json:"price_minor"`
 }
@@ -80,6 +112,7 @@ func Tiers(event *view.Event) (tiers []Tier) {
 			tier.PriceTypes = append(
 				tier.PriceTypes,
 				PriceType{
+					Index:      k,
 					Name:       kind.Name,
 					PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor,
 				},
@@ -100,6 +133,9 @@ type Section struct {
 	Total   int       `json:"total"`
 	Rows    []Row     `json:"rows,omitempty"`
 	Runs    []SeatRun `json:"runs,omitempty"` // general-admission sections only
+	Area              // only in the map, and not for extras or removed sections
+	// Only in the map: the parts of the outline by price.
+	Zones []Zone `json:"zones,omitempty"`
 }
 
 // Row is a row of seats in the API. Its seats have the indexes First to First+Seats-1, unless Indexes is set. The
@@ -117,22 +153,28 @@ type Row struct {
 	Labels []string `json:"labels,omitempty"` // one label per seat
 	Tiers  []int    `json:"tiers,omitempty"`  // one tier per seat, if the row mixes tiers
 	// Positions of the seats that follow an aisle, from 0.
-	Aisles      []int   `json:"aisles,omitempty"`
-	Wheelchairs []int   `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
-	Companions  []int   `json:"companions,omitempty"`  // positions of the seats for companions
-	X           []int32 `json:"x,omitempty"`           // each seat's coordinates in the plan; neighbours are 25 apart
-	Y           []int32 `json:"y,omitempty"`
+	Aisles      []int `json:"aisles,omitempty"`
+	Wheelchairs []int `json:"wheelchairs,omitempty"` // positions of the wheelchair spaces
+	Companions  []int `json:"companions,omitempty"`  // positions of the seats for companions
+	// Position, x and y of the first seat, the last seat, and some between. The others are evenly spaced between these.
+	Course [][3]int `json:"course"`
 }
 
-func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
+func newRow(row *floorplan.Row, sectionTier holdfast.TierIndex) Row {
 	out := Row{
 		Label:       row.Label,
+		First:       row.Indexes[0],
 		Seats:       int(row.Seats),
 		FirstNumber: int(row.First),
 		Tier:        int(row.Tier.Or(sectionTier)),
 	}
-	for _, p := range row.Points {
-		out.X, out.Y = append(out.X, p.X/10), append(out.Y, p.Y/10)
+	for i, seat := range row.Indexes {
+		if seat != out.First+holdfast.SeatIndex(i) {
+			out.Indexes = row.Indexes
+		}
+	}
+	for _, i := range row.Corners() {
+		out.Course = append(out.Course, [3]int{i, row.At[i].X, row.At[i].Y})
 	}
 	if len(row.Runs) == 0 {
 		return out
@@ -159,21 +201,6 @@ func newRow(row *eventspec.Row, sectionTier holdfast.TierIndex) Row {
 	return out
 }
 
-// setIndex records the event-wide index of the seat at the given position in the row. If the row's indexes are
-// consecutive, only the first is stored.
-func (r *Row) setIndex(position uint32, unit holdfast.SeatIndex, consecutive bool) {
-	if position == 0 {
-		r.First = unit
-	}
-	if consecutive {
-		return
-	}
-	if r.Indexes == nil {
-		r.Indexes = make([]holdfast.SeatIndex, r.Seats)
-	}
-	r.Indexes[position] = unit
-}
-
 // SeatRun is a range of consecutive seat indexes in a general-admission section.
 type SeatRun struct {
 	First holdfast.SeatIndex `json:"first"`
@@ -188,85 +215,47 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 		tier:    make([]uint8, units),
 		ETag:    fmt.Sprintf(`"v%d.%x"`, event.Version, priceHash(event.Prices)),
 	}
-	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency)}
-	out.Tiers = Tiers(&event)
-	// The stored rows of a section can differ from those shown to buyers, for example after seats were removed.
-	// rowIndexes[section][storedRow] is the index of the row that is shown.
-	var rowIndexes [][]int
-	for i := range spec.Sections {
+	g.Plan = floorplan.New(spec, event.Layout)
+	out := MapDocument{Event: spec.Name, Version: event.Version, Units: units, Currency: string(spec.Currency),
+		Tiers: Tiers(&event), Schematic: g.Plan.Schematic}
+	for i, drawn := range g.Plan.Sections {
 		sec := &spec.Sections[i]
-		out.Sections = append(
-			out.Sections,
-			Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General()},
-		)
-		rows, indexes := spec.WrittenRows(holdfast.SectionIndex(i))
-		g.Outlines, rowIndexes = append(g.Outlines, outline(rows)), append(rowIndexes, indexes)
-		for j := range rows {
-			out.Sections[i].Rows = append(out.Sections[i].Rows, newRow(&rows[j], sec.Tier.Index()))
+		section := Section{Index: i, Name: sec.Name, Tier: int(sec.Tier.Index()), General: sec.General(),
+			Area: newArea(drawn.Area)}
+		for j := range drawn.Rows {
+			section.Rows = append(section.Rows, newRow(&drawn.Rows[j], sec.Tier.Index()))
+			section.Total += int(drawn.Rows[j].Seats)
 		}
+		for _, z := range drawn.Zones {
+			section.Zones = append(section.Zones, Zone{Tier: int(z.Tier), Points: pairs(z.Outline)})
+		}
+		out.Sections = append(out.Sections, section)
 	}
-	for _, s := range spec.Shapes {
-		shape := Shape{Text: s.Text}
-		for _, p := range s.Points {
-			shape.Points = append(shape.Points, [2]int32{p.X / 10, p.Y / 10})
-		}
-		out.Shapes = append(out.Shapes, shape)
+	for _, s := range g.Plan.Shapes {
+		out.Shapes = append(out.Shapes, Shape{Text: s.Text, Area: newArea(s.Area), Stage: s.Stage})
 	}
 	for unit := range holdfast.SeatIndex(units) {
 		location, ok := event.Layout.SeatLocation(unit)
 		if !ok {
 			continue
 		}
-		sec, sectionJSON := &spec.Sections[location.Section], &out.Sections[location.Section]
 		g.section[unit], g.tier[unit] = uint16(location.Section), uint8(spec.TierAt(location))
-		if !sec.General() {
-			stored, row := &sec.Rows[location.Row], rowIndexes[location.Section][location.Row]
-			if position, kept := stored.Position(location.Seat); kept && row >= 0 {
-				sectionJSON.Total++
-				sectionJSON.Rows[row].setIndex(position, unit, stored.Placements == nil)
+		if section := &out.Sections[location.Section]; section.General {
+			section.Total++
+			if n := len(
+				section.Runs,
+			); n > 0 &&
+				section.Runs[n-1].First+holdfast.SeatIndex(section.Runs[n-1].Count) == unit {
+				section.Runs[n-1].Count++
+			} else {
+				section.Runs = append(section.Runs, SeatRun{First: unit, Count: 1})
 			}
-			continue
-		}
-		sectionJSON.Total++
-		if n := len(
-			sectionJSON.Runs,
-		); n > 0 &&
-			sectionJSON.Runs[n-1].First+holdfast.SeatIndex(sectionJSON.Runs[n-1].Count) == unit {
-			sectionJSON.Runs[n-1].Count++
-		} else {
-			sectionJSON.Runs = append(sectionJSON.Runs, SeatRun{First: unit, Count: 1})
 		}
 	}
 	g.setRestricted(event, nowMs)
 	document, _ := json.Marshal(out) // cannot fail: plain structs of text and numbers
 	g.Document = httpcache.NewBody(document)
 	return g
-}
-
-// outline returns a polygon around a section. The polygon runs along the first and last rows, and through both ends of
-// each row in between. The result is nil if a row has no coordinates.
-func outline(rows []eventspec.Row) (all []eventspec.Point) {
-	var back []eventspec.Point // the outline's return path, from the last row to the first
-	for i := range rows {
-		points := rows[i].Points
-		if len(points) == 0 {
-			return nil
-		}
-		first, last := points[0], points[len(points)-1]
-		switch {
-		case i == 0:
-			all = append(all, points...)
-		case i == len(rows)-1:
-			all = append(all, last)
-			for j := len(points) - 1; j >= 0; j-- {
-				all = append(all, points[j])
-			}
-		default:
-			all, back = append(all, last), append(back, first)
-		}
-	}
-	slices.Reverse(back)
-	return append(all, back...)
 }
 
 // priceHash returns a hash that changes when the prices do. The event's version number cannot serve this purpose,

@@ -43,10 +43,10 @@ type asset struct {
 // imports matches the import statements of our scripts, in the two forms that they use.
 var imports = regexp.MustCompile(`(from|import) '\./([a-z]+\.js)'`)
 
-var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?`)
+var commentsAndIndents = regexp.MustCompile(`(?m)^ *(//.*\n)?| // [^'"` + "`" + `\n]*$`)
 
-// shrink strips indentation and comment lines from a script. This is safe because our scripts have no multi-line
-// strings.
+// shrink strips indentation and comments from a script. This is safe because our scripts have no multi-line strings,
+// and a comment after code is stripped only if it has no quote, which might end a string.
 func shrink(script []byte) []byte { return commentsAndIndents.ReplaceAll(script, nil) }
 
 func newAssets(suffix string, l *locale.Locale, served map[string]asset) (*assets, error) {

@@ -41,13 +41,14 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 			return l.Plural(i, one, many), err
 		},
 		// "form" and "hue" select the symbol and the colour of a price tier on the seat map.
-		"form":  func(i holdfast.TierIndex) int { return int(i+i/tierColours) % 4 },
-		"hue":   func(i holdfast.TierIndex) int { return int(i) % tierColours },
-		"image": dataURL,
+		"form":    func(i holdfast.TierIndex) int { return int(i+i/tierColours) % 4 },
+		"hue":     func(i holdfast.TierIndex) int { return int(i) % tierColours },
+		"anyTier": func() holdfast.TierIndex { return holdfast.AnyTier },
+		"image":   dataURL,
 		// The "intent" function returns the id of the Stripe PaymentIntent that a client secret belongs to.
 		"intent": func(secret string) string { id, _, _ := strings.Cut(secret, "_secret_"); return id },
 		"fields": templateFields,
-		"venue":  venueMap,
+		"venue":  newVenue,
 		"add":    func(a, b uint32) uint64 { return uint64(a) + uint64(b) },
 		"upto":   oneTo,
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 )
 
 // Challenge is a task that a visitor must solve before joining the queue. Kind is empty if there is none.
@@ -249,9 +250,11 @@ type SeatsView struct {
 	Sale     Sale
 	Tiers    []Tier
 	Sections []Section
-	Shapes   []Shape // non-seating areas of the plan, such as the stage
-	Revision holdfast.Revision
-	Hold     *Hold // the visitor's open hold; may be nil
+	// PriceTypes gives the script the names in the page's language.
+	PriceTypes []PriceType
+	Plan       *floorplan.Plan // the drawing of the hall; may be nil
+	Revision   holdfast.Revision
+	Hold       *Hold // the visitor's open hold; may be nil
 	// PerHold is the maximum number of seats in one hold. RemainingLimit is how many more seats this buyer may take
 	// under the per-person limit, or -1 if there is no such limit.
 	PerHold, RemainingLimit int
@@ -274,16 +277,6 @@ type SeatRequest struct {
 	Code    string
 }
 
-// Point is a position in the drawing of the hall. X grows to the right and Y downwards; neighbouring seats are 250
-// units apart.
-type Point struct{ X, Y int32 }
-
-// Shape is a non-seating area of the hall, such as the stage.
-type Shape struct {
-	Text   string
-	Points []Point
-}
-
 // Section is a part of the venue on the map.
 type Section struct {
 	Index       holdfast.SectionIndex
@@ -292,8 +285,6 @@ type Section struct {
 	From, To    holdfast.Money // lowest and highest price
 	Tier        holdfast.TierIndex
 	Free, Total int
-	// Outline is the polygon around the section's seats. It is empty if their positions are unknown.
-	Outline []Point
 }
 
 // CheckoutState is the progress of a checkout.

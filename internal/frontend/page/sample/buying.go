@@ -1,7 +1,9 @@
 package sample
 
 import (
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -13,6 +15,7 @@ func Seats() page.SeatsView {
 		Sale:           open(),
 		Tiers:          Tiers(),
 		Sections:       Sections(),
+		Plan:           plan(),
 		Revision:       90_211,
 		PerHold:        6,
 		RemainingLimit: -1,
@@ -25,6 +28,23 @@ func timed(hold string, remainingMs int64) page.Frame {
 	f := frame()
 	f.Timer = &page.Timer{Event: Head().Name, HasQueue: true, Hold: hold, RemainingMs: remainingMs, Extendable: true}
 	return f
+}
+
+// plan draws the sample's sections.
+func plan() *floorplan.Plan {
+	spec := eventspec.Spec{Tiers: make([]eventspec.Tier, len(Tiers()))}
+	for _, s := range Sections() {
+		section := eventspec.Section{Name: s.Name, Tier: eventspec.TierOf(s.Tier), Capacity: uint32(s.Total)}
+		for row := 0; row < 10 && !s.General; row++ {
+			section.Capacity = 0
+			section.Rows = append(
+				section.Rows,
+				eventspec.Row{Label: string(rune('A' + row)), Seats: uint16(s.Total / 10)},
+			)
+		}
+		spec.Sections = append(spec.Sections, section)
+	}
+	return floorplan.New(&spec, spec.FreshLayout())
 }
 
 func bill() page.Bill {
