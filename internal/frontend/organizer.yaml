@@ -84,7 +84,7 @@ paths:
     post:
       operationId: createEvent
       summary: "Create an event from its file"
-      description: "It creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the request is refused. So it is safe to repeat. Roles: owner. Command: holdfast event apply."
+      description: "It creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the request is refused. So it is safe to repeat. The file of a show creates a draft for each date, and the first is returned. Roles: owner. Command: holdfast event apply."
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventFile"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
@@ -114,7 +114,7 @@ paths:
     put:
       operationId: updateEvent
       summary: "Change an event"
-      description: "It makes an event match its file. Roles: owner. Command: holdfast event apply."
+      description: "It makes an event match its file. The file of a show changes, adds and removes dates, one after the other; the path then has the show's name, or that of any date. Roles: owner. Command: holdfast event apply."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -258,6 +258,17 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/dates:
+    get:
+      operationId: listDates
+      summary: "List the dates of a show"
+      description: "It lists all dates of an event's show by their start, drafts included. It also takes the show's name. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event dates."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/door-list:
     get:
       operationId: getDoorList
@@ -273,7 +284,7 @@ paths:
     get:
       operationId: exportEvent
       summary: "Read an event as its file"
-      description: "It returns the event as a file. Applying it changes nothing. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
+      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -390,6 +401,20 @@ paths:
         - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/change-date:
+    post:
+      operationId: moveTickets
+      summary: "Move tickets to another date"
+      description: "It replaces tickets by tickets for another date of the show, all of them or none, and returns their new order. The buyer gets it by mail. Nothing is charged or refunded, whatever the new seats cost. A later refund of the new order pays back what the old tickets cost, from the payment that bought them. Roles: owner, box-office, support. Command: holdfast order change-date."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MoveRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -606,7 +631,7 @@ paths:
     put:
       operationId: putPicture
       summary: "Replace the picture"
-      description: "It replaces the event's picture. Roles: owner. Command: holdfast event apply."
+      description: "It replaces the event's picture, on all dates that its file has. Roles: owner. Command: holdfast event apply."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -656,7 +681,7 @@ paths:
     post:
       operationId: publishEvent
       summary: "Publish a draft"
-      description: "It shows a draft to visitors, and starts its schedule. Roles: owner. Command: holdfast event publish."
+      description: "It shows a draft to visitors, and starts its schedule. The name of a show publishes all its drafts. Roles: owner. Command: holdfast event publish."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -783,6 +808,7 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: report, in: path, required: true, description: "sales, tickets, orders or guests; each is for the roles that need it", schema: {type: string}}
         - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: dates, in: query, required: false, description: "all: every date of the show; also if the path has a show's name that no date has", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1312,6 +1338,33 @@ components:
       type: object
       required: [capacity, free, held, paying, sold, blocked]
       description: Counts holds the number of seats in each state.
+    DateList:
+      properties:
+        show: {type: string}
+        items: {items: {$ref: '#/components/schemas/Event'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [show, items]
+      description: DateList has the dates of a show.
+    DateMove:
+      properties:
+        event: {type: string, description: 'of the other order, like order and code'}
+        order: {type: string}
+        code: {type: string}
+        tickets: {items: {type: string}, type: array, description: the names that the moved tickets have in the earlier order}
+        at: {type: string, description: 'RFC 3339, in UTC'}
+      additionalProperties: false
+      type: object
+      required: [event, order, code, tickets, at]
+      description: DateMove links an order to an order for another date.
+    DatePlan:
+      properties:
+        name: {type: string}
+        action: {type: string}
+      additionalProperties: false
+      type: object
+      required: [name, action]
+      description: DatePlan is what the file of a show would do to one date.
     Delivery:
       properties:
         id: {type: string, description: the header webhook-id}
@@ -1359,6 +1412,7 @@ components:
         event: {type: string}
         name: {type: string}
         title: {type: string}
+        show: {type: string, description: events with the same show are its dates}
         shard: {type: integer}
         doors_at: {type: string, format: date-time}
         starts_at: {type: string, format: date-time}
@@ -1385,7 +1439,7 @@ components:
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
       additionalProperties: false
       type: object
-      required: [event, name, title, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
+      required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
       description: Event is the state of an event and its sale.
     EventFile:
       properties:
@@ -1409,18 +1463,19 @@ components:
         event: {type: string}
         name: {type: string}
         title: {type: string}
+        show: {type: string, description: events with the same show are its dates}
         published: {type: boolean}
         shard: {type: integer}
       additionalProperties: false
       type: object
-      required: [event, name, title, published, shard]
+      required: [event, name, title, show, published, shard]
       description: EventSummary is an event in a list.
     EventUpdate:
       properties:
         file: {type: string, description: YAML; docs/reference/events.md explains it}
         spec: {additionalProperties: true, type: object}
         files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
-        version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed.'}
+        version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
         confirm: {type: boolean, description: 'allow a change for people who have tickets, which may mail them'}
       additionalProperties: false
       type: object
@@ -1509,9 +1564,10 @@ components:
         query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment''s reference.'}
         state: {type: string, description: as for the search in one event}
         event: {type: string, description: search only this event}
+        show: {type: string, description: search only the dates of the show that has this name}
       additionalProperties: false
       type: object
-      description: FindRequest needs a query, a state or an event.
+      description: FindRequest needs a query, a state, an event or a show.
     FoundOrder:
       properties:
         order: {type: string}
@@ -1544,6 +1600,8 @@ components:
         failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         promo: {type: string}
+        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
+        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         order_fee: {$ref: '#/components/schemas/Amounts'}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
@@ -1735,6 +1793,15 @@ components:
       type: object
       required: [amount_minor, currency]
       description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
+    MoveRequest:
+      properties:
+        date: {type: string, description: the name or the id of the other date}
+        tickets: {items: {type: string}, type: array, description: 'Each by its number in the order, its name or its id. By default all valid tickets and extras that the buyer holds.'}
+        seats: {items: {type: string}, type: array, description: 'One for each ticket that is no extra, as SECTION/ROW/NUMBER or the name of a standing section. By default the same seats as before.'}
+      additionalProperties: false
+      type: object
+      required: [date]
+      description: MoveRequest names tickets and their new date.
     None:
       properties: {}
       additionalProperties: false
@@ -1772,6 +1839,8 @@ components:
         failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
         promo: {type: string}
+        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
+        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
         order_fee: {$ref: '#/components/schemas/Amounts'}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
@@ -1876,6 +1945,7 @@ components:
         warnings: {items: {type: string}, type: array}
         version: {type: integer, description: of the event that was planned; send it with the change}
         capacity: {type: integer}
+        dates: {items: {$ref: '#/components/schemas/DatePlan'}, type: array, description: 'For the file of a show: what happens to each date, where action can also be "delete". The fields above sum them up.'}
       additionalProperties: false
       type: object
       required: [name, action, changes, orders, holds, waiting, capacity]

@@ -1,8 +1,12 @@
 package dashboard_test
 
 import (
+	"path"
 	"testing"
+	"time"
 
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -49,4 +53,40 @@ func TestAShowIsEditedOnceAndListedOnce(t *testing.T) {
 	owner.form("/dashboard/events/"+draft+"/edit/details").send("dates["+draft+"].remove", "on").confirm()
 	owner.get("/dashboard/events/gala/dates").want(200, "3 dates")
 	owner.form("/dashboard/events/gala/edit/file").send().saved()
+}
+
+// A move books nothing. The credit note for a moved ticket continues the series of the date that has sold it.
+func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, func(gala *eventspec.Spec) {
+		gala.PaymentRules.Mode, gala.Seller = holdfast.ModeLive, eventspec.Seller{Name: "Acme Ltd", TaxID: "DE1"}
+	})
+	owner, support, auditor := s.as(holdfast.RoleOwner), s.as(holdfast.RoleSupport), s.as(holdfast.RoleAuditor)
+	addDates(owner)
+	s.cluster.SetWall(time.Date(2040, 6, 15, 12, 0, 0, 0, time.UTC))
+	order := gala + "/orders/" + s.sell(0, 1).String()
+	const receipts = "/dashboard/ledger/receipts.csv?period=2040&show=gala"
+	before := auditor.get(receipts).want(200, "E1-000001", "50.00").text
+
+	support.get(order).want(200, "Move to another date")
+	support.get(order+"/change-date").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2" checked`)
+	support.post(order+"/change-date", "date", secondDate, "ticket", "2").want(200, "mark one seat")
+	for range 2 { // the form is sent twice
+		support.post(order+"/change-date", "key", "k", "date", secondDate, "ticket", "2", "seat", "4").
+			want(200, "This is their new order", "Großmann", "came from another date")
+	}
+	moved := support.get(order).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+	support.post(gala+"/orders", "query", "grossmann").want(200, order, moved)
+	if after := auditor.get(receipts).text; after != before {
+		t.Errorf("the move has changed the documents:\n%s\nto\n%s", before, after)
+	}
+
+	date, err := s.client.Event(s.Context(), holdfast.EventRef{Name: secondDate})
+	s.must(err)
+	id, err := holdfast.ParseOrderID(path.Base(moved))
+	s.must(err)
+	_, err = s.client.Refund(s.Context(),
+		client.RefundRequest{Event: date.EventRef, Order: id, All: true, Reason: holdfast.RefundOrganizer})
+	s.must(err)
+	auditor.get(receipts).want(200, "E1-000002,credit_note,refund,E1-000001", "-25.00").lacks("E1-000003", "E2-", "E3-")
 }
