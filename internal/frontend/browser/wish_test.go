@@ -28,6 +28,7 @@ func TestBuyWithAWishWithoutATap(t *testing.T) {
 	s := testShop(t, func(e *eventspec.Spec) { e.HoldRules.ManyOpenHolds = true })
 	s.PauseQueue()
 	v, picky := visit(t, s.URL, phone), visit(t, s.URL, phone)
+	rush(t, s.URL) // picky then sees only pages that all visitors share
 	v.makeWish(3, map[string]string{"#wish-price": "6400", "#wish-section-0": "1"})
 	picky.makeWish(2, map[string]string{"#wish-price": "6400", "#wish-section-0": "1"})
 	picky.eval("accept no other section", `void document.querySelector('#wish [name=anywhere]').click()`)
