@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/loopback"
 )
 
-const logoSVG = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 250 70">
+const logoSVG = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 280 70">
 <circle cx="35" cy="35" r="24" fill="#f5c400"/><path d="M23 47l12-28 12 28z" fill="#14213d"/>
 <text x="68" y="45" font-family="serif" font-size="27" font-weight="bold" fill="#14213d">City Theatre</text></svg>`
 
