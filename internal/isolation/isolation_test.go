@@ -112,6 +112,7 @@ func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Ty
 	}
 	add := func(k, u []reflect.Type) { known, unknown = append(known, k...), append(unknown, u...) }
 	switch kind := v.Kind(); {
+	case v.Type() == reflect.TypeFor[*command.Wish](): // it names nothing, and most selections must not have one
 	case v.Type() == reflect.TypeFor[command.Header](), slices.Contains(plainTypes, v.Type()):
 	case kind == reflect.String && strings.Contains(field, "Organization"):
 		v.SetString(t.spec.Organization)

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/notify"
@@ -137,6 +139,33 @@ func TestBuyersReadTheOrganizersTranslations(t *testing.T) {
 	owner.post(settings+"/translations?language=de", "original.0", "Winter Gala", "before.0", "Winterball").
 		want(200, "Saved")
 	visitor.get("/e/gala?lang=de").want(200, "Winter Gala")
+}
+
+func TestAllDatesOfAShowAreTranslatedAndSwitchedOnTogether(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	operator := operation.New(operation.Config{DataClient: s.client}).AsOperator("acme")
+	first, err := organizer.CreateEvent.Call(t.Context(), operator, organizer.EventFile{File: `name: tempest
+title: The Tempest
+venue: {name: Hall, time_zone: Europe/Berlin}
+dates: [{starts: 2091-05-02 20:00}, {starts: 2091-05-03 20:00}]
+currency: eur
+tiers: [{name: all, price: "0.00"}]
+sections: [{name: Floor, tier: all, capacity: 10}]
+`})
+	s.must(err)
+	_, err = organizer.PublishEvent.Call(t.Context(), operator, organizer.EventAction{Event: first.Name})
+	s.must(err)
+	owner.post(settings+"/translations?language=de&event="+first.Name, "original.0", "The Tempest", "text.0", "Der Sturm").
+		want(200, "Saved")
+	events, err := s.client.Events(t.Context())
+	s.must(err)
+	s.stranger().get("/e/"+events[2].Name+"?lang=de").want(200, "Der Sturm").lacks("The Tempest")
+
+	owner.post(settings+"/webhooks", "action", "save", "url", "https://shop.example.org").want(200, events[2].Name)
+	owner.post(settings+"/webhooks", "action", "notify", "event", events[2].Name, "event", events[1].Name).
+		want(200, "now send", `value="gala"`).lacks("tempest")
 }
 
 func TestColleaguesAreInvitedByMail(t *testing.T) {
