@@ -18,7 +18,19 @@ import (
 func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s := newShellOn(t, 1)
 	const picture = "../../internal/eventexample/lighthouse.jpg"
-	s.prints(exitOK, "/static/logos/acme/", "profile", "set", "acme", "--name", "Acme", "--colour", "teal", "--logo", picture)
+	s.prints(
+		exitOK,
+		"/static/logos/acme/",
+		"profile",
+		"set",
+		"acme",
+		"--name",
+		"Acme",
+		"--colour",
+		"teal",
+		"--logo",
+		picture,
+	)
 	s.prints(exitOK, "#008080", "profile", "set", "acme", "--footer", "Market Street", "--logo", "")
 	s.prints(exitOK, `"logo_url": ""`, "profile", "show", "acme", "-o", "json")
 	s.prints(exitOK, `"name": ""`, "profile", "show", "rival", "-o", "json")
@@ -60,7 +72,11 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	ctx, key := t.Context(), strings.TrimSpace(onFolder(t, dir, "api-key create theatre-d-ete shop owner"))
 	site := &organizer.Client{URL: s.shop, Token: key}
 
-	hook, err := organizer.CreateWebhook.Call(ctx, site, organizer.WebhookSettings{URL: receiver.URL, PersonalData: true})
+	hook, err := organizer.CreateWebhook.Call(
+		ctx,
+		site,
+		organizer.WebhookSettings{URL: receiver.URL, PersonalData: true},
+	)
 	must(t, err)
 	file, err := organizer.ExportEvent.Call(ctx, site, organizer.EventRef{Event: exampleEvent})
 	must(t, err)

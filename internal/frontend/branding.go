@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 
+	"github.com/holdfast-db/holdfast/internal/floorplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/brand"
 	"github.com/holdfast-db/holdfast/internal/frontend/httpcache"
@@ -36,6 +38,20 @@ func (p *pageRequest) applyBrand() {
 	if p.frame.Theme = p.brand.Look(p.locale); p.view.Event != nil {
 		p.view.Event = p.brand.Event(p.locale, p.view.Event)
 	}
+}
+
+// translatedPlan returns the drawing of the hall, with the texts of its shapes in the page's language.
+func (p *pageRequest) translatedPlan() *floorplan.Plan {
+	plan := p.view.Geometry.Plan
+	if plan == nil || !p.brand.Translates(p.locale) {
+		return plan
+	}
+	translated := *plan
+	translated.Shapes = slices.Clone(plan.Shapes)
+	for i, shape := range plan.Shapes {
+		translated.Shapes[i].Text = p.brand.Text(p.locale, shape.Text)
+	}
+	return &translated
 }
 
 // letter returns an empty mail to the sender of a request.

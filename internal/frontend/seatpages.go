@@ -52,7 +52,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 func (p *pageRequest) completeSeatsView(v page.SeatsView, frame page.Frame) page.SeatsView {
 	spec := &p.view.Event.Spec
 	v.Frame, v.Event, v.Sale = frame, p.eventHead(), p.sale()
-	v.Tiers, v.Sections, v.Plan, v.Revision = p.tiers(), p.sections(), p.view.Geometry.Plan, p.view.Revision
+	v.Tiers, v.Sections, v.Plan, v.Revision = p.tiers(), p.sections(), p.translatedPlan(), p.view.Revision
 	v.PriceTypes, v.PerHold, v.RemainingLimit = p.priceTypes(0, nil), p.seatsPerHold(), -1
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
 	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/notify"
+	"github.com/holdfast-db/holdfast/internal/frontend/operation"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
@@ -131,10 +131,13 @@ func TestBuyersReadTheOrganizersTranslations(t *testing.T) {
 	order := s.secrets.OrderPath(s.event.ID, s.sell(1), 0)
 	visitor.get("/e/gala?lang=de").want(200, "Winterball", "<em>Nacht</em>").lacks("Winter Gala")
 	visitor.get(order+"&lang=de").want(200, "Winterball", "Parkett").lacks("Stalls")
+	owner.post(settings+"/translations?language=de", "original.0", "Stalls", "before.0", "Parkett", "text.0", "Saal").
+		want(200)
+	visitor.get("/e/gala/seats").want(200, "Saal").lacks("Stalls")
 	visitor.get("/e/gala/calendar.ics").want(200, "Winterball")
 	visitor.get("/").want(200, "Winterball", "Winter Gala") // the rival's event has the same title
 	visitor.get("/e/fair").want(200).lacks("Winterball")
-	visitor.get(order+"&lang=en").want(200, "Winter Gala", "Stalls").lacks("Parkett")
+	visitor.get(order+"&lang=en").want(200, "Winter Gala", "Stalls").lacks("Saal")
 
 	owner.post(settings+"/translations?language=de", "original.0", "Winter Gala", "before.0", "Winterball").
 		want(200, "Saved")
@@ -155,12 +158,11 @@ tiers: [{name: all, price: "0.00"}]
 sections: [{name: Floor, tier: all, capacity: 10}]
 `})
 	s.must(err)
-	_, err = organizer.PublishEvent.Call(t.Context(), operator, organizer.EventAction{Event: first.Name})
-	s.must(err)
 	owner.post(settings+"/translations?language=de&event="+first.Name, "original.0", "The Tempest", "text.0", "Der Sturm").
 		want(200, "Saved")
 	events, err := s.client.Events(t.Context())
 	s.must(err)
+	s.must(s.client.PublishEvent(t.Context(), events[2].EventRef))
 	s.stranger().get("/e/"+events[2].Name+"?lang=de").want(200, "Der Sturm").lacks("The Tempest")
 
 	owner.post(settings+"/webhooks", "action", "save", "url", "https://shop.example.org").want(200, events[2].Name)

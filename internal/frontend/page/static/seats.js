@@ -291,6 +291,7 @@ if (plan && seats) {
   // The page has the names in the buyer's language.
   for (const e of $$('[data-free]')) Object.assign(hall.sections[e.dataset.free] || {}, { listed: e, name: e.previousElementSibling.textContent });
   for (const e of $$('.chip small')) Object.assign(hall.tiers[e.parentNode.control.value] || {}, { name: e.textContent });
+  $$('.venue .shape').forEach((e, i) => Object.assign(hall.shapes[i] || {}, e.dataset));
   for (const shape of hall.shapes) shape.text = { Stage: t('Stage'), Field: t('Field') }[shape.text] || shape.text;
   if (hall.stage) $('.to-stage span').textContent = hall.stage.text;
   update();
