@@ -2,11 +2,16 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 const showFile = `name: hamlet
@@ -35,7 +40,8 @@ func (s *shell) exportChangesNothing(show string) string {
 }
 
 func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
-	s := newShell(t)
+	c := testcluster.New(t, testcluster.Config{Members: 1, Shards: 2, Loopback: true})
+	s := &shell{t: t, cluster: c, endpoints: strings.Join(c.Endpoints(), ",")}
 	s.applies(string(eventexample.Show), exitOK, "")
 	mustContain(t, s.exportChangesNothing("storm-warning"), "dates:", "storm-warning-premiere", "rows: B")
 
@@ -56,7 +62,7 @@ func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
 	s.must("event", "venue", "first", "--name", "Park")
 	s.applies(strings.Replace(s.exportChangesNothing("first"), "title: Hamlet", "title: Amleth", 1), exitOK, "")
 	mustContain(t, s.exportChangesNothing("second"), "title: Amleth", "2041-04-01 20:00", "Park")
-	s.must("event", "cancel", "first")
+	s.must("event", "cancel", "first", "--yes")
 	if file := s.exportChangesNothing("hamlet"); strings.Contains(file, "first") {
 		t.Errorf("the export has a cancelled date:\n%s", file)
 	}
@@ -84,21 +90,26 @@ func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	for _, date := range []string{"first", "second", "third", "south-2"} {
 		s.must("event", "open", date)
 	}
-	hold := func(date, buyer, count string, more ...string) []string {
-		return append([]string{"hold", "create", date, "--buyer", buyer, "--best", count}, more...)
+	const ann, bob = 1, 2
+	hold := func(date string, buyer byte, count int, code string) error {
+		_, err := s.cluster.Client().Hold(t.Context(), client.HoldRequest{
+			Event: holdfast.EventRef{Name: date}, Buyer: holdfast.BuyerID{buyer},
+			Selections: []client.Selection{client.Best{Count: count}}, Code: eventspec.AccessCodeOf(code),
+		})
+		return err
 	}
-	refused := func(text string, args []string) {
-		t.Helper()
-		if code, _, errs := s.run(args...); code == exitOK || !strings.Contains(errs, text) {
-			t.Errorf("%s: exit code %d, %s; want %s", args, code, errs, text)
-		}
+	must(t, hold("first", ann, 2, "MEMBER-1"))
+	if err := hold("second", ann, 2, "MEMBER-1"); !errors.Is(err, holdfast.BuyerOverLimit) {
+		t.Errorf("a fourth ticket: %v", err)
 	}
-	s.must(hold("first", "ann", "2", "--code", "MEMBER-1")...)
-	refused("limit", hold("second", "ann", "2"))
-	s.must(hold("third", "ann", "1", "--code", "MEMBER-1")...)
-	refused("used", hold("second", "bob", "1", "--code", "MEMBER-1"))
-	refused("code", hold("third", "bob", "1", "--code", "MEMBER-2"))
-	s.must(hold("south-2", "ann", "3", "--code", "MEMBER-1")...)
+	must(t, hold("third", ann, 1, "MEMBER-1"))
+	if err := hold("second", bob, 1, "MEMBER-1"); !errors.Is(err, holdfast.CodeUsedUp) {
+		t.Errorf("a third use of the code: %v", err)
+	}
+	if hold("third", bob, 1, "MEMBER-2") == nil {
+		t.Error("a new date accepts a revoked code")
+	}
+	must(t, hold("south-2", ann, 3, "MEMBER-1"))
 }
 
 func TestOneOfTwoTicketsMovesAndIsRefunded(t *testing.T) {

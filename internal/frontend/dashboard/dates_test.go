@@ -70,7 +70,7 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 
 	support.get(order).want(200, "Move to another date")
 	support.get(order+"/change-date").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2" checked`)
-	support.post(order+"/change-date", "date", secondDate, "ticket", "2").want(200, "mark one seat")
+	support.post(order+"/change-date", "date", secondDate, "ticket", "2").want(200, "Mark one seat")
 	for range 2 { // the form is sent twice
 		support.post(order+"/change-date", "key", "k", "date", secondDate, "ticket", "2", "seat", "4").
 			want(200, "This is their new order", "Großmann", "came from another date")
