@@ -165,6 +165,10 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		return
 	}
 	own, nobody, reached, looksUp := tr.tenant("rival"), tr.imaginary("nobody"), false, false
+	var onOtherDate holdfast.HoldID
+	if _, moves := commandtest.Of(kind, 0).(*command.MoveTickets); moves {
+		onOtherDate = tr.holdOnAnotherDate(own)
+	}
 	for seed := range uint64(commandsPerKind) {
 		cmd := commandtest.Of(kind, seed)
 		if sell, ok := cmd.(*command.Sell); ok { // users may not sell against a payment
@@ -200,6 +204,10 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				switch c := naming(t).(type) { // random values would be refused before anything is looked up
 				case *command.Scan:
 					c.Scan, c.Ticket = client.NewScanID(), holdfast.TicketRef{Order: t.orderCode, Number: 1}
+				case *command.MoveTickets:
+					if seed > 0 { // the order is looked up only after the hold has been found
+						c.To = onOtherDate
+					}
 				case *command.StaffHold:
 					*c = command.StaffHold{Hold: t.hold, Selections: []command.SeatSelection{
 						{Kind: command.SelectBest, Count: 1, Section: holdfast.AnySection, Tier: holdfast.AnyTier}}}
@@ -228,6 +236,19 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		tr.Errorf("%s is answered alike for a tenant's own objects and for none, so this test shows nothing: "+
 			"give world.tenant an object that it acts on", kind)
 	}
+}
+
+// holdOnAnotherDate gives a tenant's show a second date, and holds one of its seats for the staff.
+func (tr *trial) holdOnAnotherDate(t *tenant) holdfast.HoldID {
+	spec := t.spec
+	spec.Name, spec.Details.Show = t.spec.Name+"-later", t.spec.ShowName()
+	date, err := tr.client.ApplyEvent(tr.Context(), spec)
+	tr.must(err)
+	tr.must(tr.client.OpenSale(tr.Context(), date.EventRef))
+	h, err := tr.client.StaffHold(tr.Context(),
+		client.StaffHoldRequest{Event: date.EventRef, Selections: []client.Selection{client.SeatIndexes{0}}})
+	tr.must(err)
+	return h.ID
 }
 
 func (tr *trial) request(row *query.Row, t *tenant) any {
