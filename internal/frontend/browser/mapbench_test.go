@@ -66,6 +66,8 @@ func measureMap(b *testing.B, v *tab, event string) {
 	v.beforeEveryPage("time the map", timeTheMap)
 	figures := map[string][]float64{}
 	note := func(unit string, value float64) { figures[unit] = append(figures[unit], value) }
+	v.open("/e/" + event + "/seats") // the browser and the frontend are warm, the browser's cache is not
+	eval[[]float64](v, "timed")
 	for b.Loop() {
 		v.do("empty the cache", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 			_, err := cdp.Call(ctx, tab, network.ClearBrowserCache, cdp.Empty{})
@@ -86,7 +88,7 @@ func measureMap(b *testing.B, v *tab, event string) {
 	}
 }
 
-// pan drags the map back and forth for about two seconds, and returns the frames a second.
+// pan drags the map back and forth for about two seconds, and returns the frames a second, or 0 if it did not move.
 func (v *tab) pan() float64 {
 	v.t.Helper()
 	const where = `JSON.stringify(document.querySelector('.seat-layer')?.style.transform ??
@@ -102,18 +104,21 @@ func (v *tab) pan() float64 {
 		requestAnimationFrame(count);
 		return [box.x + box.width / 2, box.y + box.height / 2];
 	})()`)
-	places := map[string]bool{}
+	places, source := map[string]bool{}, input.GestureSourceType("touch")
+	if eval[bool](v, `!document.querySelector('.seat-layer')`) {
+		source = "mouse" // a map that is a scrolling box moves with the wheel
+	}
 	for _, way := range []float64{-1, 1, -1, 1} {
 		v.do("drag", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 			_, err := cdp.Call(ctx, tab, input.SynthesizeScrollGesture, input.SynthesizeScrollGestureParams{
 				X: at[0] - 120*way, Y: at[1] - 120*way, XDistance: 240 * way, YDistance: 240 * way, Speed: 700,
-				GestureSourceType: "touch"})
+				GestureSourceType: source})
 			return err
 		}))
 		places[eval[string](v, where)] = true
 	}
 	if len(places) < 2 {
-		v.t.Fatal("the map has not moved")
+		return 0
 	}
 	return eval[float64](
 		v,

@@ -42,9 +42,15 @@ export function newMap(plan, hall, page) {
     Object.assign(view, next);
     whole = view.scale <= smallest();
     tip.hidden = true;
-    clearTimeout(settling);
-    settling = setTimeout(placeButtons, 150);
+    // Moving a thousand buttons costs more than painting the map, so they rest while it moves.
+    if (fingers.size || !$(':focus-visible', layer)) layer.style.contentVisibility = 'hidden';
+    settle();
     redraw();
+  }
+
+  function settle() {
+    clearTimeout(settling);
+    settling = setTimeout(() => fingers.size ? settle() : placeButtons(), 250);
   }
 
   function redraw() {
@@ -98,6 +104,7 @@ export function newMap(plan, hall, page) {
       button.remove();
       buttons.delete(u);
     }
+    layer.style.contentVisibility = '';
     let previous;
     for (const u of wanted) {
       if (!buttons.has(u)) {
@@ -208,7 +215,8 @@ export function newMap(plan, hall, page) {
     [motion, speed, finger] = [null, [0, 0], e.pointerType !== 'mouse'];
   });
   plan.addEventListener('pointermove', e => {
-    if (!fingers.has(e.pointerId) || !e.buttons) {
+    if (!e.buttons) fingers.delete(e.pointerId); // released outside the map
+    if (!fingers.has(e.pointerId)) {
       const [seat, section] = targetAt(placeOf(e));
       plan.classList.toggle('over', seat === undefined ? Boolean(section) && (section.general || view.scale < SEAT_SCALE) : hall.states[seat] === FREE || hall.mine.has(seat));
       return showTip(seat, plan.matches('.over') || seat !== undefined ? section : null, placeOf(e));

@@ -142,7 +142,7 @@ function heldSeat(seat) {
   if (types.length > 1 && types.some(type => type.name === seat.price_type)) {
     entry.append(el('select', { 'aria-label': t('Ticket type for {seat}', { seat: label }) },
       ...types.map(type => new Option(`${$(`[data-type="${type.index}"]`)?.textContent ?? type.name}, ${price(type.price_minor)}`, type.index, false, type.name === seat.price_type))));
-  } else entry.append(el('span', { class: 'num' }, price(seat.price_minor)));
+  }
   if (!seat.extra) entry.append(el('button', { type: 'button', class: 'remove', 'aria-label': t('Remove {seat}', { seat: label }) }, '×'));
   return entry;
 }
