@@ -30,6 +30,7 @@ func (s *shard) addNeighbour() {
 		return s.must(holdfast.OK, c)
 	}
 	spec := hall()
+	spec.Name = "neighbour" // with the same name it would be another date of the test event's show
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}
 	must(&command.PutEvent{Spec: spec})
 	must(&command.SetSale{State: holdfast.SaleOpen})
@@ -199,7 +200,7 @@ func TestMoveKnowsEveryFieldOfTheState(t *testing.T) {
 	known := strings.Fields(`
 		index clock wallMs restoreEpoch pausedAfterRestore lastEffectID commandOutcomes endedHolds moves cold buyerSweepCursor paymentSweepCursor effectSweepCursor
 		pictures events holds orders orderDetails tickets entries transfers history buyers waitlist payments effects promos accessCodes persons manualRefunds chunks
-		requestOutcomes audit clusterVersion`)
+		requestOutcomes audit clusterVersion shows`)
 	for field := range reflect.TypeFor[state]().Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("state.%s is new: copy it in takeEvents or withoutEvents, then list it here", field.Name)
