@@ -45,9 +45,12 @@ func TestBuyWithMoreTime(t *testing.T) {
 func TestBuyWithMoreTimeWithoutJavaScript(t *testing.T) {
 	s := phone
 	s.noScripts = true
-	shop := testShop(t, func(s *eventspec.Spec) { lastMinute(s); s.Queue = eventspec.QueueRules{} })
-	v := visit(t, shop.URL, s)
-	v.open("/e/" + *event + "/seats")
+	v := visit(t, testShop(t, func(s *eventspec.Spec) { lastMinute(s); s.Queue.IdleMs = 0 }).URL, s)
+	v.open("/e/" + *event)
+	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
+	v.until("the turn", `document.querySelector('#queue .turn form .main, #queue .turn a.main, #best')`)
+	v.eval("go in", `void document.querySelector('#queue .turn form .main, #queue .turn a.main')?.click()`)
+	v.until("the seat map", `document.querySelector('#best') && document.readyState === 'complete'`)
 	v.do("reserve and type", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"))
 	v.until("the warning", `getComputedStyle(document.querySelector('#time-warning')).visibility === 'visible'`)
