@@ -22,7 +22,7 @@ func (a *app) reportCommand() *cobra.Command {
 			Use:   kind.Name + " EVENT",
 			Short: kind.Summary,
 			Long: kind.Summary + `.
-The report shows one consistent state. -o is table, csv, xlsx, or json with one object a line. docs/organizers/organizer.md
+The report shows one consistent state. -o is table, csv, xlsx, or json with one object a line. docs/organizers/reports.md
 explains the columns.`,
 			Example:     "  holdfast report " + kind.Name + " harbour-arena-last-night -o xlsx > " + kind.Name + ".xlsx",
 			Args:        cobra.ExactArgs(1),

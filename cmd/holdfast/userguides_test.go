@@ -115,8 +115,14 @@ func TestOrganizerGuides(t *testing.T) {
 	code := find(t, `"code": ?"(\w+)"`, r.run(show))
 
 	pages, err := filepath.Glob("../../docs/organizers/*.md")
-	if len(pages) != 11 {
-		t.Fatalf("this test does not know all of %v: %v", pages, err)
+	if len(pages) == 0 {
+		t.Fatalf("there are no guides: %v", err)
+	}
+	for _, page := range pages {
+		call := `follow("organizers/` + filepath.Base(page)
+		if strings.Contains(readFile(t, page), "```sh") && !strings.Contains(readFile(t, "userguides_test.go"), call) {
+			t.Errorf("no test runs the commands of %s", page)
+		}
 	}
 	r.follow("organizers/tickets.md", "K7M3QXA", code) // its settings are not used: they need a wallet's keys
 	mustContain(t, r.run("head -c 4 tickets.pdf"), "%PDF")
@@ -124,7 +130,8 @@ func TestOrganizerGuides(t *testing.T) {
 	mustContain(t, r.run("holdfast event show hamlet -o yaml"), "until_hours_before: 24")
 	r.follow("organizers/door.md", "K7M3QXA", code)
 	r.run("holdfast checkin scan hamlet " + code + "-2 --out")
-	r.follow("organizers/organizer.md", "K7M3QXA", code, "city-theatre", "theatre-d-ete")
+	r.follow("organizers/organizer.md")
+	r.follow("organizers/reports.md")
 	r.follow("organizers/callers.md", "K7M3QXA", code)
 	mustContain(t, r.run(show), "ada@example.org", "row B, seat 3")
 	mustContain(t, r.run("echo ada lovelase | holdfast order search"), "hamlet", code, "~Ada")

@@ -72,8 +72,9 @@ func (o *organizerTab) look(name string) {
 	o.emulate()
 }
 
-// An organizer sets up a theatre with child prices, a presale with codes and a general sale with a waiting room, and
-// publishes it, with nothing but a browser. Then a member buys tickets.
+// With nothing but a browser, an organizer sets up a theatre with three dates, child prices, a presale with codes, a
+// general sale with a waiting room and its own logo, and invites a colleague. Then a member buys tickets for the second
+// date, and the colleague finds the order.
 func TestServeAnEventFromTheEditor(t *testing.T) {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
@@ -87,12 +88,13 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.fill("organization", "City Theatre", "mail", "olga@example.org")
 	o.press("main button", "Create an event")
 	o.clicks, o.fields = 0, 0
+	today := time.Now()
 	day := func(days int, clock string) string {
-		return time.Now().AddDate(0, 0, days).Format("2006-01-02T") + clock
+		return today.AddDate(0, 0, days).Format("2006-01-02T") + clock
 	}
-	forDocs := func(name string) {
+	forDocs := func(name, top string) {
 		if *pictures != "" {
-			writePicture(t, name, o.picture("body"))
+			writePicture(t, name, o.picture(top))
 		}
 	}
 
@@ -100,6 +102,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.fill("title", "The Lighthouse Keeper", "starts", day(90, "19:30"), "venue.time_zone", "Europe/London",
 		"venue.name", "City Theatre")
 	o.look("1-new")
+	forDocs("editor-new.png", "body")
 	o.press("#continue", "The draft is created")
 
 	picture, err := filepath.Abs("../../eventexample/lighthouse.jpg")
@@ -114,6 +117,11 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.look("2-mistakes")
 	o.fill("contact.mail", "", "doors", "")
 	o.clicks, o.fields = clicks, fields // the mistakes do not count
+	for n := 1; n <= 2; n++ {
+		o.press(`[name=add][value=dates]`, "Further dates")
+		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
+	}
+	o.look("2-dates")
 	o.press("#continue", "456 places")
 	o.look("3-hall")
 	o.press("#continue", "Price types")
@@ -132,7 +140,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.untilText("a row and two seats", "#marked", "26 seats marked")
 	o.press(".save [name=stay]", "Press: 26")
 	o.look("5-allocations")
-	forDocs("editor-seats.png")
+	forDocs("editor-seats.png", "body")
 	o.clicks, o.fields = clicks, fields // neither does the allocation
 	o.press("#continue", "Add a phase")
 
@@ -147,8 +155,9 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press(`section [name=button]`, "Your 200 new codes")
 	code := strings.Fields(o.text("#new-codes"))[7]
 	o.look("6-codes")
-	o.press(`.steps a[href$="/publish"]`, "Publish the event")
+	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
 	o.look("7-publish")
+	forDocs("editor-publish.png", "body")
 	preview := o.anotherTab()
 	preview.open(eval[string](o.tab, `document.querySelector('.steps p a').pathname`))
 	preview.until("the picture", `document.querySelector('.hero img').naturalWidth`)
@@ -156,10 +165,37 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	preview.open("/")
 	o.toFront()
 	o.press("#publish", "published and on sale")
-	t.Logf("from the list of events to the published event: %d clicks and %d fields", o.clicks, o.fields)
+	t.Logf("from the list of events to the published show: %d clicks and %d fields", o.clicks, o.fields)
+	shop := eval[string](o.tab, `document.querySelector('#shop').pathname`)
+
+	o.press(`header a[href$="/organization"]`, "Legal links")
+	logo := filepath.Join(t.TempDir(), "logo.svg")
+	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
+	o.fields++
+	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))
+	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
+	o.press(".save button", "Saved")
+	o.press(`nav a[href*="/people"]`, "Invite a colleague")
+	o.fill("mail", "sam@example.org", "role", "box-office")
+	o.press("[value=invite]", "on its way")
+	t.Logf("with the logo and the invitation: %d clicks and %d fields", o.clicks, o.fields)
+	o.open("/dashboard/mail")
+	sam := &organizerTab{tab: visit(t, site, phone)}
+	sam.open(eval[string](o.tab, `document.querySelector('a[href*="/invitations/"]').pathname`))
+	sam.press("[name=accept]", "You have joined")
+	sam.untilText("the colleague sees the show", "main", "3 dates")
 
 	buyer := visit(t, site, phone)
-	buyer.open(eval[string](o.tab, `document.querySelector('#shop').pathname`))
+	buyer.open(shop)
+	// A frontend learns of a new logo within seconds.
+	buyer.until("the logo", `document.querySelector('.shop img')?.naturalWidth ||
+		document.readyState === 'complete' && location.reload()`)
+	buyer.check("editor-8-shop")
+	buyer.open(eval[string](buyer, `document.querySelector('#dates a').pathname`))
+	second := eval[string](buyer, `location.pathname.slice('/e/'.length)`)
+	if want := "the-lighthouse-keeper-" + day(91, "")[:10] + "-1930"; second != want {
+		t.Errorf("the next date is %s, want %s", second, want)
+	}
 	buyer.do("enter the code", chromedp.SendKeys(chromedp.CSS("#code"), code+"\r"))
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	buyer.do("reserve", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
@@ -167,9 +203,15 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	buyer.payWith("pm_card_visa", "ada@example.org")
 	buyer.do("the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
 
-	o.press(`.steps a[href$="/phases"]`, "Timeline")
+	buyer.check("editor-8-tickets")
+	sam.open("/dashboard/events/" + second + "/orders")
+	sam.untilText("the colleague finds the order", "main", "Ada Lovelace")
+	sam.check("editor-8-colleague")
+	sam.wellBehaved()
+
+	o.open("/dashboard/events/the-lighthouse-keeper/edit/phases")
 	o.look("9-phases")
-	forDocs("editor-phases.png")
+	forDocs("editor-phases.png", "body")
 	o.press(`.steps a[href$="/details"]`, "About the event")
 	o.fill("venue.name", "Town Hall")
 	o.press("#continue", "Every buyer gets a mail")
@@ -196,12 +238,22 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		o.look("12-arena")
 	}
 
-	file := filepath.Join(t.TempDir(), "event.yaml")
-	text, err := exec.Command(*binary, "event", "show", "the-lighthouse-keeper", "-o", "yaml", "--data-dir", dir).
-		Output()
-	must(t, err)
-	must(t, os.WriteFile(file, text, 0o600))
-	if out, err := exec.Command(*binary, "event", "plan", "-f", file, "--data-dir", dir).CombinedOutput(); err != nil {
-		t.Errorf("the exported file would change the event: %v\n%s", err, out)
+	holdfast := func(args ...string) string {
+		t.Helper()
+		out, err := exec.Command(*binary, append(args, "--data-dir", dir)...).Output()
+		if err != nil {
+			t.Fatalf("holdfast %v: %v\n%s", args, err, out)
+		}
+		return string(out)
+	}
+	// The JSON form has the version too.
+	file, before := filepath.Join(t.TempDir(), "show.yaml"), holdfast("event", "export", "the-lighthouse-keeper", "-o", "json")
+	text := holdfast("event", "export", "the-lighthouse-keeper")
+	must(t, os.WriteFile(file, []byte(text), 0o600))
+	holdfast("event", "plan", "-f", file) // fails if there are changes
+	holdfast("event", "apply", "-f", file)
+	if after := holdfast("event", "export", "the-lighthouse-keeper", "-o", "json"); after != before ||
+		strings.Count(text, "starts:") != 3 {
+		t.Errorf("before the file was applied:\n%s\nand after:\n%s", before, after)
 	}
 }

@@ -170,7 +170,7 @@ func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][
 }
 
 // TicketTable has one row for each ticket and each add-on, such as parking. Money that belongs to no ticket has rows of
-// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/organizer.md explains the columns.
+// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/reports.md explains the columns.
 func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	ticketColumns := []string{"ticket", "kind", "state", "section", "row", "seat", "tier", "price_type"}
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
@@ -250,7 +250,7 @@ func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatInd
 	return row
 }
 
-// OrderTable has one row for each order. docs/organizers/organizer.md explains the columns.
+// OrderTable has one row for each order. docs/organizers/reports.md explains the columns.
 func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
 		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back",
