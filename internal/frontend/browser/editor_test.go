@@ -160,7 +160,7 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	forDocs("editor-publish.png", "body")
 	preview := o.anotherTab()
 	preview.open(eval[string](o.tab, `document.querySelector('.steps p a').pathname`))
-	preview.until("the picture", `document.querySelector('.hero img').naturalWidth`)
+	preview.until("the picture", `document.querySelector('img.picture').naturalWidth`)
 	preview.check("editor-8-preview")
 	preview.open("/")
 	o.toFront()
@@ -247,7 +247,16 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		return string(out)
 	}
 	// The JSON form has the version too.
-	file, before := filepath.Join(t.TempDir(), "show.yaml"), holdfast("event", "export", "the-lighthouse-keeper", "-o", "json")
+	file, before := filepath.Join(
+		t.TempDir(),
+		"show.yaml",
+	), holdfast(
+		"event",
+		"export",
+		"the-lighthouse-keeper",
+		"-o",
+		"json",
+	)
 	text := holdfast("event", "export", "the-lighthouse-keeper")
 	must(t, os.WriteFile(file, []byte(text), 0o600))
 	holdfast("event", "plan", "-f", file) // fails if there are changes
