@@ -1,11 +1,14 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
@@ -44,6 +47,20 @@ func TestOrderSell(t *testing.T) {
 	); !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).
 		MatchString(out) {
 		t.Errorf("the takings:\n%s", out)
+	}
+
+	month, pdf := today[:len(holdfast.MonthLayout)], filepath.Join(t.TempDir(), "receipts.pdf")
+	for want, args := range map[string][]string{
+		`,eur,cash,[\d.]+,105.45,0.00,`:  {"report", "ledger", month, "-o", "csv"},
+		`E1-\d{6},receipt,sale,.*105.45`: {"report", "receipts", month},
+		`E1-\d{6} +sale .* 105.45 EUR`:   {"order", "receipts", "paid", cash, "--pdf", pdf},
+	} {
+		if out := s.must(args...); !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%v lacks %s:\n%s", args, want, out)
+		}
+	}
+	if file, err := os.ReadFile(pdf); err != nil || !strings.HasPrefix(string(file), "%PDF") {
+		t.Errorf("the receipt was not written: %v", err)
 	}
 }
 
