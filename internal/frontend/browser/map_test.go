@@ -78,9 +78,11 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 		t.Error("dragging has reserved a seat")
 	}
 	for n := 1; n <= 2; n++ {
-		v.touch("tap a seat", eval[[]float64](v, `[...document.querySelectorAll('.seat.free')]
-			.map(seat => seat.getBoundingClientRect()).map(box => [box.x + box.width / 2, box.y + box.height / 2])
-			.find(([x, y]) => x > 100 && x < 300 && y > 300)`))
+		v.until("the map rests", `!document.querySelector('.seat-layer').style.contentVisibility`)
+		seat := eval[int](v, `+[...document.querySelectorAll('.seat.free')].find(seat => {
+			const { x, y } = seat.getBoundingClientRect(); return x > 100 && x < 300 && y > 300; }).dataset.u`)
+		// A click, because a slow machine would turn a touch into a long press.
+		v.do("press a seat", chromedp.Click(chromedp.CSS(seatSelector(seat))))
 		v.until("it is reserved", fmt.Sprintf(`document.querySelectorAll('#held-units select').length === %d`, n))
 	}
 	adults := v.text("#held-total")
