@@ -46,7 +46,7 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 			return outcome
 		}
 	}
-	p := m.beginPlan(e, buyerSlot, slot, 0, c.Allocation)
+	p := m.beginPlan(e, id.StaffBuyer(), slot, 0, c.Allocation)
 	request := m.staffRequest(e, c, p.before)
 	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
 		return outcome

@@ -20,7 +20,8 @@ import (
 // A ticketPlan says what a hold will contain if the current command succeeds. Machine.plan is the only one, and its
 // slices are reused, so that planning allocates nothing.
 type ticketPlan struct {
-	buyer, hold     uint32                   // slots; 0 if the record does not exist yet
+	buyer holdfast.BuyerID
+	hold     uint32                   // slot; 0 if the hold does not exist yet
 	code, oldCode   uint32                   // slots of the hold's access code after and before the command; 0: none
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command
@@ -35,10 +36,10 @@ type ticketPlan struct {
 }
 
 // beginPlan starts m.plan for a buyer's hold, or for a new hold if holdSlot is 0.
-func (m *Machine) beginPlan(e *event, buyerSlot, holdSlot, codeSlot uint32,
+func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot uint32,
 	requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
-	p.buyer, p.hold, p.code, p.requested = buyerSlot, holdSlot, codeSlot, requested
+	p.buyer, p.hold, p.code, p.requested = buyer, holdSlot, codeSlot, requested
 	p.oldCode, p.before, p.ticketsBefore, p.skippedTiers = 0, p.before[:0], 0, 0
 	if holdSlot != 0 {
 		h := m.state.holds.At(holdSlot)
@@ -119,7 +120,7 @@ func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) 
 
 // planAgain plans a new hold, without a code, for the units and price types of a hold that has ended. Extras may be
 // replaced by others of their kind.
-func (m *Machine) planAgain(e *event, buyerSlot uint32, units []holdfast.SeatIndex,
+func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.SeatIndex,
 	types []holdfast.PriceTypeIndex) holdfast.Outcome {
 	requested := holdfast.Public
 	if slices.ContainsFunc(
@@ -128,7 +129,7 @@ func (m *Machine) planAgain(e *event, buyerSlot uint32, units []holdfast.SeatInd
 	) {
 		requested = e.spec.Accessible.Allocation
 	}
-	p := m.beginPlan(e, buyerSlot, 0, 0, requested)
+	p := m.beginPlan(e, buyer, 0, 0, requested)
 	request := seating.Request{Allocation: requested, Selections: e.units.Reselect(units), NoOrphans: e.rules.NoOrphans}
 	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
 		return outcome
@@ -222,15 +223,16 @@ func (m *Machine) checkPlan(e *event) holdfast.Outcome {
 
 // checkTicketCount returns OK if the limits of an order and of its buyer allow the hold of m.plan this many tickets.
 func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
-	left := e.remainingLimit(0) // for a buyer without a record, checkMayHold counts the other dates
-	if m.plan.buyer != 0 {
-		b := m.state.buyers.At(m.plan.buyer)
-		left = m.remainingLimit(e, b.ID, b.Tickets-m.plan.ticketsBefore)
+	others := uint32(0) // the buyer's tickets for this date outside the hold
+	if e.rules.SeatsPerBuyer > 0 {
+		if slot := m.findBuyer(e, m.plan.buyer); slot != 0 {
+			others = m.state.buyers.At(slot).Tickets - m.plan.ticketsBefore
+		}
 	}
 	switch {
 	case tickets > uint32(e.rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
-	case tickets > left && !faultinject.Active(faultinject.LimitLate):
+	case tickets > m.remainingLimit(e, m.plan.buyer, others) && !faultinject.Active(faultinject.LimitLate):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK

@@ -68,7 +68,7 @@ func (s *shard) forceHold(code holdfast.AccessCode, edit func(*ticketPlan), unit
 	if buyer == 0 {
 		buyer = m.addBuyer(e, buyerNo(1))
 	}
-	p := m.beginPlan(e, buyer, 0, m.state.accessCodes.Find(e.index, code), holdfast.Public)
+	p := m.beginPlan(e, buyerNo(1), 0, m.state.accessCodes.Find(e.index, code), holdfast.Public)
 	p.setUnits(e, units)
 	p.tickets, p.amount, p.hasReleasedSeat = e.units.TicketsAmong(units), 0, false
 	for i, unit := range units {

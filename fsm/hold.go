@@ -62,7 +62,7 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	if outcome := m.checkMayHold(e, c.Buyer, buyerSlot, tickets); outcome != holdfast.OK {
 		return outcome
 	}
-	m.beginPlan(e, buyerSlot, 0, codeSlot, c.Allocation)
+	m.beginPlan(e, c.Buyer, 0, codeSlot, c.Allocation)
 	if outcome := m.planSelections(e, c.Selections); outcome != holdfast.OK {
 		return outcome
 	}
@@ -124,7 +124,7 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 	case lookup != holdfast.OK:
 		return lookup
 	}
-	m.beginPlan(e, m.state.holds.At(slot).Buyer, slot, codeSlot, c.Allocation)
+	m.beginPlan(e, m.state.buyers.At(m.state.holds.At(slot).Buyer).ID, slot, codeSlot, c.Allocation)
 	if outcome := m.checkTicketCount(e, tickets); outcome != holdfast.OK {
 		return outcome
 	}

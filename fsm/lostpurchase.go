@@ -153,7 +153,7 @@ func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) u
 	if buyerSlot == 0 {
 		buyerSlot = m.addBuyer(e, bought.buyer)
 	}
-	plan := m.beginPlan(e, buyerSlot, 0, 0, holdfast.Public)
+	plan := m.beginPlan(e, bought.buyer, 0, 0, holdfast.Public)
 	plan.units, plan.tickets, plan.amount = bought.units, e.units.TicketsAmong(bought.units), bought.quote.SeatsMinor
 	copy(plan.types[:], bought.types)
 	copy(plan.prices[:], bought.prices)

@@ -33,7 +33,7 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 			return holdfast.SeatRestricted
 		}
 	}
-	plan := m.beginPlan(e, h.Buyer, slot, m.accessCodeOf(slot), holdfast.Public)
+	plan := m.beginPlan(e, m.state.buyers.At(h.Buyer).ID, slot, m.accessCodeOf(slot), holdfast.Public)
 	plan.setUnits(e, plan.before)
 	for _, s := range c.Seats {
 		plan.types[slices.Index(plan.units, s.Seat)] = s.Type

@@ -133,8 +133,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 		return false
 	}
 	seats, types := m.state.attemptSeats(&p)
-	if m.planAgain(e, buyerSlot, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor ||
-		buyerSlot == 0 && m.plan.tickets > m.remainingLimit(e, p.Buyer, 0) {
+	if m.planAgain(e, p.Buyer, seats, types) != holdfast.OK || m.plan.amount != p.Quote.SeatsMinor {
 		return false
 	}
 	var basket eventspec.Basket

@@ -206,7 +206,7 @@ func (m *Machine) offerUnits(e *event) {
 		skip := slices.ContainsFunc(m.unmetSelections, func(unmet unmetSelection) bool {
 			return unmet.section == entry.Section && unmet.tier == entry.Tier && unmet.count <= entry.Count
 		})
-		m.beginPlan(e, entry.Buyer, 0, 0, holdfast.Public)
+		m.beginPlan(e, b.ID, 0, 0, holdfast.Public)
 		if skip || b.NewestHold != 0 && !e.rules.ManyOpenHolds ||
 			m.checkTicketCount(e, uint32(entry.Count)) != holdfast.OK {
 			i++

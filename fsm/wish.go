@@ -86,7 +86,7 @@ func (m *Machine) addChoicesToResult(e *event, c *command.Hold, outcome holdfast
 	if asked == nil || !e.validSelections(c.Allocation, c.Selections) {
 		return
 	}
-	m.beginPlan(e, m.findBuyer(e, c.Buyer), 0, m.state.accessCodes.Find(e.index, c.Code), c.Allocation)
+	m.beginPlan(e, c.Buyer, 0, m.state.accessCodes.Find(e.index, c.Code), c.Allocation)
 	wish := looserWish{Wish: *asked.Wish, count: asked.Count, adjacent: asked.Adjacent}
 	elsewhere, apart, dearer := wish, wish, wish
 	elsewhere.Sections, apart.adjacent, dearer.cheapest = nil, false, true

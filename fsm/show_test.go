@@ -1,0 +1,29 @@
+package fsm
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/command"
+)
+
+// A buyer who has never had a ticket for one date is still offered only what the show's limit leaves.
+func TestNearestChoicesCountTheOtherDates(t *testing.T) {
+	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 3 })
+	second, spec := command.Header{Event: theEvent + 1}, hall()
+	spec.Name, spec.Details.Show, spec.HoldRules.SeatsPerBuyer = "hall-2", "hall", 3
+	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
+	s.must(holdfast.OK, &command.SetSale{Header: second, State: holdfast.SaleOpen})
+	s.hold(1, 0, 1)
+
+	wish := func(count uint8) *command.Hold {
+		return &command.Hold{Header: second, Buyer: buyerNo(1),
+			Selections: []command.SeatSelection{{Kind: command.SelectWish, Count: count, Wish: &command.Wish{}}}}
+	}
+	choices := s.must(holdfast.BuyerOverLimit, wish(3)).Choices
+	if len(choices) != 1 || choices[0].Count != 1 {
+		t.Fatalf("the choices are %+v, want one ticket", choices)
+	}
+	s.must(holdfast.OK, wish(1))
+}
