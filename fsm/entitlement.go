@@ -20,8 +20,8 @@ import (
 // A ticketPlan says what a hold will contain if the current command succeeds. Machine.plan is the only one, and its
 // slices are reused, so that planning allocates nothing.
 type ticketPlan struct {
-	buyer holdfast.BuyerID
-	hold     uint32                   // slot; 0 if the hold does not exist yet
+	buyer           holdfast.BuyerID
+	hold            uint32                   // slot; 0 if the hold does not exist yet
 	code, oldCode   uint32                   // slots of the hold's access code after and before the command; 0: none
 	requested       holdfast.AllocationIndex // the allocation that the command names
 	before          []holdfast.SeatIndex     // the hold's units before the command

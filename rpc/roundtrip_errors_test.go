@@ -64,6 +64,7 @@ func testRefusals(t *testing.T, w *wire) {
 				Hold:           r.Hold,
 				Unavailable:    r.Unavailable,
 				Alternatives:   r.Alternatives,
+				Choices:        r.Choices,
 				RemainingLimit: int(r.RemainingLimit),
 				RetryAfter: time.Duration(
 					r.RetryAfterMs,

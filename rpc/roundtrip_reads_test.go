@@ -37,6 +37,9 @@ func testReads(t *testing.T, w *wire) {
 			if q, ok := request.Interface().(*query.RefundRequest); ok && q.NoTickets {
 				q.Seats, q.ReturnSeats = nil, false // they exclude each other
 			}
+			if q, ok := request.Interface().(*query.PeriodRequest); ok {
+				q.Period = "2027-03"
+			}
 			most = max(most, f.bools)
 			w.seen.note(answer)
 

@@ -58,6 +58,10 @@ var notSet = []exempt{
 	field(func(v *command.SeatSelection) any { return &v.Tier }, byName),
 	field(func(v *command.SeatSelection) any { return &v.Count }, byName),
 	field(func(v *command.SeatSelection) any { return &v.Adjacent }, byName),
+	field(
+		func(v *command.SeatSelection) any { return &v.Wish },
+		"see TestAWishIsHeldOrAnsweredWithChoices of the client",
+	),
 	field(func(v *eventspec.Growth) any { return &v.Section }, "the description has one section"),
 	field(func(v *api.Batch) any { return &v.Traces }, "see TestMonitoredSale of the command line"),
 	field(func(v *api.ReadRequests) any { return &v.Reads }, concurrent),

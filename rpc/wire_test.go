@@ -201,6 +201,9 @@ type decided struct {
 
 // possible changes a generated result into one that a shard can give.
 func possible(r *command.Result) {
+	if r.Outcome == holdfast.EventOffloaded { // the client would repeat the command
+		r.Outcome = holdfast.EventUnknown
+	}
 	for i := range r.Tickets { // those of a bill have been at no door, and with no friend
 		b := &r.Tickets[i]
 		b.Door, b.ScannedAt, b.Inside, b.Holder, b.PassedOnVersion = "", time.Time{}, false, holdfast.TransferID{}, 0

@@ -354,7 +354,7 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	must(t, s.buy(0, "pm_card_visa"))
 	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	buyer, stranger := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1])
-	buyer.open(old, "<svg")
+	buyer.open(old, "QR code of the ticket")
 	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
 	withStdin(t, "zorblax1@example.org\n")
 	order := regexp.MustCompile(`ord_\w+`).FindString(old)

@@ -50,16 +50,16 @@ func TestTheatreSellsByItself(t *testing.T) {
 		member.open("").sees("The waiting room opens in", "Members' presale", "General sale", "€60.00", "Child €30.00")
 
 		w.until("2027-09-14T09:30:00+02:00")
-		public.open("").submit("/queue", url.Values{"code": {"a guess"}}).sees("Not possible.", "access code")
+		public.open("").submit("/queue", url.Values{"code": {"a guess"}}).isRefused("access code is not valid")
 		member.open("").submit("/queue", url.Values{"code": {"MEMBER-1"}})
 		wheelchair.open("").submit("/queue", url.Values{"code": {"MEMBER-2"}})
 		w.until("2027-09-14T09:59:30+02:00")
-		member.submit("/hold", two).sees("Not possible.")
+		member.submit("/hold", two).isRefused("not on sale yet")
 
 		w.until("2027-09-14T10:00:00+02:00")
 		member.open("/queue").sees("It's your turn").submit("/queue", nil)
 		// The presale allows at most four tickets, so five are refused.
-		member.submit("/hold", url.Values{"count": {"5"}}).sees("Not possible.")
+		member.submit("/hold", url.Values{"count": {"5"}}).isRefused("more tickets than one order")
 		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
 		child := member.find(`name="type-(\d+)"`)
 		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
@@ -68,10 +68,13 @@ func TestTheatreSellsByItself(t *testing.T) {
 		wheelchair.open("/queue").submit("/queue", nil)
 		wheelchair.submit("/hold", url.Values{"count": {"4"}, "accessible": {"1"}, "tier": {"2"}})
 		wheelchair.sees("Balcony, row XII, seat 41", "Balcony, row XII, seat 35").pay(url.Values{})
-		public.open("").sees("With an access code", "Presale only").submit("/hold", two).sees("Not possible.")
+		public.open("").
+			sees("With an access code", "Presale only").
+			submit("/hold", two).
+			isRefused("when it's your turn")
 
 		w.until("2027-09-17T09:59:30+02:00")
-		public.open("").sees("Tickets go on sale in").submit("/hold", two).sees("Not possible.")
+		public.open("").sees("Tickets go on sale in").submit("/hold", two).isRefused("not on sale yet")
 		w.until("2027-09-17T10:00:00+02:00")
 		public.open("").sees("On sale").submit("/hold", url.Values{"count": {"5"}}).pay(url.Values{})
 
@@ -264,6 +267,19 @@ func (p *patron) sees(texts ...string) *patron {
 		}
 	}
 	return p
+}
+
+// isRefused checks that the page shows a warning with this text.
+func (p *patron) isRefused(text string) {
+	p.t.Helper()
+	if warning := html.UnescapeString(
+		p.find(`(?s)class="notice (?:bad|warn)" role="\w+">(.*?)</div>`),
+	); !strings.Contains(
+		warning,
+		text,
+	) {
+		p.t.Errorf("at %v the warning lacks %q: %s", p.Now(), text, warning)
+	}
 }
 
 // pay completes the checkout form, pays by card, and ends on the page with the tickets.

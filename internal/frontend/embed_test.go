@@ -114,7 +114,7 @@ func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 
 	open(s, "evening", pass, "same-origin").wantRedirect("/e/evening/checkout")
 	tab.get(s, "/e/evening/checkout").wantText("Balcony").wantNoText(`name="pass"`)
-	tab.get(s, "/e/evening/queue").wantText("/e/evening/seats")
+	tab.get(s, "/e/evening/queue").wantText("Your seats are reserved")
 	tab.get(s, "/e/matinee/checkout").wantText("Balcony") // the tab's own hold
 	tab = newBrowser(t)                                   // has never been in the shop
 	open(s, "evening", pass, "same-origin")

@@ -115,7 +115,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	s, b := w.s, newBrowser(t)
 	old := w.tickets(w.link)
 	form := html.UnescapeString(b.get(s, w.link).wantText("Pass on or return").find(`href="([^"]*/tickets/2[^"]*)"`))
-	b.form(s, form, form, url.Values{"action": {"offer"}, "mail": {"bob"}}).want(400).wantText("not a mail address")
+	b.form(s, form, form, url.Values{"action": {"offer"}, "mail": {"bob"}}).want(400).wantText("enter an email address")
 
 	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"typo@example.org"}}).wantText("Offered to a friend")
 	_, withdrawn := w.mailTo("typo@example.org", "is offered to you")

@@ -254,8 +254,11 @@ func (tr *trial) holdOnAnotherDate(t *tenant) holdfast.HoldID {
 func (tr *trial) request(row *query.Row, t *tenant) any {
 	request := reflect.New(row.Request).Interface()
 	tr.aimAt(t, "the read "+row.Name, row.Roles, request)
-	if refund, ok := request.(*query.RefundRequest); ok {
-		refund.Reason = holdfast.RefundOrganizer
+	switch q := request.(type) {
+	case *query.RefundRequest:
+		q.Reason = holdfast.RefundOrganizer
+	case *query.PeriodRequest:
+		q.Period = holdfast.Period(time.Now().Format("2006"))
 	}
 	return request
 }

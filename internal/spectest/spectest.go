@@ -33,6 +33,7 @@ func Any(t *rapid.T) eventspec.Spec {
 				Draw(t, "no orphans"),
 			ManyOpenHolds: rapid.Bool().Draw(t, "many"),
 			SkipCoolDown:  rapid.Bool().Draw(t, "skip"),
+			NoExtension:   rapid.Bool().Draw(t, "no extension"),
 		},
 	}
 	for _, n := range rapid.SliceOfNDistinct(name, 1, 6, rapid.ID).Draw(t, "tiers") {
