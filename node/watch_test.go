@@ -47,6 +47,9 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 		eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true},
 	)
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
+	for i := range c.nodes { // or a watcher could begin before the first revision
+		c.await("every member has the event", func() bool { return e.revisionAt(i) == e.first })
+	}
 	return e
 }
 
