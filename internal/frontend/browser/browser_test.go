@@ -69,6 +69,9 @@ func TestMain(m *testing.M) {
 		chromedp.NoSandbox,
 		chromedp.DisableGPU,
 		chromedp.Flag("disable-dev-shm-usage", true),
+		// The first two are chromedp's. The others draw each window's address bar, which takes two seconds of CPU.
+		chromedp.Flag("disable-features", "Translate,BlinkGenPropertyTrees,"+
+			"WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton"),
 		chromedp.Flag("use-fake-ui-for-media-stream", true),
 		chromedp.Flag("use-fake-device-for-media-stream", true),
 		chromedp.Flag("use-file-for-fake-video-capture", cameraFile),
@@ -321,20 +324,42 @@ func (v *tab) eval(what, expression string) {
 // until waits until a JavaScript expression is true, even across page loads.
 func (v *tab) until(what, expression string) {
 	v.t.Helper()
-	ctx, cancel := context.WithTimeout(v.ctx, *stepTimeout)
-	defer cancel()
-	for {
-		// Errors are retried, because evaluation fails while the browser is loading the next page.
-		if holds, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("Boolean("+expression+")")); err == nil && holds {
-			return
+	v.do(what, whenTrue(expression))
+}
+
+// whenTrue waits for a page in which the expression is true. The page must be loaded, because before that it can lack
+// its end, its style sheet and its scripts.
+func whenTrue(expression string) chromedp.Action[chromedp.Void] {
+	evaluate := chromedp.Evaluate[bool]("document.readyState === 'complete' && Boolean(" + expression + ")")
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		for {
+			// Errors are retried, because evaluation fails while the browser is loading the next page.
+			if holds, err := evaluate(ctx, tab); err == nil && holds {
+				return nil
+			}
+			select {
+			case <-time.After(50 * time.Millisecond):
+			case <-ctx.Done():
+				return fmt.Errorf("not within %v", *stepTimeout)
+			}
 		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-			v.shoot("stuck-" + strings.ReplaceAll(v.t.Name(), "/", "-"))
-			v.t.Fatalf("%s: not within %v\n%.600s", what, *stepTimeout, v.text("main"))
+	})
+}
+
+// whenShown waits for a loaded page that shows an element.
+func whenShown(selector string) chromedp.Action[chromedp.Void] {
+	return whenTrue(fmt.Sprintf("document.querySelector(%q)?.checkVisibility()", selector))
+}
+
+// click clicks an element with the mouse, once its page is loaded.
+func click(selector string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := whenShown(selector)(ctx, tab)
+		if err == nil {
+			_, err = chromedp.Click(chromedp.CSS(selector))(ctx, tab)
 		}
-	}
+		return err
+	})
 }
 
 // wellBehaved fails the test if a script threw an exception or the page is wider than the screen.

@@ -22,10 +22,10 @@ func TestBuyTicket(t *testing.T) {
 	for _, s := range []screen{phone, desktop} {
 		t.Run(s.name, func(t *testing.T) {
 			v := visit(t, frontendURL(t), s)
-			v.joinAndWait()
+			v.enterShop(v.check)
 			v.openFirstSection()
 			v.check("buy-4-section")
-			v.do("press an available seat", chromedp.Click(chromedp.CSS(".plan .seat.free")))
+			v.do("press an available seat", click(".plan .seat.free"))
 			v.until(
 				"the seat is reserved",
 				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`,
@@ -35,15 +35,15 @@ func TestBuyTicket(t *testing.T) {
 			v.wellBehaved()
 			v.do(
 				"go to the checkout",
-				chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)),
-				chromedp.WaitVisible(chromedp.CSS("#pay")),
+				click(`#held a[href$="/checkout"]`),
+				whenShown("#pay"),
 			)
 			v.check("buy-6-checkout")
 			v.do("fill in and pay",
 				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-				chromedp.Click(chromedp.CSS(`#pay button.large`)),
-				chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+				click(`#pay button.large`),
+				whenShown(".tickets .ticket"))
 			v.check("buy-7-ticket")
 			v.wellBehaved()
 			if where := eval[string](v, `location.pathname`); !strings.HasPrefix(where, "/o/") {
@@ -64,16 +64,16 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 	v.joinAndWait()
 	v.do(
 		"reserve and fill in",
-		chromedp.Click(chromedp.CSS("#best button")),
-		chromedp.WaitVisible(chromedp.CSS("#pay")),
+		click("#best button"),
+		whenShown("#pay"),
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
 		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
-		chromedp.Click(chromedp.CSS(`[name="answers.terms"]`)),
+		click(`[name="answers.terms"]`),
 	)
 	v.until(
 		"the script runs",
-		`document.readyState === 'complete' && !document.querySelector('#update-prices').offsetParent`,
+		`!document.querySelector('#update-prices').offsetParent`,
 	)
 	v.eval(
 		"add parking",
@@ -81,13 +81,13 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 	)
 	v.until(
 		"the total has it",
-		`document.readyState === 'complete' && document.querySelector('#quote').textContent.includes('Parking')`,
+		`document.querySelector('#quote').textContent.includes('Parking')`,
 	)
 	v.check("extras-checkout")
 	v.do(
 		"pay",
-		chromedp.Click(chromedp.CSS(`#pay button.large`)),
-		chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")),
+		click(`#pay button.large`),
+		whenShown(".tickets .ticket"),
 	)
 	v.until(
 		"the tickets have the answer and the voucher",
@@ -99,28 +99,41 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 // joinAndWait joins the queue and continues to the seat map when it is the visitor's turn.
 func (v *tab) joinAndWait() {
 	v.t.Helper()
+	v.enterShop(v.shoot)
+}
+
+// enterShop is joinAndWait with a function that looks at each page on the way.
+func (v *tab) enterShop(look func(name string)) {
+	v.t.Helper()
 	v.open("/e/" + *event)
-	v.check("buy-1-event")
+	look("buy-1-event")
 	v.wellBehaved()
-	v.do(
-		"join the queue",
-		chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)),
-	)
-	v.until("the waiting room, or the seat map", `document.querySelector('#queue, #seats') !== null`)
-	v.check("buy-2-wait")
+	v.do("join the queue", click(wayToJoin))
+	v.until("it is the visitor's turn", admitted)
+	look("buy-2-turn")
 	v.wellBehaved()
-	v.until(
-		"it is the visitor's turn",
-		`document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`,
-	)
-	v.shoot("buy-3-turn")
-	v.eval(
-		"continue to the seat map",
-		`void document.querySelector('a.main[href$="/seats"], #queue form[action$="/queue"] button.large')?.click()`,
-	)
-	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
-	v.check("buy-3-map")
+	v.goIn()
+	look("buy-3-map")
 	v.wellBehaved()
+}
+
+const (
+	wayToJoin = `form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`
+	// admitted is true on the seat map, and on the last page of the waiting room, which no longer changes by itself.
+	admitted = `document.querySelector('#seats, #queue a.main[href$="/seats"]')`
+)
+
+// goIn waits for the visitor's turn, and goes on to the seat map. The waiting room can reload at any moment, so a script
+// presses the button, once on each page.
+func (v *tab) goIn() {
+	v.t.Helper()
+	v.until("the seat map", `(way => {
+		if (way && !way.pressed) way.pressed = !way.click();
+		return document.querySelector('#seats');
+	})(document.querySelector('#queue .turn .main'))`)
+	if !v.screen.noScripts {
+		v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	}
 }
 
 // openFirstSection opens the first section with an available numbered seat.
@@ -148,15 +161,11 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	}
 	v.tabTo("what to do next", `document.activeElement.matches('#join button, a.main')`)
 	v.do("join", chromedp.KeyEvent(kb.Enter))
-	v.until(
-		"it is the visitor's turn",
-		`document.querySelector('#seats, a.main[href$="/seats"], #queue form[action$="/queue"] button.large') !== null`,
-	)
-	v.tabTo(
-		"the way in",
-		`document.activeElement.matches('a.main[href$="/seats"], button.large') || document.querySelector('#seats') !== null`,
-	)
-	v.do("go in", chromedp.KeyEvent(kb.Enter))
+	v.until("it is the visitor's turn", admitted)
+	if eval[bool](v, `!document.querySelector('#seats')`) {
+		v.tabTo("the way in", `document.activeElement.matches('a.main[href$="/seats"]')`)
+		v.do("go in", chromedp.KeyEvent(kb.Enter))
+	}
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	v.tabTo("the map", `document.activeElement.matches('.plan')`)
 	if name := v.spoken(); name != "application: Seat map" {
@@ -190,7 +199,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	)
 	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
 	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
-	v.do("go there", chromedp.KeyEvent(kb.Enter), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.do("go there", chromedp.KeyEvent(kb.Enter), whenShown("#pay"))
 	v.tabTo("the mail address", `document.activeElement.id === 'mail'`)
 	v.do(
 		"type",
@@ -199,7 +208,7 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 		chromedp.KeyEvent("Ada Lovelace"),
 		chromedp.KeyEvent(kb.Enter),
 	)
-	v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.do("the ticket", whenShown(".tickets .ticket"))
 	v.wellBehaved()
 }
 
@@ -253,38 +262,28 @@ func TestBuyTicketWithoutJavaScript(t *testing.T) {
 	s.noScripts = true
 	v := visit(t, frontendURL(t), s)
 	v.open("/e/" + *event)
-	v.do(
-		"join the queue",
-		chromedp.Click(chromedp.CSS(`form#join button, a.main[href$="/queue"], a.main[href$="/seats"]`)),
-	)
-	v.do(
-		"wait for the turn, and go in",
-		// If the turn comes during the join, the seat map is open already.
-		chromedp.Click(
-			chromedp.CSS(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large, .page-seats h1`),
-		),
-	)
-	v.do("the form of best available", chromedp.WaitVisible(chromedp.CSS("#best")))
+	v.do("join the queue", click(wayToJoin))
+	v.goIn()
 	v.shoot("no-js-map")
 	v.do(
 		"ask for two",
 		chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""),
-		chromedp.Click(chromedp.CSS("#best button")),
+		click("#best button"),
 	)
-	v.do("the checkout", chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.do("the checkout", whenShown("#pay"))
 	v.shoot("no-js-checkout")
 	v.do(
 		"say who buys",
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-		chromedp.Click(chromedp.CSS("#pay button.large")),
-		chromedp.WaitVisible(chromedp.CSS("#pay-again")),
+		click("#pay button.large"),
+		whenShown("#pay-again"),
 	)
 	v.shoot("no-js-pay")
 	v.do(
 		"pay, at the bank's own address, and come back",
-		chromedp.Click(chromedp.CSS("#pay-again button.large")),
-		chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")),
+		click("#pay-again button.large"),
+		whenShown(".tickets .ticket"),
 	)
 	v.shoot("no-js-ticket")
 	if n := eval[int](v, `document.querySelectorAll('.tickets .ticket').length`); n != 2 {

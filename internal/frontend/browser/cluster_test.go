@@ -38,7 +38,7 @@ func (v *tab) hold() {
 	v.t.Helper()
 	v.joinAndWait()
 	v.openFirstSection()
-	v.do("press an available seat", chromedp.Click(chromedp.CSS(".plan .seat.free")))
+	v.do("press an available seat", click(".plan .seat.free"))
 	v.until("the seat is reserved", `!document.querySelector('#held').hidden`)
 }
 
@@ -47,10 +47,11 @@ func (v *tab) payWith(card, mail string) {
 	v.t.Helper()
 	v.do(
 		"fill in and pay",
+		whenShown("#pay"),
 		chromedp.SetValue(chromedp.CSS("#mail"), mail),
 		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"),
 		chooseCard(card),
-		chromedp.Click(chromedp.CSS(`#pay button.large`)),
+		click(`#pay button.large`),
 	)
 }
 
@@ -101,7 +102,7 @@ func TestFrontendCrashKeepsHold(t *testing.T) {
 	}
 	back()
 	v.buy("pm_card_visa", "ada@example.org")
-	v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	v.do("the ticket", whenShown(".tickets .ticket"))
 	v.wellBehaved()
 }
 
@@ -134,11 +135,11 @@ func TestTabsShareHold(t *testing.T) {
 		"the second tab shows the reservation of the first",
 		`document.querySelectorAll('.plan .seat.mine').length === 1 && !document.querySelector('#held').hidden`,
 	)
-	second.do("reserve another seat in the second tab", chromedp.Click(chromedp.CSS(".plan .seat.free")))
+	second.do("reserve another seat in the second tab", click(".plan .seat.free"))
 	second.until("two seats are reserved there", `document.querySelectorAll('.plan .seat.mine').length === 2`)
 	v.do(
 		"reserve a third seat in the first tab, which does not know of the second",
-		chromedp.Click(chromedp.CSS(`.plan .seat.free:last-child`)),
+		click(`.plan .seat.free:last-child`),
 	)
 	v.until("the first tab has reserved seats", `document.querySelectorAll('.plan .seat.mine').length > 0`)
 	v.open("/e/rows/checkout")
@@ -175,8 +176,8 @@ func TestCards(t *testing.T) {
 		v.do(
 			"another card",
 			chooseCard("pm_card_visa"),
-			chromedp.Click(chromedp.CSS(`#pay button.large`)),
-			chromedp.WaitVisible(chromedp.CSS(".ticket")),
+			click(`#pay button.large`),
+			whenShown(".ticket"),
 		)
 		v.wellBehaved()
 	})
@@ -184,13 +185,13 @@ func TestCards(t *testing.T) {
 		v := atCheckout(t, s.Addresses[1], phone)
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
-		v.do("say yes", chromedp.WaitVisible(chromedp.CSS("button[value=yes]")))
+		v.do("say yes", whenShown("button[value=yes]"))
 		// Take a screenshot only. This page belongs to the payment sandbox, so its accessibility is not checked.
 		v.shoot("cluster-bank")
 		v.do(
 			"say yes",
-			chromedp.Click(chromedp.CSS("button[value=yes]")),
-			chromedp.WaitVisible(chromedp.CSS(".ticket")),
+			click("button[value=yes]"),
+			whenShown(".ticket"),
 		)
 		v.wellBehaved()
 	})
@@ -200,15 +201,15 @@ func TestCards(t *testing.T) {
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
 		v.do(
 			"say no",
-			chromedp.Click(chromedp.CSS("button[value=no]")),
-			chromedp.WaitVisible(chromedp.CSS("#pay-again")),
+			click("button[value=no]"),
+			whenShown("#pay-again"),
 		)
 		v.check("cluster-refused-at-bank")
 		v.do(
 			"another card",
 			chooseCard("pm_card_visa"),
-			chromedp.Click(chromedp.CSS(`#pay-again button.large`)),
-			chromedp.WaitVisible(chromedp.CSS(".ticket")),
+			click(`#pay-again button.large`),
+			whenShown(".ticket"),
 		)
 		v.wellBehaved()
 	})
@@ -216,7 +217,7 @@ func TestCards(t *testing.T) {
 		v := atCheckout(t, s.Addresses[0], desktop)
 		v.payWith("pm_sandbox_late", "ada@example.org")
 		v.until("the order", `location.pathname.startsWith('/o/')`)
-		v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+		v.do("the ticket", whenShown(".tickets .ticket"))
 		v.wellBehaved()
 	})
 }
@@ -229,7 +230,7 @@ func TestOrderShowsRefundAndDispute(t *testing.T) {
 	v.about("rows")
 	v.hold()
 	order := v.buy("pm_card_visa", "ada@example.org")
-	v.do("the ticket", chromedp.WaitVisible(chromedp.CSS(".ticket img")))
+	v.do("the ticket", whenShown(".ticket img"))
 	v.untilText("it is paid", "h1", "Your tickets")
 	s.must("order", "refund", "rows", order)
 	v.reloadUntil("the page shows the refund", "h1", "Your order was refunded")
@@ -307,25 +308,25 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	second.open("/e/pair")
 	second.do(
 		"join while seats are available",
-		chromedp.Click(chromedp.CSS("form#join button")),
+		click("form#join button"),
 		chromedp.WaitReady(chromedp.CSS("#queue")),
 	)
-	first.do("hold both", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	first.do("hold both", click("#best button"), whenShown("#pay"))
 	order := first.buy("pm_card_visa", "ada@example.org")
 	second.open("/e/pair")
 	second.reloadUntil("the page shows that the event is sold out", "main", "All tickets are sold")
 	second.check("cluster-sold-out")
 	second.open("/e/pair/waitlist")
 	second.check("cluster-returns")
-	second.do("join the waitlist", chromedp.Click(chromedp.CSS(`form[action$="/waitlist"] button.main`)))
+	second.do("join the waitlist", click(`form[action$="/waitlist"] button.main`))
 	second.untilText("the page shows the position", "main", "You're next")
 	second.check("cluster-returns-joined")
 	s.must("order", "refund", "pair", order)
 	second.reloadUntil("the offer", "main", "These seats are reserved for you")
 	second.check("cluster-offer")
-	second.do("take it", chromedp.Click(chromedp.CSS(`.turn a.main`)), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	second.do("take it", click(`.turn a.main`), whenShown("#pay"))
 	second.payWith("pm_card_visa", "bob@example.org")
-	second.do("the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	second.do("the tickets", whenShown(".tickets .ticket"))
 	if n := eval[int](second, `document.querySelectorAll('.tickets .ticket').length`); n != 2 {
 		t.Errorf("%d tickets, want 2", n)
 	}
@@ -339,8 +340,8 @@ func TestHoldExpiryIsShown(t *testing.T) {
 	v.hold()
 	v.do(
 		"go to the checkout",
-		chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)),
-		chromedp.WaitVisible(chromedp.CSS("#pay")),
+		click(`#held a[href$="/checkout"]`),
+		whenShown("#pay"),
 	)
 	v.untilText("the page shows by itself that the reservation has expired", "main", "Your reservation has expired")
 	v.check("cluster-hold-expired")
@@ -350,7 +351,7 @@ func TestHoldExpiryIsShown(t *testing.T) {
 		`document.querySelector('#queue a.main[href$="/seats"]')`,
 	)
 	v.check("cluster-in-again")
-	v.do("choose again", chromedp.Click(chromedp.CSS(`#queue a.main`)))
+	v.do("choose again", click(`#queue a.main`))
 	v.until(
 		"seats can be chosen",
 		`document.body.dataset.ready === 'seats' && !('readonly' in document.querySelector('#seats').dataset)`,
@@ -368,7 +369,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v := visit(t, s.Addresses[i%2], desktop)
 		v.about("rows")
 		v.open("/e/rows")
-		v.do("join", chromedp.Click(chromedp.CSS("form#join button")), chromedp.WaitReady(chromedp.CSS("#queue")))
+		v.do("join", click("form#join button"), chromedp.WaitReady(chromedp.CSS("#queue")))
 		visitors = append(visitors, v)
 	}
 	s.must("queue", "draw", "rows")
@@ -378,7 +379,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 		v.until("the draw is published", `document.querySelector('#verify[data-drawn]') || void location.reload()`)
 		v.until(
 			"the scripts have started",
-			`document.readyState === 'complete' && !!document.querySelector('.needs-js').offsetParent`,
+			`!!document.querySelector('.needs-js').offsetParent`,
 		)
 		checks, result := v.verifyDraw()
 		if strings.Contains(checks, "wrong") || result != "The draw is correct." {
@@ -416,7 +417,7 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 	v := visit(t, s.Addresses[0], phone)
 	v.about("rows")
 	v.open("/e/rows")
-	v.do("join", chromedp.Click(chromedp.CSS("form#join button")), chromedp.WaitReady(chromedp.CSS("#queue")))
+	v.do("join", click("form#join button"), chromedp.WaitReady(chromedp.CSS("#queue")))
 	within := func(what, holds string, do func()) {
 		t.Helper()
 		do()
@@ -490,13 +491,13 @@ func TestFindOrderByEmail(t *testing.T) {
 	stranger.do(
 		"enter an invalid address",
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada"),
-		chromedp.Click(chromedp.CSS("form button.main")),
+		click("form button.main"),
 	)
 	stranger.untilText("the address is refused", ".error", "not a mail address")
 	stranger.do(
 		"ask",
 		chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"),
-		chromedp.Click(chromedp.CSS("form button.main")),
+		click("form button.main"),
 	)
 	stranger.untilText("the page asks to check the email", ".notice", "Check your email")
 	stranger.check("cluster-find")

@@ -178,7 +178,7 @@ func (s *scanner) film(code string) {
 	s.eval("stop the camera", `void document.querySelector('#camera-stop:not([hidden])')?.click()`)
 	must(s.t, os.WriteFile(cameraFile, append(frame, bytes.Repeat([]byte{128}, width*height/2)...), 0o600))
 	s.forget()
-	s.do("start the camera", chromedp.Click(chromedp.CSS("#camera-start")))
+	s.do("start the camera", click("#camera-start"))
 }
 
 // forget clears the verdict, so that the next one is not mistaken for it.
@@ -269,7 +269,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	screens = append(screens, s.picture("body"))
 	s.check("scanner-already-in")
 
-	s.do("stop the camera", chromedp.Click(chromedp.CSS("#camera-stop")))
+	s.do("stop the camera", click("#camera-stop"))
 	s.eval("undo", `void document.querySelector('#recent button').click()`)
 	s.untilText("the undo is sent", "#inside", "0 of 5 inside")
 	s.press(codes[0], french)
@@ -317,7 +317,7 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	north.untilText("the stored page has its list", "#list-state", "4 tickets")
 	north.film(codes[0])
 	north.says("Welcome", "good", "offline", "row B, seat 4")
-	north.do("stop the camera", chromedp.Click(chromedp.CSS("#camera-stop")))
+	north.do("stop the camera", click("#camera-stop"))
 	north.open(doorPages + "/scanner")
 	north.untilText("the scan has survived the reload", "#network", "Offline · 1 to send")
 	north.press(codes[0], french)

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
@@ -14,7 +13,7 @@ import (
 // verifyDraw presses the button that verifies the draw, and returns the checks and the result that the page shows.
 func (v *tab) verifyDraw() (checks, result string) {
 	v.t.Helper()
-	v.do("verify", chromedp.Click(chromedp.CSS("#verify-draw")), chromedp.WaitVisible(chromedp.CSS("#result")))
+	v.do("verify", click("#verify-draw"), whenShown("#result"))
 	return v.text("#checks"), v.text("#result")
 }
 

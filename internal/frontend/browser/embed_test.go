@@ -60,7 +60,7 @@ func (v *tab) attach(kind, prefix string) *tab {
 // pressWhenThere clicks from a script, because mouse events cannot be sent to a frame.
 func (v *tab) pressWhenThere(selector string) {
 	v.t.Helper()
-	v.until(selector, fmt.Sprintf("document.readyState === 'complete' && document.querySelector(%q)", selector))
+	v.until(selector, fmt.Sprintf("document.querySelector(%q)", selector))
 	v.eval("press "+selector, fmt.Sprintf("void document.querySelector(%q).click()", selector))
 }
 
@@ -71,10 +71,9 @@ func (v *tab) reserveInFrame(shop *frontendtest.Shop) {
 	v.pressWhenThere("#join button")
 	v.until("the waiting room", `document.querySelector('#queue [data-show=ahead]')`)
 	shop.ResumeQueue()
-	v.pressWhenThere(`a.main[href$="/seats"], #queue form[action$="/queue"] button.large`)
-	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	v.goIn()
 	v.pressWhenThere("#best button")
-	v.until("the checkout", `document.readyState === 'complete' && document.querySelector('#pay')`)
+	v.until("the checkout", `document.querySelector('#pay')`)
 }
 
 func (v *tab) payInFrame() {
@@ -89,7 +88,7 @@ func (v *tab) payInFrame() {
 // The browser blocks third-party cookies. The bank asks for a confirmation, which needs a tab.
 func TestBuyOnAnotherSite(t *testing.T) {
 	shop, site, frame := embeddedShop(t)
-	const fits = `document.readyState === 'complete' && Math.abs(document.body.offsetHeight - innerHeight) <= 1`
+	const fits = `Math.abs(document.body.offsetHeight - innerHeight) <= 1`
 	frame.until("the frame is as high as the event's page", fits+` && document.querySelector('#join')`)
 	if eval[bool](frame, `(document.cookie = 'third=1; SameSite=None; Secure') && document.cookie.includes('third')`) {
 		t.Fatal("the browser accepts third-party cookies")

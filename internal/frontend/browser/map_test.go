@@ -82,7 +82,7 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 		seat := eval[int](v, `+[...document.querySelectorAll('.seat.free')].find(seat => {
 			const { x, y } = seat.getBoundingClientRect(); return x > 100 && x < 300 && y > 300; }).dataset.u`)
 		// A click, because a slow machine would turn a touch into a long press.
-		v.do("press a seat", chromedp.Click(chromedp.CSS(seatSelector(seat))))
+		v.do("press a seat", click(seatSelector(seat)))
 		v.until("it is reserved", fmt.Sprintf(`document.querySelectorAll('#held-units select').length === %d`, n))
 	}
 	adults := v.text("#held-total")
@@ -92,7 +92,7 @@ func TestBuyOnTheMapByTouch(t *testing.T) {
 	total := v.text("#held-total")
 	v.check("map-family")
 	v.wellBehaved()
-	v.do("go to the checkout", chromedp.Click(chromedp.CSS("#held a.main")), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.do("go to the checkout", click("#held a.main"), whenShown("#pay"))
 	v.untilText("the checkout has the same total", "#quote", total)
 }
 
@@ -133,8 +133,8 @@ func TestMapFiltersByPriceAndSeatsTogether(t *testing.T) {
 		fmt.Sprintf(`document.querySelector('%s:not(.match)') && document.querySelector('%s.match')`,
 			seatSelector(2), seatSelector(4)),
 	)
-	v.do("choose the price of the circle", chromedp.Click(chromedp.CSS(`[name=tier][value="1"]`)))
+	v.do("choose the price of the circle", click(`[name=tier][value="1"]`))
 	v.untilText("the stalls do not match", `[data-free="0"]`, "No seats match")
-	v.do("take the best", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.do("take the best", click("#best button"), whenShown("#pay"))
 	v.untilText("four seats of the circle are reserved", "#quote", "€256.00")
 }

@@ -74,9 +74,7 @@ func TestPictures(t *testing.T) {
 	writePicture(t, "dashboard.png", owner.picture("body"))
 	owner.open("/")
 
-	buyer.until("the turn", `document.querySelector('#queue .turn .main')`)
-	buyer.do("go in", chromedp.Click(chromedp.CSS("#queue .turn .main")))
-	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	buyer.goIn()
 	buyer.openSection(0)
 	pages = append(pages, buyer.picture("body"))
 	buyer.do("reserve and fill in", chromedp.Click(chromedp.CSS("#best button")),

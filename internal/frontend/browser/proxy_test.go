@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 )
 
 // A waiting browser, which has cookies, polls as often as a crowd does. The proxy must answer nine polls in ten.
@@ -16,7 +15,7 @@ func TestProxyAnswersThePolls(t *testing.T) {
 	s.PauseQueue()
 	v := visit(t, s.URL, phone)
 	v.open("/e/" + *event)
-	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
+	v.do("join", click("#join button"))
 	v.until("the page polls", requests("/events/"+*event+"/queue")+` > 0`)
 	// The proxy asks a frontend once a second, so a slow machine needs more polls to reach the ratio.
 	polls, reached := 0, 0
@@ -53,7 +52,7 @@ func TestProxyErrorsAreNoAnswers(t *testing.T) {
 	v.until("the script runs", `document.readyState === 'complete'`)
 	v.payWith("pm_card_visa", "ada@example.org")
 	v.untilText("the page says that it has no answer", "#payment-error", "can't reach the shop")
-	v.do("pay again", chromedp.Click(chromedp.CSS(`#pay button.large`)))
+	v.do("pay again", click(`#pay button.large`))
 	v.orderShown()
 	if !eval[bool](v, `/^(\w+),\1$/.test(sessionStorage.keysSent)`) {
 		t.Errorf("the checkout sent the keys %s", eval[string](v, `sessionStorage.keysSent`))

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -19,7 +18,7 @@ func TestBrowserSolvesProofOfWork(t *testing.T) {
 	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
 	v := visit(t, s.URL, desktop)
 	v.open("/e/" + *event)
-	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
+	v.do("join", click("#join button"))
 	v.until(
 		"the frontend accepts the proof",
 		`document.querySelector('#queue') !== null && document.querySelector('#join') === null`,
@@ -34,7 +33,7 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	v := visit(t, s.URL, phone)
 	s.PauseQueue()
 	v.open("/e/" + *event)
-	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
+	v.do("join", click("#join button"))
 	v.until(
 		"the page shows the pause",
 		`document.querySelector('#queue .notice')?.textContent.includes('The queue is paused')`,
@@ -79,14 +78,14 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	rush(t, s.URL)
 	for i, tab := range []*tab{leaving, v} {
 		tab.open("/e/" + *event)
-		tab.do("join", chromedp.Click(chromedp.CSS("#join button")))
+		tab.do("join", click("#join button"))
 		tab.until(
 			"the page shows the position",
 			fmt.Sprintf(`document.querySelector('[data-show=ahead]')?.textContent === '%d' &&
 			location.pathname.endsWith('/queue')`, i),
 		)
 	}
-	leaving.do("leave", chromedp.Click(chromedp.CSS("form[action$=leave] button")))
+	leaving.do("leave", click("form[action$=leave] button"))
 	leaving.until("the visitor can join again", `document.querySelector('#join') !== null`)
 	v.until("the page polls the document", requests("/events/"+*event+"/queue")+` > 3`)
 	v.shoot("queue-shared")

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/frontend/frontendtest"
@@ -28,10 +27,10 @@ func openSeatMap(t *testing.T) (*tab, *frontendtest.Shop) {
 func (v *tab) openSection(index int) {
 	v.t.Helper()
 	if eval[bool](v, `!document.querySelector('#panel').offsetParent`) {
-		v.do("show the list", chromedp.Click(chromedp.CSS("#show-list")))
+		v.do("show the list", click("#show-list"))
 	}
 	link := fmt.Sprintf(`.sections a[data-section="%d"]`, index)
-	v.do("open the section", chromedp.Click(chromedp.CSS(link)))
+	v.do("open the section", click(link))
 	v.until("it is open", `document.querySelector('`+link+`').ariaCurrent === 'true'`)
 }
 
@@ -61,13 +60,13 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 	v.beforeEveryPage("load the page without its event stream", `window.EventSource = class { addEventListener() {} }`)
 	v.open("/e/" + *event + "/seats?section=1")
 	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
-	v.do("press its neighbour", chromedp.Click(chromedp.CSS(seatSelector(firstSeat+1))))
+	v.do("press its neighbour", click(seatSelector(firstSeat+1)))
 	v.until("that is reserved", `document.querySelector('.plan .seat.mine')`)
 	takeSeat(t, s, firstSeat)
 	v.do(
 		"press the seat",
-		chromedp.Click(chromedp.CSS(seatSelector(firstSeat))),
-		chromedp.WaitVisible(chromedp.CSS("#unavailable")),
+		click(seatSelector(firstSeat)),
+		whenShown("#unavailable"),
 	)
 	v.shoot("seat-unavailable")
 	if text := v.text(
@@ -76,7 +75,7 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 		!strings.Contains(text, "Nearest available: Stalls centre, row") {
 		t.Errorf("the page shows %q", text)
 	}
-	v.do("take the alternative", chromedp.Click(chromedp.CSS("#unavailable .main")))
+	v.do("take the alternative", click("#unavailable .main"))
 	v.until(
 		"two seats are reserved, and the message is gone",
 		`document.querySelectorAll('.plan .seat.mine').length === 2 && document.querySelector('#unavailable').hidden`,
@@ -93,7 +92,7 @@ func TestHoldGrowsShrinksAndSurvivesReload(t *testing.T) {
 			n,
 		)
 	}
-	press := func(seat int) { v.do("press a seat", chromedp.Click(chromedp.CSS(seatSelector(seat)))) }
+	press := func(seat int) { v.do("press a seat", click(seatSelector(seat))) }
 	press(firstSeat)
 	v.until("one seat is reserved", held(1))
 	press(firstSeat + 1)
@@ -115,7 +114,7 @@ func TestHoldGrowsShrinksAndSurvivesReload(t *testing.T) {
 
 func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v, _ := openSeatMap(t)
-	v.do("reserve a seat", chromedp.Click(chromedp.CSS(seatSelector(firstSeat))))
+	v.do("reserve a seat", click(seatSelector(firstSeat)))
 	v.until("it is reserved", `document.querySelectorAll('.plan .seat.mine').length === 1`)
 	v.open("/e/" + *event + "/checkout")
 	v.payWith("pm_card_visa_chargeDeclined", "ada")
@@ -128,8 +127,8 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.do(
 		"pay with another card",
 		chooseCard("pm_card_visa"),
-		chromedp.Click(chromedp.CSS(`#pay button.large`)),
-		chromedp.WaitVisible(chromedp.CSS(".ticket")),
+		click(`#pay button.large`),
+		whenShown(".ticket"),
 	)
 	v.wellBehaved()
 }
@@ -140,9 +139,9 @@ func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
 	v.joinAndWait()
 	v.do(
 		"press the standing room",
-		chromedp.Click(chromedp.CSS(".plan")),
-		chromedp.Click(chromedp.CSS("#unavailable .main")),
-		chromedp.WaitVisible(chromedp.CSS("#pay")),
+		click(".plan"),
+		click("#unavailable .main"),
+		whenShown("#pay"),
 	)
 	v.wellBehaved()
 }

@@ -42,16 +42,16 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			v.openFirstSection()
 			v.do(
 				"reserve a seat and pay",
-				chromedp.Click(chromedp.CSS(".plan .seat.free")),
-				chromedp.WaitVisible(chromedp.CSS(`#held a[href$="/checkout"]`)),
-				chromedp.Click(chromedp.CSS(`#held a[href$="/checkout"]`)),
-				chromedp.WaitVisible(chromedp.CSS("#pay")),
+				click(".plan .seat.free"),
+				whenShown(`#held a[href$="/checkout"]`),
+				click(`#held a[href$="/checkout"]`),
+				whenShown("#pay"),
 				chromedp.SendKeys(
 					chromedp.CSS("#mail"),
 					"ada@example.org",
 				),
 				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-				chromedp.Click(chromedp.CSS(`#pay button.large`)),
+				click(`#pay button.large`),
 			)
 			v.until("the page confirms the payment", `window.confirming`)
 			var form struct {
@@ -78,7 +78,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 				shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}),
 			)
 			v.eval("Stripe has confirmed", `void window.confirming.done({})`)
-			v.do("see the ticket", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+			v.do("see the ticket", whenShown(".tickets .ticket"))
 			v.wellBehaved()
 		})
 	}

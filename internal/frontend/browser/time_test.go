@@ -9,20 +9,21 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// lastMinute gives buyers so little time that the warning is due at once. An extension ends it.
+// lastMinute gives buyers so little time that the warning is due at once. An extension ends it. These tests must be
+// done within that minute, so their names keep them out of `.ci/browser short`.
 func lastMinute(s *eventspec.Spec) {
 	s.Queue.IdleMs, s.HoldRules.HoldTTLMs, s.HoldRules.ExtensionMs = 60_000, 60_000, 1_200_000
 }
 
 // Using the map is reported as activity, and a warned buyer gets more time with the keyboard alone.
-func TestBuyWithMoreTime(t *testing.T) {
+func TestMoreTime(t *testing.T) {
 	v := visit(t, testShop(t, lastMinute).URL, phone)
 	v.joinAndWait()
 	v.until("the warning", `document.querySelector('#time-warning').innerText.includes('Your turn ends')`)
 	v.eval("use the map", `void document.dispatchEvent(new CustomEvent('holdfast:activity'))`)
 	v.until("the shop hears of it",
 		`performance.getEntriesByType('resource').some(r => r.name.endsWith('/activity') && r.responseStatus === 200)`)
-	v.do("reserve", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
+	v.do("reserve", click("#best button"), whenShown("#pay"))
 	v.until("the warning", `document.querySelector('#time-warning.shown')?.innerText.includes('Your reservation ends')`)
 	v.tabTo("more time", `document.activeElement.id === 'more-time'`)
 	v.do("ask for it", chromedp.KeyEvent(kb.Enter))
@@ -42,19 +43,17 @@ func TestBuyWithMoreTime(t *testing.T) {
 }
 
 // Without JavaScript the style sheet shows the warning, and asking for more time keeps what the buyer has typed.
-func TestBuyWithMoreTimeWithoutJavaScript(t *testing.T) {
+func TestMoreTimeWithoutJavaScript(t *testing.T) {
 	s := phone
 	s.noScripts = true
 	v := visit(t, testShop(t, func(s *eventspec.Spec) { lastMinute(s); s.Queue.IdleMs = 0 }).URL, s)
 	v.open("/e/" + *event)
-	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
-	v.until("the turn", `document.querySelector('#queue .turn form .main, #queue .turn a.main, #best')`)
-	v.eval("go in", `void document.querySelector('#queue .turn form .main, #queue .turn a.main')?.click()`)
-	v.until("the seat map", `document.querySelector('#best') && document.readyState === 'complete'`)
-	v.do("reserve and type", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")),
+	v.do("join", click("#join button"))
+	v.goIn()
+	v.do("reserve and type", click("#best button"), whenShown("#pay"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"))
 	v.until("the warning", `getComputedStyle(document.querySelector('#time-warning')).visibility === 'visible'`)
-	v.do("ask for more time", chromedp.Click(chromedp.CSS("#more-time")))
+	v.do("ask for more time", click("#more-time"))
 	v.until("the timer has it, and the name is kept",
 		`document.querySelector('#timer').dataset.ms > 600000 && document.querySelector('#name').value === 'Ada'`)
 }

@@ -50,7 +50,7 @@ func TestTour(t *testing.T) {
 	}{
 		{"theatre", "theatre", "", (*tour).purchase},
 		{"arena", "arena", "", (*tour).purchase},
-		{"time", "theatre", "rules: {hold_ttl: 45s, extension: 5s}\n", (*tour).runOutOfTime},
+		{"time", "theatre", "rules: {hold_ttl: 60s, extension: 15s}\n", (*tour).runOutOfTime},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			s := startDemo(t, "--nodes", "1", "--event", exampleOnSale(t, one.example, one.rules))
@@ -144,18 +144,17 @@ func (v *tour) runOutOfTime(s *demoCluster) {
 
 func (v *tour) press(selector string) {
 	v.t.Helper()
-	v.do("press "+selector, chromedp.Click(chromedp.CSS(selector)))
+	v.do("press "+selector, click(selector))
 }
 
 // enter waits for the buyer's turn, and goes on to the seat map.
 func (v *tour) enter() {
 	v.t.Helper()
-	v.until("the turn", `document.querySelector('#seats, #queue .turn .main')`)
+	v.until("the turn", admitted)
 	if eval[bool](v.tab, `document.querySelector('#seats') === null`) {
 		v.step("turn", "body")
-		v.press("#queue .turn .main")
 	}
-	v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	v.goIn()
 }
 
 func (v *tour) reserveBest() {
@@ -181,6 +180,8 @@ func (v *tour) step(name, selector string) {
 		v.write(filepath.Join(v.name, fmt.Sprintf("%02d-%s-%s.png", len(v.shots[s.name]), name, s.name)), picture)
 		v.wellBehaved()
 		if *axe != "" && s.mobile != s.dark { // a light phone and a dark desktop
+			// axe takes a link that has scrolled under the header for one that is too close to the header's links.
+			v.eval("scroll to the top", `scrollTo(0, 0)`)
 			for _, found := range v.violations() {
 				v.t.Errorf("%s at %s: %s", name, s.name, found)
 			}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/chromedp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
@@ -14,7 +13,7 @@ import (
 func (v *tab) makeWish(count int, fields map[string]string) {
 	v.t.Helper()
 	v.open("/e/" + *event)
-	v.do("join", chromedp.Click(chromedp.CSS("#join button")))
+	v.do("join", click("#join button"))
 	v.until("the form for a wish is there", `document.querySelector('#wish') && document.querySelector('.polling')`)
 	// One step, because the page can replace its content between two.
 	script := fmt.Sprintf(`document.querySelector('#wish [name=count][value="%d"]').click();`, count)
@@ -70,11 +69,11 @@ func TestBuyWithAWishWithoutATap(t *testing.T) {
 
 	picky.until(
 		"the map offers the nearest choices",
-		`document.readyState === 'complete' && document.querySelector('.nearest button')`,
+		`document.querySelector('.nearest button')`,
 	)
 	picky.shoot("seats-nearest")
 	picky.wellBehaved()
-	picky.do("take the first choice", chromedp.Click(chromedp.CSS(".nearest li:first-child button")))
+	picky.do("take the first choice", click(".nearest li:first-child button"))
 	picky.until("the checkout opens", paying+` && document.querySelector('#checkout').textContent.includes('€128.00')`)
 	v.wellBehaved()
 }
