@@ -83,8 +83,8 @@ func TestExampleHasTheDescribedSeats(t *testing.T) {
 	if want := map[string]int{"accessible": 120, "sponsor": 2*6*20 + 100}; !reflect.DeepEqual(apart, want) {
 		t.Errorf("set apart: %v, want %v", apart, want)
 	}
-	if sizes["last rows"] != 24*6*18 {
-		t.Errorf("%d seats in the last rows", sizes["last rows"])
+	if sizes["Last rows"] != 24*6*18 {
+		t.Errorf("%d seats in the last rows", sizes["Last rows"])
 	}
 	if sizes["all"] != 19_750 {
 		t.Errorf("the file says 19,750 places and has %d", sizes["all"])

@@ -28,7 +28,7 @@ func (a *app) holdCreate() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create EVENT",
 		Short: "Hold seats for a buyer: all of them or none",
-		Example: `  holdfast hold create harbour-arena-last-night --buyer ada --best 2 --tier "lower bowl"
+		Example: `  holdfast hold create harbour-arena-last-night --buyer ada --best 2 --tier "Lower bowl"
   holdfast hold create evt_1 --buyer ada --seat 105/C/7 --seat 105/C/8
   holdfast hold create evt_1 --buyer ada --general 2 --section Floor`,
 		Args: cobra.ExactArgs(1),

@@ -53,11 +53,11 @@ checkout:
   account: acct_sandbox
 
 tiers:
-  - {name: front floor, price: "189.00"}
-  - {name: floor, price: "129.00"}
-  - {name: lower bowl, price: "109.00"}
-  - {name: upper bowl, price: "69.00"}
-  - {name: last rows, price: "49.00"}
+  - {name: Front floor, price: "189.00"}
+  - {name: Floor, price: "129.00"}
+  - {name: Lower bowl, price: "109.00"}
+  - {name: Upper bowl, price: "69.00"}
+  - {name: Last rows, price: "49.00"}
 
 # The drawing of the hall, in which seats are 25 apart. Without shapes, at, turn and radius, holdfast draws a schematic one.
 shapes:
@@ -69,28 +69,28 @@ shapes:
 
 sections:
   # General admission: standing room in two areas.
-  - {name: Front, tier: front floor, capacity: 1200}
-  - {name: Floor, tier: floor, capacity: 3600}
+  - {name: Front, tier: Front floor, capacity: 1200}
+  - {name: Floor, tier: Floor, capacity: 3600}
 
   # The lower bowl, anticlockwise from the stage. The best sections come first.
-  - {names: 104-105, tier: lower bowl, at: [-900, 1975], turn: 90, rows: "A-V x 20"}
+  - {names: 104-105, tier: Lower bowl, at: [-900, 1975], turn: 90, rows: "A-V x 20"}
   - name: "106"
-    tier: lower bowl
+    tier: Lower bowl
     at: [-874, 3016]
     turn: 76.1
     radius: 900
     rows: "A-B x 15, C-D x 16, E-F x 17, G-H x 18, I-J x 19, K-L x 20, M-N x 21, O-P x 22, Q-R x 23, S-T x 24, U-V x 25"
   - name: "112"
-    tier: lower bowl
+    tier: Lower bowl
     at: [874, 3016]
     turn: -76.1
     radius: 900
     rows: "A-B x 15, C-D x 16, E-F x 17, G-H x 18, I-J x 19, K-L x 20, M-N x 21, O-P x 22, Q-R x 23, S-T x 24, U-V x 25"
-  - {names: 113-114, tier: lower bowl, at: [900, 2525], turn: -90, rows: "A-V x 20"}
-  - {names: 101-103, tier: lower bowl, at: [-900, 450], turn: 90, rows: "A-H x 16, J-V x 18"}
-  - {names: 115-117, tier: lower bowl, at: [900, 1450], turn: -90, rows: "A-H x 16, J-V x 18"}
+  - {names: 113-114, tier: Lower bowl, at: [900, 2525], turn: -90, rows: "A-V x 20"}
+  - {names: 101-103, tier: Lower bowl, at: [-900, 450], turn: 90, rows: "A-H x 16, J-V x 18"}
+  - {names: 115-117, tier: Lower bowl, at: [900, 1450], turn: -90, rows: "A-H x 16, J-V x 18"}
   - names: 107-111
-    tier: lower bowl
+    tier: Lower bowl
     at: [-688, 3381]
     turn: 49.8
     radius: 900
@@ -99,30 +99,30 @@ sections:
   # Wheelchair spaces, each with three seats for companions beside it, on the level of the entrances. Buyers who need them
   # tick a box. Others can buy them when all other seats are sold.
   - name: Platform East
-    tier: lower bowl
+    tier: Lower bowl
     at: [1670, 1500]
     turn: -90
     rows:
       - {rows: 1-2, seats: 1-30, wheelchair: "2, 6, 10, 14, 18, 22, 26, 30", companion: "1, 3-5, 7-9, 11-13, 15-17, 19-21, 23-25, 27-29"}
   - name: Platform West
-    tier: lower bowl
+    tier: Lower bowl
     at: [-1670, 1500]
     turn: 90
     rows:
       - {rows: 1-2, seats: 1-30, wheelchair: "2, 6, 10, 14, 18, 22, 26, 30", companion: "1, 3-5, 7-9, 11-13, 15-17, 19-21, 23-25, 27-29"}
 
   # The upper bowl. The last rows under the roof are cheaper.
-  - {names: 201-206, tier: upper bowl, at: [-1842, 50], turn: 90, rows: ["A-M x 18", {rows: N-S, seats: 18, tier: last rows}]}
+  - {names: 201-206, tier: Upper bowl, at: [-1842, 50], turn: 90, rows: ["A-M x 18", {rows: N-S, seats: 18, tier: Last rows}]}
   - names: 207-218
-    tier: upper bowl
+    tier: Upper bowl
     at: [-1826, 3040]
     turn: 82.5
     radius: 1842
     rows:
       - "A-D x 17, E-I x 18, J-M x 19"
-      - {rows: N-O, seats: 21, tier: last rows}
-      - {rows: P-R, seats: 22, tier: last rows}
-  - {names: 219-224, tier: upper bowl, at: [1842, 2550], turn: -90, rows: ["A-M x 18", {rows: N-S, seats: 18, tier: last rows}]}
+      - {rows: N-O, seats: 21, tier: Last rows}
+      - {rows: P-R, seats: 22, tier: Last rows}
+  - {names: 219-224, tier: Upper bowl, at: [1842, 2550], turn: -90, rows: ["A-M x 18", {rows: N-S, seats: 18, tier: Last rows}]}
 
 allocations:
   # The sponsor's guests: the best rows of two sections, and 100 tickets near the stage.

@@ -1,9 +1,11 @@
 package frontend
 
 import (
+	"cmp"
 	"html/template"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -180,10 +182,27 @@ func (p *pageRequest) sections() []page.Section {
 			Total:   totalSeats(n),
 		}
 	}
+	sortNumbered(sections)
 	return slices.DeleteFunc(sections, func(s page.Section) bool {
 		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
 		return spec.IsExtra(s.Index) || totalSeats(p.view.Event.Sections[s.Index]) == 0
 	})
+}
+
+// sortNumbered sorts each run of sections whose names are numbers. The plan has the best sections first, but a buyer
+// looks for 101 before 104.
+func sortNumbered(sections []page.Section) {
+	named := func(s page.Section) bool { return strings.Trim(s.Name, "0123456789") != "" }
+	for len(sections) > 0 {
+		end := slices.IndexFunc(sections, named)
+		if end < 0 {
+			end = len(sections)
+		}
+		slices.SortFunc(sections[:end], func(a, b page.Section) int {
+			return cmp.Or(cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
+		})
+		sections = sections[min(end+1, len(sections)):]
+	}
 }
 
 func (p *pageRequest) seat(t holdfast.Ticket) page.Seat {

@@ -51,7 +51,7 @@ const (
 
 // shopSettings is the frontends' settings file. It raises the rate limits, because all simulated buyers run in one
 // process.
-const shopSettings = `theme: {name: Harbour Arena}
+const shopSettings = `theme: {name: Harbour Tickets}
 limits: {frontends: 2, in_flight: 4096, session_per_second: 20, session_burst: 60}
 `
 

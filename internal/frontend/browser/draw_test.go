@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-
 	"github.com/holdfast-db/holdfast/fsm/draw"
 )
 

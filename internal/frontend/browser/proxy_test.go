@@ -3,7 +3,6 @@ package browser
 import (
 	"fmt"
 	"testing"
-
 )
 
 // A waiting browser, which has cookies, polls as often as a crowd does. The proxy must answer nine polls in ten.

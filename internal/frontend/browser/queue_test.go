@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/queue"

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 

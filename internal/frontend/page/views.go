@@ -218,7 +218,7 @@ type QueueEntry struct {
 	// from the public queue status. It is empty if the position cannot be computed that way.
 	Key string
 	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
-	// long an admitted visitor still has to choose seats and pay.
+	// long an admitted visitor keeps their turn without further activity.
 	CallRemainingMs, SessionRemainingMs int64
 	// NextPollMs is the time until the page's JavaScript polls again.
 	NextPollMs int64

@@ -71,8 +71,17 @@ export function newMap(plan, hall, page) {
     if (pointer.hidden) return;
     const [dx, dy] = onScreen(hall.stage.label).map((n, i) => n - middle()[i]);
     const reach = Math.min((view.width / 2 - 90) / Math.abs(dx), (view.height / 2 - (dy > 0 ? 80 : 26)) / Math.abs(dy));
-    put(pointer, [view.width / 2 + dx * reach, view.height / 2 + dy * reach]);
+    put(pointer, besideNames([view.width / 2 + dx * reach, view.height / 2 + dy * reach]));
     pointer.firstChild.style.rotate = `${Math.atan2(dx, -dy)}rad`;
+  }
+
+  // besideNames moves the pointer to the stage sideways if it would cover the name of a section.
+  function besideNames([px, py]) {
+    if (painter.showsSeats(view.scale)) for (const s of hall.drawn) if (!s.general && overlap(s.box, inView(-40))) {
+      const [at, width] = painter.nameAt(s), [nx, ny] = onScreen(at), gap = width / 2 + 54;
+      if (Math.abs(px - nx) < gap && Math.abs(py - ny) < 24) px = nx + (nx > view.width / 2 ? -gap : gap);
+    }
+    return [px, py];
   }
 
   // placeLetters labels, at the edge of the screen, each row whose own labels are out of view.
@@ -289,6 +298,7 @@ export function newMap(plan, hall, page) {
     if (view.width === plan.clientWidth && view.height === plan.clientHeight || !plan.clientWidth) return;
     // The seats stay under the buyer's finger when something above the map comes or goes.
     const top = plan.getBoundingClientRect().top + scrollY;
+    view.x += (plan.clientWidth - view.width) / 2; // the middle stays when the phone is turned
     Object.assign(view, { width: plan.clientWidth, height: plan.clientHeight, y: view.y + (view.top ?? top) - top, top });
     if (whole) return fly(viewOf(0, centre(hall.box)), null, true);
     if (current !== undefined && buttons.has(current)) reveal(current);

@@ -100,8 +100,8 @@ export function newPainter(canvas, hall, note) {
     write(text, [px, py - (two ? 0.5 * size / k : 0)], name, upright ? 0 : -Math.PI / 2);
   }
 
-  // caption writes a section's name in front of its first row.
-  function caption(s) {
+  // captionOf returns the place, the colour and the angle of a section's name, in front of its first row, and sets its font.
+  function captionOf(s) {
     const [tx, ty] = hall.stage?.label || [s.label[0], -1e7], middle = ({ units }) => [x, y].map(a => (a[units[units.length >> 1]] + a[units[units.length - 1 >> 1]]) / 2);
     const away = ([px, py]) => Math.hypot(px - tx, py - ty), ends = [s.rows[0], s.rows.at(-1)];
     const row = s.rows.length > 1 && !hall.schematic || away(middle(ends[0])) <= away(middle(ends[1])) ? ends[0] : ends[1];
@@ -110,8 +110,11 @@ export function newPainter(canvas, hall, note) {
     const [dx, dy] = s.rows.length > 1 ? [px - s.label[0], py - s.label[1]] : [tx - px, ty - py];
     const size = Math.min(Math.max(k * 22, 11 * dpr), 17 * dpr), far = (dx * nx + dy * ny < 0 ? -1 : 1) * (22 + 0.75 * size / k);
     font(size, 700);
-    write(s.name, [px + nx * far, py + ny * far], 'text', turn);
+    return [[px + nx * far, py + ny * far], 'text', turn];
   }
+
+  // nameAt returns the place of a section's name in the hall, and its width in CSS pixels.
+  const nameAt = s => [captionOf(s)[0], c.measureText(s.name).width / dpr];
 
   // fill paints an area. Its edge makes the corners round.
   function fill(area, name, edge = 10) {
@@ -167,13 +170,17 @@ export function newPainter(canvas, hall, note) {
         fill(s, 'surface');
         continue;
       }
-      for (const zone of s.zones) fill(zone, tierOf(s, zone) < 0 ? 'taken' : 't' + tierOf(s, zone) % 8);
+      const pale = seats && k * PITCH >= 16 * dpr; // from near, a standing area must not outshine the seats
+      if (pale) fill(s, 'surface');
+      c.globalAlpha = pale ? 0.2 : 1;
+      for (const zone of s.zones) fill(zone, tierOf(s, zone) < 0 ? 'taken' : 't' + tierOf(s, zone) % 8, pale ? 1e-3 : 10);
+      c.globalAlpha = 1;
       const under = s.zones.find(zone => c.isPointInPath(zone.path, s.label[0] * k + ox, s.label[1] * k + oy)) || s.zones[0];
-      writeInto(s, s.name, tierOf(s, under) < 0 ? 'muted' : 'on-tier', note(s));
+      writeInto(s, s.name, tierOf(s, under) < 0 ? 'muted' : pale ? 'text' : 'on-tier', note(s));
     }
     if (seats) {
       paintSeats(beyond(45));
-      for (const s of sections) if (!s.general) caption(s);
+      for (const s of sections) if (!s.general) write(s.name, ...captionOf(s));
     } else for (const u of hall.mine) {
       c.setTransform(dpr, 0, 0, dpr, x[u] * k + ox, y[u] * k + oy);
       if (hall.rowOf[u].section.general) continue;
@@ -206,5 +213,5 @@ export function newPainter(canvas, hall, note) {
 
   const sectionAt = (px, py) => hall.drawn.findLast(s => overlap(s.box, around(px, py, 0)) && c.isPointInPath(s.path, px, py));
   readStyle();
-  return { show, showsSeats, sectionAt, readStyle };
+  return { show, showsSeats, nameAt, sectionAt, readStyle };
 }
