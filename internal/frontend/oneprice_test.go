@@ -55,15 +55,10 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 				e.drawFeesAndTax(w.random)
 				_, err := w.g.client.ApplyEvent(t.Context(), w.parse(e))
 				must(t, err)
-				applied, err := w.g.client.Event(t.Context(), e.ref)
-				must(t, err)
-				until(t, "the frontend has the new fees", func() bool {
-					cached, err := w.site.events.Get(t.Context(), e.name)
-					return err == nil && cached.Settings().Version == applied.Version
-				})
 				w.refundEach(e)
 			})
 			w.day(func(e *pricedEvent) {
+				w.awaitSettings(e)
 				if w.random.IntN(2) == 0 {
 					w.cancel(e)
 				} else {
@@ -182,6 +177,17 @@ func (w *priceWorld) setTime(to time.Time) {
 	w.g.cluster.SetWall(to)
 	w.g.clock.advance(to.Sub(w.g.clock.now()))
 	w.bank.Advance(to.Sub(w.bank.Now()))
+}
+
+// awaitSettings waits until the frontend has the event's latest fees, which it reads every few seconds of real time.
+// Before that, a checkout has the right total, but lists its tickets as charged instead of as advertised.
+func (w *priceWorld) awaitSettings(e *pricedEvent) {
+	latest, err := w.g.client.Event(w.t.Context(), e.ref)
+	must(w.t, err)
+	until(w.t, "the frontend has the new fees", func() bool {
+		cached, err := w.site.events.Get(w.t.Context(), e.name)
+		return err == nil && cached.Settings().Version == latest.Version
+	})
 }
 
 // day acts on each event, waits for the background work, checks everything, and goes on to the next day.

@@ -33,8 +33,8 @@ type LineItem struct {
 
 // NewBill returns one line item for each tier, price type and price among the tickets, at the price that the shop
 // advertised: that of an order of one ticket, with fees and tax. Further items lead from there to the total: the
-// discount, the fee per order being due only once, rounding, and the credit of an unpaid order. Texts are in English;
-// pass them to locale.Locale.Text.
+// discount, the fee per order being due only once, rounding, and the credit of an unpaid order. tickets are in the order
+// of their numbers. Texts are in English; pass them to locale.Locale.Text.
 func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
 	total holdfast.Money) Bill {
 	type group struct {
@@ -45,10 +45,7 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 	var groups []group
 	bill := Bill{LineItems: []LineItem{}, Total: total}
 	all, listed, orderFeeLeft := orderFee, int64(0), orderFee.Total()
-	sameFees := !slices.ContainsFunc(
-		tickets,
-		func(t holdfast.Ticket) bool { return !soldWithFeesOf(spec, t, orderFee) },
-	)
+	sameFees := soldWithFeesOf(spec, tickets, orderFee)
 	for _, t := range tickets {
 		g := group{t.Tier, t.Type, t.Amounts.PriceMinor}
 		if !slices.Contains(groups, g) {
@@ -97,16 +94,29 @@ func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
 	return t.Amounts.Total() + orderFee.Total()
 }
 
-// soldWithFeesOf reports whether the event's fees and tax are still those with which the ticket was sold. Only then do
-// they give its advertised price.
-func soldWithFeesOf(spec *eventspec.Spec, t holdfast.Ticket, orderFee holdfast.Amounts) bool {
-	const roundingMax = 8 // minor units: the fee and three taxes are each rounded, and spread over the tickets
-	if int(t.Tier) >= len(spec.Tiers) {
-		return false
+// soldWithFeesOf reports whether the event's fees and tax give exactly the amounts at which the tickets were sold. Only
+// then do they give the advertised prices. Otherwise the organizer has changed them since, or spec is a moment behind.
+func soldWithFeesOf(spec *eventspec.Spec, tickets []holdfast.Ticket, orderFee holdfast.Amounts) bool {
+	basket, lines := eventspec.Basket{Currency: spec.Currency}, make([]eventspec.Line, len(tickets))
+	var discount eventspec.Promo
+	var extras uint64
+	for i, t := range tickets {
+		if int(t.Tier) >= len(spec.Tiers) {
+			return false
+		}
+		basket.Add(t.Amounts.PriceMinor, t.Extra)
+		lines[i].PriceMinor = t.Amounts.PriceMinor
+		discount.AmountMinor -= t.Amounts.DiscountMinor
+		if t.Extra {
+			extras |= 1 << i
+		}
 	}
-	paid := t.Amounts.PriceMinor + t.Amounts.DiscountMinor
-	difference := spec.FullPrice(t.Tier, paid) - totalAlone(t, orderFee)
-	return paid == 0 || max(difference, -difference) <= roundingMax
+	quote := spec.PaymentRules.Quote(basket, &discount)
+	quote.Split(lines, extras, spec.Currency)
+	return quote.AmountsOf(quote.OrderFee()) == orderFee &&
+		slices.EqualFunc(lines, tickets, func(l eventspec.Line, t holdfast.Ticket) bool {
+			return quote.AmountsOf(l) == t.Amounts
+		})
 }
 
 // ticketText returns a label for tickets. It includes the tier and the price type where these are needed to distinguish

@@ -3,6 +3,7 @@ package ordersummary_test
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -31,6 +32,46 @@ func TestBillAddsUp(t *testing.T) {
 	const want = "[{A 2 1176} {B 1 588} {A 1 388} {Order fee due only once 0 -231} {Credit 0 -21}]"
 	if got := fmt.Sprint(bill.LineItems); got != want {
 		t.Errorf("the rows are %s, want %s", got, want)
+	}
+}
+
+// Tickets are listed at their advertised prices however the amounts were rounded. If the organizer then changes a fee,
+// even by little, an old order does not get the new price with the difference as "Rounding".
+func TestBillKnowsItsFeesExactly(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	spec := eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "A"}},
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 9}}}
+	cluster := testcluster.New(t, testcluster.Config{})
+	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(spec))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2000 {
+		spec.PaymentRules = eventspec.PaymentRules{FeePerUnitMinor: random.Int64N(400), FeePerOrderMinor: random.Int64N(400),
+			FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2700)), TaxIncluded: random.IntN(2) == 0}
+		price, lines := 1000+random.Int64N(9000), make([]eventspec.Line, 1+random.IntN(8))
+		basket := eventspec.Basket{Currency: spec.Currency}
+		for i := range lines {
+			lines[i].PriceMinor = price
+			basket.Add(price, false)
+		}
+		quote := spec.PaymentRules.Quote(basket, &eventspec.Promo{Bps: uint16(random.IntN(2) * random.IntN(9000))})
+		quote.Split(lines, 0, spec.Currency)
+		fee, charged := quote.AmountsOf(quote.OrderFee()), quote.DiscountMinor
+		var tickets []holdfast.Ticket
+		for _, line := range lines {
+			tickets = append(tickets, holdfast.Ticket{Amounts: quote.AmountsOf(line)})
+			charged += quote.AmountsOf(line).Total() + fee.Total()
+		}
+		check := func(when string, want int64) {
+			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee, holdfast.Money{AmountMinor: quote.TotalMinor})
+			if bill.LineItems[0].AmountMinor != want {
+				t.Fatalf("%s, with %+v: the rows are %v, want %d first", when, spec.PaymentRules, bill.LineItems, want)
+			}
+		}
+		check("at the sale", int64(len(lines))*spec.FullPrice(0, price))
+		spec.PaymentRules.FeePerUnitMinor += 5
+		check("after a change of the fee", charged)
 	}
 }
 
