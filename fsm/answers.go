@@ -50,6 +50,9 @@ var machineAnswers = query.Table(
 			return query.HoldAnswer{}, query.NotFound("hold", q.Hold)
 		}
 		h.Remaining = c.Left(h.Remaining)
+		if ok && h.State != holdfast.HoldSold {
+			h.TypePrices = m.typePrices(m.event(c.Event), h.Seats)
+		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
 				h.Quote, h.HasPerson = &quote, m.findPerson(q.Hold) != 0

@@ -45,3 +45,26 @@ func (m *Machine) setPriceTypes(c *command.SetPriceTypes) holdfast.Outcome {
 	m.applyPlan(e, slot)
 	return holdfast.OK
 }
+
+// typePrices returns holdfast.Hold.TypePrices for the units of a hold: what pricePlan gives each if only its type changes.
+func (m *Machine) typePrices(e *event, units []holdfast.SeatIndex) [][]int64 {
+	if e.priceTypeCount <= 1 {
+		return nil
+	}
+	all := make([][]int64, len(units))
+	for i, unit := range units {
+		if e.units.IsExtra(unit) {
+			continue
+		}
+		tier := e.units.Tier(unit)
+		others := e.units.TakenInTier(tier) - 1
+		for t := range holdfast.PriceTypeIndex(e.priceTypeCount) {
+			price := e.units.Price(unit)
+			if t != e.units.PriceType(unit) {
+				price = e.spec.Price(tier, t, m.state.wallMs, others)
+			}
+			all[i] = append(all[i], e.spec.FullPrice(tier, price))
+		}
+	}
+	return all
+}

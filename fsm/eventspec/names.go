@@ -60,7 +60,7 @@ func (s *Spec) FindExtra(name string, count int) (holdfast.SectionIndex, error) 
 		return 0, err
 	}
 	if limit := int(s.Tiers[i].PerOrderMax); count < 0 || count > limit {
-		return 0, badName("extras", "%d of %q, 0 to %d", count, name, limit)
+		return 0, badName("extras", "the count of %q is %d, but must be 0 to %d", name, count, limit)
 	}
 	section := slices.IndexFunc(s.Sections, func(sec Section) bool { return int(sec.Tier.Index()) == i })
 	return holdfast.SectionIndex(section), nil

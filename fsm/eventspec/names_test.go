@@ -44,7 +44,7 @@ func TestFindByName(t *testing.T) {
 		{looked(s.FindGeneral("")), 1, ""},
 		{looked(s.FindGeneral("stalls")), 0, `section: the event has no general-admission section "stalls"`},
 		{looked(s.FindExtra("parking", 1)), 2, ""},
-		{looked(s.FindExtra("parking", 2)), 0, `extras: 2 of "parking", 0 to 1`},
+		{looked(s.FindExtra("parking", 2)), 0, `extras: the count of "parking" is 2, but must be 0 to 1`},
 		{looked(s.FindAllocation("public")), 0, ""},
 		{looked(s.FindAllocation("press")), 1, ""},
 		{looked(s.FindAllocation("")), 0, `(it has "public", "press", "Press")`},

@@ -114,7 +114,7 @@ func TestRefusedHolds(t *testing.T) {
 	}{
 		"nothing":          {createHoldRequest{}, 400, "seats"},
 		"too many":         {bestSeats(100), 400, "best.count"},
-		"a misspelt field": {map[string]any{"seat": 1}, 400, "body"},
+		"a misspelt field": {map[string]any{"seat": 1}, 400, "seat"},
 		"no such seat":     {theSeats(4000), 400, ""},
 		"more than a hold": {bestSeats(20), 400, ""},
 		"set apart":        {theSeats(18), 403, ""},

@@ -93,6 +93,7 @@ func (p *pageRequest) writeCheckout(v page.CheckoutView, h holdfast.Hold) error 
 	if v.State == page.CheckoutDetails {
 		v.Extras, v.Questions = p.extras(h.Seats), p.questions(&v)
 		v.Hold.Seats = p.withPriceTypeChoices(
+			h,
 			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }),
 		)
 	}

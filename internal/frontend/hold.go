@@ -81,6 +81,8 @@ type seatResponse struct {
 	Extra     bool               `json:"extra,omitempty"`      // an extra, such as parking, and no ticket
 	// What this ticket costs, with its discount, fees and tax. In an order it never changes.
 	PriceMinor int64 `json:"price_minor"`
+	// Only in a hold: the full price of this ticket with each price type. If absent, the tier's price types apply.
+	PriceTypes []eventcache.PriceType `json:"price_types,omitempty"`
 	// Only in an order. A refunded ticket stays in its order, even if its seat was sold again.
 	Status string `json:"status,omitempty" jsonschema_extras:"enumOf=TicketStatus"`
 }
@@ -228,14 +230,24 @@ func (body *createHoldRequest) selections() (list []command.SeatSelection, err e
 		list = append(list, selection)
 	}
 	if len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid("seats", "%d, at most %d", len(body.Seats), holdfast.UnitsPerHoldMax)
+		return nil, apierror.Invalid(
+			"seats",
+			"%d seats were given; give at most %d",
+			len(body.Seats),
+			holdfast.UnitsPerHoldMax,
+		)
 	}
 	if len(body.Seats) > 0 {
 		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: body.Seats})
 	}
 	if g := body.General; g != nil {
 		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
-			return nil, apierror.Invalid("general.count", "%d, 1 to %d", g.Count, holdfast.UnitsPerHoldMax)
+			return nil, apierror.Invalid(
+				"general.count",
+				"the count is %d, but must be 1 to %d",
+				g.Count,
+				holdfast.UnitsPerHoldMax,
+			)
 		}
 		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
 			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
@@ -261,7 +273,12 @@ func (b *bestRequest) selection() (command.SeatSelection, error) {
 		Adjacent: !b.AllowSplit,
 	}
 	if b.Count < 1 || b.Count > holdfast.UnitsPerHoldMax {
-		return out, apierror.Invalid("best.count", "%d, 1 to %d", b.Count, holdfast.UnitsPerHoldMax)
+		return out, apierror.Invalid(
+			"best.count",
+			"the count is %d, but must be 1 to %d",
+			b.Count,
+			holdfast.UnitsPerHoldMax,
+		)
 	}
 	if b.Section != nil {
 		if *b.Section < 0 || *b.Section >= int(holdfast.AnySection) {
@@ -296,6 +313,12 @@ func (body *createHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 // writeNewSeats sends the response to a request that created a hold or changed its seats.
 func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error {
 	event, spec := r.event.Settings(), r.event.Spec()
+	if len(spec.Prices.Steps) > 0 && spec.PriceTypes() > 1 { // the tier's prices may not be those of these tickets
+		if read, err := s.cfg.Client.GetHold(r.Context(), r.event.Ref, hold.ID); err == nil &&
+			slices.Equal(read.Seats, hold.Seats) {
+			hold.TypePrices = read.TypePrices
+		}
+	}
 	out := s.holdResponse(event, hold)
 	if len(hold.Tickets) == 0 { // each seat costs just the price of its tier
 		for _, seat := range hold.Seats {
@@ -311,9 +334,12 @@ func (s *Server) writeNewSeats(r *request, status int, hold holdfast.Hold) error
 }
 
 func (s *Server) holdResponse(event *view.Event, hold holdfast.Hold) holdResponse {
-	remaining := hold.TimeLeft()
+	remaining, seats := hold.TimeLeft(), seatResponses(event, hold.Tickets)
+	for i, t := range hold.Tickets {
+		seats[i].PriceTypes = priceTypeResponses(event, hold, t)
+	}
 	return holdResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
-		Seats: seatResponses(event, hold.Tickets), OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),
+		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),
 		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.now().Add(remaining).UnixMilli(),
 		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
 }

@@ -895,6 +895,17 @@ components:
         price_type: {type: string, description: 'such as child, if the event has price types'}
         extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
         price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
+        price_types:
+          items:
+            properties:
+              index: {type: integer}
+              name: {type: string}
+              price_minor: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [index, name, price_minor]
+          type: array
+          description: 'Only in a hold: the full price of this ticket with each price type. If absent, the tier''s price types apply.'
         status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
       additionalProperties: false
       type: object

@@ -103,8 +103,13 @@ func (p *pageRequest) money(minor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: minor, Currency: p.view.Event.Spec.Currency}
 }
 
+// seatsPerHold returns the most tickets that one order can have, by the limits per order and per person.
 func (p *pageRequest) seatsPerHold() int {
-	return int(p.view.Event.Spec.HoldRules.WithDefaults().SeatsPerHold)
+	rules := p.view.Event.Spec.HoldRules.WithDefaults()
+	if rules.SeatsPerBuyer > 0 {
+		return min(int(rules.SeatsPerHold), int(rules.SeatsPerBuyer))
+	}
+	return int(rules.SeatsPerHold)
 }
 
 func (p *pageRequest) tiers() []page.Tier {

@@ -3,13 +3,16 @@ package frontend
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
+	"github.com/holdfast-db/holdfast/internal/frontend/eventcache"
 	"github.com/holdfast-db/holdfast/internal/frontend/page"
 )
 
@@ -42,7 +45,12 @@ func (s *Server) setPriceTypes(r *request, ref client.HoldRef) error {
 // seats validates the request, and replaces the name of each seat's price type with that type's index in spec.
 func (body *priceTypesRequest) seats(spec *eventspec.Spec) (seats []command.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid("seats", "%d, 1 to %d", len(body.Seats), holdfast.UnitsPerHoldMax)
+		return nil, apierror.Invalid(
+			"seats",
+			"%d seats were given; give 1 to %d",
+			len(body.Seats),
+			holdfast.UnitsPerHoldMax,
+		)
 	}
 	for i, seat := range body.Seats {
 		kind, err := spec.FindPriceType(seat.PriceType)
@@ -87,11 +95,36 @@ func (p *pageRequest) changePriceTypes(h holdfast.Hold) (_ holdfast.Hold, change
 }
 
 // withPriceTypeChoices fills in Choices for each seat that has more than one price type, and returns the seats.
-func (p *pageRequest) withPriceTypeChoices(seats []page.Seat) []page.Seat {
-	for i := range seats {
-		if types := p.priceTypes(p.view.Event.Layout.Tier(seats[i].Index), seats); len(types) > 1 {
+// h is their hold, from GetHold.
+func (p *pageRequest) withPriceTypeChoices(h holdfast.Hold, seats []page.Seat) []page.Seat {
+	for i, seat := range seats {
+		types, prices := p.priceTypes(p.view.Event.Layout.Tier(seat.Index), seats), typePrices(h, seat.Index)
+		types = slices.DeleteFunc(types, func(t page.PriceType) bool { return int(t.Index) >= len(prices) })
+		for k, t := range types {
+			types[k].Price = p.money(prices[t.Index])
+		}
+		if len(types) > 1 {
 			seats[i].Choices = types
 		}
 	}
 	return seats
+}
+
+// typePrices returns the full prices of a held seat by price type, or nil: see holdfast.Hold.TypePrices.
+func typePrices(h holdfast.Hold, seat holdfast.SeatIndex) []int64 {
+	if at := slices.Index(h.Seats, seat); at >= 0 && at < len(h.TypePrices) {
+		return h.TypePrices[at]
+	}
+	return nil
+}
+
+// priceTypeResponses returns the price types that a buyer can choose for a held seat without a code, and the one it has.
+func priceTypeResponses(event *view.Event, h holdfast.Hold, t holdfast.Ticket) (types []eventcache.PriceType) {
+	prices := typePrices(h, t.Seat)
+	for i, kind := range event.Spec.Prices.Types {
+		if i < len(prices) && (i == int(t.Type) || !kind.NeedsCode && !kind.Removed) {
+			types = append(types, eventcache.PriceType{Index: i, Name: kind.Name, PriceMinor: prices[i]})
+		}
+	}
+	return types
 }

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -115,4 +116,41 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 	if h.Amount.AmountMinor != 3400 || h.Seats[1].PriceType != "Child" {
 		t.Errorf("after a change of seats: %+v", h)
 	}
+}
+
+// An early price for two seats ends within a hold of three. Each choice beside a seat says what it is then charged.
+func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
+	spec := familySpec()
+	spec.Prices.Steps = []eventspec.PriceStep{
+		{Name: "Early", Tier: eventspec.TierOf(0), TypeMinor: []int64{1500, 700}, Seats: 2}}
+	s, b := newTestCluster(t, spec).serve(), newBrowser(t)
+	want := func(h holdResponse, prices string) {
+		t.Helper()
+		var got [][]int64
+		for _, seat := range h.Seats {
+			got = append(got, []int64{seat.PriceMinor})
+			for _, kind := range seat.PriceTypes {
+				got[len(got)-1] = append(got[len(got)-1], kind.PriceMinor)
+			}
+		}
+		if fmt.Sprint(got) != prices {
+			t.Errorf("the seats cost, and would cost by type, %v, want %s", got, prices)
+		}
+	}
+	h := b.hold(s, theSeats(0, 1))
+	want(h, "[[1600 1600 800] [1600 1600 800]]")
+	path := "/api/v1/holds/" + h.ID
+	want(
+		b.api(s, "PATCH", path, theSeats(0, 1, 2)).want(200).hold(),
+		"[[1600 1600 1300] [1600 1600 1300] [2100 2100 1300]]",
+	)
+	for _, page := range []string{"checkout", "seats"} {
+		b.get(s, "/e/family/"+page).want(200).find(
+			`(?s)(Adult, €16.00.*Child, €13.00.*Adult, €16.00.*Child, €13.00.*Adult, €21.00.*Child, €13.00)`)
+	}
+	child := priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
+	want(
+		b.api(s, "POST", path+"/price-types", child).want(200).hold(),
+		"[[1300 2100 1300] [1600 1600 1300] [2100 2100 1300]]",
+	)
 }

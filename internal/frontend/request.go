@@ -19,7 +19,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -279,16 +278,11 @@ func (r *request) readJSON(v any) error {
 				Field:   "body",
 			}
 		}
-		if strings.HasPrefix(r.URL.Path, organizer.Path) {
-			if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
-				return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
-			}
-			if name, ok := strings.CutPrefix(
-				err.Error(),
-				"json: unknown field ",
-			); ok { // the package has no type for it
-				return apierror.Invalid(strings.Trim(name, `"`), "there is no such field")
-			}
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
+			return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
+		}
+		if name, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok { // the package has no type for it
+			return apierror.Invalid(strings.Trim(name, `"`), "there is no such field")
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)
 	}

@@ -42,7 +42,7 @@ func (s *Server) seatsPage(p *pageRequest) error {
 	p.showTimer(h, session)
 	if held {
 		v.Hold = p.holdView(h)
-		v.Hold.Seats = p.withPriceTypeChoices(v.Hold.Seats)
+		v.Hold.Seats = p.withPriceTypeChoices(h, v.Hold.Seats)
 		return p.write(http.StatusOK, func(w io.Writer) error { return render(w, p.frame) })
 	}
 	return p.writeVariant(fmt.Sprint(v.ReadOnly), render)
@@ -75,6 +75,19 @@ func seatRequest(r *request) page.SeatRequest {
 	return v
 }
 
+// seatQuery returns the query string from which seatRequest reads the values of the submitted form again.
+func seatQuery(r *request) string {
+	asked := seatRequest(r)
+	query := fmt.Sprint("?count=", asked.Count)
+	if asked.Section != holdfast.AnySection {
+		query += fmt.Sprintf("&section=%d", asked.Section)
+	}
+	if asked.Tier != holdfast.AnyTier {
+		query += fmt.Sprintf("&tier=%d", asked.Tier)
+	}
+	return query
+}
+
 // readBestSeatsForm reads the submitted form for the best available seats.
 func readBestSeatsForm(r *request) bestRequest {
 	number := func(field string) *int {
@@ -90,20 +103,39 @@ func readBestSeatsForm(r *request) bestRequest {
 	return best
 }
 
-// holdFormRequest converts the submitted form to a hold request. It asks for general admission if the chosen section,
-// or the whole event, has no numbered seats. Otherwise it asks for the best available seats.
-func (p *pageRequest) holdFormRequest() *createHoldRequest {
+// holdFormRequests converts the submitted form to the requests to try in turn: one for the best numbered seats, and one
+// for standing places that match the form's section and price. There is at least one.
+func (p *pageRequest) holdFormRequests() (requests []*createHoldRequest) {
 	best, code := readBestSeatsForm(p.request), p.PostFormValue("code")
-	sections := p.view.Event.Spec.Sections
-	section, general := 0, !slices.ContainsFunc(sections, func(s eventspec.Section) bool { return !s.General() })
-	if best.Section != nil {
-		section = *best.Section
-		general = section >= 0 && section < len(sections) && sections[section].General()
+	seats := &createHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
+	matches := func(wanted *int, index int) bool { return wanted == nil || *wanted == index }
+	var standing []page.Section
+	var standingTotal, tierTotal int
+	seated := false
+	for _, s := range p.sections() {
+		switch {
+		case !matches(best.Section, int(s.Index)):
+		case !s.General:
+			seated = true
+		case matches(best.Tier, int(s.Tier)) && (!seats.Accessible || best.Section != nil):
+			standing, standingTotal = append(standing, s), standingTotal+s.Total
+		}
 	}
-	if general {
-		return &createHoldRequest{General: &generalRequest{Section: section, Count: best.Count}, Code: code}
+	for _, tier := range p.tiers() {
+		if matches(best.Tier, int(tier.Index)) {
+			tierTotal += tier.Total
+		}
 	}
-	return &createHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
+	if len(standing) == 0 || seated && tierTotal > standingTotal {
+		requests = append(requests, seats)
+	}
+	// If no standing section has room, ask for one only to learn from the shard why not.
+	at := slices.IndexFunc(standing, func(s page.Section) bool { return s.Free >= best.Count })
+	if at >= 0 || len(requests) == 0 {
+		general := &generalRequest{Section: int(standing[max(at, 0)].Index), Count: best.Count}
+		requests = append(requests, &createHoldRequest{General: general, Code: code})
+	}
+	return requests
 }
 
 // holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
@@ -119,18 +151,35 @@ func (s *Server) holdForm(p *pageRequest) error {
 	if open, ok := p.openHold(); ok {
 		ref.Hold = open.ID
 	}
-	h, err := s.holdSeats(p.request, ref, p.holdFormRequest())
+	var h holdfast.Hold
+	for _, request := range p.holdFormRequests() {
+		h, err = s.holdSeats(p.request, ref, request)
+		if !errors.Is(err, holdfast.SoldOut) && !errors.Is(err, holdfast.NotEnough) &&
+			!errors.Is(err, errMoreTicketsLater) {
+			break
+		}
+	}
 	switch {
 	case errors.Is(err, holdfast.SessionRequired):
-		return p.redirectError(err, "/queue")
+		return p.redirectWithoutSession(err)
+	case errors.Is(err, holdfast.SoldOut) && p.hasFreeSeats(seatRequest(p.request)):
+		s.setNotice(p.w, page.NoticeRefusal, p.locale.Text("No seats match. Try fewer tickets or another price."))
+		return p.redirect("/seats" + seatQuery(p.request))
 	case errors.Is(err, holdfast.SoldOut):
-		return p.redirectError(err, "/waitlist")
+		return p.redirectError(err, "/waitlist"+seatQuery(p.request))
 	case err != nil:
 		return p.redirectError(err, "/seats")
 	default:
 		s.setCookie(p.w, cookieHold, h.ID.String(), visitorLife)
 		return p.redirect("/checkout")
 	}
+}
+
+// hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A buyer
+// then needs another choice rather than the waitlist.
+func (p *pageRequest) hasFreeSeats(asked page.SeatRequest) bool {
+	free := func(counts []holdfast.Counts, i int) bool { return i >= len(counts) || counts[i].Free > 0 }
+	return p.view.Stock.Free > 0 && free(p.view.Sections, int(asked.Section)) && free(p.view.Tiers, int(asked.Tier))
 }
 
 func (s *Server) releaseForm(p *pageRequest) error {

@@ -143,6 +143,15 @@ func (s *Server) timePage(p *pageRequest) error {
 	return p.writeExpired(status, p.FormValue("of") != "session")
 }
 
+// redirectWithoutSession answers a form of the seat map that the shard has refused with SessionRequired. Only visitors
+// with a session can send such a form, so the time of one who is in the queue has run out.
+func (p *pageRequest) redirectWithoutSession(err error) error {
+	if p.sessionOrNone().State == holdfast.EntryWaiting { // also without an entry
+		return p.redirectError(err, "/queue")
+	}
+	return p.redirect("/time?from=seats&of=session")
+}
+
 // sessionOrNone returns the status of the visitor's queue entry, or the zero value if it is not known.
 func (p *pageRequest) sessionOrNone() queue.Status {
 	if !p.view.Event.Spec.Queue.Enabled {

@@ -40,6 +40,8 @@ func TestActivityKeepsTheTurn(t *testing.T) {
 		asking.form(s, seats, "/e/evening/time?from=seats", nil).wantRedirect("/e/evening/time?from=seats")
 		asking.get(s, "/e/evening/time?from=seats").wantRedirect(seats)
 	}
+	idle.form(s, seats, "/e/evening/hold", url.Values{"count": {"2"}}).
+		wantRedirect("/e/evening/time?from=seats&of=session")
 	idle.get(s, "/e/evening/time?from=seats&of=session").want(200).
 		wantText("Your time has run out", `href="/e/evening/queue"`)
 	g.cluster.Advance(7 * time.Minute)

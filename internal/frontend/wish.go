@@ -34,13 +34,32 @@ const wishSectionsMax = holdfast.WishSectionsMax - 1
 func (w *wishRequest) selection() (out command.SeatSelection, err error) {
 	switch {
 	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
-		return out, apierror.Invalid("wish.count", "%d, 1 to %d", w.Count, holdfast.UnitsPerHoldMax)
+		return out, apierror.Invalid(
+			"wish.count",
+			"the count is %d, but must be 1 to %d",
+			w.Count,
+			holdfast.UnitsPerHoldMax,
+		)
 	case w.Wheelchairs < 0 || w.Wheelchairs > w.Count:
-		return out, apierror.Invalid("wish.wheelchairs", "%d, 0 to %d", w.Wheelchairs, w.Count)
+		return out, apierror.Invalid(
+			"wish.wheelchairs",
+			"the number of wheelchair spaces is %d, but must be 0 to %d",
+			w.Wheelchairs,
+			w.Count,
+		)
 	case w.PriceMaxMinor < 0:
-		return out, apierror.Invalid("wish.price_max_minor", "%d is negative", w.PriceMaxMinor)
+		return out, apierror.Invalid(
+			"wish.price_max_minor",
+			"the highest price is %d, but cannot be negative",
+			w.PriceMaxMinor,
+		)
 	case len(w.Sections) > wishSectionsMax:
-		return out, apierror.Invalid("wish.sections", "%d, at most %d", len(w.Sections), wishSectionsMax)
+		return out, apierror.Invalid(
+			"wish.sections",
+			"%d sections were given; give at most %d",
+			len(w.Sections),
+			wishSectionsMax,
+		)
 	}
 	wish := &command.Wish{PriceMaxMinor: w.PriceMaxMinor, Wheelchairs: uint8(w.Wheelchairs)}
 	for _, section := range w.Sections {

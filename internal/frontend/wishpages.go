@@ -70,9 +70,6 @@ func (p *pageRequest) savedWish() *wishRequest { return p.parseWish(p.cookie(p.w
 func (p *pageRequest) wishFormView() page.WishForm {
 	spec := &p.view.Event.Spec
 	f := page.WishForm{Sections: p.sections(), TicketsMax: min(p.seatsPerHold(), wishTicketsMax), OrAnywhere: true}
-	if perBuyer := int(spec.HoldRules.SeatsPerBuyer); perBuyer > 0 {
-		f.TicketsMax = min(f.TicketsMax, perBuyer)
-	}
 	if spec.Accessible.Allocation != holdfast.Public {
 		f.WheelchairsMax = min(
 			int(cmp.Or(spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault)),
@@ -154,6 +151,8 @@ func (p *pageRequest) holdWish(w *wishRequest, replace bool) error {
 			choices = append(choices, c.Wish.text())
 		}
 		return p.redirect("/seats?" + choicesField + "=" + strings.Join(choices, "_"))
+	case errors.Is(err, holdfast.SessionRequired) && replace:
+		return p.redirectWithoutSession(err)
 	case errors.Is(err, holdfast.SessionRequired), !replace && status >= http.StatusTooManyRequests:
 		return p.redirectError(err, "/queue") // its button tries again
 	}

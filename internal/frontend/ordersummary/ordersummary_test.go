@@ -47,8 +47,13 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2000 {
-		spec.PaymentRules = eventspec.PaymentRules{FeePerUnitMinor: random.Int64N(400), FeePerOrderMinor: random.Int64N(400),
-			FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2700)), TaxIncluded: random.IntN(2) == 0}
+		spec.PaymentRules = eventspec.PaymentRules{
+			FeePerUnitMinor:  random.Int64N(400),
+			FeePerOrderMinor: random.Int64N(400),
+			FeeBps:           uint16(random.IntN(1500)),
+			TaxBps:           uint16(random.IntN(2700)),
+			TaxIncluded:      random.IntN(2) == 0,
+		}
 		price, lines := 1000+random.Int64N(9000), make([]eventspec.Line, 1+random.IntN(8))
 		basket := eventspec.Basket{Currency: spec.Currency}
 		for i := range lines {
@@ -64,7 +69,13 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 			charged += quote.AmountsOf(line).Total() + fee.Total()
 		}
 		check := func(when string, want int64) {
-			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee, holdfast.Money{AmountMinor: quote.TotalMinor})
+			bill := ordersummary.NewBill(
+				&spec,
+				event.Layout,
+				tickets,
+				fee,
+				holdfast.Money{AmountMinor: quote.TotalMinor},
+			)
 			if bill.LineItems[0].AmountMinor != want {
 				t.Fatalf("%s, with %+v: the rows are %v, want %d first", when, spec.PaymentRules, bill.LineItems, want)
 			}

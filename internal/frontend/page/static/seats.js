@@ -136,7 +136,7 @@ function followStream() {
 
 // heldSeat returns a seat's entry in the list of reserved seats. seats.html has the same.
 function heldSeat(seat) {
-  const types = seat.extra ? [] : tierOf(seat.index).price_types || [], label = name(seat.index);
+  const types = seat.extra ? [] : seat.price_types || tierOf(seat.index).price_types || [], label = name(seat.index);
   const place = seat.row ? t('Row {row}, seat {seat}', { row: seat.row, seat: seat.number }) : sectionOf(seat.index).name;
   const entry = el('li', { 'data-seat': seat.index }, el('span', {}, el('strong', {}, place), el('small', {}, seat.row ? sectionOf(seat.index).name : '')));
   if (types.length > 1 && types.some(type => type.name === seat.price_type)) {

@@ -1,0 +1,49 @@
+package frontend
+
+import (
+	"net/url"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+)
+
+// "Find best seats" heeds the section and the price also where they mean standing places, and sends buyers to the
+// waitlist only if nothing is left there.
+func TestBestSeatsForm(t *testing.T) {
+	standing := func(name string, tier eventspec.TierRef, capacity uint32) eventspec.Section {
+		return eventspec.Section{Name: name, Tier: tier, Capacity: capacity}
+	}
+	spec := eventspec.Spec{
+		Name:     "gig",
+		Currency: "eur",
+		Tiers: []eventspec.Tier{
+			{Name: "Seat", PriceMinor: 6000},
+			{Name: "Front", PriceMinor: 5000},
+			{Name: "Back", PriceMinor: 2000},
+		},
+		Sections: []eventspec.Section{
+			standing("Pit", eventspec.TierOf(1), 2),
+			standing("Lawn", eventspec.TierOf(2), 30),
+			{Name: "Stand", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 4}}},
+		},
+		HoldRules: eventspec.HoldRules{SeatsPerBuyer: 6},
+	}
+	s := newTestCluster(t, spec).serve()
+	const seats, checkout = "/e/gig/seats", "/e/gig/checkout"
+	newBrowser(t).get(s, seats).wantText("6 tickets").wantNoText("7 tickets")
+	for _, step := range []struct{ form, next, shows string }{
+		{"count=2&tier=2", checkout, "€40.00"},
+		{"count=5", checkout, "€100.00"}, // neither the row nor the pit has five
+		{"count=5&section=2", seats + "?count=5&section=2", "No seats match. Try fewer tickets or another price."},
+		{"count=2&section=1&tier=0", seats, "These seats are not on offer"},
+		{"count=4", checkout, "€240.00"},
+		{"count=2", checkout, "Pit"}, // others hold all seats
+		{"count=2&tier=0", seats, "No such seats are free at the moment"},
+	} {
+		form, err := url.ParseQuery(step.form)
+		must(t, err)
+		b := newBrowser(t)
+		b.form(s, seats, "/e/gig/hold", form).wantRedirect(step.next)
+		b.get(s, step.next).want(200).wantText(step.shows)
+	}
+}
