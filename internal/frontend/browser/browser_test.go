@@ -244,9 +244,22 @@ func (v *tab) do(what string, actions ...chromedp.Action[chromedp.Void]) {
 	v.t.Helper()
 	ctx, cancel := context.WithTimeout(v.ctx, *stepTimeout)
 	defer cancel()
-	if err := chromedp.Do(ctx, actions...); err != nil {
-		v.shoot("stuck-" + strings.ReplaceAll(v.t.Name(), "/", "-"))
-		v.t.Fatalf("%s: %v\n%.600s", what, err, v.text("main"))
+	for _, action := range actions {
+		if _, err := run(ctx, action); err != nil {
+			v.shoot("stuck-" + strings.ReplaceAll(v.t.Name(), "/", "-"))
+			v.t.Fatalf("%s: %v\n%.600s", what, err, v.text("main"))
+		}
+	}
+}
+
+// run runs an action, and repeats it if the id of its element was void. A page's elements get new ids when it has been
+// parsed, and chromedp may learn of that late. The error comes before any click or key.
+func run[T any](ctx context.Context, action chromedp.Action[T]) (T, error) {
+	for {
+		value, err := chromedp.Run(ctx, action)
+		if err == nil || ctx.Err() != nil || !strings.Contains(strings.ToLower(err.Error()), "node with given id") {
+			return value, err
+		}
 	}
 }
 
@@ -297,7 +310,7 @@ func (v *tab) shoot(name string) {
 func (v *tab) text(selector string) string {
 	ctx, cancel := context.WithTimeout(v.ctx, 5*time.Second)
 	defer cancel()
-	text, err := chromedp.Run(ctx, chromedp.TextContent(chromedp.CSS(selector)))
+	text, err := run(ctx, chromedp.TextContent(chromedp.CSS(selector)))
 	if err != nil {
 		return err.Error()
 	}
@@ -360,6 +373,21 @@ func click(selector string) chromedp.Action[chromedp.Void] {
 		}
 		return err
 	})
+}
+
+// openUntil opens a page again and again until a JavaScript expression is true. Mails are sent in the background, and
+// frontends learn of a change to an event within seconds.
+func (v *tab) openUntil(path, what, expression string) {
+	v.t.Helper()
+	for end := time.Now().Add(*stepTimeout); ; time.Sleep(200 * time.Millisecond) {
+		v.open(path)
+		if eval[bool](v, "Boolean("+expression+")") {
+			return
+		}
+		if time.Now().After(end) {
+			v.t.Fatalf("%s: not within %v\n%.600s", what, *stepTimeout, v.text("main"))
+		}
+	}
 }
 
 // wellBehaved fails the test if a script threw an exception or the page is wider than the screen.

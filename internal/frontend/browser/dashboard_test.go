@@ -130,13 +130,13 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	owner.open(pages + "/controls")
 	press := func(button, says string) {
 		t.Helper()
-		owner.do("press "+button, chromedp.Click(chromedp.CSS(button)))
+		owner.do("press "+button, click(button))
 		owner.untilText("the page confirms", ".notice", says)
 	}
 	press(`[formaction$="queue/pause"]`, "Admission is paused")
 	buyer.about(s.Event)
 	buyer.open("/e/" + s.Event + "/queue")
-	buyer.do("join", chromedp.Click(chromedp.CSS("form button.main")), chromedp.WaitReady(chromedp.CSS(".waiting")))
+	buyer.do("join", click("form button.main"), chromedp.WaitReady(chromedp.CSS(".waiting")))
 	owner.eval(
 		"write",
 		`void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`,

@@ -26,7 +26,7 @@ type organizerTab struct {
 func (o *organizerTab) click(selector string) {
 	o.t.Helper()
 	o.clicks++
-	o.do("click "+selector, chromedp.Click(chromedp.CSS(selector)))
+	o.do("click "+selector, click(selector))
 }
 
 // press clicks, and waits for a new page with the text.
@@ -34,10 +34,20 @@ func (o *organizerTab) press(selector, text string) {
 	o.t.Helper()
 	o.eval("mark the page", "void (window.old = true)")
 	o.click(selector)
-	o.until(
-		text,
-		fmt.Sprintf("!window.old && document.readyState === 'complete' && document.body.innerText.includes(%q)", text),
-	)
+	o.until(text, "!window.old && "+shows(text))
+}
+
+// shows returns a JavaScript expression that is true if the page shows the text.
+func shows(text string) string {
+	return fmt.Sprintf("document.body.innerText.includes(%q)", text)
+}
+
+// invitation waits for the mail that invites a colleague, and returns the path of its link.
+func (o *organizerTab) invitation() string {
+	o.t.Helper()
+	const link = `document.querySelector('a[href*="/invitations/"]')`
+	o.openUntil("/dashboard/mail", "the invitation", link)
+	return eval[string](o.tab, link+".pathname")
 }
 
 // fill sets inputs. The arguments are pairs of a name and a value.
@@ -74,7 +84,7 @@ func (o *organizerTab) look(name string) {
 
 // With nothing but a browser, an organizer sets up a theatre with three dates, child prices, a presale with codes, a
 // general sale with a waiting room and its own logo, and invites a colleague. Then a member buys tickets for the second
-// date, and the colleague finds the order.
+// date, and the colleague finds the order. The organizer moves it to another date, refunds a ticket and reads the ledger.
 func TestServeAnEventFromTheEditor(t *testing.T) {
 	if *binary == "" {
 		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
@@ -128,6 +138,14 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 
 	o.press(`[name=add][value=price_types]`, "Child")
 	o.fill("tiers[Stalls].prices.#2", "19", "tiers[Rear%20stalls].prices.#2", "15", "tiers[Balcony].prices.#2", "9,50")
+	o.fill(
+		"seller.name",
+		"City Theatre Ltd",
+		"seller.address",
+		"1 Market Street, London",
+		"seller.tax_id",
+		"GB123456789",
+	)
 	o.look("4-prices")
 	o.press("#continue", "Add an allocation")
 
@@ -153,9 +171,10 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 
 	o.fill("access.count", "200")
 	o.press(`section [name=button]`, "Your 200 new codes")
-	code := strings.Fields(o.text("#new-codes"))[7]
+	code := strings.Fields(eval[string](o.tab, `document.querySelector('#new-codes').value`))[7]
 	o.look("6-codes")
 	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
+	o.untilText("the general sale has a waiting room", ".timeline", "Waiting room")
 	o.look("7-publish")
 	forDocs("editor-publish.png", "body")
 	preview := o.anotherTab()
@@ -179,35 +198,59 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.fill("mail", "sam@example.org", "role", "box-office")
 	o.press("[value=invite]", "on its way")
 	t.Logf("with the logo and the invitation: %d clicks and %d fields", o.clicks, o.fields)
-	o.open("/dashboard/mail")
 	sam := &organizerTab{tab: visit(t, site, phone)}
-	sam.open(eval[string](o.tab, `document.querySelector('a[href*="/invitations/"]').pathname`))
+	sam.open(o.invitation())
 	sam.press("[name=accept]", "You have joined")
 	sam.untilText("the colleague sees the show", "main", "3 dates")
 
 	buyer := visit(t, site, phone)
-	buyer.open(shop)
-	// A frontend learns of a new logo within seconds.
-	buyer.until("the logo", `document.querySelector('.shop img')?.naturalWidth ||
-		document.readyState === 'complete' && location.reload()`)
+	buyer.openUntil(shop, "the logo and all dates", showsLogo+` && document.querySelectorAll('#dates a').length === 2`)
 	buyer.check("editor-8-shop")
-	buyer.open(eval[string](buyer, `document.querySelector('#dates a').pathname`))
-	second := eval[string](buyer, `location.pathname.slice('/e/'.length)`)
+	second := eval[string](buyer, `document.querySelector('#dates a').pathname.slice('/e/'.length)`)
 	if want := "the-lighthouse-keeper-" + day(91, "")[:10] + "-1930"; second != want {
 		t.Errorf("the next date is %s, want %s", second, want)
 	}
+	buyer.openUntil("/e/"+second, "the presale asks for a code", `document.querySelector('#code')`)
 	buyer.do("enter the code", chromedp.SendKeys(chromedp.CSS("#code"), code+"\r"))
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
-	buyer.do("reserve", chromedp.Click(chromedp.CSS("#best button")), chromedp.WaitVisible(chromedp.CSS("#pay")))
-	buyer.untilText("children pay less", "select[form=pay]", "Child, €19.00")
+	buyer.do("reserve", click("#best button"))
+	buyer.until("the checkout", shows("Card number"))
+	buyer.eval("choose a child's ticket", `{ const type = document.querySelector('select[form=pay]')
+		type.value = [...type.options].find(option => option.text === 'Child, €19.00').value
+		type.dispatchEvent(new Event('change', {bubbles: true})) }`)
+	buyer.until("an adult pays €45, and the child less", shows("€64.00"))
 	buyer.payWith("pm_card_visa", "ada@example.org")
-	buyer.do("the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
-
+	buyer.until("the tickets", shows("Your tickets"))
+	buyer.untilText("one ticket is a child's", ".tickets", "Child")
 	buyer.check("editor-8-tickets")
-	sam.open("/dashboard/events/" + second + "/orders")
-	sam.untilText("the colleague finds the order", "main", "Ada Lovelace")
+
+	sam.open("/dashboard/orders")
+	sam.fill("query", "lovelase")
+	sam.press("#search button", "Ada Lovelace")
 	sam.check("editor-8-colleague")
 	sam.wellBehaved()
+
+	o.open(eval[string](sam.tab, `document.querySelector('.orders a').pathname`))
+	o.press(`#move a[href$="/change-date"]`, "Tickets to move")
+	o.look("order-change-date")
+	o.press("#change-date button", "came from another date")
+	o.press("#move a", "New seats")
+	o.look("order-reseat")
+	o.press("#reseat a.plain", "History")
+	o.click("#refund [name=ticket]")
+	o.press("#refund button", "The buyer gets")
+	o.look("order-refund")
+	o.press("#confirm-refund button", "History")
+	o.press("#paid-by a", "moved to order")
+	o.look("order-history")
+	o.press(`nav a[href$="/dates"]`, "All dates that take place")
+	o.look("all-dates")
+	o.press(`header a[href$="/ledger"]`, "not for the books")
+	o.look("ledger")
+	o.press(`header a[href="/dashboard/orders"]`, "Find an order")
+	o.fill("query", "ADA")
+	o.press("#search button", "Ada Lovelace")
+	o.look("search")
 
 	o.open("/dashboard/events/the-lighthouse-keeper/edit/phases")
 	o.look("9-phases")
@@ -247,16 +290,8 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 		return string(out)
 	}
 	// The JSON form has the version too.
-	file, before := filepath.Join(
-		t.TempDir(),
-		"show.yaml",
-	), holdfast(
-		"event",
-		"export",
-		"the-lighthouse-keeper",
-		"-o",
-		"json",
-	)
+	before := holdfast("event", "export", "the-lighthouse-keeper", "-o", "json")
+	file := filepath.Join(t.TempDir(), "show.yaml")
 	text := holdfast("event", "export", "the-lighthouse-keeper")
 	must(t, os.WriteFile(file, []byte(text), 0o600))
 	holdfast("event", "plan", "-f", file) // fails if there are changes

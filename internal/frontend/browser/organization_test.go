@@ -15,6 +15,8 @@ const logoSVG = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 280 70">
 <circle cx="35" cy="35" r="24" fill="#f5c400"/><path d="M23 47l12-28 12 28z" fill="#14213d"/>
 <text x="68" y="45" font-family="serif" font-size="27" font-weight="bold" fill="#14213d">City Theatre</text></svg>`
 
+const showsLogo = `document.querySelector('.shop img')?.naturalWidth`
+
 // An owner sets up the organization in a browser, with a logo and a colour that are hard to use, and a colleague joins.
 func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	if *binary == "" {
@@ -82,16 +84,14 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	o.fill("mail", "sam@example.org")
 	o.press("[value=invite]", "on its way")
 	o.look("people")
-	o.open("/dashboard/mail")
 	sam := &organizerTab{tab: visit(t, site, dark)}
-	sam.open(eval[string](o.tab, `document.querySelector('a[href*="/invitations/"]').pathname`))
+	sam.open(o.invitation())
 	sam.check("invitation")
 	sam.press("[name=accept]", "You have joined")
 
-	o.open("/e/city-theatre-example")
+	o.openUntil("/e/city-theatre-example", "the logo", showsLogo)
 	o.look("branded")
-	sam.open("/e/city-theatre-example?lang=de")
-	sam.untilText("the title is translated", "h1", "Der Leuchtturmwärter")
+	sam.openUntil("/e/city-theatre-example?lang=de", "the title is translated", shows("Der Leuchtturmwärter"))
 	sam.check("branded")
 	sam.wellBehaved()
 }

@@ -25,11 +25,12 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	basketHas("2")
 	v.do("type the cash", chromedp.KeyEvent("5000"))
 	v.untilText("the change is shown", "#change", "Change ")
-	change := strings.TrimPrefix(v.text("#change"), "Change ")
+	change := strings.TrimPrefix(eval[string](v, `document.querySelector('#change').textContent`), "Change ")
 	v.check("sell-basket")
 	v.do("take the cash", chromedp.KeyEvent(kb.Enter))
 	v.untilText("the sale is confirmed", "#sold", "change")
-	if shown := strings.ReplaceAll(v.text("#sold b"), ",", ""); !strings.HasSuffix(shown, change) {
+	shown := eval[string](v, `document.querySelector('#sold b').textContent.replaceAll(',', '')`)
+	if !strings.HasSuffix(shown, change) {
 		t.Errorf("the page computed %s, and the server %s", change, shown)
 	}
 	v.do("load the page again", chromedp.Reload())
@@ -57,7 +58,7 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	small := visit(t, s.Addresses[0], phone)
 	small.open(strings.TrimPrefix(s.Dashboard, s.Addresses[0]))
 	small.open(page)
-	small.do("add a seat", chromedp.Click(chromedp.CSS("[value=add]")))
+	small.do("add a seat", click("[value=add]"))
 	small.untilText("the basket is filled", "#basket", "Total")
 	small.check("sell-phone")
 }

@@ -51,14 +51,14 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	link, kill := startServe(t, dir, addresses[0], "/setup/")
 	sees := func(v *tab, name, text string) {
 		t.Helper()
-		v.until(text, fmt.Sprintf("document.readyState === 'complete' && document.body.innerText.includes(%q)", text))
+		v.until(text, shows(text))
 		v.until("the page says that this is a test", `document.querySelector('.test-mode')?.offsetHeight`)
 		v.check("serve-" + name)
 		v.wellBehaved()
 	}
 	press := func(v *tab, selector string) {
 		t.Helper()
-		v.do("press "+selector, chromedp.Click(chromedp.CSS(selector)))
+		v.do("press "+selector, click(selector))
 	}
 
 	owner := visit(t, site, desktop)
@@ -73,12 +73,14 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	sees(owner, "3-published", "On sale")
 
 	buyer := visit(t, site, phone)
-	buyer.open(eval[string](owner, `document.querySelector('#shop').pathname`))
+	buyer.openUntil(eval[string](owner, `document.querySelector('#shop').pathname`), "the sale",
+		`document.querySelector('a.main[href$="/seats"]')`)
 	sees(buyer, "4-event", "The Lighthouse Keeper")
 	press(buyer, `a.main[href$="/seats"]`)
 	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
 	press(buyer, "#best button")
-	buyer.do("fill in", chromedp.WaitVisible(chromedp.CSS("#pay")),
+	buyer.until("the checkout", shows("Card number"))
+	buyer.do("fill in",
 		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"))
 	sees(buyer, "5-checkout", "Card number")
@@ -90,16 +92,10 @@ func TestServeFromNothingToATicket(t *testing.T) {
 		fmt.Sprintf("location.href.startsWith(%q)", site+"/sandbox/"),
 	)
 	press(buyer, `button[value="yes"]`)
-	buyer.do("the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	buyer.do("the tickets", whenShown(".tickets .ticket"))
 	sees(buyer, "6-tickets", "Your tickets")
 
-	for deadline := time.Now().Add(*stepTimeout); !strings.Contains(owner.text("main"), "ada@example.org"); {
-		if time.Now().After(deadline) {
-			t.Fatalf("no receipt: %s", owner.text("main"))
-		}
-		time.Sleep(100 * time.Millisecond)
-		owner.open("/dashboard/mail")
-	}
+	owner.openUntil("/dashboard/mail", "the receipt", shows("ada@example.org"))
 	sees(owner, "7-mail", "The Lighthouse Keeper")
 	mailed := eval[string](owner, `document.querySelector('.letter a[href*="/o/"]').href`)
 
@@ -108,9 +104,9 @@ func TestServeFromNothingToATicket(t *testing.T) {
 
 	kill()
 	startServe(t, dir, addresses[0], "Dashboard")
-	owner.open("/dashboard/events/city-theatre-example/orders")
+	owner.openUntil("/dashboard/events/city-theatre-example/orders", "the order", shows("Ada Lovelace"))
 	sees(owner, "9-order", "Ada Lovelace")
 	stranger := visit(t, site, desktop)
 	stranger.open(strings.TrimPrefix(mailed, site))
-	stranger.do("the mailed link shows the tickets", chromedp.WaitVisible(chromedp.CSS(".tickets .ticket")))
+	stranger.do("the mailed link shows the tickets", whenShown(".tickets .ticket"))
 }

@@ -51,5 +51,5 @@ map.addEventListener("focusin", ({ target }) => seats.includes(target) && onlySt
 onlyStop(seats[0]);
 if (seats.length) map.removeAttribute("tabindex");
 map.scrollLeft = (map.scrollWidth - map.clientWidth) / 2;
-const own = map.querySelector(".own")?.getBoundingClientRect(), box = map.getBoundingClientRect();
+const own = map.querySelector(".own, :checked")?.getBoundingClientRect(), box = map.getBoundingClientRect();
 if (own) map.scrollBy(own.x - box.x - box.width / 2, own.y - box.y - box.height / 2);
