@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -273,7 +274,7 @@ func (f *serveFlags) startNode(ctx context.Context, failed func()) (stop func() 
 	case <-opened:
 		return stop, nil
 	case <-ctx.Done():
-		return nil, errors.Join(stop(), ctx.Err())
+		return nil, cmp.Or(stop(), ctx.Err()) // with ctx.Err() in it, the node's error would read "interrupted"
 	}
 }
 

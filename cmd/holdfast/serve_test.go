@@ -361,3 +361,14 @@ func TestServeRefusesSettingsThatWouldSurprise(t *testing.T) {
 		t.Errorf("a folder without a shop: exit code %d, %s", code, errs)
 	}
 }
+
+func TestServeRemembersItsShardsAndSaysWhyItsNodeFails(t *testing.T) {
+	startsProcesses(t)
+	dir, listen := filepath.Join(t.TempDir(), "shop"), freeAddresses(t, 1)[0]
+	startServe(t, dir, "--listen", listen, "--shards", "2").kill()
+	startServe(t, dir).kill()
+	if code, _, errs := execute(t, "serve", "--data-dir", dir, "--shards", "3"); code == exitInterrupted ||
+		!strings.Contains(errs, "shards") {
+		t.Errorf("exit code %d, %s", code, errs)
+	}
+}

@@ -91,6 +91,7 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	s.Default("name", f.last.Name, byLastStart)
 	s.Default("listen-raft", f.last.RaftAddress, byLastStart)
 	s.Default("listen-client", f.last.ClientAddress, byLastStart)
+	s.Default("shards", f.last.Shards, byLastStart)
 	s.Default("name", "n1", byServe)
 	s.Default("payments", payments.ProviderSandbox, byServe)
 	if os.Getenv(frontend.SecretEnv) == "" {
@@ -222,7 +223,7 @@ func (f *serveFlags) state(cmd *cobra.Command) servedir.State {
 	front := &f.frontend
 	s := servedir.State{Name: front.Name, Port: f.last.Port, PublicURL: front.PublicURL,
 		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, JoinAddress: f.join.listen,
-		Flags: map[string]string{}}
+		Shards: cmd.Flag("shards").Value.String(), Flags: map[string]string{}}
 	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox"} {
 		value := cmd.Flag(name).Value.String()
 		if value == "" || f.membership.NodeOnly {

@@ -81,6 +81,7 @@ type State struct {
 	ClientAddress string `json:"listen_client"`
 	JoinAddress   string `json:"listen_join,omitempty"`
 	PublicURL     string `json:"public_url"`
+	Shards        string `json:"shards,omitempty"` // the value of --shards
 	// Flags has the values of the shop's flags that other commands have too, such as master-keys-file. Paths are absolute.
 	Flags map[string]string `json:"flags"`
 }
