@@ -29,12 +29,20 @@ type RefundRequest struct {
 	// Seats and All, no ticket is refunded: the amount gives back fees that were kept earlier, and beyond that is
 	// goodwill. Every call refunds it again, unless it repeats the CommandID or IdempotencyKey.
 	Amount holdfast.Money
+	// Owed refunds nothing new. It records under ManualReference that the organizer has paid out what they owed for an
+	// order that was not paid through the provider, after a cancellation or a return. Leave Seats, All and Amount unset.
+	Owed bool
 }
 
 // request returns the refund in the shard's terms.
 func (r *RefundRequest) request() (query.RefundRequest, error) {
 	noTickets := !r.All && len(r.Seats) == 0
-	if r.All && len(r.Seats) > 0 || noTickets && r.Amount == (holdfast.Money{}) {
+	empty := noTickets && r.Amount == holdfast.Money{}
+	if r.Owed && (!empty || r.ManualReference == "") {
+		return query.RefundRequest{}, conn.Invalid("owed",
+			"it needs a reference, and takes neither tickets nor an amount; nothing was recorded")
+	}
+	if r.All && len(r.Seats) > 0 || empty && !r.Owed {
 		return query.RefundRequest{}, conn.Invalid(
 			"seats",
 			"give either Seats or All, or an Amount; nothing was refunded",

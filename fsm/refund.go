@@ -21,7 +21,7 @@ func (m *Machine) refund(c *command.Refund) holdfast.Outcome {
 
 	reference := manualReference(c, m.state.orders.At(plan.order))
 	m.applyRefund(&plan, reference)
-	if reference != "" && !c.NoTickets {
+	if reference != "" && (!c.NoTickets || c.Amount.AmountMinor == 0) {
 		m.settleManualRefundDue(&plan)
 	}
 	if reference != "" && plan.owed > 0 {

@@ -2,15 +2,17 @@ package organizer
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
-// These operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether
-// the shard would accept the change.
+// These operations show what a change of an event would mean for its buyers.
 var (
+	// PreviewPostponement changes nothing, and does not say whether the change would be accepted.
 	PreviewPostponement = define[Postponement, Announcement](Row{Name: "previewPostponement",
 		Route: "POST /events/{event}/postpone/preview", Roles: Owners, Command: "event postpone",
 		Summary: "Show the mail that a new date would send"})
+	// PreviewVenueChange changes nothing, and does not say whether the change would be accepted.
 	PreviewVenueChange = define[VenueChange, Announcement](Row{Name: "previewVenueChange",
 		Route: "POST /events/{event}/venue/preview", Roles: Owners, Command: "event venue",
 		Summary: "Show the mail that a new venue would send"})
+	// PreviewCancellation changes nothing, and does not say whether the change would be accepted.
 	PreviewCancellation = define[Cancellation, Announcement](Row{Name: "previewCancellation",
 		Route: "POST /events/{event}/cancel/preview", Roles: Owners, Command: "event cancel",
 		Summary: "Show the refunds and the mail that a cancellation would cause"})

@@ -68,7 +68,7 @@ type SellRequest struct {
 
 // TakingsRequest names a day.
 type TakingsRequest struct {
-	Day string `json:"-" query:"day"` // such as 2027-03-12, in the time zone of each event
+	Day string `json:"-" query:"day" required:"true"` // such as 2027-03-12, in the time zone of each event
 }
 
 // Takings has one total for each cashier, currency and way of payment.

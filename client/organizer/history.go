@@ -22,8 +22,8 @@ type HistoryEntry struct {
 	At time.Time `json:"at"`
 	// A kind of the order's ledger, such as sale or refund, or one of captured, refund_paid, refund_retried,
 	// mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered,
-	// offer_withdrawn, passed_on, recalled, returned, return_withdrawn, scanned_in, scanned_out, scan_refused and
-	// scan_undone.
+	// offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out,
+	// scan_refused and scan_undone.
 	Kind    string          `json:"kind"`
 	Text    string          `json:"text"` // a few words of English, without the amount and the tickets
 	Amount  *holdfast.Money `json:"amount,omitempty"`

@@ -22,8 +22,8 @@ var (
 
 // LedgerRequest names a part of the ledger.
 type LedgerRequest struct {
-	Period string `json:"-" query:"period"` // a month such as 2027-03, or a year; in the time zone of each venue
-	Show   string `json:"-" query:"show"`   // only the dates of this show
+	Period string `json:"-" query:"period" required:"true"` // a month such as 2027-03, or a year; in the time zone of each venue
+	Show   string `json:"-" query:"show"`                   // only the dates of this show
 }
 
 // LedgerExport names a table of the ledger.

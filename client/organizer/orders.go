@@ -83,7 +83,7 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 		Summary: "Show what a refund would give the buyer"},
 )
 
-// RefundRequest has one of all, tickets and seats, or only an amount.
+// RefundRequest has one of all, tickets and seats, or only an amount, or owed.
 type RefundRequest struct {
 	Event          string `json:"-" path:"event"`
 	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
@@ -99,7 +99,10 @@ type RefundRequest struct {
 	Reason string `json:"reason,omitempty"`
 	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
 	ManualReference string `json:"manual_reference,omitempty"`
-	CommandID       string `json:"command_id,omitempty"` // repeats the command of an unknown outcome, if it had no key
+	// With ManualReference: refund nothing new, but record that you have paid out what a cancellation or a return left
+	// you owing for an order that was not paid online. The order's other tickets stay valid.
+	Owed      bool   `json:"owed,omitempty"`
+	CommandID string `json:"command_id,omitempty"` // repeats the command of an unknown outcome, if it had no key
 }
 
 // RefundPreview is what a refund would do.
@@ -108,6 +111,8 @@ type RefundPreview struct {
 	KeptMinor int64          `json:"kept_minor"` // for the organizer
 	Tickets   []string       `json:"tickets"`    // names
 	Parts     []RefundPart   `json:"parts"`      // they add up to the amount
+	// The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.
+	PaidBy string `json:"paid_by"`
 }
 
 // RefundPart is a part of a refund's amount.

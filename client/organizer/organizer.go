@@ -8,7 +8,7 @@
 // holdfast.Kind and holdfast.Outcome with errors.Is, as those of package client do.
 //
 // A field of a request is in the JSON body, unless its tag puts it into the path, the query or a header. Such a field
-// is a string, a bool or an integer.
+// is a string, a bool or an integer. One in the query is optional, unless it has the tag required.
 //
 // A request with an IdempotencyKey can be repeated for 24 hours: it is executed once, and the response shows the event
 // or the order as it is now. docs/developers/organizer-api.md has the conventions.

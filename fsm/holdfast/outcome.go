@@ -79,6 +79,8 @@ const (
 	InvitationUnknown Outcome = 172
 	// WebhookUnknown: the organization has no such webhook.
 	WebhookUnknown Outcome = 173
+	// NameTaken: the organization has another API key of this name, or another webhook with this address.
+	NameTaken Outcome = 175
 	// OrganizationFull: there is no room for more of an organization's translations, invitations or webhooks.
 	OrganizationFull Outcome = 174
 	// PicturesFull: the shard stores the maximum number of event pictures.
@@ -316,6 +318,7 @@ func Outcomes() []Outcome {
 		ProfileChanged,
 		InvitationUnknown,
 		WebhookUnknown,
+		NameTaken,
 		OrganizationFull,
 		UsersFull,
 		PicturesFull,
@@ -481,6 +484,10 @@ var outcomeTexts = map[Outcome]outcomeText{
 	InvitationUnknown: {
 		"invitation_unknown",
 		"this invitation has expired, or was withdrawn; ask an owner for a new one",
+	},
+	NameTaken: {
+		"name_taken",
+		"another API key has this name, or another webhook this address; nothing was changed",
 	},
 	WebhookUnknown: {"webhook_unknown", "the organization has no such webhook; nothing was changed"},
 	OrganizationFull: {

@@ -62,3 +62,11 @@ func Label(address string) string {
 	}
 	return address
 }
+
+// AuthorLabel is Label for the author of a change, which is ORGANIZATION/ADDRESS.
+func AuthorLabel(author string) string {
+	if organization, address, ok := strings.Cut(author, "/"); ok {
+		return organization + "/" + Label(address)
+	}
+	return author
+}

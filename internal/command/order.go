@@ -26,13 +26,14 @@ type Refund struct {
 	ManualReference string `cbor:"5,keyasint,omitzero" audit:"by_hand"`
 	// Amount, if set, is what the buyer gets instead of what the tickets cost. The organizer keeps the rest.
 	Amount holdfast.Money `cbor:"6,keyasint,omitzero"`
-	// NoTickets: refund only Amount, and leave all tickets as they are.
+	// NoTickets: refund only Amount, and leave all tickets as they are. With a ManualReference in place of an Amount, the
+	// command only records that the organizer has paid out what they owed after a cancellation or a return.
 	NoTickets bool `cbor:"7,keyasint,omitzero"`
 }
 
 func (c *Refund) Validate() error {
 	switch {
-	case c.Amount.AmountMinor <= 0 && (c.NoTickets || c.Amount != holdfast.Money{}):
+	case c.Amount.AmountMinor <= 0 && (c.NoTickets && c.ManualReference == "" || c.Amount != holdfast.Money{}):
 		return malformed("amount", "%d minor units; refund at least 1", c.Amount.AmountMinor)
 	case c.NoTickets && (len(c.Seats) > 0 || c.ReturnSeats):
 		return malformed("seats", "a refund without tickets can neither name seats nor return them")

@@ -159,6 +159,10 @@ func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
 		return holdfast.OK
 	case c.Webhook.URL == "":
 		r.Endpoints = slices.Delete(r.Endpoints, at, at+1)
+	case slices.ContainsFunc(r.Endpoints, func(e organization.Endpoint) bool {
+		return e.Webhook.URL == c.Webhook.URL && e.Webhook.ID != c.Webhook.ID
+	}):
+		return holdfast.NameTaken
 	case at >= 0:
 		e := &r.Endpoints[at]
 		e.Webhook, e.Secret = c.Webhook, cmp.Or(c.Secret, e.Secret)

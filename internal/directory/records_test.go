@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/organization"
 )
@@ -139,4 +140,24 @@ func TestFailedDeliveriesOutlastSuccesses(t *testing.T) {
 	if newest := d.m.recordsOf("acme").Endpoints[0].Deliveries[0]; newest.Message != "f399" {
 		t.Errorf("the newest delivery is %+v", newest)
 	}
+}
+
+// Two requests at the same moment must not both get their way.
+func TestKeysAndWebhooksHaveNamesOfTheirOwn(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	key := func(in, name string) *command.PutUser {
+		_, address, _ := apikey.Parse(apikey.New(in, name))
+		return &command.PutUser{User: holdfast.User{Organization: in, Mail: address, Role: holdfast.RoleViewer}}
+	}
+	hook := func(in, id string) *command.PutWebhook {
+		return &command.PutWebhook{Organization: in, Secret: organization.Secret{7},
+			Webhook: organization.Webhook{ID: id, URL: "https://example.org"}}
+	}
+	first := key("acme", "shop")
+	for _, c := range []command.Command{first, first, key("acme", "till"), key("beta", "shop"),
+		hook("acme", "one"), hook("acme", "one"), hook("beta", "two")} {
+		d.expect(holdfast.OK, operator, c)
+	}
+	d.expect(holdfast.NameTaken, operator, key("acme", "shop"))
+	d.expect(holdfast.NameTaken, operator, hook("acme", "two"))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/auditlog"
 	"github.com/holdfast-db/holdfast/internal/command"
 )
@@ -19,6 +20,8 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 	case found:
 		users[at] = u
 	case u.Role == holdfast.NoRole:
+	case m.hasKeyNamedLike(u):
+		return command.Result{Outcome: holdfast.NameTaken}
 	case len(users) == holdfast.UsersMax:
 		return command.Result{Outcome: holdfast.UsersFull}
 	default:
@@ -27,6 +30,18 @@ func (m *Machine) putUser(u holdfast.User) command.Result {
 	m.users = users
 	m.dropInvitations(u.Organization, u.Mail)
 	return command.Result{Outcome: holdfast.OK}
+}
+
+// hasKeyNamedLike reports whether u stands for an API key whose name a key of its organization has.
+func (m *Machine) hasKeyNamedLike(u holdfast.User) bool {
+	name, _, isKey := apikey.Describe(u.Mail)
+	return isKey && slices.ContainsFunc(m.users, func(other holdfast.User) bool {
+		if other.Organization != u.Organization {
+			return false
+		}
+		otherName, _, _ := apikey.Describe(other.Mail)
+		return otherName == name
+	})
 }
 
 // isOwnerOrProgram reports whether the author of a command is a program, or a user who is still an owner. The node has

@@ -69,7 +69,7 @@ func (s *Server) serveOperation(row *organizer.Row) http.HandlerFunc {
 		}
 		caller := s.operations.As(roles, r.Header.Get(organizer.OrganizationHeader))
 		if err := caller.Do(r.Context(), row, in.Interface(), out.Interface()); err != nil {
-			return err
+			return withRequestField(err, row, in.Elem())
 		}
 		if file, ok := out.Interface().(*organizer.File); ok {
 			return operation.SendFile(r.w, *file, s.log)
@@ -134,6 +134,10 @@ func explainToOrganizer(body *errorBody, err error) {
 	}
 	failed, ok := errors.AsType[*holdfast.Error](err)
 	switch {
+	case body.Code == holdfast.CommandReused.String():
+		body.Message = "this Idempotency-Key or command id was used for another request; nothing was changed: use a new one"
+	case body.Code == holdfast.ConfirmationRequired.String():
+		body.Message += ": repeat it with the field confirm set to true"
 	case !ok:
 	case len(body.Errors) > 0:
 		body.Field, body.Message = body.Errors[0].Field, body.Errors[0].Message+"; nothing was changed"

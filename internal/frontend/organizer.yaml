@@ -140,7 +140,7 @@ paths:
     get:
       operationId: getAttendance
       summary: "Count who is in, and the scans of each door"
-      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin status."
+      description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin status."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -190,7 +190,7 @@ paths:
     post:
       operationId: previewCancellation
       summary: "Show the refunds and the mail that a cancellation would cause"
-      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event cancel."
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event cancel."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -657,7 +657,7 @@ paths:
     post:
       operationId: previewPostponement
       summary: "Show the mail that a new date would send"
-      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event postpone."
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event postpone."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -817,7 +817,7 @@ paths:
     get:
       operationId: listScans
       summary: "List scans or conflicts, the last to arrive first"
-      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
+      description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: conflicts, in: query, required: false, description: "only the entries too many", schema: {type: boolean}}
@@ -843,7 +843,7 @@ paths:
     post:
       operationId: undoScan
       summary: "Take a scan back"
-      description: "It operations of the door. docs/organizers/door.md explains them. Roles: owner, box-office, check-in. Command: holdfast checkin undo."
+      description: "Roles: owner, box-office, check-in. Command: holdfast checkin undo."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: scan, in: path, required: true, schema: {type: string}}
@@ -881,7 +881,7 @@ paths:
     post:
       operationId: previewVenueChange
       summary: "Show the mail that a new venue would send"
-      description: "It operations show what a change of an event would mean for its buyers. They change nothing, and do not say whether the shard would accept the change. Roles: owner. Command: holdfast event venue."
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event venue."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -927,7 +927,7 @@ paths:
       summary: "Read net and tax by month, way of payment and tax rate, across events"
       description: "It adds up the receipts and credit notes of all events of the organization. Roles: owner, auditor. Command: holdfast report ledger."
       parameters:
-        - {name: period, in: query, required: false, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
+        - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
         - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Ledger"}}}}
@@ -940,7 +940,7 @@ paths:
       description: "It downloads the totals of GetLedger, or the documents that they add up. Roles: owner, auditor. Command: holdfast report receipts."
       parameters:
         - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
-        - {name: period, in: query, required: false, schema: {type: string}}
+        - {name: period, in: query, required: true, schema: {type: string}}
         - {name: show, in: query, required: false, schema: {type: string}}
         - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
       responses:
@@ -984,7 +984,7 @@ paths:
       summary: "Read what each cashier has sold and paid out on one day"
       description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order takings."
       parameters:
-        - {name: day, in: query, required: false, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
+        - {name: day, in: query, required: true, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Takings"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1667,7 +1667,7 @@ components:
     HistoryEntry:
       properties:
         at: {type: string, format: date-time}
-        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out, scan_refused and scan_undone.'}
         text: {type: string, description: 'a few words of English, without the amount and the tickets'}
         amount: {$ref: '#/components/schemas/Money'}
         tickets: {items: {type: string}, type: array, description: names}
@@ -2100,9 +2100,10 @@ components:
         kept_minor: {type: integer, description: for the organizer}
         tickets: {items: {type: string}, type: array, description: names}
         parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
+        paid_by: {type: string, description: 'The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.'}
       additionalProperties: false
       type: object
-      required: [amount, kept_minor, tickets, parts]
+      required: [amount, kept_minor, tickets, parts, paid_by]
       description: RefundPreview is what a refund would do.
     RefundProgress:
       properties:
@@ -2130,10 +2131,11 @@ components:
         keep_seats: {type: boolean, description: do not put the seats on sale again}
         reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
         manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
+        owed: {type: boolean, description: 'With manual_reference: refund nothing new, but record that you have paid out what a cancellation or a return left you owing for an order that was not paid online. The order''s other tickets stay valid.'}
         command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
       additionalProperties: false
       type: object
-      description: RefundRequest has one of all, tickets and seats, or only an amount.
+      description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
     ReseatRequest:
       properties:
         from: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or the name of a standing section'}

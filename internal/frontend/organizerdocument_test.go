@@ -56,7 +56,7 @@ func generatedOrganizerAPI(t *testing.T) []byte {
 			roles = append(roles, r.String())
 		}
 		description := fmt.Sprintf(
-			"%s Roles: %s. Command: holdfast %s.",
+			"%sRoles: %s. Command: holdfast %s.",
 			comments[row.Name],
 			strings.Join(roles, ", "),
 			row.Command,
@@ -108,7 +108,7 @@ func (g schemaGenerator) writeParameters(out *bytes.Buffer, row *organizer.Row) 
 			description = fmt.Sprintf(", description: %q", comment)
 		}
 		fmt.Fprintf(out, "        - {name: %s, in: %s, required: %t%s, schema: {type: %s}}\n",
-			p.Name, p.In, p.In == "path", description, kind)
+			p.Name, p.In, p.In == "path" || p.Field.Tag.Get("required") != "", description, kind)
 	}
 }
 
@@ -155,8 +155,10 @@ func operationComments(t *testing.T) map[string]string {
 		ast.Inspect(spec, func(n ast.Node) bool {
 			if field, ok := n.(*ast.KeyValueExpr); ok && decl.Tok == token.VAR && fmt.Sprint(field.Key) == "Name" {
 				name, _ := strconv.Unquote(field.Value.(*ast.BasicLit).Value)
-				if words := strings.Fields(cmp.Or(spec.(*ast.ValueSpec).Doc.Text(), decl.Doc.Text())); len(words) > 1 {
-					comments[name] = "It " + strings.Join(words[1:], " ")
+				variable := spec.(*ast.ValueSpec)
+				words := strings.Fields(cmp.Or(variable.Doc.Text(), decl.Doc.Text()))
+				if len(words) > 1 && words[0] == variable.Names[0].Name { // otherwise it is about a group
+					comments[name] = "It " + strings.Join(words[1:], " ") + " "
 				}
 			}
 			return true

@@ -1,6 +1,7 @@
 package frontend
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -19,6 +20,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -263,7 +265,13 @@ func (r *request) readJSON(v any) error {
 			}
 		}
 	}
-	d := json.NewDecoder(r.Body)
+	var read *bytes.Buffer // only for organizers, whose bodies have fields with decoders of their own
+	body := io.Reader(r.Body)
+	if strings.HasPrefix(r.URL.Path, organizer.Path) {
+		read = &bytes.Buffer{}
+		body = io.TeeReader(body, read)
+	}
+	d := json.NewDecoder(body)
 	d.DisallowUnknownFields()
 	err := d.Decode(v)
 	switch {
@@ -278,11 +286,12 @@ func (r *request) readJSON(v any) error {
 				Field:   "body",
 			}
 		}
-		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
-			return apierror.Invalid(wrong.Field, "it cannot be this %s", wrong.Value)
+		var text []byte
+		if read != nil {
+			text = read.Bytes()
 		}
-		if name, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok { // the package has no type for it
-			return apierror.Invalid(strings.Trim(name, `"`), "there is no such field")
+		if wrong := unreadableField(err, text, v); wrong != nil {
+			return wrong
 		}
 		return apierror.Invalid("body", "the body cannot be read: %v", err)
 	}

@@ -104,7 +104,50 @@ func TestAProgramWorksWithAnAPIKey(t *testing.T) {
 	s.describeEvent(owner, rival)
 	s.changeOnce(owner)
 	s.sellAndRefund(owner, s.key("acme", holdfast.RoleBoxOffice), s.key("acme", holdfast.RoleViewer))
+	s.makeMistakes(owner)
 	s.manageKeys(owner, rival)
+}
+
+// makeMistakes checks that an error names the field as the request spells it.
+func (s *site) makeMistakes(owner *organizer.Client) {
+	sale := organizer.SellRequest{Event: "gala", IdempotencyKey: "sale", Selection: organizer.Selection{Best: 1},
+		By: "cash", Name: "Ada"}
+	order := do(s, owner, organizer.Sell, sale)
+	s.equal("the repeated sale", do(s, owner, organizer.Sell, sale).Order, order.Order)
+	s.equal("the cashier", order.Cashier[:len(order.Cashier)-len(" (abcdef)")], "acme/API key owner")
+	sale.Name = "Ben"
+	refused(s, owner, organizer.Sell, sale, holdfast.CommandReused, "")
+
+	const orders = "POST /events/gala/orders"
+	sold := orders + "/" + order.Code
+	for _, c := range []struct{ route, body, field string }{
+		{orders, `{"by": "cash", "best": "1"}`, "best"},
+		{orders, `{"by": "cash", "best": -1}`, "best"},
+		{orders, `{"by": "cash", "best": 1, "price_types": ["Dog"]}`, "price_types"},
+		{orders, `{"by": "cash", "hold": "x"}`, "hold"},
+		{sold + "/refunds", `{"tickets": ["9"]}`, "tickets"},
+		{sold + "/refunds", `{"all": true, "command_id": "x"}`, "command_id"},
+		{sold + "/refunds", `{"all": true, "manual_reference": "` + strings.Repeat("x", 65) + `"}`, "manual_reference"},
+		{sold + "/refunds", `{"owed": true}`, "owed"},
+		{sold + "/reseat", `{"from": ["Attic"], "to": ["Stalls/A/1"]}`, "from"},
+		{sold + "/reseat", `{"tickets": ["1"], "to": ["Attic"]}`, "to"},
+		{"POST /events/gala/allocate", `{"seats": ["Stalls/B"], "to": "x"}`, "to"},
+		{"POST /events", `{"file": "["}`, "file"},
+		{"POST /api-keys", `{"name": "a", "role": "king"}`, "role"},
+		{"PATCH /profile", `{"name": "Acme", "logo": "$"}`, "logo"},
+		{"GET /events?cursor=x", "", "cursor"},
+		{"GET /audit?cursor=0000000001", "", "cursor"},
+	} {
+		method, path, _ := strings.Cut(c.route, " ")
+		request, err := http.NewRequest(method, s.url+organizer.Path+path, strings.NewReader(c.body))
+		s.must(err)
+		request.Header.Set("Authorization", "Bearer "+owner.Token)
+		response, err := http.DefaultClient.Do(request)
+		s.must(err)
+		var answer struct{ Error struct{ Field string } }
+		s.must(errors.Join(json.NewDecoder(response.Body).Decode(&answer), response.Body.Close()))
+		s.equal(c.route+" "+c.body, []any{response.StatusCode, answer.Error.Field}, []any{400, c.field})
+	}
 }
 
 func (s *site) describeEvent(owner, rival *organizer.Client) {
@@ -127,9 +170,8 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 		holdfast.Invalid,
 		"organization",
 	)
-	if _, err := organizer.CreateEvent.Call(s.Context(), rival, renamed); err == nil {
-		s.Error("another organization has taken the event's name")
-	}
+	refused(s, rival, organizer.PlanEvent, renamed, holdfast.EventConflict, "name")
+	refused(s, rival, organizer.CreateEvent, renamed, holdfast.EventConflict, "name")
 	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.ListRequest{}).Items), 0)
 
 	update := organizer.EventUpdate{Event: "gala", EventFile: renamed}
@@ -310,6 +352,9 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	) {
 		s.Error("the directory has the key")
 	}
+	second := organizer.APIKeyRequest{Name: "second", Role: holdfast.RoleOwner}
+	rival.Token = do(s, rival, organizer.CreateAPIKey, second).Key
+	do(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "owner"}) // frees the name
 	s.must(
 		s.client.PutUser(
 			s.Context(),

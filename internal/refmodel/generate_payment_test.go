@@ -305,6 +305,8 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 		if c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1); often(t, "no tickets", 1, 2) {
 			c.NoTickets, c.Seats, c.ReturnSeats = true, nil, false
 		}
+	} else if c.ManualReference != "" && c.Reason == holdfast.RefundOrganizer && len(c.Seats) == 0 && !c.ReturnSeats {
+		c.NoTickets = true // only what is owed
 	}
 	return c
 }

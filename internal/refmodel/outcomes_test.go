@@ -115,6 +115,7 @@ var notOfAShard = []holdfast.Outcome{
 	holdfast.ProfileChanged,
 	holdfast.InvitationUnknown,
 	holdfast.WebhookUnknown,
+	holdfast.NameTaken,
 	holdfast.OrganizationFull,
 	holdfast.UpgradePending,
 }

@@ -42,7 +42,7 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	}
 	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
 	total, paidFor := gets, numbersOf(fresh)
-	if byHand && !c.NoTickets && o.dueByHand > 0 {
+	if byHand && (!c.NoTickets || amount == 0) && o.dueByHand > 0 {
 		total, paidFor = total+o.dueByHand, slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
 		o.dueByHand, o.unsentTickets = 0, nil
 	}

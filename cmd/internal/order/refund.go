@@ -16,7 +16,7 @@ import (
 // refundFlags holds the flags of "order refund".
 type refundFlags struct {
 	seats, tickets                 []string
-	all, keep, preview             bool
+	all, keep, preview, owed       bool
 	amount, reason, repeat, byHand string
 }
 
@@ -35,7 +35,8 @@ With --reason buyer the event's rules decide whether fees are kept; with --reaso
 what the tickets cost.
 
 With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that has failed, use
-"payments mark-refunded".`,
+"payments mark-refunded". Add --owed to record only what a cancellation or a return left you owing for an order that
+was not paid online; its other tickets stay valid.`,
 		Example: `  holdfast order refund harbour-arena-last-night ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
   holdfast order refund harbour-arena-last-night K7M3QXA --seat 105/A/2 --reason organizer --keep-seats
   holdfast order refund harbour-arena-last-night K7M3QXA --ticket 2 --preview
@@ -54,6 +55,8 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 		StringVar(&f.reason, "reason", holdfast.RefundBuyer.String(), "who asked for the refund: buyer or organizer")
 	c.Flags().
 		StringVar(&f.byHand, "by-hand", "", "reference of your transfer or cash payment, without the buyer's name")
+	c.Flags().
+		BoolVar(&f.owed, "owed", false, "with --by-hand: refund nothing new, and record that what you owed is paid")
 	cli.AddCommandIDFlag(c, &f.repeat)
 	return a.orderDesk(c, func(r *orderRun, _ []string) error {
 		q, err := f.request(r)
@@ -74,8 +77,8 @@ With --by-hand you have returned the money yourself, and the provider is not ask
 func (f *refundFlags) request(r *orderRun) (q organizer.RefundRequest, err error) {
 	named := len(f.seats)+len(f.tickets) > 0
 	q = organizer.RefundRequest{Event: r.Event.Name, Order: r.id.String(), Seats: f.seats, Tickets: f.tickets,
-		All: f.all || !named && !r.cmd.Flags().Changed("amount"), KeepSeats: f.keep, Reason: f.reason,
-		ManualReference: f.byHand, CommandID: f.repeat}
+		All: f.all || !named && !f.owed && !r.cmd.Flags().Changed("amount"), KeepSeats: f.keep, Reason: f.reason,
+		ManualReference: f.byHand, Owed: f.owed, CommandID: f.repeat}
 	if f.reason != holdfast.RefundBuyer.String() && f.reason != holdfast.RefundOrganizer.String() {
 		return q, console.Usage(r.cmd, "--reason is buyer or organizer, not %q", f.reason)
 	}

@@ -90,3 +90,42 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	s.must(err)
 	auditor.get(receipts).want(200, "E1-000002,credit_note,refund,E1-000001", "-25.00").lacks("E1-000003", "E2-", "E3-")
 }
+
+// moveSecondTicket sells two tickets for cash, and moves the second to seat 4 of secondDate. It returns both orders.
+func (s *site) moveSecondTicket(b *browser) (payer, moved string) {
+	s.Helper()
+	h, err := s.client.StaffHold(s.Context(), client.StaffHoldRequest{Event: s.event,
+		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
+	s.must(err)
+	_, err = s.client.Sell(s.Context(),
+		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldForCash, Amount: h.Total()})
+	s.must(err)
+	payer = gala + "/orders/" + h.ID.Order().String()
+	b.post(payer+"/change-date", "date", secondDate, "ticket", "2", "seat", "4").want(200, "This is their new order")
+	return payer, b.get(payer).want(200).find(`href="(/dashboard/events/` + secondDate + `/orders/ord_\w+)"`)
+}
+
+// The ticket has the number 1 in its own order, and 2 in the order that has paid.
+func TestTheRefundOfAMovedTicketIsShownFirst(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	_, moved := s.moveSecondTicket(owner)
+	owner.post(moved+"/refund/preview", "ticket", "1").want(200, "seat 5<td>€25.00", "Pay it out in cash")
+}
+
+func TestPayingOutForACancelledDateLeavesTheOtherTicketsValid(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	owner := s.as(holdfast.RoleOwner)
+	addDates(owner)
+	payer, _ := s.moveSecondTicket(owner)
+	owner.post("/dashboard/events/"+secondDate+"/date/cancel", "confirm", secondDate).want(200)
+	owner.get(payer).want(200, "Return €25.00 yourself")
+	for range 2 {
+		owner.post(payer+"/refund", "owed", "1", "reference", "till 1").
+			want(200, "€25.00 returned by hand: till 1", "Refunded: €25.00", `name="ticket" value="1"`).
+			lacks("yourself")
+	}
+}

@@ -17,12 +17,10 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
 	// cancellation. That form lists no tickets.
 	refund = organizer.RefundRequest{
-		Event:          req.Event.Name,
-		Order:          id.String(),
-		IdempotencyKey: req.formKey(),
-		All: req.PostFormValue(
-			"owed",
-		) != "",
+		Event:           req.Event.Name,
+		Order:           id.String(),
+		IdempotencyKey:  req.formKey(),
+		Owed:            req.PostFormValue("owed") != "",
 		Tickets:         req.PostForm["ticket"],
 		KeepSeats:       req.PostFormValue("resell") == "",
 		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
@@ -39,9 +37,9 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 			return refund, apierror.Invalid("amount", "it must be more than 0; nothing was refunded")
 		}
 		refund.AmountMinor = &amount.AmountMinor
-	case refund.All && refund.ManualReference == "":
+	case refund.Owed && refund.ManualReference == "":
 		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
-	case !refund.All && len(refund.Tickets) == 0:
+	case !refund.Owed && len(refund.Tickets) == 0:
 		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
 	}
 	return refund, err

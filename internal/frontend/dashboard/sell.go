@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/locale"
@@ -377,7 +378,7 @@ func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[nam
 
 // CashierName returns a cashier's name without the organization.
 func (req *request) CashierName(author string) string {
-	return strings.TrimPrefix(author, req.User.Organization+"/")
+	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
 }
 
 // Sells reports whether the user may sell tickets, and settle invoices.

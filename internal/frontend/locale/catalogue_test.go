@@ -95,6 +95,7 @@ var staffOutcomes = []holdfast.Outcome{
 	holdfast.ProfileChanged,
 	holdfast.InvitationUnknown,
 	holdfast.WebhookUnknown,
+	holdfast.NameTaken,
 	holdfast.OrganizationFull,
 	holdfast.KeysFull,
 	holdfast.CodesFull,

@@ -35,7 +35,7 @@ func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (org
 		}
 	}
 	var lastMs, count int64
-	records, paging, err := pageOf(own, cursor, limit, func(r plumbing.AuditRecord) string {
+	records, paging, err := pageOf(own, cursor, limit, timeCursor, func(r plumbing.AuditRecord) string {
 		if count++; r.Time.UnixMilli() != lastMs {
 			lastMs, count = r.Time.UnixMilli(), 0
 		}
@@ -54,19 +54,11 @@ func (c *Call) owns(organization string) bool {
 	return c.User.Organization == "" || c.User.Organization == organization
 }
 
-// authorLabel names an API key that is the author of a change. It returns any other author as it is.
-func authorLabel(author string) string {
-	if organization, address, ok := strings.Cut(author, "/"); ok {
-		return organization + "/" + apikey.Label(address)
-	}
-	return author
-}
-
 // NewAuditRecord returns the JSON form of an audit record.
 func NewAuditRecord(r plumbing.AuditRecord) (out organizer.AuditRecord, err error) {
 	out = organizer.AuditRecord{
 		Time:     r.Time.UTC(),
-		Author:   authorLabel(r.Author),
+		Author:   apikey.AuthorLabel(r.Author),
 		Action:   r.Command.Head().Kind.String(),
 		Outcome:  r.Outcome.String(),
 		LogIndex: r.LogPosition.Index,

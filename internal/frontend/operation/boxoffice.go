@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/checkout"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
@@ -38,6 +40,12 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if err != nil {
 		return out, err
 	}
+	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or way of
+	// payment under it.
+	request, repeated, err := c.lookUpKey(organizer.Sell.Row, reflect.ValueOf(in).Elem())
+	if err != nil {
+		return out, err
+	}
 	h, err := c.holdToSell(in)
 	if err != nil {
 		return out, err
@@ -50,6 +58,9 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	}
 	if err != nil {
 		return out, err
+	}
+	if !repeated {
+		c.rememberKey(request)
 	}
 	o, err := c.Desk().Order(c, h.ID.Order())
 	if err != nil {
@@ -73,7 +84,7 @@ func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
 	}
 	id, err := holdfast.ParseHoldID(in.Hold)
 	if err != nil {
-		return holdfast.Hold{}, err
+		return holdfast.Hold{}, notSold("hold", "it is hold_ and 32 hex digits")
 	}
 	return c.DataClient.GetHold(c, c.Event.EventRef, id)
 }
@@ -220,6 +231,9 @@ func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err 
 		}
 	}
 	totals, err := c.Client.Takings(c, day, events...)
-	out.Totals = append(out.Totals, totals...)
+	for _, total := range totals {
+		total.Cashier = apikey.AuthorLabel(total.Cashier)
+		out.Totals = append(out.Totals, total)
+	}
 	return out, err
 }

@@ -19,7 +19,7 @@ func init() {
 	handle(organizer.RevokeCodes, revokeCodes)
 	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
 		n := 0 // codes are never removed
-		codes, paging, err := pageOf(c.Client.Codes(c, c.Event.EventRef), in.Cursor, in.Limit,
+		codes, paging, err := pageOf(c.Client.Codes(c, c.Event.EventRef), in.Cursor, in.Limit, numberCursor,
 			func(holdfast.Code) string { n++; return fmt.Sprintf("%010d", n) })
 		list := organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
 		for _, code := range codes {

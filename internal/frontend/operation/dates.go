@@ -52,6 +52,19 @@ func (a *caller) firstDateOf(ctx context.Context, show string) (view.Event, erro
 	return a.DataClient.Event(ctx, all[i].EventRef)
 }
 
+// noSuchEvent returns the error for a name that no event has. It says so if the name is that of the caller's show.
+func (a *caller) noSuchEvent(ctx context.Context, row *organizer.Row, name string) error {
+	if row.TakesShow || row.Unlimited { // looking for the show lists all events
+		return errEvent
+	}
+	date, err := a.firstDateOf(ctx, name)
+	if err != nil {
+		return errEvent
+	}
+	return &holdfast.Error{Kind: holdfast.NotFound,
+		Message: date.Spec.ShowName() + " is a show: name one of its dates, such as " + date.Name}
+}
+
 func (a *caller) worksFor(organization string) bool {
 	return a.operator ||
 		slices.ContainsFunc(a.roles, func(u holdfast.User) bool { return u.Organization == organization })

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"slices"
@@ -156,12 +157,26 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
 	}
 	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
-	if err == nil && slices.ContainsFunc(p.steps, func(s eventplan.Step) bool {
-		return !s.IsNew() && !c.owns(s.Current.Spec.Organization)
-	}) {
-		err = errNameTaken
+	for i := 0; err == nil && i < len(p.steps); i++ {
+		err = c.checkNameIsOurs(&p.steps[i])
 	}
 	return p, err
+}
+
+// checkNameIsOurs refuses a step whose name belongs to another organization. To the caller's own client, such a name
+// looks free.
+func (c *Call) checkNameIsOurs(step *eventplan.Step) (err error) {
+	e := step.Current
+	if step.IsNew() {
+		if e, err = c.DataClient.Event(c, client.Named(step.Next.Name)); errors.Is(err, holdfast.NotFound) {
+			return nil
+		}
+	}
+	if err == nil && !c.owns(e.Spec.Organization) {
+		return &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict, Field: "name",
+			Reason: "another organization's event is called " + step.Next.Name + ": choose another name"}
+	}
+	return err
 }
 
 var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict,

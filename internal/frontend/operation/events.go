@@ -26,7 +26,9 @@ func init() {
 		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
 			out.Checks = append(out.Checks, organizer.Check(result))
 		}
-		return out, nil
+		advice, err := c.checkWebhooks()
+		out.Checks = append(out.Checks, advice...)
+		return out, err
 	})
 	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {
 		return organizer.None{}, c.Client.DeleteEvent(c, c.Event.EventRef)
@@ -124,7 +126,7 @@ func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error)
 			return err != nil || !c.owns(e.Spec.Organization)
 		})
 	}
-	events, paging, err := pageOf(listOf(all, err), in.Cursor, in.Limit,
+	events, paging, err := pageOf(listOf(all, err), in.Cursor, in.Limit, numberCursor,
 		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
 	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}
 	for _, e := range events {

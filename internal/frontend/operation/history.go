@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 )
 
@@ -23,7 +24,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			At:     x.At.UTC(),
 			Kind:   x.Kind.String(),
 			Door:   x.Door,
-			Author: authorLabel(x.Author),
+			Author: apikey.AuthorLabel(x.Author),
 		}
 		if x.Kind == holdfast.HistoryBooked {
 			entry.Kind = x.Ledger.String()

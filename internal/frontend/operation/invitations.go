@@ -42,7 +42,7 @@ func (c *Call) invitationOf(i organization.Invitation) organizer.Invitation {
 		Role:      i.User.Role,
 		ExpiresAt: expires,
 		Expired:   !expires.After(c.now()),
-		InvitedBy: strings.TrimPrefix(authorLabel(i.Author), c.User.Organization+"/"),
+		InvitedBy: strings.TrimPrefix(apikey.AuthorLabel(i.Author), c.User.Organization+"/"),
 	}
 }
 

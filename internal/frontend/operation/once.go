@@ -42,9 +42,25 @@ func (c *Call) key(given string) string {
 }
 
 func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) error {
-	request := plumbing.Request{Key: c.key(in.FieldByName("IdempotencyKey").String())}
+	request, done, err := c.lookUpKey(row, in)
+	if done || err != nil {
+		return err
+	}
 	if request.Key == "" {
 		return change()
+	}
+	if err := c.changeOnce(request, change); err != nil {
+		return err
+	}
+	c.rememberKey(request)
+	return nil
+}
+
+// lookUpKey returns the key and the contents of a request, and whether rememberKey was called for them. It is refused
+// with holdfast.CommandReused if the key was remembered with other contents. The key may be empty.
+func (c *Call) lookUpKey(row *organizer.Row, in reflect.Value) (request plumbing.Request, done bool, _ error) {
+	if request.Key = c.key(in.FieldByName("IdempotencyKey").String()); request.Key == "" {
+		return request, false, nil
 	}
 	contents := []any{row.Name, in.Interface()}
 	if order := in.FieldByName("Order"); order.IsValid() {
@@ -52,21 +68,19 @@ func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) e
 	}
 	text, err := json.Marshal(contents)
 	if err != nil {
-		return err
+		return request, false, err
 	}
 	hash := sha256.Sum256(text)
 	request.Contents = [16]byte(hash[:])
+	done, err = plumbing.Of(c.DataClient).RequestRemembered(c, c.Event.EventRef, request)
+	return request, done, err
+}
 
-	shard := plumbing.Of(c.DataClient)
-	if done, err := shard.RequestRemembered(c, c.Event.EventRef, request); done || err != nil {
-		return err
+// rememberKey makes the shard refuse the key for other contents. It ignores errors, because the change is made.
+func (c *Call) rememberKey(request plumbing.Request) {
+	if request.Key != "" {
+		_ = plumbing.Of(c.DataClient).RememberRequest(context.WithoutCancel(c), c.Event.EventRef, request)
 	}
-	if err := c.changeOnce(request, change); err != nil {
-		return err
-	}
-	// From now on the key is refused for other contents. Ignore the error: the change is made.
-	_ = shard.RememberRequest(context.WithoutCancel(c), c.Event.EventRef, request)
-	return nil
 }
 
 // changeOnce calls change, unless the shard has the outcome of an earlier try.

@@ -146,7 +146,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 		}
 		c.namesShow = len(e.Dates) > 0 && strings.EqualFold(name, e.Spec.ShowName())
 		if errors.Is(err, holdfast.NotFound) && !a.operator {
-			return errEvent
+			return a.noSuchEvent(ctx, row, name)
 		} else if err != nil {
 			return err
 		}

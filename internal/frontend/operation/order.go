@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/report"
@@ -34,7 +35,7 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 		Mail:             o.Person.Mail,
 		Amount:           o.Amount,
 		Kind:             saleKindNames[o.SaleKind],
-		Cashier:          o.Cashier,
+		Cashier:          apikey.AuthorLabel(o.Cashier),
 		InvoiceDueMinor:  o.InvoiceDueMinor(),
 		Payment:          o.Payment,
 		Attempt:          o.Attempt,
@@ -75,7 +76,7 @@ func NewOrder(o report.Order, e *view.Event) organizer.Order {
 			organizer.ManualRefund{
 				At:          r.At.UTC().Format(timeLayout),
 				AmountMinor: r.AmountMinor,
-				Author:      authorLabel(r.Author),
+				Author:      apikey.AuthorLabel(r.Author),
 				Reference:   r.Reference,
 			},
 		)

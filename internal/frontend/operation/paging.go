@@ -3,6 +3,7 @@ package operation
 import (
 	"cmp"
 	"iter"
+	"regexp"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
@@ -13,6 +14,13 @@ const limitDefault = 50
 
 var errCursor = apierror.Invalid("cursor", "it is not from this list")
 
+// The forms of the cursors of pageOf.
+var (
+	numberCursor  = regexp.MustCompile(`^\d{10}$`)
+	timeCursor    = regexp.MustCompile(`^\d{13}\.\d{5,}$`)
+	addressCursor = regexp.MustCompile(`^[a-z0-9-]+ .+@`)
+)
+
 // pageLimit checks the limit of a list's request, and fills in the default.
 func pageLimit(limit int) (int, error) {
 	if limit < 0 || limit > query.FeedOrdersMax {
@@ -22,11 +30,15 @@ func pageLimit(limit int) (int, error) {
 }
 
 // pageOf returns the items that come after a cursor, up to the limit. cursorOf returns an item's cursor. Cursors must
-// rise from item to item, so that the list can go on when the item of a cursor has been removed.
-func pageOf[T any](all iter.Seq2[T, error], cursor string, limit int, cursorOf func(T) string) (
+// rise from item to item, so that the list can go on when the item of a cursor has been removed. A cursor that
+// does not match form is refused, because an empty page would look like the end of the list.
+func pageOf[T any](all iter.Seq2[T, error], cursor string, limit int, form *regexp.Regexp, cursorOf func(T) string) (
 	items []T, paging organizer.Paging, err error) {
 	if limit, err = pageLimit(limit); err != nil {
 		return nil, paging, err
+	}
+	if cursor != "" && !form.MatchString(cursor) {
+		return nil, paging, errCursor
 	}
 	items = []T{}
 	for item, err := range all {

@@ -51,6 +51,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, er
 		Event: c.Event.EventRef,
 		Order: o.ID,
 		All:   in.All,
+		Owed:  in.Owed,
 		ReturnSeats: !in.KeepSeats &&
 			(named || in.All),
 		Reason:          holdfast.RefundBuyer,
@@ -65,7 +66,9 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, er
 	switch {
 	case in.Reason != "" && in.Reason != q.Reason.String():
 		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
-	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0, !in.All && !named && in.AmountMinor == nil:
+	case in.All && named,
+		len(in.Seats) > 0 && len(in.Tickets) > 0,
+		!in.All && !named && in.AmountMinor == nil && !in.Owed:
 		err = apierror.Invalid("tickets", "give one of all, tickets and seats, or an amount; nothing was refunded")
 	case in.AmountMinor != nil && *in.AmountMinor <= 0:
 		err = apierror.Invalid("amount_minor", "it must be more than 0; nothing was refunded")
@@ -75,7 +78,9 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, er
 		q.Seats, err = c.Desk().Seats(&o.Order, in.Seats)
 	}
 	if err == nil && in.CommandID != "" {
-		q.CommandID, err = holdfast.ParseCommandID(in.CommandID)
+		if q.CommandID, err = holdfast.ParseCommandID(in.CommandID); err != nil {
+			err = apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was refunded")
+		}
 	}
 	slices.Sort(q.Seats)
 	q.Seats = slices.Compact(q.Seats)
@@ -92,22 +97,35 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		return out, err
 	}
 	p, err := c.Client.PreviewRefund(c, refund)
-	if err == nil && p.Refused > holdfast.OK {
-		err = &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
+	if err != nil {
+		return out, err
+	} else if p.Refused > holdfast.OK {
+		return out, &holdfast.Refusal{Op: "refund", Outcome: p.Refused}
+	}
+	payer := o.Order
+	if o.PaidBy != nil {
+		if payer, err = c.DataClient.GetOrder(c, holdfast.EventRef{ID: o.PaidBy.Event}, o.PaidBy.Order); err != nil {
+			return out, err
+		}
 	}
 	out = organizer.RefundPreview{Amount: holdfast.Money{AmountMinor: p.Entry.AmountMinor, Currency: p.Currency},
-		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{}}
+		KeptMinor: p.KeptMinor, Tickets: []string{}, Parts: []organizer.RefundPart{},
+		PaidBy: payer.SaleKind.String()}
 	for _, part := range p.Entry.Parts {
 		shown := organizer.RefundPart{Kind: part.Kind.String(), AmountMinor: -part.Amounts.Total()}
-		if part.Ticket != 0 {
-			shown.Seat = c.Event.Layout.Label(o.Tickets[part.Ticket-1].Seat)
+		index := int(part.Ticket) - 1
+		if o.PaidBy != nil { // the entry is the payer's, and has the numbers of its tickets
+			index = slices.Index(o.PaidBy.Tickets, part.Ticket)
+		}
+		if index >= 0 {
+			shown.Seat = c.Event.Layout.Label(o.Tickets[index].Seat)
 		}
 		out.Parts = append(out.Parts, shown)
 	}
 	for _, number := range p.Tickets {
 		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
 	}
-	return out, err
+	return out, nil
 }
 
 func (c *Call) failedRefund(in *organizer.FailedRefundRequest) (holdfast.EffectID, error) {

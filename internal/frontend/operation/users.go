@@ -1,7 +1,7 @@
 package operation
 
 import (
-	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -15,7 +15,7 @@ import (
 
 func init() {
 	handle(organizer.ListUsers, func(c *Call, in *organizer.ListRequest) (list organizer.UserList, err error) {
-		list.Items, list.Paging, err = pageOf(listOf(c.users(false)), in.Cursor, in.Limit, addressOf)
+		list.Items, list.Paging, err = pageOf(listOf(c.users(false)), in.Cursor, in.Limit, addressCursor, addressOf)
 		return list, err
 	})
 	handle(organizer.PutUser, func(c *Call, in *organizer.UserRequest) (holdfast.User, error) {
@@ -36,7 +36,7 @@ func init() {
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
 	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
-		users, paging, err := pageOf(listOf(c.users(true)), in.Cursor, in.Limit, addressOf)
+		users, paging, err := pageOf(listOf(c.users(true)), in.Cursor, in.Limit, addressCursor, addressOf)
 		list := organizer.APIKeyList{Items: []organizer.APIKey{}, Paging: paging}
 		for _, u := range users {
 			list.Items = append(list.Items, keyOf(u))
@@ -76,22 +76,14 @@ func (c *Call) users(keys bool) ([]holdfast.User, error) {
 	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) != keys }), err
 }
 
-// keysNamed returns the API keys of a name. There are several only if they were created at the same moment.
-func (c *Call) keysNamed(name string) ([]holdfast.User, error) {
-	all, err := c.users(true)
-	return slices.DeleteFunc(all, func(u holdfast.User) bool { return keyOf(u).Name != name }), err
-}
-
 func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, err error) {
-	switch same, err := c.keysNamed(in.Name); {
-	case err != nil:
-		return out, err
+	switch {
+	case c.User.Organization == "":
+		return out, apierror.Invalid("organization", "name one")
 	case !apikey.IsName(in.Name):
 		return out, apierror.Invalid("name", "use 1 to 40 lower-case letters, digits and dashes; no key was made")
 	case in.Role == holdfast.NoRole:
 		return out, apierror.Invalid("role", "it is missing; no key was made")
-	case len(same) > 0:
-		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
 	}
 	key := apikey.New(c.User.Organization, in.Name)
 	_, address, ok := apikey.Parse(key)
@@ -99,7 +91,9 @@ func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, e
 		return out, apierror.Invalid("organization", "lower-case letters, digits and dashes only")
 	}
 	user := holdfast.User{Organization: c.User.Organization, Mail: address, Role: in.Role}
-	if err := c.Client.PutUser(c, user); err != nil {
+	if err := c.Client.PutUser(c, user); errors.Is(err, holdfast.NameTaken) {
+		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
+	} else if err != nil {
 		return out, err
 	}
 	out = keyOf(user)
@@ -108,12 +102,13 @@ func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, e
 }
 
 func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err error) {
-	keys, err := c.keysNamed(in.Name)
-	if err == nil && len(keys) == 0 {
+	keys, err := c.users(true)
+	if err != nil {
+		return none, err
+	}
+	at := slices.IndexFunc(keys, func(u holdfast.User) bool { return keyOf(u).Name == in.Name })
+	if at < 0 {
 		return none, apierror.NotFound("API key")
 	}
-	for _, u := range keys {
-		err = cmp.Or(err, c.Client.RemoveUser(c, u.Organization, u.Mail))
-	}
-	return none, err
+	return none, c.Client.RemoveUser(c, keys[at].Organization, keys[at].Mail)
 }

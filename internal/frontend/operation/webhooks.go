@@ -2,11 +2,13 @@ package operation
 
 import (
 	"crypto/rand"
+	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/frontend/apierror"
 	"github.com/holdfast-db/holdfast/internal/frontend/notify"
@@ -87,6 +89,19 @@ func (c *Call) webhook(id string) (none organization.Endpoint, _ error) {
 	return none, apierror.NotFound("webhook")
 }
 
+// checkWebhooks returns advice if the organization has a webhook that the call's event does not send to.
+func (c *Call) checkWebhooks() ([]organizer.Check, error) {
+	if c.Event.Spec.Notify || c.User.Organization == "" {
+		return nil, nil
+	}
+	all, err := c.webhooks()
+	if len(all) == 0 {
+		return nil, err
+	}
+	return []organizer.Check{{Check: "webhooks", Advice: "your webhooks get no orders of this event: " +
+		`switch it on under Organization, Webhooks, or write "notify: true" in its file`}}, nil
+}
+
 func webhookOf(e organization.Endpoint) organizer.Webhook {
 	w := &e.Webhook
 	out := organizer.Webhook{ID: w.ID,
@@ -107,10 +122,6 @@ func deliveryOf(d organization.Delivery) organizer.Delivery {
 
 func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organization.Secret) (
 	none organizer.Webhook, _ error) {
-	others, err := c.webhooks()
-	if err != nil {
-		return none, err
-	}
 	var m mistakes
 	w := organization.Webhook{
 		ID:           id,
@@ -120,19 +131,20 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 	}
 	if problem := notify.CheckURL(w.URL, c.Webhooks.AllowPrivate); problem != "" {
 		m.add("url", "%s", problem)
-	} else if slices.ContainsFunc(others, func(e organization.Endpoint) bool {
-		return e.Webhook.URL == w.URL && e.Webhook.ID != id
-	}) {
-		m.add("url", "another webhook has this address")
 	}
 	for _, topic := range w.Topics {
 		if !slices.Contains(notify.Topics(), topic) {
 			m.add("topics", "%.40q is not one of %s", topic, strings.Join(notify.Topics(), ", "))
 		}
 	}
-	if err = m.err(); err == nil {
+	err := m.err()
+	if err == nil {
 		err = plumbing.Of(c.Client).SubmitToDirectory(c,
 			&command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
+	}
+	if errors.Is(err, holdfast.NameTaken) {
+		m.add("url", "another webhook has this address")
+		err = m.err()
 	}
 	if err != nil {
 		return none, err

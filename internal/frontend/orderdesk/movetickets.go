@@ -4,6 +4,7 @@ package orderdesk
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
@@ -53,6 +54,9 @@ func (d Desk) MoveTickets(
 			context.WithoutCancel(ctx),
 			client.HoldRef{Event: date.EventRef, Hold: h.ID, Buyer: h.Buyer},
 		)
+	}
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.OrderNotPaid {
+		refusal.Reason = "tickets can move only when their order is paid" // the outcome's text is about refunds
 	}
 	return err
 }

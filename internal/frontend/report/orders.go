@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/apikey"
 	"github.com/holdfast-db/holdfast/internal/frontend/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/frontend/person"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
@@ -283,7 +284,7 @@ func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			strings.Join(tiers, "; "))
 		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
 			o.Ledger.ChargedBack, o.unrecordedRefunds(), o.InvoiceDueMinor())
-		row = append(row, o.Cashier)
+		row = append(row, apikey.AuthorLabel(o.Cashier))
 		return [][]any{o.appendAnswers(row, e, seats)}
 	})}
 }
