@@ -244,6 +244,9 @@ func testPayments(t *testing.T, w *wire) {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
 	seatsOrAll := func(q client.RefundRequest) client.RefundRequest {
+		if q.Owed = q.Owed && !q.All; q.Owed { // it excludes tickets and an amount
+			q.ReturnSeats, q.Amount = false, holdfast.Money{}
+		}
 		if q.All || !q.ReturnSeats { // without All, this refunds an amount and no ticket
 			q.Seats = nil
 		}
