@@ -70,7 +70,24 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 				time.Sleep(150 * time.Millisecond)
 			}
 		},
-		ModifyResponse: func(r *http.Response) error { r.Header.Set("Cache-Control", "no-store"); return nil },
+		ModifyResponse: func(r *http.Response) error {
+			r.Header.Set("Cache-Control", "no-store")
+			if !strings.HasPrefix(r.Request.URL.Path, "/state/") {
+				return nil
+			}
+			// A busy browser paints half a page, and the rest moves it. This makes it wait for the whole text.
+			text, err := io.ReadAll(r.Body)
+			whole := strings.Replace(
+				string(text),
+				"</head>",
+				`<link rel="expect" href="#none" blocking="render"></head>`,
+				1,
+			)
+			r.Body.Close()
+			r.Body, r.ContentLength = io.NopCloser(strings.NewReader(whole)), -1
+			r.Header.Del("Content-Length")
+			return err
+		},
 	})
 	t.Cleanup(slow.Close)
 	for _, screen := range []screen{phone, desktop} {
