@@ -66,7 +66,7 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	s.cluster.SetWall(time.Date(2040, 6, 15, 12, 0, 0, 0, time.UTC))
 	order := gala + "/orders/" + s.sell(0, 1).String()
 	const receipts = "/dashboard/ledger/receipts.csv?period=2040&show=gala"
-	before := auditor.get(receipts).want(200, "E1-000001", "50.00").text
+	before := auditor.get(receipts).want(200, "E1-000001", "2041-03-12 19:30", "50.00").text
 
 	support.get(order).want(200, "Move to another date")
 	support.get(order+"/change-date").want(200, "Wednesday, 13 March 2041", `name="ticket" value="2" checked`)

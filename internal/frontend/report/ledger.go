@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/frontend/receipt"
 	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/timezone"
 )
 
 // This file has the accountant's tables. docs/organizers/accounting.md explains the columns.
@@ -43,9 +44,13 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 				yield(nil, err)
 				return
 			}
+			var starts any // tells the dates of a show apart
+			if !r.Starts.IsZero() {
+				starts = timezone.In(r.Starts.UnixMilli(), r.TimeZone)
+			}
 			for _, t := range r.Taxes() {
 				row := []any{r.Number, receipt.Kind(&r), r.Kind.String(), r.Corrects, receipt.IssuedAt(&r),
-					r.Title, r.Order.String(), r.Code.String(), r.SellerName, r.SellerTaxID, modeName(r.Test),
+					r.Title, starts, r.Order.String(), r.Code.String(), r.SellerName, r.SellerTaxID, modeName(r.Test),
 					string(r.Currency), r.SaleKind.String(), float64(t.TaxBps) / 100}
 				if !yield(appendAmounts(row, r.Currency, t.NetMinor(), t.TaxMinor, t.GrossMinor), nil) {
 					return
@@ -54,7 +59,7 @@ func ReceiptTable(all iter.Seq2[holdfast.Receipt, error]) sheet.Table {
 		}
 	}
 	return sheet.Table{Name: "Receipts", Rows: rows, Columns: []string{"number", "kind", "reason", "corrects",
-		"issued_at", "event", "order", "code", "seller", "seller_tax_id", "mode", "currency", "sold_by",
+		"issued_at", "event", "event_starts", "order", "code", "seller", "seller_tax_id", "mode", "currency", "sold_by",
 		"tax_percent", "net", "tax", "gross"}}
 }
 

@@ -35,7 +35,7 @@ type Printable struct {
 	ordersummary.Ticket
 	Holder  string         // may be empty
 	Answers []Field        // to the checkout's questions for each ticket
-	Price   holdfast.Money // zero, without a currency, unless the holder is the buyer
+	Price   holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
 	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
 	Position, Count int
 	// Exactly one of these is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
@@ -63,7 +63,7 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 		}
 		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
 			Reason: reasons[t.Status]}
-		if holder.Only == 0 {
+		if holder.Only == 0 && order.PaidBy == nil {
 			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
 		}
 		if !t.SeatReturned {
