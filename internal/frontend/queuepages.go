@@ -5,9 +5,11 @@ import (
 	"cmp"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -342,6 +344,9 @@ func (s *Server) joinForm(r *request) error {
 	if status.State == holdfast.EntryAdmitted {
 		if wish := p.savedWish(); wish != nil {
 			return p.holdWish(wish, false)
+		}
+		if count, err := strconv.ParseUint(p.PostFormValue("count"), 10, 8); err == nil {
+			return p.redirect(fmt.Sprint("/seats?count=", count))
 		}
 		return p.redirect("/seats")
 	}

@@ -90,7 +90,9 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 	undecided.form(s, form, form, url.Values{"remove": {"1"}}).wantRedirect(room)
 
 	s.admit(3)
-	undecided.form(s, room, room, nil).wantRedirect("/e/evening/seats")
+	undecided.get(s, room).wantText(`name="count" value="3"`) // so that any number of best seats takes three taps
+	undecided.form(s, room, room, url.Values{"count": {"3"}}).wantRedirect("/e/evening/seats?count=3")
+	undecided.get(s, "/e/evening/seats?count=3").wantText(`value="3" selected`)
 	lucky.get(s, room).wantText("Reserve my seats")
 	lucky.form(s, room, room, nil).wantRedirect("/e/evening/checkout")
 	lucky.get(s, "/e/evening/checkout").wantText("Balcony", "€200.00")
