@@ -113,6 +113,7 @@ func TestFind(t *testing.T) {
 		"https://shop.example/o/"+o.ID.String()+"?t=x", o.ID.String()[20:])
 	finds(t, d, orders[:1], "Juergen", "A1", "a 01", "row a seat 1", "Stalls A-1", "seat 1, row A, Stalls", "stall a1",
 		"Reihe A Platz 1", "seat 1")
+	finds(t, d, orders[:1], o.Entries[0].Receipt, strings.ToLower(o.Entries[0].Receipt))
 	finds(t, d, orders, "row a", "stalls a")
 	finds(t, d, nil, "A11", "1A", "Balcony A1", "row b seat 1", "row 1", "seat a")
 	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")

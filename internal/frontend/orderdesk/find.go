@@ -33,7 +33,7 @@ type Match struct {
 //   - a seat or a row, such as C12, "row c seat 12" or Stalls/C;
 //   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
 //   - a ticket code, an access code or a promotion code;
-//   - the reference of a payment attempt, an invoice or a manual refund;
+//   - the reference of a payment attempt, an invoice or a manual refund, or the number of a receipt;
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
@@ -254,6 +254,7 @@ func (q *query) likenessOf(o *report.Order) likeness {
 		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
 		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
 		slices.ContainsFunc(o.Seats, q.seat.matches),
+		slices.ContainsFunc(o.Entries, func(e holdfast.LedgerEntry) bool { return strings.EqualFold(e.Receipt, q.text) }),
 		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
 		return same
 	}
