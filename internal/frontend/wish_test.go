@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -110,4 +111,12 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 	undecided.get(s, "/e/evening/seats?choices=2.0.0.1.0.99_2.0.0.1.0.-1_x_2").
 		want(http.StatusOK).
 		wantNoText(`name="wish"`)
+}
+
+func TestAWishOffersNoSectionThatIsOffSale(t *testing.T) {
+	spec := queuedSpec("evening")
+	spec.Allocations[0].Spans = append(spec.Allocations[0].Spans, eventspec.Span{Section: 1, Last: 5})
+	s := newTestCluster(t, spec).serve()
+	until(t, "the seats are known", func() bool { return s.cachedEvent().Summary(time.Now()).SeatsKnown })
+	newBrowser(t).get(s, "/e/evening/wish").wantText(">Parkett", ">Floor").wantNoText(">Balcony")
 }

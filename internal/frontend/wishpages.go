@@ -70,12 +70,18 @@ func (p *pageRequest) savedWish() *wishRequest { return p.parseWish(p.cookie(p.w
 func (p *pageRequest) wishFormView() page.WishForm {
 	spec := &p.view.Event.Spec
 	f := page.WishForm{Sections: p.sections(), TicketsMax: min(p.seatsPerHold(), wishTicketsMax), OrAnywhere: true}
+	var accessible []eventspec.Span
 	if spec.Accessible.Allocation != holdfast.Public {
+		accessible = spec.Allocations[spec.Accessible.Allocation-1].Spans
 		f.WheelchairsMax = min(
 			int(cmp.Or(spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault)),
 			f.TicketsMax,
 		)
 	}
+	f.Sections = slices.DeleteFunc(f.Sections, func(s page.Section) bool { // none of its seats is on offer
+		return p.view.Sections[s.Index].Blocked == s.Total &&
+			!slices.ContainsFunc(accessible, func(span eventspec.Span) bool { return span.Section == s.Index })
+	})
 	f.Seated = slices.ContainsFunc(f.Sections, func(s page.Section) bool { return !s.General })
 	f.Count, f.Preferred = min(2, f.TicketsMax), [...]int{-1, -1, -1}
 	if w := p.savedWish(); w != nil {
