@@ -296,7 +296,8 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 // Frequent leader changes must not stall the waiting room: each new leader must admit a visitor within two seconds.
 func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		cr := newCrowd(t, c, 1000, eventspec.QueueRules{Ceiling: 40}, time.Second, 3*time.Second, 4*time.Second)
+		// A rate keeps the queue from running empty. A ceiling of sessions would rightly stop it for seconds.
+		cr := newCrowd(t, c, 1000, eventspec.QueueRules{RatePerSecond: 3}, time.Second, 3*time.Second, 4*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(400)
 		cr.live(5)
