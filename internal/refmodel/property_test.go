@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -18,18 +19,22 @@ import (
 //
 //	go test ./internal/refmodel -run 'TestMachineAgainstTheModel/seed=17$' -commands 100
 func TestMachineAgainstTheModel(t *testing.T) {
-	reached, runs, filtered := reachedPairs{}, soak.Pick(100, 5000), false
+	reached, runs, filtered := reachedPairs{}, soak.Pick(30, 5000), false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
 	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
 	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
-	// A change to a generator changes all runs. If they then miss a rare outcome, some more runs may reach it.
-	for seed := 0; seed < runs || seed < 3*runs && len(reached.missing()) > 0; seed++ {
-		if seed == runs && !filtered {
-			t.Logf("%d runs have not reached: %q", runs, reached.missing())
+	var seeds []int
+	for seed := range runs + 300 {
+		seeds = append(seeds, seed)
+	}
+	// A change to a generator changes all runs. If rareSeeds then miss an outcome, some more runs may reach it.
+	for i, seed := range slices.Insert(seeds, runs, rareSeeds...) {
+		missing, ran := len(reached.missing()), false
+		if i >= runs && missing == 0 {
+			break
 		}
-		ran := false
 		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			ran = true
 			randomRun(newDice(t, seed), reached)
@@ -37,11 +42,17 @@ func TestMachineAgainstTheModel(t *testing.T) {
 		if filtered = filtered || !ran; !ok && !*keepGoing {
 			return
 		}
+		if i >= runs && len(reached.missing()) < missing {
+			t.Logf("seed %d belongs in rareSeeds", seed)
+		}
 	}
 	if !filtered {
 		reached.check(t)
 	}
 }
+
+// rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
+var rareSeeds = []int{31, 32, 36, 37, 43, 53, 55, 56, 61, 62, 69, 78, 111, 117, 124, 137, 142}
 
 var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
 

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/eventexample"
 	"github.com/holdfast-db/holdfast/internal/eventplan"
 	"github.com/holdfast-db/holdfast/internal/frontend/eventform"
+	"github.com/holdfast-db/holdfast/internal/soak"
 )
 
 const hamlet = "/dashboard/events/hamlet"
@@ -166,8 +167,11 @@ func TestSettingsWithoutAFieldSurvive(t *testing.T) {
 		`prices: {Child: "29.00"}, steps: [{name: Early, price: "50.00", prices: {Child: "20.00"}, seats: 9}]`,
 		"opens: 2027-09-17 10:00", `opens: "2027-09-17T08:00:00Z"`, "audience: codes", "audience: [ann@example.org]",
 		"currency: eur", "currency: eur\nnotify: true\nqueue: {identity: link, idle: 90s, session: 601s}")
-	for name, text := range map[string][]byte{"the-keeper": []byte(more.Replace(string(eventexample.Theatre))),
-		"harbour-arena-last-night": eventexample.Arena} {
+	files := map[string][]byte{"the-keeper": []byte(more.Replace(string(eventexample.Theatre)))}
+	if soak.Enabled() { // each of its pages takes a second
+		files["harbour-arena-last-night"] = eventexample.Arena
+	}
+	for name, text := range files {
 		b.form("/dashboard/new/file").
 			attach("files", "lighthouse.jpg", picture).
 			attach("files", "e.yaml", text).
