@@ -29,9 +29,9 @@ const (
 	// On slow networks and disks the goal for holds is this multiple of the fastest hold, if that is more.
 	fastestHoldFactor = 3
 
-	cpuGoal = 0.95 // share of time in which the frontends' machines should work
+	cpuGoal = 0.9 // share of time in which the frontends' machines should work
 	// However busy they are, the gain and the arrivals a second stay above these, since other programs may be the cause.
-	busyGain, busyFloor = 0.9, 20
+	busyGain, busyFloor = 0.7, 8
 
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
@@ -127,7 +127,8 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	if in.CPUBusy > 0 {
 		// A frontend cannot time how long a request waited for the CPU before it was read, or in a proxy beside it.
 		g = min(g, max(math.Pow((1-in.CPUBusy)/(1-cpuGoal), 0.25), busyGain))
-		floor = min(floor, max(initialRate*(1-in.CPUBusy/cpuGoal), busyFloor))
+		// Idle CPU time can serve its share of the initial rate, on top of what is being served.
+		floor = min(floor, max(c.throughput*min(g, 1)+initialRate*(1-in.CPUBusy/cpuGoal), busyFloor))
 	}
 	c.Rate = max(c.throughput*g, floor)
 
