@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testcluster"
 )
 
 func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
@@ -114,9 +115,32 @@ func TestWishesWithoutJavaScript(t *testing.T) {
 }
 
 func TestAWishOffersNoSectionThatIsOffSale(t *testing.T) {
-	spec := queuedSpec("evening")
-	spec.Allocations[0].Spans = append(spec.Allocations[0].Spans, eventspec.Span{Section: 1, Last: 5})
-	s := newTestCluster(t, spec).serve()
-	until(t, "the seats are known", func() bool { return s.cachedEvent().Summary(time.Now()).SeatsKnown })
-	newBrowser(t).get(s, "/e/evening/wish").wantText(">Parkett", ">Floor").wantNoText(">Balcony")
+	presale := eventspec.Phase{Name: "friends", WaitingRoom: true,
+		Allocations: []holdfast.AllocationIndex{1}}
+	for name, c := range map[string]struct {
+		change          func(*eventspec.Spec)
+		offered, hidden string
+	}{
+		"kept for friends":  {func(*eventspec.Spec) {}, ">Floor", ">Balcony"},
+		"wheelchair spaces": {func(s *eventspec.Spec) { s.Accessible.Allocation = 1 }, ">Balcony", ""},
+		"their presale":     {func(s *eventspec.Spec) { s.Phases = []eventspec.Phase{presale} }, ">Balcony", ">Floor"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			spec := queuedSpec("evening")
+			spec.Allocations[0].Spans = append(spec.Allocations[0].Spans, eventspec.Span{Section: 1, Last: 5})
+			g := newEmptyCluster(t, testcluster.Config{})
+			presale.Opens.UnixMs = g.cluster.Wall().Add(time.Minute).UnixMilli()
+			c.change(&spec)
+			applied, err := g.client.ApplyEvent(t.Context(), spec)
+			must(t, err)
+			g.event = applied.EventRef
+			must(t, g.client.OpenQueue(t.Context(), g.event))
+			s := g.serve()
+			until(t, "the seats are known", func() bool { return s.cachedEvent().Summary(time.Now()).SeatsKnown })
+			page := newBrowser(t).get(s, "/e/evening/wish").wantText(">Parkett", c.offered)
+			if c.hidden != "" {
+				page.wantNoText(c.hidden)
+			}
+		})
+	}
 }
