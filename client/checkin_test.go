@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // Four doors race for each ticket, while answers are lost and the leader changes.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code. If

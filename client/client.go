@@ -1,6 +1,6 @@
 package client
 
-import "github.com/holdfast-db/holdfast/internal/conn"
+import "github.com/holdfast-db/holdfast/internal/protocol/conn"
 
 // Client is a connection to one cluster. It is safe for concurrent use. Share one Client across the whole process, so
 // that it can combine concurrent calls into batches.

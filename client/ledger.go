@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file reads the ledger across events, and receipts. docs/concepts/money.md has the rules.

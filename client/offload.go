@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // OffloadEvent moves a finished event from the nodes' memory to their disks now. The cluster does so by itself some time

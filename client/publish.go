@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // PublishEvent makes a draft event visible to visitors and activates its sale schedule. It fails with holdfast.Invalid

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func holdOf(event holdfast.EventRef, buyer byte, selections ...client.Selection) client.HoldRequest {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file passes tickets on, and returns them for resale. docs/concepts/money.md has the rules. The caller checks that

@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
 // authored applies cmds as one log entry, with an author for the audit log. authors[i] is the author of cmds[i], or ""

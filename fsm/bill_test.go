@@ -6,7 +6,7 @@ import (
 	"unsafe"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // To save memory, an order has a separate orderDetails record only if its amounts differ from the sum of its seat

@@ -2,7 +2,7 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // block takes free units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file manages buyer records. A buyer has one record per event, created with their first hold or queue entry.

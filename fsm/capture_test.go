@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 func TestTicketIsValidUntilItsCaptureFails(t *testing.T) {

@@ -2,7 +2,7 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file has the invariants of payments, the outbox and promotion codes.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
 // This file has the invariants of holds, seats, buyers, orders and events.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // TestCheckFindsEveryInjectedFault corrupts a state machine in one way at a time, and expects Check to notice. The

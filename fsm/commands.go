@@ -4,10 +4,10 @@ import (
 	"cmp"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/container"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file has Machine.Apply, which applies a log entry: it recognises retried commands, and passes each command to

@@ -2,7 +2,7 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // dispute records that a buyer disputes a payment with their bank. While the dispute is open, the ticket is suspended

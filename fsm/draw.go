@@ -4,8 +4,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file implements the draw, which puts the visitors who came early in random order.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
 // This file decides which tickets a hold may have, and what they cost. docs/reference/rules.md gives the rules in words.

@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file creates an event, and stores its spec (seats, prices and rules). update.go decides which changes are allowed.

@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file ends holds whose time has run out.

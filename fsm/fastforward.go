@@ -1,7 +1,7 @@
 package fsm
 
 import (
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // FastForward applies the empty entries that an idle leader would write in the given time, starting at the Unix time

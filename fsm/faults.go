@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // The functions and constants named fault… implement deliberate bugs that the tests must detect. They are used only in

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // TestCurrentSnapshotFormatStaysReadable restores a stored snapshot of the current format, with a queue, payments and

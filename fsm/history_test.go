@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // history returns one line for each entry of an order's history.

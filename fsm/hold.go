@@ -6,10 +6,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/invariant"
-	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
 // This file has the commands that create and change holds. A unit is one thing that can be sold: a numbered seat, a

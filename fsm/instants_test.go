@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // These tests check that restoring a snapshot does not change when timers fire. For each kind of timer, a test records

@@ -8,10 +8,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file moves an event from one shard to another; command.MoveEvent lists the steps. The source shard removes the

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // dateMove links one of an event's orders to an order of another date. The first link of an order of the kind SoldByMove

@@ -4,10 +4,10 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// This file is part of the test build that pretends to be the next release: see internal/command/next.go.
+// This file is part of the test build that pretends to be the next release: see internal/protocol/command/next.go.
 
 func init() {
 	h := withEventInResult(newHandler((*Machine).nextRelease, nil))

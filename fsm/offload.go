@@ -12,10 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/frame"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // This file takes finished events out of memory, and brings them back. An offloaded event is a ColdEvent in the state

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file gives each order a short code, and finds orders by it.

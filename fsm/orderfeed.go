@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file numbers the changes of an event's orders, and lists orders page by page.

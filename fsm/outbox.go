@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // This file implements the outbox, which stores effects: tasks to be done outside the cluster, such as captures,

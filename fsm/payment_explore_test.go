@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // An exhaustive model check of payments. The system is one seat, a buyer who pays for it in several attempts, a second

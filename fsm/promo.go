@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
 // This file counts the uses of promotion codes.

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/frame"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // TestCheckFindsEveryInjectedQueueFault corrupts a queue's records in one way at a time, and expects Machine.Check to

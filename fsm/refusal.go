@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file explains why a change of an event was refused. The deduplication table stores only outcomes, and the event

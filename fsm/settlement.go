@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file handles what the payment provider and the workers report: failed payments, and the results of effects.

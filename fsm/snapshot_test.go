@@ -20,10 +20,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/frame"
-	"github.com/holdfast-db/holdfast/internal/invariant"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // snapshot returns a machine's snapshot, and checks that Digest returns its hash.

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/seating"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
 // This file defines a shard's state and its record types. The code that changes them is in other files, by topic:

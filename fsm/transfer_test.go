@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // Tests of passing tickets on and returning them. Seat 0 costs 50.00, and seats 10 and 11 cost 30.00. The buyer's mail

@@ -37,7 +37,7 @@ var testFlags = map[string][]string{
 
 // Test suites that are each expected to detect many of the deliberately injected bugs.
 var (
-	modelSuite   = testSuite{"internal/refmodel", []string{"TestMachineAgainstTheModel"}}
+	modelSuite   = testSuite{"internal/testkit/refmodel", []string{"TestMachineAgainstTheModel"}}
 	replicaSuite = testSuite{"fsm", []string{"TestReplicasAreEqual"}}
 	paymentSuite = testSuite{
 		"fsm",
@@ -47,9 +47,9 @@ var (
 
 func fsmTests(names ...string) testSuite     { return testSuite{"fsm", names} }
 func nodeTests(names ...string) testSuite    { return testSuite{"node", names} }
-func storageTests(names ...string) testSuite { return testSuite{"internal/storage", names} }
+func storageTests(names ...string) testSuite { return testSuite{"internal/store/storage", names} }
 func drawTests(names ...string) testSuite    { return testSuite{"fsm/draw", names} }
-func settleTests(names ...string) testSuite  { return testSuite{"internal/frontend/settlement", names} }
+func settleTests(names ...string) testSuite  { return testSuite{"internal/payment/settlement", names} }
 
 // Groups of checks that several fault cases share. answerChecks examine the answers that clients got, stateChecks
 // examine the replicas' state, and livenessChecks detect a cluster that has stopped working.

@@ -18,8 +18,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 

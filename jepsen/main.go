@@ -10,7 +10,7 @@
 //   - workload: the clients. They record the answers they receive, for package check.
 //   - history: recorded operations, in memory and as a file.
 //   - sequential: specifications of a seat, a hold and a counter, for linearizability. They share no code with fsm.
-//   - check: checks a history against package sequential, the reference model (internal/refmodel), the log and real time.
+//   - check: checks a history against package sequential, the reference model (internal/testkit/refmodel), the log and real time.
 //   - sim: simulation of whole clusters in virtual time, with the product's nodes and frontends.
 //
 // Run "go run ./jepsen" to list the commands. See docs/internals/verification.md.

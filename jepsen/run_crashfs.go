@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 )
 

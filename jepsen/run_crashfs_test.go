@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // TestMissingSyncsAreDetected runs real processes on disks that only pretend to sync the log, and cuts their power.

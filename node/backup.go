@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
 )
 
 // Backup waits until this node has applied the entry at index, and returns an export of the shard's archive. since is

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 	"github.com/holdfast-db/holdfast/node"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/coldstore"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 )
 
 // This file keeps a member's cold files in step with its shard's list of offloaded events.

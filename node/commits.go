@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/cluster/holdclock"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/holdclock"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file waits for proposed log entries to commit or fail, and sends the results to the waiting callers.

@@ -15,13 +15,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/admission"
-	"github.com/holdfast-db/holdfast/internal/coldstore"
-	"github.com/holdfast-db/holdfast/internal/outbox"
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/tally"
-	"github.com/holdfast-db/holdfast/internal/transport"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
+	"github.com/holdfast-db/holdfast/internal/cluster/tally"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // A group is this node's part of one shard's Raft group. It ties together the Raft instance, the code that proposes and

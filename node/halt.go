@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/disk"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
 // This file halts a shard whose state machine has failed, and saves a report.

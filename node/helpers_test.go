@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/disk/disktest"
-	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/store/disk/disktest"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // Short names for helpers that most tests of this package use.

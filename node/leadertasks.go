@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 )
 
 // This file contains the background tasks of a shard's leader. It creates the events that the directory has assigned to

@@ -7,11 +7,11 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
-	"github.com/holdfast-db/holdfast/internal/disk"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/store/personkeys"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // This file starts and stops a node.

@@ -5,14 +5,14 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/directory"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 )
 
 // This file gives the two kinds of state machine, a shard's and the directory's, one interface.
 
 // machine is the interface of both kinds of state machine: the one that sells tickets (package fsm), and the one that
-// records which shard stores each event (package internal/directory).
+// records which shard stores each event (package internal/state/directory).
 type machine interface {
 	Apply(index uint64, entry []byte, out *command.Output)
 	Index() uint64          // log index of the last applied entry

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // This file changes who belongs to a shard: it promotes, demotes and removes members.

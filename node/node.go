@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/coldstore"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/tally"
-	"github.com/holdfast-db/holdfast/internal/transport"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/cluster/tally"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
+	"github.com/holdfast-db/holdfast/internal/store/personkeys"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // Node is one member of a cluster, with a replica of each shard. Its methods are safe for concurrent use between Open

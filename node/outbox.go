@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/admission"
-	"github.com/holdfast-db/holdfast/internal/outbox"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file serves the frontends' workers, which execute effects: tasks outside the cluster, such as captures and

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 )
 
 // This file keeps what a node knows about the other nodes.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
+	"github.com/holdfast-db/holdfast/internal/store/personkeys"
 )
 
 // pollsPerKeySync sets how often members exchange the encryption keys of personal data, which Raft does not replicate:

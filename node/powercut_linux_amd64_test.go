@@ -23,12 +23,12 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
-	"github.com/holdfast-db/holdfast/internal/crashfs"
-	"github.com/holdfast-db/holdfast/internal/disk"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
-	"github.com/holdfast-db/holdfast/internal/soak"
-	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/store/personkeys"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // The tests in this file simulate power failures while a node writes to disk. A random seed decides whether unsynced

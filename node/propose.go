@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file packs queued batches into log entries and passes them to Raft. The proposer type is in proposer.go.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/admission"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file contains the leader's work for waiting rooms, which it does once a second. "Queue" here means a waiting

@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/directory"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 )
 
 // This file implements reads. For a linearizable read, the leader proves after the read has arrived that it still leads,

@@ -13,11 +13,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/directory"
-	"github.com/holdfast-db/holdfast/internal/personkeys"
-	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/store/personkeys"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // This file restores a stopped node from a backup, as a one-member cluster.

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/raftlog"
-	"github.com/holdfast-db/holdfast/internal/storage"
+	"github.com/holdfast-db/holdfast/internal/cluster/raftlog"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // This file creates, starts and restarts a shard's Raft group.

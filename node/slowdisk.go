@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 )
 
 // This file makes the cluster elect a new leader if the current leader's disk hangs. Raft does not do so itself,

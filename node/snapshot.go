@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/disk"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
 // This file writes and restores snapshots. snapshotschedule.go decides when a

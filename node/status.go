@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/tally"
+	"github.com/holdfast-db/holdfast/internal/cluster/tally"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // Status is what a node knows about itself and the cluster. Computing it needs neither a leader nor a call to another

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file checks a batch of commands and hands it to its shard.

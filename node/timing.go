@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/transport"
+	"github.com/holdfast-db/holdfast/internal/cluster/transport"
 )
 
 // Timing contains all durations that determine the behaviour of a cluster. A zero field means its default. All members

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/storage"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
+	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
 // This file tracks the cluster version, a number that says which commands and rules the Raft log may use (see package

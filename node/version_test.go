@@ -3,7 +3,7 @@ package node_test
 import (
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
 	"github.com/holdfast-db/holdfast/node"
 )
 

@@ -23,9 +23,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/authority"
-	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )

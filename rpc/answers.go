@@ -11,14 +11,14 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/admission"
-	"github.com/holdfast-db/holdfast/internal/auditlog"
-	"github.com/holdfast-db/holdfast/internal/directory"
-	"github.com/holdfast-db/holdfast/internal/outbox"
-	"github.com/holdfast-db/holdfast/internal/pace"
+	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/query"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/process/pace"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 )
 
 // nodeAnswers has the reads that need more than one state machine: the leader's memory, several shards, or a clock.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/permission"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 

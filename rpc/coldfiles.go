@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/internal/coldstore"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
 	"github.com/holdfast-db/holdfast/node"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // This test measures, in virtual time, how long client calls take when a shard's leader stops responding. The leader's

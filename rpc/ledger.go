@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/internal/pace"
-	"github.com/holdfast-db/holdfast/internal/query"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/process/pace"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file answers the accountant's reads. The state machine cannot, because it knows no time zones.

@@ -12,12 +12,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/codec"
-	"github.com/holdfast-db/holdfast/internal/directory"
-	"github.com/holdfast-db/holdfast/internal/pace"
-	"github.com/holdfast-db/holdfast/internal/permission"
-	"github.com/holdfast-db/holdfast/internal/query"
-	"github.com/holdfast-db/holdfast/internal/role"
+	"github.com/holdfast-db/holdfast/internal/process/pace"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/permission"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/role"
+	"github.com/holdfast-db/holdfast/internal/state/directory"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // The sell method sells a seat with a payment that is only authorised, which leaves a pending capture in the outbox.

@@ -7,7 +7,7 @@ package admin
 
 import (
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // Client operates one cluster. It is safe for concurrent use.

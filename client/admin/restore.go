@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // SetRestoreEpoch sets a shard's restore epoch, a number that changes with each restore from a backup. Call it first

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/authority"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/suggest"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
 )
 
 // This file reads and writes allocations, which are groups of seats withheld from public sale.

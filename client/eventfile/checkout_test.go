@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
 )
 
 func TestCheckoutErrorsNameLineAndField(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	_ "golang.org/x/image/webp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/suggest"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file reads and writes the parts of an event file that describe the event to buyers, such as its venue, picture

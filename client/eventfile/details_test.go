@@ -11,7 +11,7 @@ import (
 	"testing/fstest"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 const hamlet = smallest + `show: hamlet

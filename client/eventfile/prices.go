@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/suggest"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
 )
 
 // This file reads and writes price types (such as adult and child) and price steps (temporary prices, such as an

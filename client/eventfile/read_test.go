@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 // smallest is the smallest valid event file.

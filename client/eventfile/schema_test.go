@@ -22,7 +22,7 @@ import (
 	"github.com/invopop/jsonschema"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
 )
 
 // This file generates event.schema.json from the structs, their comments and their tags (see tags.go).

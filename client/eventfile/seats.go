@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/floorplan"
+	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
 
 // This file reads and writes sections and their rows.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 // Time is either a local time of the venue, such as "2026-12-15 10:00", or has an explicit UTC offset, as

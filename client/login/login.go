@@ -27,7 +27,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
 )
 
 // Site is the frontend at which staff sign in, identified by its public URL, such as https://tickets.example.org. It

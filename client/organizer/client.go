@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/loopback"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
 )
 
 // Client calls operations over HTTP. It is safe for concurrent use, and has nothing to close.

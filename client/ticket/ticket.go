@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 )
 
 // Ticket is the data encoded in a ticket's QR code.

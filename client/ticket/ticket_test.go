@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 )
 
 func signer(t testing.TB, b byte) *ticketcode.Signer {

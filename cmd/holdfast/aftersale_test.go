@@ -23,10 +23,10 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 var cancelledOrders = flag.Int(

@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
 )
 
 func (a *app) archiveCommand() *cobra.Command {

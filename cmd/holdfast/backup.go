@@ -17,9 +17,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/archive"
-	"github.com/holdfast-db/holdfast/internal/atomicfile"
-	"github.com/holdfast-db/holdfast/internal/backup"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
+	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/node"
 )
 

@@ -18,9 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/accesscode"
-	"github.com/holdfast-db/holdfast/internal/atomicfile"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 )
 
 func (a *app) codeCommand() *cobra.Command {

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/golden"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // dated is a fragment of an event file with a venue and a start time, which an event needs in order to be published.

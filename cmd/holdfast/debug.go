@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/bundle"
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // This file has the commands that inspect a running cluster: "debug bundle" and "cluster top".

@@ -18,7 +18,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/page"
+	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
 // These tests check that the states, fields and error codes mentioned in the documentation exist in the program. They
@@ -110,7 +110,7 @@ type documentedEnum struct {
 // documentedEnums returns every enum of openapi.yaml with the name of its field.
 func documentedEnums(t *testing.T) (all []documentedEnum) {
 	var root yaml.Node
-	must(t, yaml.Unmarshal([]byte(readFile(t, "../../internal/frontend/openapi.yaml")), &root))
+	must(t, yaml.Unmarshal([]byte(readFile(t, "../../internal/web/frontend/openapi.yaml")), &root))
 	var walk func(field string, n *yaml.Node)
 	walk = func(field string, n *yaml.Node) {
 		for i, child := range n.Content {
@@ -280,7 +280,7 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 		least         int
 		code          bool // true if the row must start with the exact name in backticks
 	}{
-		{"internal/frontend/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
+		{"internal/payment/settlement/differences.go", `DifferenceKind = "(\w+)"`, 13, true},
 		{"deploy/prometheus/alerts.yaml", `- alert: (HoldfastPayment\w+|\w+Reconciled)`, 4, true},
 		{"cmd/internal/clusterstatus/health.go", `problem\(\s*"([^":]*)`, 8, false},
 	} {

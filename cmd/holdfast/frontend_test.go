@@ -17,7 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // syncBuffer is a buffer that can be read while it is written.

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 )
 
 func (a *app) holdCommand() *cobra.Command {

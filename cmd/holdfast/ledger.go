@@ -5,8 +5,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/frontend/report"
-	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
 // This file has the reports that span all events of an organization.

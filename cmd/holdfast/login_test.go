@@ -21,8 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/authority"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
-	"github.com/holdfast-db/holdfast/internal/frontend"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )

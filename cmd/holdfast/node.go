@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 func TestOrderSell(t *testing.T) {

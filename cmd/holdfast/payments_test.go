@@ -19,13 +19,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/query"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // paidShell runs CLI commands in tests against an event with paid tickets and a simulated payment provider.

@@ -12,12 +12,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/notify"
+	"github.com/holdfast-db/holdfast/internal/office/notify"
 )
 
 func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s := newShellOn(t, 1)
-	const picture = "../../internal/eventexample/lighthouse.jpg"
+	const picture = "../../internal/office/eventexample/lighthouse.jpg"
 	s.prints(
 		exitOK,
 		"/static/logos/acme/",

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/proxytest"
+	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

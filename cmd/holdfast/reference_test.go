@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/golden"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 

@@ -8,9 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/frontend/person"
-	"github.com/holdfast-db/holdfast/internal/frontend/report"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func (a *app) reportCommand() *cobra.Command {

@@ -28,9 +28,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 var minioProgram = flag.String("minio", "", "the MinIO server for TestRestoreGuide; default: an S3 server in memory")

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/cmd/internal/venue"
-	"github.com/holdfast-db/holdfast/internal/suggest"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
 )
 
 // app is the state that all commands share. Each cobra command is built by a method of app, such as holdCreate.

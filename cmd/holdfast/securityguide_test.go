@@ -22,8 +22,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 // machines simulates the hosts in docs/operating/security.md with network namespaces, connected by an isolated bridge.

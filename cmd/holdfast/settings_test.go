@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
-	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
 

@@ -14,10 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/backup"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail"
-	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/store/backup"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func (a *app) settingsCheck() *cobra.Command {

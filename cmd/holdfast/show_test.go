@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 const showFile = `name: hamlet

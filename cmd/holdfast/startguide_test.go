@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // TestStartGuide runs every code block of docs/start.md as printed, and does in between what the text asks for. The

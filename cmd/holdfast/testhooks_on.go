@@ -3,7 +3,7 @@
 package main
 
 import (
-	"github.com/holdfast-db/holdfast/internal/testhooks"
+	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
 // hasTestHooks reports whether this build includes the fault injection hooks used by the jepsen tests.

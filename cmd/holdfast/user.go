@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/apikey"
-	"github.com/holdfast-db/holdfast/internal/frontend"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

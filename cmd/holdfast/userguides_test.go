@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 // guideReader follows guides in one folder, in which "holdfast serve" runs.

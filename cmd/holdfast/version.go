@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
 	"github.com/holdfast-db/holdfast/internal/faultinject"
-	"github.com/holdfast-db/holdfast/internal/timezone"
-	"github.com/holdfast-db/holdfast/internal/upgrade"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
 // version is set by release builds: -ldflags "-X main.version=v1.2.3".

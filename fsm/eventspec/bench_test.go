@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 // BenchmarkArena measures what a restart and "event apply" spend on the description of the example arena.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"reflect"
 
-	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 )
 
 // This file encodes a Spec as deterministic CBOR. A new field needs only a tag with the next free number: omitempty for

@@ -15,9 +15,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/codec"
-	"github.com/holdfast-db/holdfast/internal/golden"
-	"github.com/holdfast-db/holdfast/internal/spectest"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
+	"github.com/holdfast-db/holdfast/internal/testkit/spectest"
 )
 
 func TestDescriptionsSurviveTheRoundTrip(t *testing.T) {

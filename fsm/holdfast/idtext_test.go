@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 )
 
 type ids struct {

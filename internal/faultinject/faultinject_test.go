@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // TestEveryFaultHasASite checks that each listed fault is implemented, that is, some non-test code calls Active with

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/internal/filemode"
+	"github.com/holdfast-db/holdfast/internal/process/filemode"
 )
 
 // Secret holds a string, such as an API key, that must not appear in logs or output. It is printed, logged and encoded

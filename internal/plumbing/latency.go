@@ -3,8 +3,8 @@ package plumbing
 import (
 	"context"
 
-	"github.com/holdfast-db/holdfast/internal/conn"
-	"github.com/holdfast-db/holdfast/internal/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // ReportLatency sends a frontend's response times to the event's leader, which uses them to adjust admission: see

@@ -4,7 +4,7 @@ package plumbing
 
 import (
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // Client adds the calls of this package to a client. It is safe for concurrent use.

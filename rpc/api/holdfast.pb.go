@@ -1,6 +1,6 @@
 // The gRPC API of a holdfast node. Go programs use package client instead.
 //
-// Changes of a shard are sent as packed commands (package internal/command), many in one message. The server checks them and
+// Changes of a shard are sent as packed commands (package internal/protocol/command), many in one message. The server checks them and
 // writes them to the shard's log unchanged. Reads travel as CBOR in one envelope. Everything about the cluster has its
 // own messages.
 //
@@ -84,7 +84,7 @@ type Batch struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Number    uint64                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // chosen by the client, repeated in the result
 	Shard     uint32                 `protobuf:"varint,2,opt,name=shard,proto3" json:"shard,omitempty"`
-	Commands  []byte                 `protobuf:"bytes,3,opt,name=commands,proto3" json:"commands,omitempty"`                     // packed commands, see package internal/command
+	Commands  []byte                 `protobuf:"bytes,3,opt,name=commands,proto3" json:"commands,omitempty"`                     // packed commands, see package internal/protocol/command
 	TimeoutMs uint32                 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"` // how long the client waits; 0: the server's default
 	// W3C traceparent of each sampled request with commands in this batch; at most 64 are used.
 	Traces        []string `protobuf:"bytes,70,rep,name=traces,proto3" json:"traces,omitempty"`

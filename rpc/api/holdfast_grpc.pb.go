@@ -1,6 +1,6 @@
 // The gRPC API of a holdfast node. Go programs use package client instead.
 //
-// Changes of a shard are sent as packed commands (package internal/command), many in one message. The server checks them and
+// Changes of a shard are sent as packed commands (package internal/protocol/command), many in one message. The server checks them and
 // writes them to the shard's log unchanged. Reads travel as CBOR in one envelope. Everything about the cluster has its
 // own messages.
 //
@@ -186,7 +186,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// Reads carries every read. Package internal/query has their table, and their requests and answers.
+// Reads carries every read. Package internal/protocol/query has their table, and their requests and answers.
 type ReadsClient interface {
 	// Get is for reads that have one answer.
 	Get(ctx context.Context, in *ReadRequest, opts ...grpc.CallOption) (*ReadAnswer, error)
@@ -247,7 +247,7 @@ type Reads_StreamClient = grpc.ServerStreamingClient[ReadAnswer]
 // All implementations must embed UnimplementedReadsServer
 // for forward compatibility.
 //
-// Reads carries every read. Package internal/query has their table, and their requests and answers.
+// Reads carries every read. Package internal/protocol/query has their table, and their requests and answers.
 type ReadsServer interface {
 	// Get is for reads that have one answer.
 	Get(context.Context, *ReadRequest) (*ReadAnswer, error)

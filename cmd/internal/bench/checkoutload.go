@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 // This file has the buyers of "bench checkout", and reads the counters of the provider and the cluster.

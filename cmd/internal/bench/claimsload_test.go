@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func TestRivalsWantTheSameSeatsWhileTheyChangeHands(t *testing.T) {

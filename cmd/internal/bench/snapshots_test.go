@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // This file implements BenchmarkSnapshots. On a cluster with many seats and holds, it measures how much a Raft snapshot

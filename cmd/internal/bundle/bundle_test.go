@@ -11,7 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {

@@ -73,7 +73,7 @@ func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		c := Command(&console.Console{Out: &out, Err: &out})
-		c.SetArgs(strings.Fields("../../../internal/eventexample/event.yaml " + args))
+		c.SetArgs(strings.Fields("../../../internal/office/eventexample/event.yaml " + args))
 		c.SilenceErrors, c.SilenceUsage = true, true
 		if err := c.Execute(); !strings.Contains(fmt.Sprint(err, &out), want) {
 			t.Errorf("%q: %v\n%s", args, err, &out)

@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/tracing"
+	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 )
 
 // MasterKeysEnv names the environment variable that supplies the default for --master-keys-file.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 // LoadEventFile reads an event file and the files that it refers to. If path is "-", it reads the event file from stdin.

@@ -10,12 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/internal/frontend"
-	"github.com/holdfast-db/holdfast/internal/frontend/brand"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
-	"github.com/holdfast-db/holdfast/internal/frontend/person"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // AddMasterKeysFlag adds the flag with which an operator gives Organizer the keys to buyers' data.

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 )
 
 // SessionFileEnv is the environment variable with the path of the session file. By default, the file is in

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
 )
 
 func (a *App) IsTerminal() bool {

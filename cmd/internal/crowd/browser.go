@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // This file simulates the buyers' browsers and the CDN in front of the frontends.

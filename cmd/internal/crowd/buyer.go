@@ -9,9 +9,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // These constants define how buyers behave. Each ...Share is the percentage of buyers who act as described. Delays are

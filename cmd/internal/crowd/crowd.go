@@ -20,7 +20,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // Config describes a crowd. All fields but Seed, CDN, EagerPolling and WishPercent are required.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 // This file simulates payments with the sandbox's test cards. A purchase counts only once a frontend confirms it,

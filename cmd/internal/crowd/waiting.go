@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/queue"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // This file takes a buyer from the event page to the front of the queue. It mirrors page/static/join.js and queue.js.

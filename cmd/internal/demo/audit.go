@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 )
 
 // This file audits the demo's sale. It compares the cluster's state with what the buyers were told and with what the

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
-	"github.com/holdfast-db/holdfast/internal/testcluster"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // saleEvidence runs a small sale on an in-memory cluster, in which twelve buyers each buy or abandon a hold. It returns

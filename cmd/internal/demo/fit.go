@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/floorplan"
+	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
 
 // fitCapacity resizes an event to the given number of seats. It removes the same share of rows from each section, and

@@ -5,7 +5,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 func TestFitCapacity(t *testing.T) {

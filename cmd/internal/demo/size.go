@@ -13,7 +13,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 // By default, the demo's size is scaled to the machine's speed, so that the event sells out within half a minute. The

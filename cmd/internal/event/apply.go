@@ -17,10 +17,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventplan"
-	"github.com/holdfast-db/holdfast/internal/frontend/eventcheck"
-	"github.com/holdfast-db/holdfast/internal/frontend/mail"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 )
 
 // This file implements the commands "event plan", "event apply", "event publish" and "event delete".

@@ -11,9 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 func (a *app) eventCancel() *cobra.Command {

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/eventexample"
-	"github.com/holdfast-db/holdfast/internal/timezone"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 )
 
 type app struct{ *cli.App }

@@ -22,8 +22,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/atomicfile"
-	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

@@ -18,12 +18,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
-	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
 // Shop is the buyer-facing part of a local cluster: frontends in child processes, and a payment sandbox in this

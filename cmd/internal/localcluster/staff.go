@@ -8,8 +8,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend"
-	"github.com/holdfast-db/holdfast/internal/frontend/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
 // Secrets returns the secrets that the frontends share.

@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/tally"
+	"github.com/holdfast-db/holdfast/internal/cluster/tally"
 	"github.com/holdfast-db/holdfast/node"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/frontend/person"
-	"github.com/holdfast-db/holdfast/internal/suggest"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 const orderFormats = `With -o json each order is one line. -o csv and xlsx are like "report orders"; the list of

@@ -15,12 +15,12 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/frontend/operation"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/frontend/person"
-	"github.com/holdfast-db/holdfast/internal/frontend/report"
-	"github.com/holdfast-db/holdfast/internal/frontend/sheet"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 type app struct{ *cli.App }

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/locale"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 )
 
 func (a *app) orderReceipts() *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/frontend/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 )
 
 func (a *app) orderSearch() *cobra.Command {

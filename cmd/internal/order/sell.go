@@ -15,7 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 )
 
 // This file has the commands of the box office.

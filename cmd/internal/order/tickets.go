@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/atomicfile"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 )
 
 func (a *app) orderTickets() *cobra.Command {

@@ -15,10 +15,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/reload"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/process/reload"
 )
 
 // ProviderFlags select the payment provider. Secret keys come from files or the environment, because other users of the

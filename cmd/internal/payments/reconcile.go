@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 )
 
 func (a *app) paymentsReconcile() *cobra.Command {

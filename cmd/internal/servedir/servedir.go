@@ -28,8 +28,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/atomicfile"
-	"github.com/holdfast-db/holdfast/internal/authority"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

@@ -20,7 +20,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 )
 
 const fileBytesMax = 1 << 20

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/venue"
+	"github.com/holdfast-db/holdfast/internal/input/venue"
 )
 
 // Command returns the "venue" command.

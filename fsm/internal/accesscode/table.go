@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // Table stores the access codes of all events of a shard. Its methods identify an event by its index in the shard, and

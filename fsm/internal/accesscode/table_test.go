@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 func codeNo(n int) holdfast.AccessCode { return holdfast.AccessCode{byte(n), 1} }

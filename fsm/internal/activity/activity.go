@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // Activity holds the statistics of an event that cannot be computed from its orders: abandoned holds and the queue's

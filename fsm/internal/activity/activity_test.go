@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 func TestHistoryIsBoundedAndEven(t *testing.T) {

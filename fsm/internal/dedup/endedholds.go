@@ -2,8 +2,8 @@ package dedup
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // EndedHolds remembers whether each recently ended hold expired or was released, so that a later command for the hold

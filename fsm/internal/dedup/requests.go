@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // Requests remembers the first outcome of each request with an idempotency key, for holdfast.IdempotencyKeyLife on the

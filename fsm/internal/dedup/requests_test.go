@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // TestRequestsAgainstAMap adds requests of all classes, advances the clock, and saves and restores the table. Each

@@ -13,9 +13,9 @@ import (
 	"fmt"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
-	"github.com/holdfast-db/holdfast/internal/frame"
-	"github.com/holdfast-db/holdfast/internal/invariant"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
 // Table is the deduplication table: it keeps the outcome of every command while the command's id is valid, so that a

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/container"
+	"github.com/holdfast-db/holdfast/internal/state/container"
 	"pgregory.net/rapid"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // Max limits the number of moves between shards that a Table records. DataBytesMax limits the size of a moved event.

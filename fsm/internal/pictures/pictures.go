@@ -8,8 +8,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/frame"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 // Max is how many distinct pictures a shard can store. Together they take at most 64 MiB.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/refmodel"
+	"github.com/holdfast-db/holdfast/internal/testkit/refmodel"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 

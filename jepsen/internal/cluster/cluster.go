@@ -24,8 +24,8 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/authority"
-	"github.com/holdfast-db/holdfast/internal/testhooks"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

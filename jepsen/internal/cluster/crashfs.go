@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
 )
 
 // CrashFS configures file systems whose power can be cut. See package crashfs.

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
 )
 
 // CheckPowerCuts must say why power cuts cannot be simulated. Otherwise a reader of the results could mistake a skipped

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
 )
 
 // disks manages the members' data folders. The folders either share the host's file system, or each has its own loop

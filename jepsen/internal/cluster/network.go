@@ -9,8 +9,8 @@ import (
 	"net"
 	"sync"
 
-	"github.com/holdfast-db/holdfast/internal/loopback"
-	"github.com/holdfast-db/holdfast/internal/testhooks"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
 // A network connects the test cluster through proxies: one for each ordered pair of members, and one for the clients of

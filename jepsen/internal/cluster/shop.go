@@ -22,8 +22,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/loopback"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 

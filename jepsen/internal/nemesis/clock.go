@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/testhooks"
+	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
 // clockFaults are faults that disturb the members' clocks. They are injected through package testhooks.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/timing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 

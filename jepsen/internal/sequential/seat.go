@@ -1,6 +1,6 @@
 // Package sequential has the sequential specifications for linearizability checks with the Porcupine library: a seat, a
 // hold, a counter, a register, and the state of a sale. They use neither log positions nor the hold clock. The
-// specifications are independent of package fsm and small enough to be verified by reading. Package internal/refmodel has the
+// specifications are independent of package fsm and small enough to be verified by reading. Package internal/testkit/refmodel has the
 // model of the whole state machine.
 package sequential
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 

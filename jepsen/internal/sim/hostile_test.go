@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // Regression test: attackers who send requests very slowly must not delay other visitors. Such requests used to count

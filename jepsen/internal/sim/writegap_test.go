@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/internal/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 // This test measures how long the cluster answers no commands after a fault hits the leader. Time is virtual, so the

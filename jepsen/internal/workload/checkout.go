@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/frontend/visitor"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
 // checkout is a workload of complete HTTP visits: queue, seats, payment, order. At each step, some visitors abandon the

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
-	"github.com/holdfast-db/holdfast/internal/organization"
 	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
 // wholeShards is a workload in which an operator adds a shard, and then pauses and resumes all shards again and again,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // playShow sells two dates of a show. They must share a code and a buyer's limit. One of two tickets moves to the other

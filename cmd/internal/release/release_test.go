@@ -1,0 +1,43 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestNoticesCoverModulesAndTheCodeTheyBringAlong(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"a/LICENSE": "terms of a", "a/NOTICE.txt": "notice of a", "a/license.go": "package a",
+		"a/used/COPYING": "terms of used", "a/unused/LICENSE": "terms of unused", "b/b.go": "package b",
+	} {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
+	got, err := notices("a v1|" + a + "|" + filepath.Join(a, "used") + "\na v1|" + a + "|" + a + "\n")
+	want := "holdfast contains the following software of others.\n\n======== a v1: LICENSE\n\nterms of a\n" +
+		"\n======== a v1: NOTICE.txt\n\nnotice of a\n\n======== a v1: used/COPYING\n\nterms of used\n"
+	if err != nil || string(got) != want {
+		t.Errorf("%v:\n%s", err, got)
+	}
+	if _, err := notices("b v2|" + b + "|" + b); err == nil || !strings.Contains(err.Error(), "b v2") {
+		t.Errorf("a module without a licence: %v", err)
+	}
+}
+
+// A new dependency without a licence is noticed here, and not on the day of a release.
+func TestEveryDependencyHasALicence(t *testing.T) {
+	t.Chdir("../../..")
+	text, err := thirdPartyNotices("linux/amd64")
+	if err != nil || !strings.Contains(string(text), "github.com/hashicorp/raft v") {
+		t.Errorf("%d bytes of notices: %v", len(text), err)
+	}
+}

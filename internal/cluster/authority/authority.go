@@ -1,0 +1,458 @@
+// Package authority issues and revokes certificates for package identity. It is for development and small
+// installations, because it keeps its private key in a plain file. Larger installations should use step-ca,
+// cert-manager or SPIRE.
+//
+// An authority is a folder:
+//
+//	ca.crt        the certificates that all programs trust: normally one, but two while the key is rotated
+//	ca.key        their private keys, in the same order. The first one signs. Keep this file off the servers
+//	issued/       every certificate that was issued
+//	revoked.crl   the list of revoked certificates; copy it to all programs
+package authority
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/big"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+const (
+	keyFile   = "ca.key"
+	issuedDir = "issued"
+
+	// authorityValidFor is how long the authority itself is valid.
+	authorityValidFor = 10 * 365 * 24 * time.Hour
+	// backdate is subtracted from NotBefore, to tolerate clocks that are behind.
+	backdate = 5 * time.Minute
+	// crlValidFor sets the NextUpdate field of revocation lists. holdfast ignores that field, and uses a list until it
+	// is replaced.
+	crlValidFor = 10 * 365 * 24 * time.Hour
+)
+
+// Authority issues certificates. Only one process may use its folder at a time.
+type Authority struct {
+	dir     string
+	signers []signer // the first issues certificates; each signs a revocation list
+}
+
+type signer struct {
+	cert *x509.Certificate
+	key  crypto.Signer
+}
+
+// Create makes a new authority for a cluster. The folder must not already contain one.
+func Create(dir, cluster string) (*Authority, error) {
+	if _, err := identity.NewName(cluster, identity.Member, "n1"); err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(filepath.Join(dir, keyFile)); !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s already has an authority", dir)
+	}
+	if err := atomicfile.MkdirAll(filepath.Join(dir, issuedDir), 0o700); err != nil {
+		return nil, err
+	}
+	first, err := newSigner(cluster, time.Time{})
+	if err != nil {
+		return nil, err
+	}
+	a := &Authority{dir, []signer{first}}
+	return a, a.write(nil)
+}
+
+// newSigner generates a CA key and its self-signed certificate. When a key is rotated, oldNotBefore is the NotBefore
+// time of the old certificate. The new one gets a later time, so that Rotate can tell which is newer.
+func newSigner(cluster string, oldNotBefore time.Time) (s signer, err error) {
+	if s.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+		return s, err
+	}
+	now := time.Now()
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(),
+		Subject:      pkix.Name{CommonName: cluster + " authority, " + now.UTC().Format(time.DateTime)},
+		URIs:         []*url.URL{{Scheme: "spiffe", Host: cluster}},
+		// Start at least a full second after the old certificate, because certificates store times in whole seconds.
+		NotBefore:             later(now.Add(-backdate), oldNotBefore.Add(time.Second)),
+		NotAfter:              now.Add(authorityValidFor),
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		BasicConstraintsValid: true,
+		IsCA:                  true,
+		MaxPathLenZero:        true,
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, s.key.Public(), s.key)
+	if err != nil {
+		return s, err
+	}
+	s.cert, err = x509.ParseCertificate(der)
+	return s, err
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+// Open opens an existing certificate authority in dir.
+func Open(dir string) (*Authority, error) {
+	certs, err := readCerts(filepath.Join(dir, identity.CAFile))
+	if err != nil {
+		return nil, fmt.Errorf("no authority: %w", err)
+	}
+	keys, err := readKeys(filepath.Join(dir, keyFile))
+	if err != nil {
+		return nil, err
+	}
+	if len(certs) != len(keys) || len(certs[0].URIs) != 1 {
+		return nil, fmt.Errorf("%s does not have an authority of holdfast", dir)
+	}
+	a := &Authority{dir: dir}
+	for i := range certs {
+		a.signers = append(a.signers, signer{certs[i], keys[i]})
+	}
+	return a, nil
+}
+
+// RotationStep is a step in the replacement of an authority's key.
+type RotationStep int
+
+const (
+	NewKeyTrusted RotationStep = 1 // the new key exists and is trusted; the old one still signs
+	NewKeySigns   RotationStep = 2 // the new key signs; the old one is still trusted
+	OldKeyDeleted RotationStep = 3 // the old key is deleted
+)
+
+// Rotate performs the next step of replacing the authority's key. Distribute the new files to every program before
+// calling it again.
+func (a *Authority) Rotate() (RotationStep, error) {
+	revoked, err := a.revoked()
+	if err != nil {
+		return 0, err
+	}
+	if len(a.signers) == 1 {
+		next, err := newSigner(a.Cluster(), a.signers[0].cert.NotBefore)
+		if err != nil {
+			return 0, err
+		}
+		a.signers = append(a.signers, next)
+		return NewKeyTrusted, a.write(revoked)
+	}
+	if a.signers[0].cert.NotBefore.Before(a.signers[1].cert.NotBefore) {
+		a.signers[0], a.signers[1] = a.signers[1], a.signers[0]
+		return NewKeySigns, a.write(revoked)
+	}
+	a.signers = a.signers[:1]
+	return OldKeyDeleted, a.write(revoked)
+}
+
+// Stranded returns the owners that the next call of Rotate would lock out: it would delete the old key, and they have a
+// valid certificate of that key but none of the new one.
+func (a *Authority) Stranded() (names []string, err error) {
+	issued, err := a.List()
+	renewed := map[string]bool{}
+	issued = slices.DeleteFunc(issued, func(c Issued) bool { return c.Revoked || time.Now().After(c.Expires) })
+	for _, c := range issued {
+		renewed[c.Name] = renewed[c.Name] || c.Key == CurrentKey
+	}
+	for _, c := range issued {
+		if c.Key == OldKey && !renewed[c.Name] {
+			names = append(names, c.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// write saves the authority's keys, certificates and revocation lists to its folder, in that order.
+func (a *Authority) write(revoked []x509.RevocationListEntry) error {
+	var keys, certs bytes.Buffer
+	for _, s := range a.signers {
+		der, err := x509.MarshalPKCS8PrivateKey(s.key)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(
+			pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}),
+			pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw}),
+		); err != nil {
+			return err
+		}
+	}
+	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
+		return err
+	}
+	if err := atomicfile.Write(
+		filepath.Join(a.dir, identity.CAFile),
+		0o644,
+		bytes.NewReader(certs.Bytes()),
+	); err != nil {
+		return err
+	}
+	return a.writeRevoked(revoked)
+}
+
+// Cluster returns the name of the authority's cluster.
+func (a *Authority) Cluster() string { return a.signers[0].cert.URIs[0].Host }
+
+// Issue writes a new key and its certificate to a folder, with the files that identity.Load reads. It replaces existing
+// files. A running program then picks up the new certificate without a restart.
+func (a *Authority) Issue(role identity.Role, instance, dir string, validFor time.Duration) (*x509.Certificate, error) {
+	key, err := NewKey()
+	if err != nil {
+		return nil, err
+	}
+	cert, err := a.Sign(role, instance, key.Public(), validFor)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := a.Trust()
+	if err != nil {
+		return nil, err
+	}
+	return cert, Install(dir, trust, key, cert.Raw)
+}
+
+// Sign issues a certificate for a public key.
+func (a *Authority) Sign(
+	role identity.Role,
+	instance string,
+	key crypto.PublicKey,
+	validFor time.Duration,
+) (*x509.Certificate, error) {
+	name, err := identity.NewName(a.Cluster(), role, instance)
+	if err != nil {
+		return nil, err
+	}
+	end := time.Now().Add(validFor)
+	if validFor <= 0 || end.After(a.signers[0].cert.NotAfter) {
+		return nil, fmt.Errorf(
+			"a certificate must be valid for a positive time, and not longer than its authority: until %s",
+			a.signers[0].cert.NotAfter.Format(time.DateOnly),
+		)
+	}
+	id, err := url.Parse(name.String())
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{
+		SerialNumber: serialNumber(),
+		Subject:      pkix.Name{CommonName: instance},
+		URIs:         []*url.URL{id},
+		DNSNames:     []string{instance, identity.ServerName}, // for programs that check host names, such as Prometheus
+		NotBefore:    time.Now().Add(-backdate),
+		NotAfter:     end,
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, a.signers[0].cert, key, a.signers[0].key)
+	if err != nil {
+		return nil, err
+	}
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		return nil, err
+	}
+	// Save a copy of the certificate before handing it out, because only saved certificates can be revoked.
+	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
+		return nil, err
+	}
+	return cert, nil
+}
+
+// Renew issues a certificate with the key of old. It fails unless this authority has issued old for the role and the
+// instance, and has not revoked it. old may have expired.
+func (a *Authority) Renew(
+	role identity.Role,
+	instance string,
+	old *x509.Certificate,
+	validFor time.Duration,
+) (*x509.Certificate, error) {
+	if err := a.Check(role, instance, old); err != nil {
+		return nil, err
+	}
+	return a.Sign(role, instance, old.PublicKey, validFor)
+}
+
+// Check returns an error unless this authority has issued cert for the role and the instance, and has not revoked it.
+func (a *Authority) Check(role identity.Role, instance string, cert *x509.Certificate) error {
+	revoked, err := a.revoked()
+	if err != nil {
+		return err
+	}
+	name := identity.Name{Cluster: a.Cluster(), Role: role, Instance: instance}
+	if a.keyOf(cert) == DeletedKey || len(cert.URIs) != 1 || cert.URIs[0].String() != name.String() {
+		return fmt.Errorf("this authority has not issued the certificate to %s", name)
+	}
+	if contains(revoked, cert.SerialNumber) {
+		return fmt.Errorf("the certificate of %s has been revoked", name)
+	}
+	return nil
+}
+
+// Issued is a certificate that the authority has issued.
+type Issued struct {
+	Serial  string // serial number, in hexadecimal
+	Name    string // the owner, as spiffe://CLUSTER/ROLE/INSTANCE
+	Expires time.Time
+	Revoked bool
+	Key     SigningKey
+}
+
+// SigningKey says which key of the authority has signed a certificate.
+type SigningKey string
+
+const (
+	CurrentKey SigningKey = "current" // the key that signs now
+	OldKey     SigningKey = "old"     // it is still trusted, until the last step of the rotation
+	DeletedKey SigningKey = "deleted" // the certificate is of no use any more
+)
+
+func (a *Authority) keyOf(cert *x509.Certificate) SigningKey {
+	switch slices.IndexFunc(a.signers, func(s signer) bool { return cert.CheckSignatureFrom(s.cert) == nil }) {
+	case 0:
+		return CurrentKey
+	case -1:
+		return DeletedKey
+	}
+	return OldKey
+}
+
+// List returns all issued certificates, sorted by expiry, earliest first.
+func (a *Authority) List() ([]Issued, error) {
+	revoked, err := a.revoked()
+	if err != nil {
+		return nil, err
+	}
+	files, err := filepath.Glob(filepath.Join(a.dir, issuedDir, "*.crt"))
+	if err != nil {
+		return nil, err
+	}
+	list := make([]Issued, 0, len(files))
+	for _, file := range files {
+		certs, err := readCerts(file)
+		if err != nil {
+			return nil, err
+		}
+		cert := certs[0]
+		list = append(
+			list,
+			Issued{
+				Serial:  cert.SerialNumber.Text(16),
+				Name:    cert.URIs[0].String(),
+				Expires: cert.NotAfter.UTC(),
+				Revoked: contains(revoked, cert.SerialNumber),
+				Key:     a.keyOf(cert),
+			},
+		)
+	}
+	slices.SortFunc(list, func(x, y Issued) int { return x.Expires.Compare(y.Expires) })
+	return list, nil
+}
+
+// Revoke adds an issued certificate to the revocation list. The revocation takes effect in a program once the new list
+// has been copied to that program's certificate folder.
+func (a *Authority) Revoke(serial string) error {
+	number, ok := new(big.Int).SetString(serial, 16)
+	if !ok {
+		return fmt.Errorf("%q is not a serial number", serial)
+	}
+	if _, err := os.Stat(a.issuedPath(number)); err != nil {
+		return fmt.Errorf("this authority has not issued a certificate with the serial number %s", serial)
+	}
+	revoked, err := a.revoked()
+	if err != nil || contains(revoked, number) {
+		return err
+	}
+	return a.writeRevoked(append(revoked, x509.RevocationListEntry{SerialNumber: number, RevocationTime: time.Now()}))
+}
+
+func contains(list []x509.RevocationListEntry, serial *big.Int) bool {
+	return slices.ContainsFunc(list, func(e x509.RevocationListEntry) bool { return e.SerialNumber.Cmp(serial) == 0 })
+}
+
+// revoked returns the entries of all revocation lists.
+func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
+	text, err := os.ReadFile(filepath.Join(a.dir, identity.RevokedFile))
+	if err != nil {
+		return nil, err
+	}
+	for {
+		var block *pem.Block
+		if block, text = pem.Decode(text); block == nil {
+			return all, nil
+		}
+		list, err := x509.ParseRevocationList(block.Bytes)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", identity.RevokedFile, err)
+		}
+		for _, e := range list.RevokedCertificateEntries {
+			if !contains(all, e.SerialNumber) {
+				all = append(all, e)
+			}
+		}
+	}
+}
+
+// writeRevoked writes one revocation list per signing key, each with all the given entries. That is safe because serial
+// numbers are unique across keys. It keeps the last list of each deleted key: a program may get this file while it still
+// trusts that key, and would otherwise accept the revoked certificates again.
+func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
+	now := time.Now()
+	var lists bytes.Buffer
+	err := readPEM(filepath.Join(a.dir, identity.RevokedFile), func(der []byte) error {
+		list, err := x509.ParseRevocationList(der)
+		if err != nil ||
+			slices.ContainsFunc(a.signers, func(s signer) bool { return list.CheckSignatureFrom(s.cert) == nil }) {
+			return err
+		}
+		return pem.Encode(&lists, &pem.Block{Type: "X509 CRL", Bytes: der})
+	})
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, s := range a.signers {
+		template := &x509.RevocationList{
+			Number:                    big.NewInt(now.UnixNano()),
+			ThisUpdate:                now,
+			NextUpdate:                now.Add(crlValidFor),
+			RevokedCertificateEntries: entries,
+		}
+		der, err := x509.CreateRevocationList(rand.Reader, template, s.cert, s.key)
+		if err != nil {
+			return err
+		}
+		if err := pem.Encode(&lists, &pem.Block{Type: "X509 CRL", Bytes: der}); err != nil {
+			return err
+		}
+	}
+	return atomicfile.Write(filepath.Join(a.dir, identity.RevokedFile), 0o644, bytes.NewReader(lists.Bytes()))
+}
+
+func (a *Authority) issuedPath(serial *big.Int) string {
+	return filepath.Join(a.dir, issuedDir, serial.Text(16)+".crt")
+}
+
+// serialNumber returns 127 random bits: positive, and within the 20 bytes that RFC 5280 allows.
+func serialNumber() *big.Int {
+	var b [16]byte
+	rand.Read(b[:])
+	b[0] &= 0x7f
+	return new(big.Int).SetBytes(b[:])
+}

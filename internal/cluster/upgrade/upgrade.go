@@ -1,0 +1,82 @@
+// Package upgrade supports rolling upgrades, in which nodes with an old and a new build run side by side.
+//
+// The cluster version is a number that says which commands, and which rules of the state machine, the log may use. It
+// stays at the old value during an upgrade. A leader writes it into each log entry, and keeps commands that need a
+// newer version out of the log (Withhold). Old builds can therefore execute every entry, and a rollback stays possible.
+// An operator raises the version once all members run the new build. See docs/operating/upgrades.md and decision 49 in
+// docs/decisions.
+package upgrade
+
+import (
+	"sync/atomic"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+const (
+	// Latest is the newest cluster version (set of commands and rules) that this build supports.
+	Latest = command.ClusterVersion
+	// Previous is the cluster version from which this build can upgrade. The file previous.txt lists that version's
+	// commands.
+	Previous = command.PreviousClusterVersion
+)
+
+// Version holds the highest cluster version that this member has seen. For the zero value, Get returns Previous. It is
+// safe for concurrent use.
+type Version struct{ v atomic.Uint32 }
+
+func (v *Version) Get() uint8 { return max(uint8(v.v.Load()), Previous) }
+
+// Raise sets the version to the given value, unless it is already higher.
+func (v *Version) Raise(to uint8) {
+	for current := v.v.Load(); current < uint32(to); current = v.v.Load() {
+		v.v.CompareAndSwap(current, uint32(to))
+	}
+}
+
+// placeholder stands in for a command that is too new for the cluster. Every shard accepts it, but none executes it:
+// command ids contain an expiry time, and its id is zero and so has always expired.
+var placeholder = command.Append(nil, &command.HashState{})
+
+// Withhold filters out commands that are too new for a cluster that still runs the previous version. It returns a copy
+// of the encoded batch in which a placeholder replaces each such command, and the indexes of the replaced commands. The
+// other commands are kept, because a batch can combine the commands of unrelated callers. Withhold returns an error if
+// a command is malformed.
+func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
+	var decoder command.Decoder
+	allowed = make([]byte, 0, len(commands))
+	for i := 0; len(commands) > 0; i++ {
+		encoded, rest, err := command.Split(commands)
+		if err != nil {
+			return nil, nil, err
+		}
+		cmd, err := decoder.Decode(encoded)
+		if err != nil {
+			return nil, nil, err
+		}
+		if previousSchema.supports(cmd) {
+			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
+		} else {
+			allowed, withheld = append(allowed, placeholder...), append(withheld, i)
+		}
+		commands = rest
+	}
+	return allowed, withheld, nil
+}
+
+// MarkUpgradePending edits the encoded results of a batch. Each command that was too new for the cluster's version gets
+// the outcome holdfast.UpgradePending. withheld lists the indexes of those commands, as returned by Withhold.
+func MarkUpgradePending(results []byte, withheld []int) (rewritten []byte, err error) {
+	var r command.Result
+	for i := 0; len(withheld) > 0; i++ {
+		if results, err = command.DecodeResult(results, &r); err != nil {
+			return nil, err
+		}
+		if i == withheld[0] {
+			r, withheld = command.Result{Outcome: holdfast.UpgradePending}, withheld[1:]
+		}
+		rewritten = r.Append(rewritten)
+	}
+	return append(rewritten, results...), nil
+}

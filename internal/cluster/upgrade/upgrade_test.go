@@ -1,0 +1,142 @@
+package upgrade
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"maps"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/golden"
+)
+
+var release = flag.Bool("release", false, "write today's commands to previous.txt: see docs/internals/compatibility.md")
+
+// constants returns the values of all constants of the Go package in dir, grouped by type name.
+func constants(t *testing.T, name, dir string) map[string][]string {
+	fset, files := token.NewFileSet(), []*ast.File(nil)
+	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
+	for _, path := range paths {
+		f, err := parser.ParseFile(fset, path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasSuffix(path, "_test.go") {
+			files = append(files, f)
+		}
+	}
+	// Ignore type errors from unresolved imports: the enumeration constants do not depend on them.
+	pkg, _ := (&types.Config{Error: func(error) {}}).Check(name, fset, files, nil)
+	values := map[string][]string{}
+	for _, name := range pkg.Scope().Names() {
+		if c, ok := pkg.Scope().Lookup(name).(*types.Const); ok {
+			values[c.Type().String()] = append(values[c.Type().String()], c.Val().String())
+		}
+	}
+	for _, list := range values {
+		slices.SortFunc(list, func(a, b string) int { return 2*(len(a)-len(b)) + strings.Compare(a, b) })
+	}
+	return values
+}
+
+// today returns the schema of this build's commands: the fields of each struct and the values of each enumeration.
+func today(t *testing.T) map[string][]string {
+	values, members := constants(t, "holdfast", "../../../fsm/holdfast"), map[string][]string{}
+	maps.Copy(values, constants(t, "command", "../../protocol/command"))
+	maps.Copy(values, constants(t, "eventspec", "../../../fsm/eventspec"))
+	var visit func(reflect.Type)
+	visit = func(typ reflect.Type) {
+		switch name := typ.String(); typ.Kind() {
+		case reflect.Pointer, reflect.Slice, reflect.Array:
+			visit(typ.Elem())
+		case reflect.Struct:
+			members[name] = nil
+			for f := range typ.Fields() {
+				key, _, _ := strings.Cut(f.Tag.Get("cbor"), ",")
+				members[name] = append(members[name], strings.TrimRight(f.Name+":"+key, ":-"))
+				visit(f.Type)
+			}
+		case reflect.Uint8:
+			if typ.PkgPath() != "" && !strings.HasSuffix(name, "Index") {
+				members[name] = values[name]
+			}
+		}
+	}
+	var kinds []string
+	for _, kind := range command.Kinds() {
+		visit(reflect.TypeOf(kind.New()))
+		kinds = append(kinds, fmt.Sprint(uint8(kind), ":", kind, map[bool]string{true: ",long"}[kind.MayBeLong()]))
+	}
+	members["command.Kind"] = kinds
+	return members
+}
+
+// Every kind, field and value in previous.txt must still exist, with its number. A renamed one would count as new, and
+// commands that use it would be refused during an upgrade. A renumbered one would be misread. Until the first release,
+// the file must describe this build: -rewrite writes it.
+func TestPreviousCommandsStillExist(t *testing.T) {
+	now, text := today(t), ""
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		text += strings.Join(append([]string{name}, now[name]...), " ") + "\n"
+	}
+	if *release || Previous == Latest {
+		*golden.Rewrite = *golden.Rewrite || *release
+		golden.Compare(t, "previous.txt", text)
+		return
+	}
+	for line := range strings.Lines(previousText) {
+		words := strings.Fields(line)
+		for _, member := range words[1:] {
+			if !slices.Contains(now[words[0]], member) {
+				t.Errorf("%s has no %s any more: if it was only renamed, rename it in previous.txt", words[0], member)
+			}
+		}
+	}
+}
+
+func TestNewKindsFieldsAndValuesAreWithheld(t *testing.T) {
+	defer func(s *schema) { previousSchema = s }(previousSchema)
+	previousSchema = parseSchema(previousText + `
+command.Kind 1 4 81
+command.Release Header Buyer Hold
+command.CancelPayment Header Hold:2
+command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
+	seats := command.SeatSelection{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{7}}
+	var batch, want, results, wantResults []byte
+	for _, c := range []struct {
+		cmd   command.Command
+		known bool
+	}{
+		{&command.Release{}, true},
+		{&command.Release{CoolDown: true}, false},
+		{&command.Extend{}, false},
+		{&command.CancelPayment{Hold: holdfast.HoldID{1}}, true},
+		{&command.CancelPayment{Buyer: holdfast.BuyerID{1}}, false},
+		{&command.Hold{Selections: []command.SeatSelection{seats, {Kind: command.SelectGeneral, Count: 1}}}, false},
+		{&command.Hold{Selections: []command.SeatSelection{seats}}, true},
+	} {
+		r := &command.Result{Outcome: holdfast.OK, Version: uint32(len(batch))}
+		batch, results = command.Append(batch, c.cmd), r.Append(results)
+		if !c.known {
+			c.cmd, r = &command.HashState{}, &command.Result{Outcome: holdfast.UpgradePending}
+		}
+		want, wantResults = command.Append(want, c.cmd), r.Append(wantResults)
+	}
+	got, withheld, err := Withhold(batch)
+	if err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("withheld %v: %x, %v", withheld, got, err)
+	}
+	if got, err = MarkUpgradePending(results, withheld); err != nil || !bytes.Equal(got, wantResults) {
+		t.Errorf("results %x, %v", got, err)
+	}
+}

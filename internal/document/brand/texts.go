@@ -1,0 +1,81 @@
+package brand
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// This file lists the organizer's own texts that buyers read, and translates them.
+
+// Text is one of the organizer's own texts.
+type Text struct {
+	Use   string // in English, such as "Price type"
+	Value *string
+}
+
+// ProfileTexts returns the texts of a profile. Its addresses are among them, so that each language can have its own terms.
+func ProfileTexts(p *organization.Profile) []Text {
+	return []Text{{"Name", &p.Name}, {"Welcome", &p.Welcome}, {"Note with the tickets", &p.OrderNote},
+		{"Signature", &p.Signature}, {"Footer", &p.Footer}, {"Link to the imprint", &p.ImprintURL},
+		{"Link to the privacy policy", &p.PrivacyURL}, {"Link to the terms", &p.TermsURL}}
+}
+
+// EventTexts returns the texts of an event. It first gives s its own copy of each list that has any, so the texts of a
+// shallow copy of a spec can be changed.
+func EventTexts(s *eventspec.Spec) []Text {
+	d := &s.Details
+	all := []Text{{"Title", &s.Title}, {"Description", &d.Description}, {"Venue", &d.Venue.Name},
+		{"Address", &d.Venue.Address}, {"Contact", &d.Contact.Name}, {"Fee", &s.PaymentRules.FeeName}}
+	addAll(&all, "Performer", &d.Performers, func(name *string) *string { return name })
+	addAll(&all, "Price category", &s.Tiers, func(t *eventspec.Tier) *string { return &t.Name })
+	addAll(&all, "Price type", &s.Prices.Types, func(t *eventspec.PriceType) *string { return &t.Name })
+	addAll(&all, "Price step", &s.Prices.Steps, func(t *eventspec.PriceStep) *string { return &t.Name })
+	addAll(&all, "Phase", &s.Phases, func(p *eventspec.Phase) *string { return &p.Name })
+	addAll(&all, "Question", &s.Questions, func(q *eventspec.Question) *string { return &q.Label })
+	for i := range s.Questions {
+		all = append(all, Text{"Link of a question", &s.Questions[i].URL})
+		addAll(&all, useAnswer, &s.Questions[i].Choices, func(choice *string) *string { return choice })
+	}
+	addAll(&all, "Section", &s.Sections, func(section *eventspec.Section) *string { return &section.Name })
+	addAll(&all, "On the map", &s.Shapes, func(shape *eventspec.Shape) *string { return &shape.Text })
+	return all
+}
+
+const useAnswer = "Answer"
+
+func addAll[T any](all *[]Text, use string, list *[]T, text func(*T) *string) {
+	*list = slices.Clone(*list)
+	for i := range *list {
+		*all = append(*all, Text{use, text(&(*list)[i])})
+	}
+}
+
+// Event returns an event with its texts in a language, for display only. It is e itself if there are no translations. The
+// choices of questions stay as they are, because orders store them: pass them to Text.
+func (b *Brand) Event(l *locale.Locale, e *view.Event) *view.Event {
+	if !b.Translates(l) {
+		return e
+	}
+	translated := *e
+	translated.Spec = *b.Spec(l, &e.Spec)
+	translated.Layout = e.Layout.WithNames(&translated.Spec)
+	return &translated
+}
+
+// Spec is like Event for a description.
+func (b *Brand) Spec(l *locale.Locale, s *eventspec.Spec) *eventspec.Spec {
+	if !b.Translates(l) {
+		return s
+	}
+	translated := *s
+	for _, text := range EventTexts(&translated) {
+		if text.Use != useAnswer {
+			*text.Value = b.Text(l, *text.Value)
+		}
+	}
+	return &translated
+}

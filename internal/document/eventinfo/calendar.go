@@ -1,0 +1,81 @@
+package eventinfo
+
+import (
+	"cmp"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// CalendarType is the media type of a calendar entry.
+const CalendarType = "text/calendar; charset=utf-8"
+
+// durationDefault is the assumed length of an event without an end time.
+const durationDefault = 2 * time.Hour
+
+// Calendar returns the event as an iCalendar file (RFC 5545), or nil if it has no start time. The entry links to
+// address, the URL of the event or order, and has changedAt as its timestamp. version is the version of spec, which
+// lets calendar apps replace an older entry.
+//
+// Times are in UTC, so that every calendar shows the right instant without knowing the rules of the venue's time zone.
+func Calendar(spec *eventspec.Spec, address string, version uint32, changedAt time.Time, l *locale.Locale) []byte {
+	d := &spec.Details
+	if !d.Starts.IsSet() {
+		return nil
+	}
+	const layout = "20060102T150405Z"
+	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(layout) }
+	ends := d.Ends.UnixMs
+	ends = cmp.Or(ends, d.Starts.UnixMs+durationDefault.Milliseconds())
+	var b strings.Builder
+	line := func(name, value string) { writeFolded(&b, name+":"+value) }
+	text := func(name, value string) {
+		if value != "" {
+			line(name, strings.NewReplacer(`\`, `\\`, ";", `\;`, ",", `\,`, "\n", `\n`).Replace(value))
+		}
+	}
+	line("BEGIN", "VCALENDAR")
+	line("VERSION", "2.0")
+	line("PRODID", "-//holdfast//tickets//EN")
+	line("METHOD", "PUBLISH")
+	line("BEGIN", "VEVENT")
+	site, _ := url.Parse(address)
+	text("UID", spec.Name+"@"+cmp.Or(site.Host, "holdfast"))
+	line("DTSTAMP", changedAt.UTC().Format(layout))
+	line("SEQUENCE", strconv.FormatUint(uint64(version), 10))
+	line("DTSTART", at(d.Starts.UnixMs))
+	line("DTEND", at(ends))
+	if spec.Status == eventspec.StatusCancelled {
+		line("STATUS", "CANCELLED")
+	}
+	text("SUMMARY", Title(spec))
+	text("LOCATION", Where(spec))
+	if d.Doors.IsSet() {
+		text("DESCRIPTION", l.Text("Doors open at {value}", "value", TimeOfDay(d.Doors, spec, l)))
+	}
+	if site.Host != "" { // omit the URL if no public address is configured, as in tests and demos
+		line("URL", address)
+	}
+	line("END", "VEVENT")
+	line("END", "VCALENDAR")
+	return []byte(b.String())
+}
+
+// writeFolded folds a line as iCalendar requires: into parts of at most 75 bytes, each continuation starting with a
+// space.
+func writeFolded(b *strings.Builder, line string) {
+	for limit := 75; len(line) > limit; limit = 74 {
+		n := limit
+		for !utf8.RuneStart(line[n]) {
+			n--
+		}
+		b.WriteString(line[:n] + "\r\n ")
+		line = line[n:]
+	}
+	b.WriteString(line + "\r\n")
+}

@@ -1,0 +1,110 @@
+// Package eventinfo describes an event to buyers: when and where it takes place, as text, as a calendar entry, and as
+// structured data for search engines.
+package eventinfo
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+)
+
+// Title returns the title of an event, or its name if it has none.
+func Title(spec *eventspec.Spec) string { return cmp.Or(spec.Title, spec.Name) }
+
+// VenueTime returns t in the venue's time zone. If the organizer entered a local time (t.Local), that is used instead
+// of t.UnixMs, because it stays correct when the zone's daylight saving rules change.
+func VenueTime(t eventspec.LocalTime, zone string) time.Time {
+	at := timezone.In(t.UnixMs, zone)
+	for _, form := range []string{"2006-01-02 15:04", "2006-01-02 15:04:05"} {
+		if wall, err := time.ParseInLocation(form, t.Local, at.Location()); err == nil {
+			return wall
+		}
+	}
+	return at
+}
+
+// When formats the event's start, such as "Friday, 12 March 2027, 19:30", and its end too if that is on a later day. It
+// returns "" if no start is set.
+func When(spec *eventspec.Spec, l *locale.Locale) string {
+	d := &spec.Details
+	if !d.Starts.IsSet() {
+		return ""
+	}
+	text := l.Date(VenueTime(d.Starts, spec.TimeZone.Name))
+	if d.Ends.IsSet() && isOtherDay(d.Ends, spec) {
+		text += " – " + l.Date(VenueTime(d.Ends, spec.TimeZone.Name))
+	}
+	return text
+}
+
+// nightEndsHour is the hour until which a time after midnight still belongs to the evening before.
+const nightEndsHour = 6
+
+// isOtherDay reports whether t needs a date beside the event's start. The night after the start needs none.
+func isOtherDay(t eventspec.LocalTime, spec *eventspec.Spec) bool {
+	starts, at := VenueTime(spec.Details.Starts, spec.TimeZone.Name), VenueTime(t, spec.TimeZone.Name)
+	year, month, day := starts.Date()
+	return at.Before(time.Date(year, month, day, 0, 0, 0, 0, starts.Location())) ||
+		at.After(time.Date(year, month, day+1, nightEndsHour, 0, 0, 0, starts.Location())) ||
+		!at.Before(starts.AddDate(0, 0, 1))
+}
+
+// TimeOfDay formats t as the time of day at the venue, such as "19:30", or "19:30 on Thursday, 11 March" if the event
+// starts on another day. It returns "" if t is not set.
+func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec, l *locale.Locale) string {
+	if !t.IsSet() {
+		return ""
+	}
+	at := VenueTime(t, spec.TimeZone.Name)
+	if isOtherDay(t, spec) {
+		return l.TimeOnDay(at)
+	}
+	return at.Format("15:04")
+}
+
+// Where returns the venue with its address; empty if none is set.
+func Where(spec *eventspec.Spec) string {
+	v := spec.Details.Venue
+	return strings.Trim(v.Name+", "+v.Address, ", ")
+}
+
+// GroupByShow groups the events that belong to the same show of one organization, such as the performances of a play.
+// Each group is sorted by date, and the groups by their first date. Events without a date come last.
+func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E) {
+	events = slices.Clone(events)
+	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
+	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
+	at := map[eventspec.ShowKey]int{}
+	for _, e := range events {
+		key := specOf(e).ShowKey()
+		if i, ok := at[key]; ok {
+			shows[i] = append(shows[i], e)
+			continue
+		}
+		at[key] = len(shows)
+		shows = append(shows, []E{e})
+	}
+	return shows
+}
+
+// Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It
+// returns "" for 0.
+func Date(unixMs int64, spec *eventspec.Spec, l *locale.Locale) string {
+	if unixMs == 0 {
+		return ""
+	}
+	return l.Date(timezone.In(unixMs, spec.TimeZone.Name))
+}
+
+// PicturePath returns the URL path of an event's picture. It includes the picture's hash, so browsers can cache it
+// forever.
+func PicturePath(spec *eventspec.Spec) string {
+	return fmt.Sprintf("/e/%s/picture?v=%x", spec.Name, spec.Details.Picture.Hash[:12])
+}

@@ -1,0 +1,293 @@
+package locale
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+var update = flag.Bool(
+	"update",
+	false,
+	"add new texts to the catalogues, without a translation, and remove those that are no longer used",
+)
+
+// message is a translatable string from the source code, with its plural form if it has one.
+type message struct{ text, plural string }
+
+// sources extracts all buyer-facing messages and the files in which each appears.
+func sources(t *testing.T) map[message][]string {
+	found := map[message][]string{}
+	err := filepath.WalkDir("../..", func(file string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		add := func(text, plural string) {
+			name := strings.TrimPrefix(filepath.ToSlash(file), "../../")
+			if m := (message{text, plural}); !slices.Contains(found[m], name) {
+				found[m] = append(found[m], name)
+			}
+		}
+		collect := translator{text: func(text string) string { add(text, ""); return text },
+			plural: func(one, many string) []string { add(one, many); return []string{one, many} }}
+		dir, kind := filepath.Base(filepath.Dir(file)), filepath.Ext(file)
+		switch {
+		case strings.Contains(filepath.ToSlash(file), "/dashboard/"):
+			// Skip the dashboard, which is for staff and is not translated.
+		case dir == "templates" || dir == "mail" && (kind == ".html" || kind == ".txt"):
+			collect.template(read(t, file))
+		case dir == "static" && kind == ".js":
+			collect.script(read(t, file))
+		case kind == ".go" && !strings.HasSuffix(file, "_test.go") && dir != "sample":
+			goMessages(t, file, add)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for o := range holdfast.Outcome(math.MaxUint8) {
+		if text := o.Error(); !strings.HasPrefix(text, "unknown outcome") && !slices.Contains(staffOutcomes, o) {
+			found[message{text, ""}] = []string{"outcome.go"}
+		}
+	}
+	return found
+}
+
+// errorPackages lists the packages whose error messages buyers see, and which therefore need translations. Messages
+// that contain formatted values are exempt, because they are meant for API clients.
+var errorPackages = []string{
+	"../../web/frontend", "../../web/queue", "../../web/checkout", "../../web/eventcache",
+	"../../document/ticket", "../../document/wallet",
+}
+
+// staffOutcomes lists the command outcomes that need no translation, because their text is shown only to staff and API
+// clients. Buyers see a generic message instead.
+var staffOutcomes = []holdfast.Outcome{
+	holdfast.OK,
+	holdfast.CommandExpired,
+	holdfast.CommandIDInFuture,
+	holdfast.CommandReused,
+	holdfast.EventChanged,
+	holdfast.UpgradePending,
+	holdfast.EventMoved,
+	holdfast.EventNotMovable,
+	holdfast.EventOffloaded,
+	holdfast.EventNotFinished,
+	holdfast.EventConflict,
+	holdfast.EventsFull,
+	holdfast.PicturesFull,
+	holdfast.UsersFull,
+	holdfast.NotAnOwner,
+	holdfast.ProfileChanged,
+	holdfast.InvitationUnknown,
+	holdfast.WebhookUnknown,
+	holdfast.NameTaken,
+	holdfast.OrganizationFull,
+	holdfast.KeysFull,
+	holdfast.CodesFull,
+	holdfast.AmountMismatch,
+	holdfast.PaymentReused,
+	holdfast.QueueConflict,
+	holdfast.BeaconPending,
+	holdfast.BeaconInvalid,
+	holdfast.PaymentAccountMismatch,
+	holdfast.PaymentUnknown,
+	holdfast.PaymentInUse,
+	holdfast.InvoiceRefused,
+	holdfast.InvoiceNotOpen,
+	holdfast.RefundPending,
+	holdfast.RefundTooLarge,
+	holdfast.LedgerFull,
+	holdfast.OrderNotPaid,
+	holdfast.OrderDisputed,
+	holdfast.SeatNotInOrder,
+	holdfast.EffectNotFound,
+	holdfast.RestoreEpochStale,
+	holdfast.ScanNotFound,
+	holdfast.ScanIDReused,
+	holdfast.ScansFull,
+	holdfast.SeatTaken,
+}
+
+// goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural, and error
+// messages.
+func goMessages(t *testing.T, file string, add func(text, plural string)) {
+	f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	errors := slices.Contains(errorPackages, filepath.ToSlash(filepath.Dir(file)))
+	ast.Inspect(f, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.KeyValueExpr:
+			if text := constant(n.Value); errors && text != "" && source(n.Key) == "Message" {
+				add(text, "")
+			}
+		case *ast.AssignStmt:
+			for i, to := range n.Lhs {
+				if errors && strings.HasSuffix(source(to), ".Message") && len(n.Rhs) == len(n.Lhs) &&
+					constant(n.Rhs[i]) != "" {
+					add(constant(n.Rhs[i]), "")
+				}
+			}
+		case *ast.CallExpr:
+			var texts []string
+			for _, arg := range n.Args {
+				if text := constant(arg); text != "" {
+					texts = append(texts, text)
+				}
+			}
+			name := source(n.Fun)
+			switch name = name[strings.LastIndex(name, ".")+1:]; {
+			case (name == "Text" || name == "Message") && len(texts) > 0 && constant(n.Args[0]) != "":
+				add(texts[0], "")
+			case name == "Plural" && len(texts) == 2:
+				add(texts[0], texts[1])
+			case name == "limitExceeded" && len(texts) == 0:
+				t.Errorf("%s: pass a string literal to limitExceeded, so that the message gets a translation", file)
+			case errors && (source(n.Fun) == "apierror.New" || name == "limitExceeded") && len(texts) > 0:
+				add(texts[len(texts)-1], "")
+			}
+		}
+		return true
+	})
+}
+
+func source(e ast.Expr) string { return types.ExprString(e) }
+
+// constant returns the value of a string literal or a concatenation of literals, or "" for any other expression.
+func constant(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.BasicLit:
+		text, _ := strconv.Unquote(e.Value)
+		return text
+	case *ast.BinaryExpr:
+		if a, b := constant(e.X), constant(e.Y); a != "" && b != "" {
+			return a + b
+		}
+	}
+	return ""
+}
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	raw, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(raw)
+}
+
+// placeholder matches the {name} placeholders, which a translation must preserve.
+var placeholder = regexp.MustCompile(`\{\w+\}`)
+
+func placeholders(text string) []string {
+	return slices.Sorted(slices.Values(placeholder.FindAllString(text, -1)))
+}
+
+// TestCatalogues checks that each translation catalogue has exactly the messages that appear in the source code.
+func TestCatalogues(t *testing.T) {
+	found := sources(t)
+	if len(found) < 200 {
+		t.Fatalf("only %d texts in the sources", len(found))
+	}
+	for _, l := range All {
+		if l == English {
+			continue
+		}
+		file := "catalogues/" + l.Tag + ".po"
+		if *update {
+			writeCatalogue(t, file, l, found)
+			continue
+		}
+		known := l.catalogue.GetDomain().GetTranslations()
+		forms, _ := strconv.Atoi(
+			regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1],
+		)
+		for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
+			translation, want := known[m.text], 1
+			if m.plural != "" {
+				want = forms
+			}
+			for i := range want {
+				text := ""
+				if translation != nil {
+					text = translation.Trs[i]
+				}
+				if text == "" {
+					t.Errorf(
+						"%s has no translation of %q (%s); go test ./internal/document/locale -update adds it, and you write the text",
+						file,
+						m.text,
+						found[m][0],
+					)
+				} else if m.plural == "" && !slices.Equal(placeholders(text), placeholders(m.text)) {
+					t.Errorf("%s: %q must have the same values as %q", file, text, m.text)
+				} else if strings.ContainsAny(text, `<>"`) || strings.Contains(text, "{{") {
+					t.Errorf(
+						"%s: %q would change the page: a translation has no tags and no straight quotes",
+						file,
+						text,
+					)
+				}
+			}
+			delete(known, m.text)
+		}
+		delete(known, "")
+		for text := range known {
+			t.Errorf(
+				"%s translates %q, which no source has; go test ./internal/document/locale -update removes it",
+				file,
+				text,
+			)
+		}
+	}
+}
+
+func compare(a, b message) int { return strings.Compare(a.text, b.text) }
+
+// writeCatalogue rewrites a PO file with the messages found in the source code. They are sorted to reduce merge
+// conflicts.
+func writeCatalogue(t *testing.T, file string, l *Locale, found map[message][]string) {
+	head, _, _ := strings.Cut(read(t, file), "\n\n")
+	var b bytes.Buffer
+	b.WriteString(head + "\n")
+	for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
+		fmt.Fprintf(&b, "\n#: %s\nmsgid %q\n", strings.Join(found[m], " "), m.text)
+		translation := l.catalogue.GetDomain().GetTranslations()[m.text]
+		text := func(i int) string {
+			if translation == nil {
+				return ""
+			}
+			return translation.Trs[i]
+		}
+		if m.plural == "" {
+			fmt.Fprintf(&b, "msgstr %q\n", text(0))
+			continue
+		}
+		fmt.Fprintf(&b, "msgid_plural %q\n", m.plural)
+		for i := range max(2, len(l.forms(m.text, m.plural))) {
+			fmt.Fprintf(&b, "msgstr[%d] %q\n", i, text(i))
+		}
+	}
+	if err := os.WriteFile(file, b.Bytes(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}

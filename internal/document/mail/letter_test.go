@@ -1,0 +1,94 @@
+package mail_test
+
+import (
+	"mime"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+func contains(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in\n%s", part, text)
+		}
+	}
+}
+
+func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
+	buyer := anna
+	buyer.Language = "de"
+	s := newShop(t, buyer)
+	for _, c := range []command.Command{
+		&command.PutProfile{Organization: "acme", Logo: []byte("png"), Profile: organization.Profile{
+			Name: "Théâtre <Acme>", Colour: "#ffdd00", Mail: "help@acme.example", Footer: "1 Market Street\nTown",
+			OrderNote: "Come early.", Signature: "Your team", ImprintURL: "https://acme.example/imprint",
+			PrivacyURL: "https://acme.example/privacy", TermsURL: "javascript:void(0)",
+			Logo: organization.Logo{Hash: "ab", Width: 400, Height: 100}}},
+		&command.PutTranslations{Organization: "acme", Translations: []organization.Translation{
+			{Language: "de", Original: "Spring <Concert>", Text: "Frühlingskonzert"},
+			{Language: "de", Original: "Stalls", Text: "Parkett"},
+			{Language: "de", Original: "Come early.", Text: "Kommen Sie früh."}}},
+		&command.PutProfile{Organization: "rival", Profile: organization.Profile{Name: "Rival"}},
+		&command.PutTranslations{Organization: "rival",
+			Translations: []organization.Translation{{Language: "de", Original: "Your team", Text: "Rival"}}},
+	} {
+		must(t, plumbing.Of(s.client).SubmitToDirectory(t.Context(), c))
+	}
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	header := s.server.Mails()[0].Message(t).Header
+	from, err := header.AddressList("From")
+	must(t, err)
+	subject, _ := new(mime.WordDecoder).DecodeHeader(header.Get("Subject"))
+	contains(t, from[0].Name+"|"+header.Get("Reply-To")+"|"+subject,
+		"Théâtre <Acme>|<help@acme.example>|Ihre Tickets für Frühlingskonzert")
+	plain, rich := parts(t, s.server.Mails()[0])
+	for _, text := range []string{plain, rich} {
+		contains(t, text, "Parkett, Reihe A", "Kommen Sie früh.", "Your team", "1 Market Street", "Impressum",
+			"https://acme.example/imprint", "https://acme.example/privacy")
+	}
+	contains(t, rich, `<img src="https://tickets.example/static/logos/acme/ab" width="192" height="48" `+
+		`alt="Théâtre &lt;Acme&gt;"`, `bgcolor="#ffdd00"`, "color:#000000")
+	if strings.Contains(plain+rich, "Rival") || strings.Contains(rich, "javascript:") {
+		t.Error(rich)
+	}
+}
+
+func TestRefundMailNamesWhatWasRefunded(t *testing.T) {
+	s := newShop(t, anna)
+	_, err := s.client.Refund(t.Context(), client.RefundRequest{Event: s.cause.Event, Order: s.cause.Order,
+		Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{3}, ManualReference: "cash"})
+	must(t, err)
+	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
+	for i, c := range []struct {
+		ordersummary.Notification
+		want string
+	}{
+		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(4950)}, "Stalls, row A, seat 4: €49.50"},
+		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(5050)},
+			"Stalls, row A, seat 4: €49.50\n  Fees and other amounts of the order: €1.00"},
+		{ordersummary.Notification{Tickets: []holdfast.TicketNumber{2}, Amount: eur(1000)}, "Stalls, row A, seat 4"},
+		{ordersummary.Notification{Amount: eur(500)}, "A part of what you paid: €5.00"},
+		{ordersummary.Notification{}, "Stalls, row A, seat 4: €49.50"}, // sent again
+	} {
+		c.Event, c.Order, c.Reason = s.cause.Event, s.cause.Order, holdfast.NotificationRefunded
+		must(t, s.receipts.Send(t.Context(), c.Notification))
+		plain, rich := parts(t, s.server.Mails()[i])
+		contains(t, strings.ReplaceAll(plain, "\r", ""), "What was refunded\n  "+c.want+"\n\n")
+		contains(t, rich, "What was refunded")
+	}
+}
+
+func TestALongTitleDoesNotStopAMail(t *testing.T) {
+	message, err := mail.Letter{Subject: strings.Repeat("ü", 300)}.To(anna)
+	must(t, err)
+	must(t, new(mail.Mailbox).Deliver(t.Context(), message))
+}

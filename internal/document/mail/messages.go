@@ -1,0 +1,371 @@
+package mail
+
+import (
+	html "html/template"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+)
+
+// messageView is the data passed to the mail templates.
+type messageView struct {
+	Letter
+	Look        lookView
+	Signature   string
+	Refund      []lineItemView // what was refunded
+	Title       string         // the event's title
+	When        string         // When, Doors and Where may be empty
+	Doors       string
+	Where       string
+	Picture     string // URL of the event's picture; may be empty
+	Performers  string
+	About       string // the event's description in Markdown; only receipts have it
+	AboutHTML   html.HTML
+	Contact     string // the organizer's name and mail address
+	Order       string // the order's code; empty for an offer
+	ContactMail string
+	Seats       []seatView
+	LineItems   []lineItemView
+	Total       string
+	TaxIncluded string         // empty means none
+	Changes     []lineItemView // refunds and the like; with Total they add up to NewTotal
+	NewTotal    string
+
+	FeeName, FeesIncluded string
+}
+
+type lineItemView struct{ What, Amount string }
+
+// seatView is a ticket. Status says why it is not valid for the reader. All but Label may be empty.
+type seatView struct{ Label, Name, Price, Status string }
+
+// messageTexts holds the wording of the mail for each notification reason. Reasons that are not listed send no mail.
+var messageTexts = map[holdfast.NotificationReason]struct {
+	subject, linkText string
+	paragraphs        []string
+}{
+	holdfast.NotificationPaid: {
+		subject:    locale.Message("Your tickets for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("Thank you for your order. Your tickets are ready.")},
+	},
+	holdfast.NotificationRefunded: {
+		subject:  locale.Message("Your refund for {title}"),
+		linkText: locale.Message("View my order"),
+	},
+	holdfast.NotificationUnpaid: {
+		subject:  locale.Message("Your payment for {title} failed"),
+		linkText: locale.Message("Pay again"),
+		paragraphs: []string{
+			locale.Message(
+				"Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid.",
+			),
+			locale.Message("If you do not pay in time, your order is cancelled and you are not charged."),
+		},
+	},
+	holdfast.NotificationCancelled: {
+		subject:  locale.Message("Your order for {title} was cancelled"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("We did not receive your payment, so we have cancelled your order. You were not charged."),
+		},
+	},
+	holdfast.NotificationDisputed: {
+		subject:  locale.Message("Your tickets for {title} are on hold"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message(
+				"Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.",
+			),
+		},
+	},
+	holdfast.NotificationMoved: {
+		subject:  locale.Message("Your new seats for {title}"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message(
+				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.",
+			),
+		},
+	},
+	holdfast.NotificationDateChanged: {
+		subject:  locale.Message("Your tickets for {title} on another date"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message(
+				"We have moved your tickets to another date. Please use these new tickets: the ones that they replace are no longer valid. There is nothing to pay.",
+			),
+		},
+	},
+	holdfast.NotificationEventCancelled: {
+		subject:  locale.Message("{title} is cancelled"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("We are sorry: the event does not take place. Your tickets are no longer valid."),
+		},
+	},
+	holdfast.NotificationPostponed: {
+		subject:    locale.Message("New date for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event has a new date. Your tickets stay valid.")},
+	},
+	holdfast.NotificationVenueChanged: {subject: locale.Message("New venue for {title}"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The event takes place at another venue. Your tickets stay valid.")}},
+	holdfast.NotificationEventChanged: {
+		subject:  locale.Message("Changes to {title}"),
+		linkText: locale.Message("View my tickets"),
+		paragraphs: []string{
+			locale.Message("The times or the performers of the event have changed. Your tickets stay valid."),
+		},
+	},
+	holdfast.NotificationPassedOn: {
+		subject:  locale.Message("Your ticket for {title} was passed on"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("Your friend has accepted the ticket. Your code for it is no longer valid."),
+		},
+	},
+	holdfast.NotificationRecalled: {
+		subject:    locale.Message("Your ticket for {title} is back"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("A ticket that you had passed on is yours again. It has a new code.")},
+	},
+	holdfast.NotificationReturned: {
+		subject:  locale.Message("You have returned a ticket for {title}"),
+		linkText: locale.Message("View my order"),
+		paragraphs: []string{
+			locale.Message("Your seat is on sale again. We refund you when it is sold."),
+			locale.Message(
+				"If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat.",
+			),
+		},
+	},
+	holdfast.NotificationReturnWithdrawn: {
+		subject:    locale.Message("Your ticket for {title} is back"),
+		linkText:   locale.Message("View my tickets"),
+		paragraphs: []string{locale.Message("The ticket is yours again.")},
+	},
+	holdfast.NotificationOffered: {
+		subject:  locale.Message("Tickets for {title} are available for you"),
+		linkText: locale.Message("Buy these seats"),
+	},
+}
+
+// compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
+func compose(
+	data *messageData,
+	reason holdfast.NotificationReason,
+	name string,
+	tr *locale.Locale,
+) (message Message, ok bool, err error) {
+	if reason == holdfast.NotificationAddressChanged {
+		message, err = addressChanged(data, tr)
+		return message, true, err
+	}
+	texts, ok := messageTexts[reason]
+	if !ok {
+		return Message{}, false, nil
+	}
+	v := newMessageView(data, name, tr)
+	v.Order, v.Total = data.Code.String(), tr.Money(data.Total)
+	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
+	v.Footnote = tr.Text(
+		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
+	)
+	for _, paragraph := range texts.paragraphs {
+		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
+	}
+	v.addDetails(data, reason)
+	v.addTicketsAndAmounts(data)
+	message, err = finish(v, data, reason, texts.subject)
+	return message, true, err
+}
+
+func newMessageView(data *messageData, name string, tr *locale.Locale) messageView {
+	v := messageView{Letter: Letter{Brand: data.brand, Locale: tr, Greeting: tr.Text("Hello,")}, Title: data.Title}
+	if u, err := url.Parse(data.link); err == nil && u.Host != "" {
+		v.Site = u.Scheme + "://" + u.Host
+	}
+	contact := data.Spec.Details.Contact
+	v.Contact, v.ContactMail = strings.Trim(contact.Name+", "+contact.Mail, ", "), contact.Mail
+	if name != "" {
+		v.Greeting = tr.Text("Hello {name},", "name", name)
+	}
+	return v
+}
+
+// finish adds the event's details to a mail, and renders it.
+func finish(v messageView, data *messageData, reason holdfast.NotificationReason,
+	subject string) (message Message, err error) {
+	tr, site := v.Locale, v.Site
+	v.Subject = tr.Text(subject, "title", data.Title)
+	v.When, v.Doors, v.Where = eventinfo.When(
+		data.Spec,
+		tr,
+	), eventinfo.TimeOfDay(
+		data.Spec.Details.Doors,
+		data.Spec,
+		tr,
+	), eventinfo.Where(
+		data.Spec,
+	)
+	d := &data.Spec.Details
+	v.Performers = strings.Join(d.Performers, ", ")
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
+		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
+		v.Note = data.brand.Look(tr).OrderNote
+	}
+	if d.Picture.Width > 0 && site != "" &&
+		(slices.Contains(reasonsWithTickets, reason) || reason == holdfast.NotificationOffered ||
+			reason == holdfast.NotificationTransferOffered) { // bad news has no picture
+		v.Picture = site + eventinfo.PicturePath(data.Spec)
+	}
+	if message, err = render(v); err != nil {
+		return message, err
+	}
+	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived ||
+		reason == holdfast.NotificationPostponed || reason == holdfast.NotificationDateChanged ||
+		reason == holdfast.NotificationVenueChanged ||
+		reason == holdfast.NotificationEventChanged {
+		// People share calendar entries, so the entry links to the event page. A link to the order would give others
+		// access to the tickets.
+		message.Calendar = eventinfo.Calendar(data.Spec, site+"/e/"+data.EventName, data.EventVersion, data.SoldAt, tr)
+	}
+	return message, nil
+}
+
+// addressChanged returns the notice to an order's previous address. That may be a stranger's, so the notice has no
+// link, and says nothing about the buyer or the tickets.
+func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
+	v := newMessageView(data, "", tr)
+	v.Title, v.Subject = "", tr.Text("Your order for {title} has a new email address", "title", data.Title)
+	v.Paragraphs = []string{
+		tr.Text(
+			"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
+			"order",
+			data.Code.String(),
+			"title",
+			data.Title,
+		),
+		tr.Text("If you bought these tickets and did not ask for this, please contact the organizer."),
+	}
+	return render(v)
+}
+
+func (v *messageView) addTicketsAndAmounts(data *messageData) {
+	tr := v.Locale
+	money := func(minor int64) string {
+		return tr.Money(holdfast.Money{AmountMinor: minor, Currency: data.Total.Currency})
+	}
+	for _, t := range slices.SortedStableFunc(slices.Values(data.Tickets), ordersummary.Ticket.Compare) {
+		seat := seatView{Label: t.LabelIn(tr), Price: money(t.Amounts.Total())}
+		if data.Code != 0 { // an offer has none
+			seat.Name = t.Name
+		}
+		switch t.Status {
+		case holdfast.TicketRefunded:
+			seat.Status = tr.Text("refunded")
+		case holdfast.TicketEventCancelled:
+			seat.Status = tr.Text("cancelled")
+		case holdfast.TicketMoved:
+			seat.Status = tr.Text("moved to another date")
+		case holdfast.TicketReturned:
+			seat.Status = tr.Text("returned for resale")
+		default:
+			if !t.Holder.IsZero() {
+				seat.Status = tr.Text("passed on")
+			}
+		}
+		v.Seats = append(v.Seats, seat)
+	}
+	for _, item := range data.Bill.LineItems {
+		what := tr.Text(item.Text)
+		if item.Count > 0 {
+			what += " × " + tr.Count(int64(item.Count))
+		}
+		v.LineItems = append(v.LineItems, lineItemView{what, money(item.AmountMinor)})
+	}
+	if data.Bill.FeesIncludedMinor != 0 {
+		v.FeeName, v.FeesIncluded = tr.Text(data.Bill.FeeName), money(data.Bill.FeesIncludedMinor)
+	}
+	if data.Bill.TaxIncludedMinor != 0 {
+		v.TaxIncluded = money(data.Bill.TaxIncludedMinor)
+	}
+	if data.State == holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
+		return
+	}
+	changes, newTotal := data.Changes(tr)
+	for _, c := range changes {
+		v.Changes = append(v.Changes, lineItemView{c.Text, tr.Money(c.Amount)})
+	}
+	v.NewTotal = tr.Money(newTotal)
+}
+
+// addDetails adds to a mail the paragraphs that depend on the particular order or event, such as deadlines.
+func (v *messageView) addDetails(data *messageData, reason holdfast.NotificationReason) {
+	tr := v.Locale
+	add := func(text string) { v.Paragraphs = append(v.Paragraphs, text) }
+	date := func(ms int64) string { return eventinfo.Date(ms, data.Spec, tr) }
+	switch reason {
+	case holdfast.NotificationRefunded:
+		v.addRefund(data)
+	case holdfast.NotificationPassedOn, holdfast.NotificationRecalled, holdfast.NotificationReturned,
+		holdfast.NotificationReturnWithdrawn:
+		for _, number := range data.about {
+			add(tr.Text("This is about your ticket for {seat}.", "seat", data.Tickets[number-1].LabelIn(tr)))
+		}
+	case holdfast.NotificationOffered:
+		add(
+			tr.Text(
+				"Tickets have become available. We keep them for you until {time}.",
+				"time",
+				date(data.offerEnds.UnixMilli()),
+			),
+		)
+		v.Order, v.Footnote = "", tr.Text(
+			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.",
+		)
+	case holdfast.NotificationPostponed:
+		add(
+			tr.Text(
+				"It takes place on {new} instead of {old}.",
+				"new",
+				eventinfo.When(data.Spec, tr),
+				"old",
+				date(data.Spec.Postponed.FromMs),
+			),
+		)
+		if !data.ReturnUntil.IsZero() && !data.PaidExternally {
+			add(
+				tr.Text(
+					"If you cannot come, you can return your tickets for a full refund until {time}.",
+					"time",
+					date(data.ReturnUntil.UnixMilli()),
+				),
+			)
+		} else {
+			add(tr.Text("If you cannot come, please contact the organizer."))
+		}
+	case holdfast.NotificationEventCancelled:
+		if data.PaidBy != nil {
+			add(
+				tr.Text(
+					"You get back what you paid for these tickets with order {order}.",
+					"order",
+					data.PaidBy.Code.String(),
+				),
+			)
+		} else if data.PaidExternally {
+			add(tr.Text("The organizer returns what you have paid."))
+		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {
+			add(tr.Text("We refund your tickets, including fees, in the way you paid. You do not need to do anything."))
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package mail
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// ReceiptsConfig configures Receipts. The fields up to OrderLink are required.
+type ReceiptsConfig struct {
+	Orders       *ordersummary.OrderReader
+	PersonalData person.CiphertextReader
+	Vault        *person.Vault
+	Sender       Sender
+	// OrderLink returns the link to an order. The link gives access to the tickets.
+	OrderLink func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
+	// OfferLink returns the link with which a buyer on the waitlist accepts offered seats. If nil, offers are not
+	// mailed.
+	OfferLink func(event holdfast.EventRef, offer holdfast.HoldID) string
+	// FriendLinks makes the links for people to whom tickets are passed on, below PublicURL. If nil, they get no mails.
+	FriendLinks FriendLinks
+	PublicURL   string
+	// Signer signs the tickets that are attached. If nil, none are.
+	Signer  *ticketcode.Signer
+	Printer *ticket.Printer // nil means one of its own
+	Brands  *brand.Cache    // nil means the default look
+	Locale  *locale.Locale  // language of buyers who chose none; nil means English
+	Logger  *slog.Logger    // nil means no logs
+}
+
+// Receipts mails buyers about their orders. It is safe for concurrent use.
+type Receipts struct{ cfg ReceiptsConfig }
+
+// NewReceipts returns a Receipts. It fails if a required field of cfg is missing.
+func NewReceipts(cfg ReceiptsConfig) (*Receipts, error) {
+	for field, missing := range map[string]bool{"orders": cfg.Orders == nil, "personal-data": cfg.PersonalData == nil, "vault": cfg.Vault == nil,
+		"sender": cfg.Sender == nil, "order-link": cfg.OrderLink == nil} {
+		if missing {
+			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "receipts", Field: field, Message: "required"}
+		}
+	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
+	cfg.Printer = cmp.Or(cfg.Printer, &ticket.Printer{Log: cfg.Logger})
+	return &Receipts{cfg: cfg}, nil
+}
+
+// Handle sends the mail requested by e, a task from the shard's outbox. It is a settlement.EffectHandler.
+func (r *Receipts) Handle(ctx context.Context, e holdfast.Effect) error {
+	return r.Send(ctx, ordersummary.NotificationFor(e))
+}
+
+// Send mails a notification to an order's buyer, or to a friend of theirs. It does nothing if they gave no address or their personal data
+// was erased.
+func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notification) error {
+	if r.cfg.Sender == (noSender{}) {
+		return nil // without reading the order or decrypting the buyer's data
+	}
+	data, err := r.readMessageData(ctx, notification)
+	if err != nil || data == nil {
+		return err
+	}
+	recipient := cmp.Or(notification.Transfer.Hold(), notification.Order.Hold())
+	to, found, err := r.cfg.Vault.Lookup(ctx, r.cfg.PersonalData, notification.Event, recipient)
+	if notification.Reason == holdfast.NotificationAddressChanged {
+		to = person.Person{Mail: to.PreviousMail, Language: to.Language}
+	}
+	switch {
+	case err == nil && (!found || to.Mail == ""):
+		r.cfg.Logger.Debug(
+			"no receipt: the buyer gave no address, or it was erased",
+			"order",
+			notification.Order.String(),
+		)
+		return nil
+	case errors.Is(err, holdfast.Internal):
+		r.cfg.Logger.Error(
+			"a buyer's address cannot be decrypted; no receipt was sent",
+			"order",
+			notification.Order.String(),
+			"error",
+			err,
+		)
+		return permanentError(
+			"unreadable",
+			"the buyer's address cannot be decrypted: check the master keys of this frontend",
+		)
+	case err != nil:
+		return err
+	}
+	language := cmp.Or(locale.Find(to.Language), r.cfg.Locale, locale.English)
+	if data.brand, err = r.cfg.Brands.Of(ctx, data.Spec.Organization); err != nil {
+		return err
+	}
+	data.Summary = data.WithTexts(data.brand.Spec(language, data.Spec))
+	compose := r.composeForBuyer
+	if !notification.Transfer.IsZero() {
+		compose = r.composeForFriend
+	}
+	message, ok, err := compose(ctx, notification, data, to, language)
+	if err != nil || !ok {
+		return err
+	}
+	message.To, message.ID = to, messageID(notification)
+	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
+		return err
+	}
+	r.cfg.Logger.Debug(
+		"receipt sent",
+		"order",
+		notification.Order.String(),
+		"topic",
+		notification.Reason.String(),
+		"message",
+		message.ID,
+	)
+	return nil
+}
+
+// composeForBuyer renders the mail to an order's buyer. ok is false if this kind of notification has no mail.
+func (r *Receipts) composeForBuyer(_ context.Context, n ordersummary.Notification, data *messageData,
+	to person.Person, l *locale.Locale) (message Message, ok bool, err error) {
+	message, ok, err = compose(data, n.Reason, to.Name, l)
+	if err == nil && ok && slices.Contains(reasonsWithTickets, n.Reason) {
+		err = r.attachTickets(&message, data, ticket.Holder{Person: to}, l)
+	}
+	return message, ok, err
+}
+
+// reasonsWithTickets are the mails that have the tickets as a PDF, because what is printed on them is new.
+var reasonsWithTickets = []holdfast.NotificationReason{
+	holdfast.NotificationPaid, holdfast.NotificationMoved, holdfast.NotificationPostponed,
+	holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged,
+	holdfast.NotificationTicketReceived, holdfast.NotificationRecalled, holdfast.NotificationDateChanged,
+}
+
+// attachTickets adds a holder's valid tickets to a message, if there are any.
+func (r *Receipts) attachTickets(message *Message, data *messageData,
+	holder ticket.Holder, l *locale.Locale) error {
+	if r.cfg.Signer == nil {
+		return nil
+	}
+	holder.Translate = func(choice string) string { return data.brand.Text(l, choice) }
+	set := ticket.For(data.Summary, holder, ticket.Codes(r.cfg.Signer, data.Summary))
+	if len(set.Usable()) == 0 {
+		return nil
+	}
+	var err error
+	message.TicketsName = set.FileName()
+	message.Tickets, err = r.cfg.Printer.PDF(set, l)
+	return err
+}
+
+// messageData is the order or waitlist offer that a message describes.
+type messageData struct {
+	ordersummary.Summary
+	brand     *brand.Brand
+	link      string
+	offerEnds time.Time
+	about     []holdfast.TicketNumber // see ordersummary.Notification
+	refunded  holdfast.Money
+}
+
+// readMessageData reads the order or waitlist offer that a notification refers to. It returns nil if no mail should be
+// sent any more, for example because the offer has ended.
+func (r *Receipts) readMessageData(ctx context.Context, notification ordersummary.Notification) (*messageData, error) {
+	if notification.Reason == holdfast.NotificationOffered {
+		data, ends, err := r.cfg.Orders.Offer(ctx, notification.Event, notification.Order.Hold())
+		if ends.IsZero() || r.cfg.OfferLink == nil {
+			return nil, err
+		}
+		notification.Event.Name = data.EventName
+		return &messageData{
+			Summary:   data,
+			link:      r.cfg.OfferLink(notification.Event, notification.Order.Hold()),
+			offerEnds: ends,
+		}, nil
+	}
+	data, err := r.cfg.Orders.Summary(ctx, notification.Event, notification.Order)
+	if err != nil ||
+		data.EventCancelled() && notification.Reason != holdfast.NotificationEventCancelled &&
+			notification.Reason != holdfast.NotificationRefunded {
+		return nil, err
+	}
+	return &messageData{Summary: data, link: r.cfg.OrderLink(data.Event, notification.Order, data.TicketVersion),
+		about: notification.Tickets, refunded: notification.Amount}, nil
+}
+
+// messageID returns an id that is stable across retries of a receipt, even after an upgrade.
+func messageID(n ordersummary.Notification) string {
+	return "receipt." + n.Hash("holdfast receipt v1", 12)
+}

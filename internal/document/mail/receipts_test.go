@@ -1,0 +1,329 @@
+package mail_test
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"io"
+	"mime"
+	"mime/multipart"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// shop is a test fixture: a cluster with one order, and the service that mails receipts.
+type shop struct {
+	client   *client.Client
+	vault    *person.Vault
+	server   *mailtest.Server
+	receipts *mail.Receipts
+	cause    ordersummary.Notification
+}
+
+func newShop(t *testing.T, buyer person.Person) *shop { return newSigningShop(t, buyer, nil) }
+
+// newSigningShop returns a shop that attaches tickets, unless signer is nil.
+func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer) *shop {
+	t.Helper()
+	cluster := testcluster.New(t, testcluster.Config{})
+	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
+	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
+	ctx := t.Context()
+	event := cluster.LoadEvent(
+		eventspec.Spec{
+			Name:         "concert",
+			Organization: "acme",
+			Title:        "Spring <Concert>",
+			Currency:     "eur",
+			Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+			Sections: []eventspec.Section{
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			},
+		},
+	)
+	h, err := s.client.Hold(
+		ctx,
+		client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{1},
+			Selections: []client.Selection{client.SeatIndexes{2, 3}},
+		},
+	)
+	must(t, err)
+	if buyer != (person.Person{}) {
+		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
+		must(t, err)
+		must(t, plumbing.Of(s.client).PutPerson(ctx, event, h.ID, blob))
+	}
+	if _, err := s.client.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
+	); err != nil {
+		t.Fatal(err)
+	}
+	s.receipts, err = mail.NewReceipts(
+		mail.ReceiptsConfig{
+			Orders:       ordersummary.NewOrderReader(s.client),
+			PersonalData: plumbing.Of(s.client),
+			Vault:        s.vault,
+			Signer:       signer,
+			Brands:       brand.NewCache(s.client, brand.Theme{}),
+			Sender:       outbox(t, s.server, nil),
+			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
+				return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
+			},
+		},
+	)
+	must(t, err)
+	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
+	return s
+}
+
+func TestReceiptIsIdempotent(t *testing.T) {
+	s := newShop(t, anna)
+	// Send the same receipt twice, as a worker does if its report that the first mail was sent gets lost.
+	for range 2 {
+		must(t, s.receipts.Send(t.Context(), s.cause))
+	}
+	mails := s.server.Mails()
+	if len(mails) != 2 || mails[0].To[0] != anna.Mail {
+		t.Fatalf("%d mails", len(mails))
+	}
+	first, again := mails[0].Message(t).Header.Get("Message-ID"), mails[1].Message(t).Header.Get("Message-ID")
+	if first != again || !strings.HasPrefix(first, "<receipt.") {
+		t.Errorf("the repeated receipt has the ID %s, the first had %s", again, first)
+	}
+	plain, rich := parts(t, mails[0])
+	for _, want := range []string{"Hello Anna Ångström,", "Spring <Concert>", s.cause.Order.String(), "Stalls, row A, seat 3", "Stalls, row A, seat 4", "Total: €99.00",
+		"https://tickets.example/o/" + s.cause.Order.String() + "?event=evt_1&t=1"} {
+		if !strings.Contains(plain, want) {
+			t.Errorf("the text lacks %q:\n%s", want, plain)
+		}
+	}
+	for _, want := range []string{"Spring &lt;Concert&gt;", "Stalls, row A, seat 3", "€99.00", "?event=evt_1&amp;t=1\""} {
+		if !strings.Contains(rich, want) {
+			t.Errorf("the HTML part lacks %q:\n%s", want, rich)
+		}
+	}
+	s.cause.Effect++
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	if other := s.server.Mails()[2].Message(t).Header.Get("Message-ID"); other == first {
+		t.Error("another receipt has the same ID")
+	}
+}
+
+// The mail shows date and venue, and attaches a calendar entry that omits the secret order link.
+func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
+	s := newShop(t, anna)
+	event, err := s.client.Event(t.Context(), s.cause.Event)
+	must(t, err)
+	event.Spec.TimeZone.Name = "Europe/Berlin"
+	event.Spec.Details = eventspec.Details{
+		Venue: eventspec.Venue{Name: "Stadttheater", Address: "Theaterplatz 1, Berlin"},
+		Doors: eventspec.LocalTime{
+			UnixMs: 1_804_873_500_000,
+			Local:  "2027-03-12 18:45",
+		},
+		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"},
+	}
+	event.Spec.Details.Description = "One interval."
+	event.Spec.Details.Picture = eventspec.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
+	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
+		t.Fatal(err)
+	}
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	m := s.server.Mails()[0].Message(t)
+	_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
+	must(t, err)
+	mixed := multipart.NewReader(m.Body, params["boundary"])
+	text, err := mixed.NextPart()
+	must(t, err)
+	body, _ := io.ReadAll(text)
+	body = regexp.MustCompile(`=\r?\n`).ReplaceAll(body, nil) // the soft line breaks of quoted-printable
+	for _, want := range []string{"Friday, 12 March 2027, 19:30", "Doors open at 18:45", "One interval.", "Stadttheater, Theaterplatz 1, Berlin"} {
+		if strings.Count(string(body), want) != 2 {
+			t.Errorf("the text and the HTML part must have %q:\n%s", want, body)
+		}
+	}
+	if want := `<img src=3D"https://tickets.example/e/concert/picture?v=3Dab00`; !strings.Contains(string(body), want) {
+		t.Errorf("the HTML part lacks the picture:\n%s", body)
+	}
+	attached, err := mixed.NextPart()
+	must(t, err)
+	entry, err := io.ReadAll(base64.NewDecoder(base64.StdEncoding, attached))
+	if err != nil || attached.FileName() != "event.ics" ||
+		!strings.Contains(string(entry), "DTSTART:20270312T183000Z\r\n") ||
+		!strings.Contains(string(entry), "URL:https://tickets.example/e/concert\r\n") {
+		t.Errorf("attached: %v, %v\n%s", attached.Header, err, entry)
+	}
+}
+
+func TestMailsHaveTheCurrentTickets(t *testing.T) {
+	signer, err := ticketcode.NewSigner(make([]byte, 32))
+	must(t, err)
+	s := newSigningShop(t, anna, signer)
+	attached := func(reason holdfast.NotificationReason) string {
+		s.cause.Reason = reason
+		must(t, s.receipts.Send(t.Context(), s.cause))
+		mails := s.server.Mails()
+		m := mails[len(mails)-1].Message(t)
+		_, params, err := mime.ParseMediaType(m.Header.Get("Content-Type"))
+		must(t, err)
+		for parts := multipart.NewReader(m.Body, params["boundary"]); ; {
+			part, err := parts.NextPart()
+			if err != nil {
+				return ""
+			}
+			if strings.HasPrefix(part.Header.Get("Content-Type"), "application/pdf") {
+				file, err := io.ReadAll(base64.NewDecoder(base64.StdEncoding, part))
+				must(t, err)
+				return string(file)
+			}
+		}
+	}
+	first := attached(holdfast.NotificationPaid)
+	if !strings.HasPrefix(first, "%PDF-") || !strings.Contains(first, "/Count 2") || len(first) > 50_000 {
+		t.Fatalf("the receipt has %d bytes: %.20q", len(first), first)
+	}
+	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationMoved, holdfast.NotificationPostponed} {
+		if attached(reason) != first {
+			t.Errorf("%v: other tickets", reason)
+		}
+	}
+	must(
+		t,
+		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash(s.cause.Event.ID, anna.Mail)),
+	)
+	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+	must(t, err)
+	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))
+	if again := attached(holdfast.NotificationPaid); again == "" || again == first {
+		t.Error("the new address did not get new codes")
+	}
+	if attached(holdfast.NotificationAddressChanged) != "" {
+		t.Error("the old address got the tickets")
+	}
+}
+
+// A buyer who ordered in German gets German mails.
+func TestReceiptSpeaksLanguageOfOrder(t *testing.T) {
+	buyer := anna
+	buyer.Language = "de"
+	s := newShop(t, buyer)
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	m := s.server.Mails()[0]
+	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Message(t).Header.Get("Subject"))
+	plain, rich := parts(t, m)
+	if !strings.Contains(plain, ", Reihe ") || strings.Contains(plain, ", row ") {
+		t.Errorf("the seats are not in German: %s", plain)
+	}
+	for text, want := range map[string]string{subject: "Ihre Tickets für Spring <Concert>", plain: "Gesamt: 99,00\u00a0€", rich: `<html lang="de">`} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%q is not in %s", want, text)
+		}
+	}
+}
+
+func TestEveryReasonHasMessage(t *testing.T) {
+	s := newShop(t, anna)
+	subjects := map[string]bool{}
+	for _, topic := range []holdfast.NotificationReason{holdfast.NotificationPaid, holdfast.NotificationRefunded, holdfast.NotificationUnpaid, holdfast.NotificationCancelled, holdfast.NotificationDisputed} {
+		s.cause.Reason = topic
+		must(t, s.receipts.Send(t.Context(), s.cause))
+		mails := s.server.Mails()
+		subjects[mails[len(mails)-1].Message(t).Header.Get("Subject")] = true
+	}
+	if len(subjects) != 5 {
+		t.Errorf("the subjects are %v", subjects)
+	}
+	s.cause.Reason = 99
+	if err := s.receipts.Send(t.Context(), s.cause); err != nil || len(s.server.Mails()) != 5 {
+		t.Errorf("an unknown reason returned %v", err)
+	}
+}
+
+func TestNoReceiptWithoutAddress(t *testing.T) {
+	s := newShop(t, person.Person{})
+	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
+		t.Errorf("an order without an email address returned %v", err)
+	}
+	s = newShop(t, anna)
+	if f, err := plumbing.Of(s.client).
+		ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil ||
+		!f.Complete() {
+		t.Fatal(f, err)
+	}
+	if err := s.receipts.Send(t.Context(), s.cause); err != nil {
+		t.Errorf("an order with erased personal data returned %v", err)
+	}
+	if n := len(s.server.Mails()); n != 0 {
+		t.Errorf("%d mails", n)
+	}
+}
+
+func TestReceiptErrorsAreClassified(t *testing.T) {
+	s := newShop(t, anna)
+	s.server.SetReply("RCPT", "450 4.2.1 busy")
+	if err := s.receipts.Send(t.Context(), s.cause); !payment.KindOf(err).Retryable() {
+		t.Errorf("a busy mailbox gave %v", err)
+	}
+	s.server.SetReply("RCPT", "550 5.1.1 unknown")
+	if err := s.receipts.Send(t.Context(), s.cause); err == nil || payment.KindOf(err).Retryable() {
+		t.Errorf("an unknown mailbox gave %v", err)
+	}
+	s.cause.Order[15]++
+	if err := s.receipts.Send(t.Context(), s.cause); !errors.Is(err, holdfast.NotFound) {
+		t.Errorf("an unknown order returned %v", err)
+	}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := s.receipts.Send(cancelled, s.cause); err == nil {
+		t.Error("a cancelled call was reported as done")
+	}
+	if _, err := mail.NewReceipts(mail.ReceiptsConfig{}); !errors.Is(err, holdfast.Invalid) {
+		t.Errorf("an empty configuration gave %v", err)
+	}
+}
+
+func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
+	s := newShop(t, anna)
+	must(t, s.client.CancelEvent(t.Context(), s.cause.Event, client.Confirm()))
+	s.cause.Reason = holdfast.NotificationRefunded
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	if plain, _ := parts(t, s.server.Mails()[0]); strings.Count(plain, "(cancelled)") != 2 {
+		t.Error(plain)
+	}
+}
+
+func TestPreviousAddressGetsANoticeWithoutLink(t *testing.T) {
+	s := newShop(t, anna)
+	for range 2 { // a retry keeps the previous address
+		_, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
+		must(t, err)
+	}
+	s.cause.Reason = holdfast.NotificationAddressChanged
+	must(t, s.receipts.Send(t.Context(), s.cause))
+	mails := s.server.Mails()
+	if len(mails) != 1 || mails[0].To[0] != anna.Mail || !strings.Contains(string(mails[0].Raw), "new email address") {
+		t.Fatalf("%+v", mails)
+	}
+	for _, secret := range []string{"tickets.example/o/", "new@example.org", "Anna", "Stalls"} {
+		if strings.Contains(string(mails[0].Raw), secret) {
+			t.Errorf("the notice has %q:\n%s", secret, mails[0].Raw)
+		}
+	}
+}

@@ -1,0 +1,310 @@
+package mail
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/mail"
+	"os"
+	"strings"
+	"time"
+
+	gomail "github.com/wneessen/go-mail"
+	"golang.org/x/net/idna"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Config is the configuration of the mail server. ReadConfig reads it from a file.
+type Config struct {
+	Host string `yaml:"host"`
+	Port int    `yaml:"port"` // default 587, or 465 with implicit TLS
+
+	// TLS is "starttls" (the default), "implicit" or "none". With "starttls", no mail is sent to a server that lacks
+	// STARTTLS. "none" is allowed only for a server on this machine.
+	TLS    string `yaml:"tls"`
+	CAFile string `yaml:"ca_file"` // certificates to trust in addition to the system's
+
+	Username     string `yaml:"username"` // empty means no authentication
+	PasswordFile string `yaml:"password_file"`
+
+	// Helo is the name with which holdfast greets the server. The default is the domain of From, because strict servers
+	// refuse the short host names of containers.
+	Helo string `yaml:"helo"`
+
+	From    string        `yaml:"from"` // such as Tickets <tickets@example.org>
+	ReplyTo string        `yaml:"reply_to"`
+	Timeout time.Duration `yaml:"timeout"` // per message; default 10 s
+}
+
+// PasswordEnv is the environment variable with the password, used if there is no PasswordFile.
+const PasswordEnv = "HOLDFAST_SMTP_PASSWORD"
+
+const (
+	timeoutDefault = 10 * time.Second
+	configBytesMax = 64 << 10
+)
+
+// ReadConfig reads a YAML file with the fields of Config. Unknown fields are errors.
+func ReadConfig(path string) (c Config, err error) {
+	if err := yamlfile.Read(path, configBytesMax, &c); err != nil {
+		return Config{}, &holdfast.Error{
+			Kind:  holdfast.Invalid,
+			Op:    "read mail config",
+			Field: "mail-config",
+			Err:   err,
+		}
+	}
+	return c, nil
+}
+
+// SMTP sends messages through a mail server. It is safe for concurrent use, and opens a connection for each message.
+type SMTP struct {
+	client  *gomail.Client
+	from    *mail.Address
+	replyTo *mail.Address // nil means none
+	domain  string        // domain part of Message-IDs
+	timeout time.Duration
+}
+
+// NewSMTP validates the configuration and returns a sender. It does not connect yet.
+func NewSMTP(c Config) (*SMTP, error) {
+	s := &SMTP{timeout: cmp.Or(c.Timeout, timeoutDefault)}
+	var err error
+	if s.from, err = mail.ParseAddress(c.From); err != nil {
+		return nil, badConfig("from", "must be an address like Tickets <tickets@example.org>")
+	}
+	if s.from.Address, err = asciiDomain(s.from.Address); err != nil {
+		return nil, badConfig("from", "the domain is invalid")
+	}
+	_, s.domain, _ = strings.Cut(s.from.Address, "@")
+	if c.ReplyTo != "" {
+		if s.replyTo, err = mail.ParseAddress(c.ReplyTo); err == nil {
+			s.replyTo.Address, err = asciiDomain(s.replyTo.Address)
+		}
+		if err != nil {
+			return nil, badConfig("reply_to", "must be an email address")
+		}
+	}
+	options, err := c.options(s.timeout)
+	if err != nil {
+		return nil, err
+	}
+	if strings.ContainsFunc(c.Helo, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return nil, badConfig("helo", "must be a host name like tickets.example.org")
+	}
+	options = append(options, gomail.WithHELO(cmp.Or(c.Helo, s.domain)))
+	if s.client, err = gomail.NewClient(c.Host, options...); err != nil {
+		return nil, badConfig("host", err.Error())
+	}
+	return s, nil
+}
+
+// asciiDomain returns an address with its domain in the form that every mail server accepts: müller.example becomes
+// xn--mller-kva.example.
+func asciiDomain(address string) (string, error) {
+	at := strings.LastIndexByte(address, '@') + 1
+	domain, err := idnaProfile.ToASCII(address[at:])
+	return address[:at] + domain, err
+}
+
+// idnaProfile converts domains to ASCII as browsers do.
+var idnaProfile = idna.New(idna.MapForLookup(), idna.Transitional(false), idna.StrictDomainName(false))
+
+func badConfig(field, message string) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "mail config", Field: field, Message: message}
+}
+
+func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
+	options := []gomail.Option{gomail.WithTimeout(timeout)}
+	tlsConfig := &tls.Config{ServerName: c.Host, MinVersion: tls.VersionTLS12}
+	if c.CAFile != "" {
+		pem, err := os.ReadFile(c.CAFile)
+		if err != nil {
+			return nil, badConfig("ca_file", err.Error())
+		}
+		if tlsConfig.RootCAs, err = x509.SystemCertPool(); err != nil {
+			tlsConfig.RootCAs = x509.NewCertPool()
+		}
+		if !tlsConfig.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, badConfig("ca_file", "the file has no certificate")
+		}
+	}
+	port := c.Port
+	switch c.TLS {
+	case "", "starttls":
+		options = append(options, gomail.WithTLSPolicy(gomail.TLSMandatory), gomail.WithTLSConfig(tlsConfig))
+		port = cmp.Or(port, gomail.DefaultPortTLS)
+	case "implicit":
+		options = append(options, gomail.WithSSL(), gomail.WithTLSConfig(tlsConfig))
+		port = cmp.Or(port, gomail.DefaultPortSSL)
+	case "none":
+		if !loopback.Is(c.Host) {
+			return nil, badConfig(
+				"tls",
+				"without TLS only a server on this machine is allowed, since messages contain personal data",
+			)
+		}
+		options = append(options, gomail.WithTLSPolicy(gomail.NoTLS))
+		port = cmp.Or(port, gomail.DefaultPort)
+	default:
+		return nil, badConfig("tls", "must be starttls, implicit or none")
+	}
+	options = append(options, gomail.WithPort(port))
+	if c.Username == "" {
+		return options, nil
+	}
+	password, err := payment.ReadSecret(c.PasswordFile, PasswordEnv)
+	if err != nil {
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "mail config",
+			Field:   "password_file",
+			Message: "the mail server needs a password",
+			Err:     err,
+		}
+	}
+	return append(
+		options,
+		gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover),
+		gomail.WithUsername(c.Username),
+		gomail.WithPassword(password.Reveal()),
+	), nil
+}
+
+// Probe connects to the mail server and signs in, but sends nothing.
+func (s *SMTP) Probe(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	if err := s.client.DialAndSendWithContext(ctx); err != nil {
+		return classifyError(err)
+	}
+	return nil
+}
+
+// Deliver sends a message and returns when the server has accepted it.
+func (s *SMTP) Deliver(ctx context.Context, message Message) error {
+	if err := message.check(); err != nil {
+		return err
+	}
+	to, err := asciiDomain(message.To.Mail)
+	if err != nil {
+		return permanentError("domain", "the domain of the recipient's address is invalid")
+	}
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	m.FromMailAddress(&mail.Address{Name: cmp.Or(oneLine(message.FromName), s.from.Name), Address: s.from.Address})
+	m.AddToMailAddress(&mail.Address{Name: message.To.Name, Address: to})
+	if replyTo, ok := replyAddress(message.ReplyTo); ok {
+		m.ReplyToMailAddress(&mail.Address{Address: replyTo})
+	} else if s.replyTo != nil {
+		m.ReplyToMailAddress(s.replyTo)
+	}
+	m.Subject(message.Subject)
+	m.SetDate()
+	m.SetGenHeader("Auto-Submitted", "auto-generated") // RFC 3834: prevents automatic replies
+	if message.ID != "" {
+		m.SetMessageIDWithValue(message.ID + "@" + s.domain)
+	} else {
+		m.SetMessageID()
+	}
+	m.SetBodyString(gomail.TypeTextPlain, message.Text)
+	if message.HTML != "" {
+		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
+	}
+	if message.Tickets != nil {
+		m.AttachReadSeeker(
+			message.TicketsName,
+			bytes.NewReader(message.Tickets),
+			gomail.WithFileContentType(ticket.PDFType),
+		)
+	}
+	if message.Calendar != nil {
+		m.AttachReadSeeker(
+			"event.ics",
+			bytes.NewReader(message.Calendar),
+			gomail.WithFileContentType(eventinfo.CalendarType),
+		)
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	err = s.client.DialAndSendWithContext(ctx, m)
+	if err == nil || m.IsDelivered() {
+		return nil // the server accepted it, even if the connection broke afterwards
+	}
+	return classifyError(err)
+}
+
+// isPermanent reports whether sending the message again cannot help. code is the SMTP status, and enhanced the optional
+// status of RFC 3463, such as "5.2.2". Not every 5xx response is final: a full mailbox, a quota or a block list can
+// change within hours.
+func isPermanent(code int, enhanced string) bool {
+	if code < 500 {
+		return false
+	}
+	subject, detail, _ := strings.Cut(strings.TrimPrefix(enhanced, "5."), ".")
+	switch subject {
+	// Postfix reports a bad greeting or sender only when it gets the recipient. The operator can correct those.
+	case "1": // errors in an address; 5.1.7 and 5.1.8 are about the sender's
+		return detail != "7" && detail != "8"
+	case "5": // errors in the protocol; 5.5.2 and 5.5.4 are given for the greeting
+		return detail != "2" && detail != "4"
+	case "6": // errors in the content
+		return true
+	case "3": // of the mail system errors, only 5.3.4 (message too large) is final
+		return detail == "4"
+	case "2": // of the mailbox errors, only 5.2.1 (disabled) and 5.2.3 (message too large) are final
+		return detail == "1" || detail == "3"
+	case "": // without an enhanced code, retry only 552 (over quota) and 554 (usually a policy block)
+		return code != 552 && code != 554
+	}
+	return false
+}
+
+// classifyError returns an error with only the SMTP status code, because the response text may contain the recipient's
+// address.
+func classifyError(err error) error {
+	var failure *gomail.SendError
+	var netErr net.Error
+	switch {
+	case errors.As(err, &failure):
+		code := fmt.Sprintf("%d", failure.ErrorCode())
+		if enhanced := failure.EnhancedStatusCode(); enhanced != "" {
+			code += " " + enhanced
+		}
+		switch failure.Reason {
+		case gomail.ErrSMTPRcptTo, gomail.ErrSMTPData, gomail.ErrSMTPDataClose:
+			if isPermanent(failure.ErrorCode(), failure.EnhancedStatusCode()) {
+				return permanentError(code, "the mail server rejected the message for good: check the address")
+			}
+		case gomail.ErrGetRcpts, gomail.ErrGetSender:
+			return permanentError("address", "the sender or recipient is not a valid address")
+		}
+		return temporaryError(code, "the mail server did not accept the message; it is sent again later")
+	case errors.Is(err, context.DeadlineExceeded), errors.As(err, &netErr) && netErr.Timeout():
+		return temporaryError("timeout", "the mail server did not respond in time")
+	case errors.As(err, &netErr):
+		return temporaryError("unreachable", "the mail server is unreachable")
+	}
+	return temporaryError("greeting", "the mail server refused the connection: check TLS, user name and password")
+}
+
+// replyAddress prepares an organizer's address for a header. A bad one is no reason to withhold the mail.
+func replyAddress(address string) (_ string, ok bool) {
+	p, err := person.Clean(person.Person{Mail: address})
+	if err != nil || p.Mail == "" {
+		return "", false
+	}
+	address, err = asciiDomain(p.Mail)
+	return address, err == nil
+}

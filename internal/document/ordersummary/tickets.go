@@ -1,0 +1,89 @@
+package ordersummary
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// Ticket is a ticket with the names that people know it by.
+type Ticket struct {
+	holdfast.Ticket
+	Name      string // see TicketName
+	Label     string // such as "Stalls, row C, seat 12", with the price type in parentheses if the event has any
+	PriceType string // empty for an extra, and if the event has no price types
+	SeatName  eventspec.SeatName
+	location  eventspec.SeatLocation
+}
+
+// NewTicket names a ticket of the order with the given code.
+func NewTicket(layout *eventspec.Layout, code holdfast.OrderCode, t holdfast.Ticket) Ticket {
+	out := Ticket{Ticket: t, Name: TicketName(code, t.Number)}
+	if !t.Extra {
+		out.PriceType = layout.PriceType(t.Type)
+	}
+	out.SeatName, _ = layout.SeatName(t.Seat)
+	out.location, _ = layout.SeatLocation(t.Seat)
+	out.Label = layout.Label(t.Seat) + out.suffix()
+	return out
+}
+
+// Compare orders tickets as people read them: by section and row as in the plan, then by seat number, and extras last.
+func (t Ticket) Compare(other Ticket) int {
+	if t.Extra != other.Extra {
+		if t.Extra {
+			return 1
+		}
+		return -1
+	}
+	a, b := t.SeatName.Number, other.SeatName.Number
+	return cmp.Or(cmp.Compare(t.location.Section, other.location.Section),
+		cmp.Compare(t.location.Row, other.location.Row), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
+}
+
+// InSeatOrder returns a copy of the tickets, sorted by Ticket.Compare.
+func InSeatOrder(layout *eventspec.Layout, tickets []holdfast.Ticket) []holdfast.Ticket {
+	named := func(t holdfast.Ticket) Ticket {
+		out := Ticket{Ticket: t}
+		out.SeatName, _ = layout.SeatName(t.Seat)
+		out.location, _ = layout.SeatLocation(t.Seat)
+		return out
+	}
+	return slices.SortedStableFunc(slices.Values(tickets),
+		func(a, b holdfast.Ticket) int { return named(a).Compare(named(b)) })
+}
+
+// TicketName returns the name of a ticket that a caller can read aloud: its order's code, a hyphen and its number, such
+// as K7M3QXA-2.
+func TicketName(code holdfast.OrderCode, number holdfast.TicketNumber) string {
+	return code.String() + "-" + strconv.Itoa(int(number))
+}
+
+// LabelIn returns the ticket's label in the language l.
+func (t Ticket) LabelIn(l *locale.Locale) string {
+	if t.SeatName.Number == "" {
+		return t.Label
+	}
+	return l.Text("{section}, row {row}, seat {seat}", "section", t.SeatName.Section, "row", t.SeatName.Row,
+		"seat", t.SeatName.Number) + t.suffix()
+}
+
+func (t Ticket) suffix() string {
+	if t.PriceType == "" {
+		return ""
+	}
+	return " (" + t.PriceType + ")"
+}
+
+// AcceptUntil returns when an offer of a ticket expires, or the event's deadline for transfers if that comes first.
+func AcceptUntil(offer holdfast.Transfer, spec *eventspec.Spec) time.Time {
+	if ms, dated := spec.Transfers.DeadlineMs(spec); dated && ms < offer.ExpiresAt().UnixMilli() {
+		return time.UnixMilli(ms)
+	}
+	return offer.ExpiresAt()
+}

@@ -1,0 +1,156 @@
+package ticket
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Holder is the person to whom tickets are shown.
+type Holder struct {
+	// Person has the name and the answers that are printed. It is zero if they were erased or may not be read.
+	Person person.Person
+	// Only is the one ticket that the holder has. It is 0 for the order's buyer.
+	Only holdfast.TicketNumber
+	// Translate returns a choice of a question in the holder's language. nil leaves it as it is.
+	Translate func(choice string) string
+}
+
+// Set is what one holder sees of an order. Pages, PDFs, wallet passes and mails show nothing else.
+type Set struct {
+	Spec    *eventspec.Spec
+	Order   holdfast.OrderID
+	Code    holdfast.OrderCode
+	Tickets []Printable // in the order of their seats
+}
+
+// Printable is a ticket with everything that is printed on it.
+type Printable struct {
+	ordersummary.Ticket
+	Holder  string         // may be empty
+	Answers []Field        // to the checkout's questions for each ticket
+	Price   holdfast.Money // zero, without a currency, for a friend, and if the ticket came from another date
+	// The ticket is number Position of Count. Extras are counted apart, and a refund changes neither number.
+	Position, Count int
+	// Exactly one of these is set. Reason says in English why the ticket cannot be used: see locale.Locale.Text.
+	Code, Reason string
+}
+
+// reasons say why a ticket is not valid.
+var reasons = map[holdfast.TicketStatus]string{
+	holdfast.TicketUnpaid:         locale.Message("not paid"),
+	holdfast.TicketDisputed:       locale.Message("the payment is disputed"),
+	holdfast.TicketRefunded:       locale.Message("refunded"),
+	holdfast.TicketEventCancelled: locale.Message("cancelled"),
+	holdfast.TicketReturned:       locale.Message("returned for resale"),
+	holdfast.TicketMoved:          locale.Message("moved to another date"),
+}
+
+// For returns the tickets of an order that a holder may see, also those that are no longer valid. The buyer gets no code
+// for a ticket that was passed on. codes has an element for each of order.Tickets: see Codes.
+func For(order ordersummary.Summary, holder Holder, codes []string) Set {
+	set := Set{Spec: order.Spec, Order: order.Order, Code: order.Code}
+	count := map[bool]int{} // of extras and of admissions
+	for i, t := range order.Tickets {
+		if holder.Only != 0 && holder.Only != t.Number {
+			continue
+		}
+		p := Printable{Ticket: t, Holder: holder.Person.Name, Code: codes[i],
+			Reason: reasons[t.Status]}
+		if holder.Only == 0 && order.PaidBy == nil {
+			p.Price = holdfast.Money{AmountMinor: t.Amounts.Total(), Currency: order.Total.Currency}
+		}
+		if !t.SeatReturned {
+			p.Answers = answers(order.Spec.Questions, holder, t.Seat)
+		}
+		if holder.Only == 0 && !t.Holder.IsZero() {
+			p.Code, p.Reason, p.Holder, p.Answers = "", cmp.Or(p.Reason, locale.Message("passed on")), "", nil
+		}
+		set.Tickets = append(set.Tickets, p)
+	}
+	slices.SortStableFunc(set.Tickets, func(a, b Printable) int { return a.Compare(b.Ticket) })
+	for i, t := range set.Tickets {
+		count[t.Extra]++
+		set.Tickets[i].Position = count[t.Extra]
+	}
+	for i := range set.Tickets {
+		set.Tickets[i].Count = count[set.Tickets[i].Extra]
+	}
+	return set
+}
+
+// Codes returns the code of each ticket of an order, or "" for a ticket that is not valid.
+func Codes(s *ticketcode.Signer, order ordersummary.Summary) []string {
+	codes := make([]string, len(order.Tickets))
+	sold := &holdfast.Order{ID: order.Order, Code: order.Code, Event: holdfast.EventRef{ID: order.Event}}
+	for i, t := range order.Tickets {
+		codes[i] = Code(s, sold, t.Ticket)
+	}
+	return codes
+}
+
+func answers(questions []eventspec.Question, holder Holder, seat holdfast.SeatIndex) (list []Field) {
+	for _, a := range holder.Person.Answers.List([]holdfast.SeatIndex{seat}) {
+		at := slices.IndexFunc(questions, func(q eventspec.Question) bool { return q.Name == a.Question })
+		if a.Seat == seat && at >= 0 && questions[at].Kind != eventspec.AskConsent {
+			if questions[at].Kind == eventspec.AskChoice && holder.Translate != nil {
+				a.Value = holder.Translate(a.Value)
+			}
+			list = append(list, Field{"answer-" + a.Question, questions[at].Label, a.Value})
+		}
+	}
+	return list
+}
+
+// Usable returns the tickets that have a code.
+func (s Set) Usable() []Printable {
+	return slices.DeleteFunc(slices.Clone(s.Tickets), func(t Printable) bool { return t.Code == "" })
+}
+
+// OneOf returns a text such as "1 of 3", or "" for a single ticket.
+func (t Printable) OneOf(l *locale.Locale) string {
+	if t.Count < 2 {
+		return ""
+	}
+	return l.Text("{position} of {count}", "position", l.Count(int64(t.Position)), "count", l.Count(int64(t.Count)))
+}
+
+// Field is a value on a ticket with its label.
+type Field struct{ Key, Label, Value string }
+
+// SeatFields returns the section, the row and the seat, as far as the ticket has them. They are separate because a
+// sentence would be reordered around a name that is written from right to left.
+func (t Printable) SeatFields(l *locale.Locale) []Field {
+	section := l.Text("Section")
+	if t.Extra {
+		section = l.Text("Voucher, no admission")
+	}
+	return withValues([]Field{
+		{"section", section, t.SeatName.Section},
+		{"row", l.Text("Row"), t.SeatName.Row},
+		{"seat", l.Text("Seat"), t.SeatName.Number},
+	})
+}
+
+// HolderFields returns the holder's name, the price and the price type, as far as the ticket has them.
+func (t Printable) HolderFields(l *locale.Locale) []Field {
+	price := ""
+	if t.Price != (holdfast.Money{}) {
+		price = l.Money(t.Price)
+	}
+	return withValues([]Field{
+		{"holder", l.Text("Name"), t.Holder},
+		{"price", l.Text("Price"), price},
+		{"type", l.Text("Ticket type"), t.PriceType},
+	})
+}
+
+func withValues(fields []Field) []Field {
+	return slices.DeleteFunc(fields, func(f Field) bool { return f.Value == "" })
+}

@@ -1,0 +1,15 @@
+// Package ticket says which tickets of an order a holder sees, makes their codes, and draws them as QR codes and PDFs.
+package ticket
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+)
+
+// Code returns the signed code that is printed on a ticket of an order, or "" if the ticket is not valid.
+func Code(s *ticketcode.Signer, o *holdfast.Order, t holdfast.Ticket) string {
+	if !t.Valid() {
+		return ""
+	}
+	return s.Code(ticketcode.Ticket{TicketRef: o.TicketRef(t), Extra: t.Extra})
+}

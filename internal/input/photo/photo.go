@@ -1,0 +1,154 @@
+// Package photo turns a picture that an organizer uploads into one that an event can have.
+package photo
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"image"
+	"image/jpeg"
+	_ "image/png" // register the accepted formats
+
+	"golang.org/x/image/draw"
+	_ "golang.org/x/image/webp"
+
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+const (
+	// SideMax is the width and height, in pixels, that a result does not exceed.
+	SideMax = 1600
+	// These limit the memory for decoding to about 400 MB. A baseline JPEG, as cameras write it, needs the least.
+	baselinePixelsMax, pixelsMax = 64_000_000, 25_000_000
+)
+
+var errFormat = errors.New("this is not a JPEG, PNG or WebP picture, or it is damaged")
+
+// Fit returns a JPEG, PNG or WebP picture as a JPEG of at most SideMax pixels on each side and command.PictureBytesMax
+// bytes. It is upright, white where the original is transparent, and has no metadata such as the place of the photo.
+// Errors are sentences for the organizer. A call may need 400 MB for seconds, so limit how many run at once.
+func Fit(data []byte) ([]byte, error) {
+	picture, orientation, err := decode(data, errFormat)
+	if err != nil {
+		return nil, err
+	}
+	for side := SideMax; ; side = side * 4 / 5 {
+		var out bytes.Buffer
+		small := shrink(picture, side, image.White)
+		if err := jpeg.Encode(&out, upright(small, orientation), &jpeg.Options{Quality: 85}); err != nil {
+			return nil, err
+		}
+		if out.Len() <= command.PictureBytesMax {
+			return out.Bytes(), nil
+		}
+		picture = small
+	}
+}
+
+// decode returns a picture with its Exif orientation, unless it would need too much memory.
+func decode(data []byte, errFormat error) (_ image.Image, orientation int, _ error) {
+	size, _, err := image.DecodeConfig(bytes.NewReader(data))
+	if err != nil || size.Width < 1 || size.Height < 1 {
+		return nil, 0, errFormat
+	}
+	orientation, baseline := readJPEGHeader(data)
+	limit := pixelsMax
+	if baseline {
+		limit = baselinePixelsMax
+	}
+	if size.Width > limit/size.Height {
+		return nil, 0, fmt.Errorf("the picture has %d × %d pixels; save it with at most %d megapixels",
+			size.Width, size.Height, limit/1_000_000)
+	}
+	picture, _, err := image.Decode(bytes.NewReader(data))
+	if err != nil || picture.Bounds().Empty() {
+		return nil, 0, errFormat
+	}
+	return picture, orientation, nil
+}
+
+// shrink scales a picture onto a ground. It at most halves the size in each pass, so that every pixel counts.
+func shrink(picture image.Image, sideMax int, ground image.Image) *image.RGBA {
+	for {
+		from := picture.Bounds()
+		longest := max(from.Dx(), from.Dy())
+		side := min(longest, max(sideMax, longest/2))
+		to := image.NewRGBA(image.Rect(0, 0, max(from.Dx()*side/longest, 1), max(from.Dy()*side/longest, 1)))
+		draw.Draw(to, to.Rect, ground, image.Point{}, draw.Src)
+		draw.ApproxBiLinear.Scale(to, to.Rect, picture, from, draw.Over, nil)
+		if picture = to; side <= sideMax {
+			return to
+		}
+	}
+}
+
+// upright applies an Exif orientation, from 1 to 8. Cameras store a photo as the sensor saw it.
+func upright(in *image.RGBA, orientation int) *image.RGBA {
+	if orientation < 2 || orientation > 8 {
+		return in
+	}
+	transposed := orientation >= 5
+	mirrorX, mirrorY := orientation%4 >= 2, orientation%4 == 3 || orientation%4 == 0
+	w, h := in.Rect.Dx(), in.Rect.Dy()
+	if transposed {
+		w, h = h, w
+	}
+	out := image.NewRGBA(image.Rect(0, 0, w, h))
+	for y := range h {
+		for x := range w {
+			fromX, fromY := x, y
+			if mirrorX {
+				fromX = w - 1 - x
+			}
+			if mirrorY {
+				fromY = h - 1 - y
+			}
+			if transposed {
+				fromX, fromY = fromY, fromX
+			}
+			out.SetRGBA(x, y, in.RGBAAt(fromX, fromY))
+		}
+	}
+	return out
+}
+
+// readJPEGHeader walks the segments of a JPEG file (ITU T.81, annex B) up to its frame header. It returns the Exif
+// orientation, or 0, and whether the picture is baseline. For other formats it returns 0 and false.
+func readJPEGHeader(data []byte) (orientation int, baseline bool) {
+	const app1, baselineFrame, progressiveFrame = 0xe1, 0xc0, 0xc2
+	rest, ok := bytes.CutPrefix(data, []byte{0xff, 0xd8})
+	for ok && len(rest) >= 4 && rest[0] == 0xff && rest[1] >= baselineFrame && rest[1] != 0xff {
+		marker, end := rest[1], 2+int(binary.BigEndian.Uint16(rest[2:]))
+		if marker <= progressiveFrame || marker >= 0xd0 && marker <= 0xd9 || end < 4 || end > len(rest) {
+			return orientation, marker == baselineFrame
+		}
+		if tiff, isExif := bytes.CutPrefix(rest[4:end], []byte("Exif\x00\x00")); isExif && marker == app1 {
+			orientation = readOrientation(tiff)
+		}
+		rest = rest[end:]
+	}
+	return orientation, false
+}
+
+// readOrientation finds tag 0x112 in the first directory of a TIFF structure.
+func readOrientation(tiff []byte) int {
+	if len(tiff) < 8 {
+		return 0
+	}
+	var order binary.ByteOrder = binary.BigEndian
+	if tiff[0] == 'I' {
+		order = binary.LittleEndian
+	}
+	at := int64(order.Uint32(tiff[4:]))
+	if at+2 > int64(len(tiff)) {
+		return 0
+	}
+	entries := tiff[at+2:]
+	for n := order.Uint16(tiff[at:]); n > 0 && len(entries) >= 12; n, entries = n-1, entries[12:] {
+		if order.Uint16(entries) == 0x112 {
+			return int(order.Uint16(entries[8:]))
+		}
+	}
+	return 0
+}

@@ -1,0 +1,306 @@
+package venue
+
+import (
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/spreadsheet"
+)
+
+// columns lists the columns of a CSV seating plan. The file has one line per seat. General admission sections have one
+// line per ticket, with empty row and seat columns.
+var columns = []string{"section", "row", "seat", "tier", "x", "y", "aisle", "access"}
+
+var accessNames = []string{
+	eventspec.OrdinarySeat:    "",
+	eventspec.WheelchairSpace: "wheelchair",
+	eventspec.CompanionSeat:   "companion",
+}
+
+// ImportCSV converts a CSV seating plan and writes it to out. It keeps only one section in memory at a time.
+func ImportCSV(in io.Reader, out *eventfile.PlanWriter) error {
+	lines, err := spreadsheet.NewReader(in)
+	if err != nil {
+		return err
+	}
+	head, err := lines.Read()
+	if errors.Is(err, io.EOF) {
+		return errors.New("there is no line with the names of the columns")
+	} else if err != nil {
+		return err
+	}
+	c := csvImport{out: out, columnIndex: map[string]int{}, sections: map[string]bool{}}
+	if err := c.readColumns(head); err != nil {
+		return fmt.Errorf("line %d: %w", lines.Line(), err)
+	}
+	for len(c.errs) < errorsMax {
+		record, err := lines.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return joinErrors(append(c.errs, err))
+		}
+		if err := c.seat(record); err != nil {
+			c.errs = append(c.errs, fmt.Errorf("line %d: %w", lines.Line(), err))
+		}
+	}
+	if err := c.endSection(); err != nil {
+		c.errs = append(c.errs, err)
+	}
+	if len(c.errs) > 0 {
+		return joinErrors(c.errs)
+	}
+	return out.Close(&eventfile.Plan{})
+}
+
+type csvImport struct {
+	out         *eventfile.PlanWriter
+	columnIndex map[string]int // maps column names to their indexes
+	columnCount int
+	errs        []error
+
+	sections map[string]bool   // section names seen so far
+	section  eventspec.Section // the section being read; its name is empty at the start
+	complete []csvRow          // the section's rows so far
+	rows     map[string]bool   // row labels seen in the current section
+	row      string
+	labels   map[string]bool // seat labels seen in the current row
+	seats    []eventspec.Seat
+	points   []eventspec.Point
+	units    int
+	rowCount int
+}
+
+type csvRow struct {
+	label  string
+	seats  []eventspec.Seat
+	points []eventspec.Point
+}
+
+// readColumns reads the line with the names of the columns.
+func (c *csvImport) readColumns(head []string) error {
+	var ignored []string
+	for i, written := range head {
+		name := strings.ToLower(written)
+		if _, twice := c.columnIndex[name]; twice {
+			return fmt.Errorf("the column %q stands twice", name)
+		} else if slices.Contains(columns, name) {
+			c.columnIndex[name] = i
+		} else if name != "" {
+			ignored = append(ignored, strconv.Quote(written))
+		}
+	}
+	known := strings.Join(columns, ", ")
+	for _, name := range columns[:3] {
+		if _, ok := c.columnIndex[name]; !ok {
+			return fmt.Errorf("the column %q is missing; the columns are %s", name, known)
+		}
+	}
+	if c.columnCount = len(head); len(ignored) > 0 {
+		c.out.Warn("ignored columns: %s; those that are read are %s", strings.Join(ignored, ", "), known)
+	}
+	return nil
+}
+
+func (c *csvImport) text(record []string, column string) string {
+	if i, ok := c.columnIndex[column]; ok {
+		return record[i]
+	}
+	return ""
+}
+
+func (c *csvImport) seat(record []string) error {
+	if len(record) != c.columnCount {
+		return fmt.Errorf("%d columns, but the first line has %d", len(record), c.columnCount)
+	}
+	section, row, label := c.text(record, "section"), c.text(record, "row"), c.text(record, "seat")
+	for _, text := range []string{section, row, label, c.text(record, "tier")} {
+		if len(text) > holdfast.NameBytesMax {
+			return fmt.Errorf("%q is longer than %d bytes", text, holdfast.NameBytesMax)
+		}
+	}
+	if section == "" || (row == "") != (label == "") {
+		return errors.New("a seat needs a section, a row and a label; a place of general admission only a section")
+	}
+	tier, err := c.out.Tier(cmp.Or(c.text(record, "tier"), standardTier))
+	if err != nil {
+		return err
+	}
+	if c.units++; c.units > holdfast.UnitsPerEventMax {
+		return fmt.Errorf("more than %d seats", holdfast.UnitsPerEventMax)
+	}
+	if section != c.section.Name {
+		if err := c.endSection(); err != nil {
+			return err
+		}
+		if c.sections[section] {
+			return fmt.Errorf("section %q has other lines before: sort the lines by section and row", section)
+		}
+		section = strings.Clone(section)
+		c.sections[section], c.rows = true, map[string]bool{}
+		c.section = eventspec.Section{Name: section, Tier: eventspec.TierOf(tier)}
+	}
+	if row == "" {
+		if tier != c.section.Tier.Index() || c.text(record, "access") != "" {
+			return fmt.Errorf(
+				"all standing places of section %q need the same tier and an empty access: put this one in another section",
+				section,
+			)
+		}
+		c.section.Capacity++
+		return nil
+	}
+	if row != c.row {
+		c.endRow()
+		if c.rows[row] {
+			return fmt.Errorf(
+				"row %q of section %q has other lines before: sort the lines by section and row",
+				row,
+				section,
+			)
+		}
+		c.row = strings.Clone(row)
+		c.rows[c.row] = true
+		if c.rowCount++; c.rowCount > eventspec.RowsMax {
+			return fmt.Errorf("more than %d rows", eventspec.RowsMax)
+		}
+	}
+	if c.labels[label] {
+		return fmt.Errorf("seat %q stands twice in row %q of section %q", label, row, section)
+	}
+	if len(c.seats) == eventspec.RowSeatsMax {
+		return fmt.Errorf("row %q has more than %d seats", row, eventspec.RowSeatsMax)
+	}
+	c.labels[label] = true
+	return c.describeSeat(record, eventspec.Seat{Label: label, Tier: eventspec.TierOf(tier)})
+}
+
+// describeSeat fills in a seat from the record's optional columns, and adds it to the current row.
+func (c *csvImport) describeSeat(record []string, seat eventspec.Seat) error {
+	access := slices.Index(accessNames, strings.ToLower(c.text(record, "access")))
+	if access < 0 {
+		return fmt.Errorf("access is %q, not wheelchair, companion or empty", c.text(record, "access"))
+	}
+	seat.Access = eventspec.SeatAccess(access)
+	switch aisle := strings.ToLower(c.text(record, "aisle")); aisle {
+	case "", "no", "0", "false":
+	case "yes", "1", "true", "x":
+		seat.Aisle = len(c.seats) > 0
+	default:
+		return fmt.Errorf("aisle is %q, not yes or no", aisle)
+	}
+	if x, y := c.text(record, "x"), c.text(record, "y"); x != "" || y != "" {
+		at, err := parsePoint(x, y)
+		if err != nil {
+			return err
+		}
+		c.points = append(c.points, at)
+	}
+	c.seats = append(c.seats, seat)
+	if len(c.points) != 0 && len(c.points) != len(c.seats) {
+		return fmt.Errorf("some seats of row %q have a position and some have none", c.row)
+	}
+	return nil
+}
+
+func parsePoint(x, y string) (eventspec.Point, error) {
+	a, err1 := strconv.ParseFloat(strings.Replace(x, ",", ".", 1), 64)
+	b, err2 := strconv.ParseFloat(strings.Replace(y, ",", ".", 1), 64)
+	if err1 != nil || err2 != nil || !(math.Max(math.Abs(a), math.Abs(b)) <= eventspec.CoordinateMax/10) {
+		return eventspec.Point{}, fmt.Errorf(
+			"%q, %q is not a position of two numbers up to %d",
+			x,
+			y,
+			eventspec.CoordinateMax/10,
+		)
+	}
+	return pointOf(a, b), nil
+}
+
+func pointOf(x, y float64) eventspec.Point {
+	return eventspec.Point{X: int32(math.Round(x * 10)), Y: int32(math.Round(y * 10))}
+}
+
+func (c *csvImport) endRow() {
+	if len(c.seats) > 0 {
+		c.complete = append(c.complete, csvRow{c.row, c.seats, c.points})
+	}
+	c.row, c.seats, c.points, c.labels = "", nil, nil, map[string]bool{}
+}
+
+func (c *csvImport) endSection() error {
+	c.endRow()
+	s, rows := c.section, c.complete
+	c.section, c.complete = eventspec.Section{}, nil
+	var usual numbering
+	for _, row := range rows {
+		usual.count(row.seats)
+	}
+	_, hasAisles := c.columnIndex["aisle"]
+	for _, row := range rows {
+		if !hasAisles && len(c.errs) == 0 {
+			findAisles(c.out, s.Name, row.label, row.seats, row.points, usual)
+		}
+		s.Rows = append(s.Rows, newRow(row.label, s.Tier.Index(), row.seats, row.points))
+	}
+	if s.Name == "" || len(c.errs) > 0 {
+		return nil
+	}
+	if s.Capacity > 0 && len(s.Rows) > 0 {
+		return fmt.Errorf("section %q has both seats and places without a row", s.Name)
+	}
+	return c.out.WriteSection(s)
+}
+
+// ExportCSV writes a plan as CSV.
+func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
+	lines := csv.NewWriter(out)
+	write := func(record ...string) { _ = lines.Write(record) } // checked later through lines.Error
+	write(columns...)
+	spec := &plan.Spec
+	number := func(tenths int32) string { return strconv.FormatFloat(float64(tenths)/10, 'f', -1, 64) }
+	for i := range spec.Sections {
+		sec := &spec.Sections[i]
+		for range sec.Capacity {
+			write(sec.Name, "", "", spec.Tiers[sec.Tier.Index()].Name, "", "", "", "")
+		}
+		for j := range sec.Rows {
+			row := &sec.Rows[j]
+			for k, seat := range row.SeatList() {
+				x, y, aisle := "", "", ""
+				if len(row.Points) > 0 {
+					x, y = number(row.Points[k].X), number(row.Points[k].Y)
+				}
+				if seat.Aisle {
+					aisle = "yes"
+				}
+				write(
+					sec.Name,
+					row.Label,
+					seat.Label,
+					spec.Tiers[tierOf(sec, row, &seat)].Name,
+					x,
+					y,
+					aisle,
+					accessNames[seat.Access],
+				)
+			}
+		}
+	}
+	lines.Flush()
+	return lines.Error()
+}
+
+func tierOf(sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat) holdfast.TierIndex {
+	return seat.Tier.Or(row.Tier.Or(sec.Tier.Index()))
+}

@@ -1,0 +1,103 @@
+package dashboard
+
+import (
+	"html/template"
+	"net/url"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// datePage shows the forms for postponing, moving or cancelling an event, and the progress of the resulting emails and
+// refunds.
+func (d *Dashboard) datePage(req *request) error {
+	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	if err != nil {
+		return err
+	}
+	cancelled := req.Event.Spec.Status == eventspec.StatusCancelled
+	// Auto-refresh only when the page shows no forms, because a reload would discard their input.
+	busy := !p.Done() && (cancelled || req.Event.Spec.Postponed.FromMs != 0 && req.URL.Query().Has("watch"))
+	if busy {
+		req.w.Header().Set("Refresh", "2")
+	}
+	return req.render("date", struct {
+		holdfast.RefundProgress
+		Cancelled, Busy, Forms bool
+		Finished               int64 // orders that need no further mail or refund
+	}{p, cancelled, busy, req.hasRole(owners) && !cancelled && !busy, max(0, p.Orders-p.Unprocessed-max(p.RefundsPending,
+		p.MailsPending))})
+}
+
+// A change that mails all buyers takes two steps. Its form leads to a page with the mail and the amounts, and that page
+// posts the same fields again, with a key.
+
+// announcePage is the data of announce.html.
+type announcePage struct {
+	organizer.Announcement
+	Path, Question, Button string
+	Form                   url.Values
+}
+
+// Back returns the query with which the date page shows the form as it was sent.
+func (p announcePage) Back() template.URL { return template.URL(p.Form.Encode()) }
+
+// announce shows the page that asks, or else makes the change. done answers after the change.
+func announce[In any](req *request, page announcePage, confirmed bool,
+	preview organizer.Operation[In, organizer.Announcement], change organizer.Operation[In, organizer.Event], in In,
+	done func() error) (err error) {
+	if confirmed {
+		err = call(req, change, in)
+	} else {
+		page.Announcement, err = preview.Call(req.Context(), req.caller(), in)
+	}
+	switch {
+	case err != nil:
+		return req.redirectWithError("/date?"+string(page.Back()), err)
+	case confirmed:
+		return done()
+	}
+	return req.render("announce", page)
+}
+
+func (d *Dashboard) postpone(req *request) error {
+	in := organizer.Postponement{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
+		Starts: req.PostFormValue("starts"), Doors: req.PostFormValue("doors"), Ends: req.PostFormValue("ends"),
+		RefundUntil: req.PostFormValue("refund-until")}
+	if req.PostFormValue("returns") == "" {
+		in.RefundUntil = orderdesk.NoReturns
+	}
+	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and inform buyers",
+		Form: req.fields("starts", "doors", "ends", "returns", "refund-until")}
+	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewPostponement, organizer.PostponeEvent, in,
+		func() error { return req.redirectWithSuccess("/date?watch", "The event has its new date.") })
+}
+
+func (d *Dashboard) changeVenue(req *request) error {
+	in := organizer.VenueChange{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
+		Name: req.PostFormValue("name"), Address: req.PostFormValue("address")}
+	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and inform buyers",
+		Form: req.fields("name", "address")}
+	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewVenueChange, organizer.ChangeVenue, in,
+		func() error {
+			return req.redirectWithSuccess("/date", "The event has its new venue. Write it into the event's file too.")
+		})
+}
+
+func (d *Dashboard) cancel(req *request) error {
+	in := organizer.Cancellation{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true}
+	confirmed := req.PostForm.Has("confirm")
+	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
+		return req.redirectWithError(
+			"/date",
+			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name),
+		)
+	}
+	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders"}
+	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,
+		func() error { return req.redirectWithSuccess("/date", "The event is cancelled.") })
+}

@@ -1,0 +1,109 @@
+package dashboard
+
+import (
+	"cmp"
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func (d *Dashboard) controlsPage(req *request) (err error) {
+	page := struct {
+		Owner bool
+		Queue *holdfast.Queue // nil if the event has no open queue
+		Links []link
+	}{Owner: req.hasRole(owners)}
+	queue := req.Event.Queue
+	if queue != nil && queue.State != holdfast.QueueUnopened && queue.State != holdfast.QueueOver {
+		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
+		if err != nil {
+			return err
+		}
+		page.Queue = &state
+	}
+	if page.Owner {
+		if page.Links, err = d.linksOf(req); err != nil {
+			return err
+		}
+	}
+	return req.render("controls", page)
+}
+
+// controlForm returns the handler for a form on the controls page. The callback applies the form and returns the
+// success message.
+func controlForm(apply func(*request) (message string, err error)) func(*request) error {
+	return func(req *request) error {
+		message, err := apply(req)
+		if err != nil {
+			return req.redirectWithError("/controls", err)
+		}
+		return req.redirectWithSuccess("/controls", message)
+	}
+}
+
+func pauseSale(req *request) (string, error) {
+	return "The sale is paused. Buyers who hold seats can still pay.",
+		call(req, organizer.PauseSale, organizer.EventAction{Event: req.Event.Name})
+}
+
+func resumeSale(req *request) (string, error) {
+	// Refuse a draft event: OpenSale would publish it and bypass the checks of "holdfast event publish".
+	if req.Event.Sale == holdfast.SaleDraft {
+		return "", apierror.Invalid("sale", "it is not paused; nothing was changed")
+	}
+	return "The sale continues.", call(req, organizer.OpenSale, organizer.EventAction{Event: req.Event.Name})
+}
+
+func pauseQueue(req *request) (string, error) {
+	return "Admission is paused. Visitors keep their positions.",
+		call(req, organizer.PauseQueue, organizer.EventAction{Event: req.Event.Name})
+}
+
+func resumeQueue(req *request) (string, error) {
+	return "Admission continues.", call(req, organizer.ResumeQueue, organizer.EventAction{Event: req.Event.Name})
+}
+
+func setRate(req *request) (string, error) {
+	rate, err := strconv.ParseUint(cmp.Or(req.PostFormValue("rate"), "0"), 10, 32)
+	if err != nil {
+		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
+	}
+	return "The admission rate is set.",
+		call(req, organizer.SetQueueRate, organizer.QueueLimit{Event: req.Event.Name, Value: uint32(rate)})
+}
+
+func setMessage(req *request) (string, error) {
+	text := strings.Join(strings.Fields(req.PostFormValue("message")), " ")
+	message := "The waiting room shows your message."
+	if text == "" {
+		message = "The message is removed."
+	}
+	return message, call(req, organizer.SetQueueMessage, organizer.QueueMessage{Event: req.Event.Name, Text: text})
+}
+
+func blockSeats(req *request) (string, error) {
+	seats := organizer.SeatsRequest{Event: req.Event.Name}
+	for name := range strings.Lines(req.PostFormValue("seats")) {
+		if name = strings.TrimSpace(name); name != "" {
+			seats.Seats = append(seats.Seats, name)
+		}
+	}
+	op := organizer.BlockSeats
+	if req.PostFormValue("unblock") != "" {
+		op = organizer.UnblockSeats
+	}
+	after, err := op.Call(req.Context(), req.caller(), seats)
+	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && len(refusal.Unavailable) > 0 {
+		err = apierror.Invalid("seats", "%s is held or sold; nothing was changed",
+			req.Event.Layout.Label(refusal.Unavailable[0]))
+	}
+	more := after.Total.Blocked - req.Event.Total.Blocked
+	if op == organizer.UnblockSeats {
+		return "Seats back on sale: " + count(max(-more, 0)) + ".", err
+	}
+	return "Seats blocked: " + count(max(more, 0)) + ".", err
+}

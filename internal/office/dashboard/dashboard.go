@@ -1,0 +1,246 @@
+// Package dashboard serves the organizer dashboard: an editor for events, the live figures of a sale, its controls,
+// orders and reports.
+//
+// People sign in through package staff. Each request reads the person's current role, and Dashboard.routes lists the
+// roles allowed on each route. Commands go to the cluster with the person's token, so the nodes check the role again
+// and the audit log names the person. Pages are rendered on the server and work without JavaScript; small scripts
+// add conveniences, and keep the overview page up to date (live.go).
+package dashboard
+
+import (
+	"html/template"
+	"log/slog"
+	"net/http"
+	"sync"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Path is the prefix of all URL paths of the dashboard.
+const Path = "/dashboard"
+
+// Config holds what a Dashboard needs from its frontend. Persons, PublicURL, Mailbox and Setup may be
+// zero.
+type Config struct {
+	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
+	Client     *client.Client
+	Operations *operation.Service
+	Staff      *staff.Service
+	Persons    *person.Vault
+	PublicURL  string
+	Secure     bool // true if browsers reach the site over HTTPS
+	Log        *slog.Logger
+
+	TestMode     bool          // marks every page: payments move no money
+	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
+	Mailbox      *mail.Mailbox // mails that were kept instead of sent
+	Setup        *Setup
+
+	// Preview writes an event's page as buyers get it, with its picture at the given address.
+	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error
+
+	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
+	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
+	Draining   func() bool                              // reports whether the frontend is stopping
+
+	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string // path of the buyer's order page
+}
+
+// Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
+type Dashboard struct {
+	Config
+	mux   *http.ServeMux
+	pages map[string]*template.Template
+	cache figureCache
+
+	uploads  *operation.Semaphore // limits the editor's forms in memory
+	decoding sync.Mutex           // lets one uploaded file at a time be decoded, which takes many times its size
+
+	// These semaphores limit concurrent requests. staffStreams limits the live-update streams of signed-in users, and
+	// sharedStreams those of people with a read-only link (links.go).
+	staffStreams, sharedStreams *operation.Semaphore
+}
+
+// roles lists the user roles allowed on a route. nil means that the route needs no sign-in.
+type roles = organizer.Roles
+
+var (
+	owners        = organizer.Owners
+	seatManagers  = organizer.SeatManagers
+	orderEditors  = organizer.OrderEditors
+	orderReaders  = organizer.OrderReaders
+	guestReaders  = organizer.GuestReaders
+	figureReaders = organizer.FigureReaders
+	allStaff      = organizer.AllStaff
+)
+
+// route maps an http.ServeMux pattern, relative to Path, to a handler. A handler that returns an error must not have
+// written a response.
+type route struct {
+	pattern string
+	roles   roles
+	handler func(*request) error
+}
+
+func (d *Dashboard) routes() []route {
+	return []route{
+		{"GET /static/{file}", nil, d.static},
+		{"POST /signin", nil, d.mailCode},
+		{"POST /signin/code", nil, d.checkCode},
+		{"GET /signin/{link}", nil, d.checkLink},
+		{"POST /signout", allStaff, d.signOut},
+		{"GET /{$}", allStaff, d.eventsPage},
+
+		{"GET /setup/{link}", nil, d.setupPage},
+		{"POST /setup/{link}", nil, d.setUp},
+		{"POST /example", owners, d.publishExample},
+		{"GET /mail", owners, d.mailPage},
+
+		{"GET /organization", owners, ofOrganization(d.profilePage)},
+		{"POST /organization", owners, ofOrganization(d.profilePage)},
+		{"GET /organization/mail", owners, ofOrganization(d.sampleMail)},
+		{"GET /organization/translations", owners, ofOrganization(d.translationsPage)},
+		{"POST /organization/translations", owners, ofOrganization(d.translationsPage)},
+		{"GET /organization/people", owners, ofOrganization(d.peoplePage)},
+		{"POST /organization/people", owners, ofOrganization(d.peoplePage)},
+		{"GET /organization/webhooks", owners, ofOrganization(d.webhooksPage)},
+		{"POST /organization/webhooks", owners, ofOrganization(d.webhooksPage)},
+		{"GET /api-keys", owners, ofOrganization(d.keysPage)},
+		{"POST /api-keys", owners, ofOrganization(d.keysPage)},
+		// An invited person has a session before they have a role.
+		{"GET /invitations/{link}", nil, d.openInvitation},
+		{"GET /invitations", nil, d.invitationsPage},
+		{"POST /invitations", nil, d.invitationsPage},
+
+		{"GET /ledger", organizer.GetLedger.Roles, d.ledgerPage},
+		{"GET /ledger/{file}", organizer.ExportLedger.Roles, d.downloadLedger},
+
+		{"GET /new", owners, d.newEvent},
+		{"POST /new", owners, d.newEvent},
+		{"GET /new/file", owners, d.newFromFile},
+		{"POST /new/file", owners, d.newFromFile},
+		{"GET /events/{event}/edit", owners, d.editStep},
+		{"GET /events/{event}/edit/{step}", owners, d.editStep},
+		{"POST /events/{event}/edit/{step}", owners, d.editStep},
+		{"GET /events/{event}/edit/file", owners, d.editFile},
+		{"POST /events/{event}/edit/file", owners, d.editFile},
+		{"GET /events/{event}/edit/publish", owners, d.publishPage},
+		{"POST /events/{event}/edit/publish", owners, d.publish},
+		{"POST /events/{event}/edit/delete", owners, d.deleteDraft},
+		{"GET /events/{event}/event.yaml", owners, d.downloadEventFile},
+		{"GET /events/{event}/preview", figureReaders, d.preview},
+		{"GET /events/{event}/picture", figureReaders, d.picture},
+
+		{"GET /events/{event}", figureReaders, d.overviewPage},
+		{"GET /events/{event}/stream", figureReaders, d.overviewStream},
+		{"GET /shared/{link}", nil, d.sharedPage},
+		{"GET /shared/{link}/stream", nil, d.sharedStream},
+
+		{"GET /events/{event}/sell", seatManagers, d.sellPage},
+		{"POST /events/{event}/sell", seatManagers, d.changeBasket},
+		{"POST /events/{event}/sell/complete", seatManagers, d.completeSale},
+		{"GET /events/{event}/sell/takings", organizer.TakingsReaders, d.takingsPage},
+		{"GET /events/{event}/orders/{order}/tickets.pdf", seatManagers, d.printTickets},
+		{"POST /events/{event}/orders/{order}/invoice", seatManagers, orderForm(settleInvoice)},
+
+		{"GET /events/{event}/controls", seatManagers, d.controlsPage},
+		{"POST /events/{event}/pause", owners, controlForm(pauseSale)},
+		{"POST /events/{event}/resume", owners, controlForm(resumeSale)},
+		{"POST /events/{event}/queue/pause", owners, controlForm(pauseQueue)},
+		{"POST /events/{event}/queue/resume", owners, controlForm(resumeQueue)},
+		{"POST /events/{event}/queue/rate", owners, controlForm(setRate)},
+		{"POST /events/{event}/queue/message", owners, controlForm(setMessage)},
+		{"POST /events/{event}/block", seatManagers, controlForm(blockSeats)},
+		{"POST /events/{event}/links", owners, controlForm(d.createLink)},
+		{"POST /events/{event}/links/revoke", owners, controlForm(d.revokeLink)},
+
+		{"GET /orders", orderReaders, d.ordersPage},
+		{"POST /orders", orderReaders, d.ordersPage},
+		{"GET /events/{event}/orders", orderReaders, d.ordersPage},
+		// Searches use POST to keep buyers' names out of URLs.
+		{"POST /events/{event}/orders", orderReaders, d.ordersPage},
+		{"GET /events/{event}/orders/{order}", orderReaders, d.orderPage},
+		{"POST /events/{event}/orders/{order}/buyer", orderEditors, orderForm(changeBuyer)},
+		{"GET /events/{event}/orders/{order}/move", orderEditors, d.reseatPage},
+		{"POST /events/{event}/orders/{order}/move", orderEditors, d.reseat},
+		{"GET /events/{event}/orders/{order}/change-date", orderEditors, d.changeDate},
+		{"POST /events/{event}/orders/{order}/change-date", orderEditors, d.changeDate},
+		{"POST /events/{event}/orders/{order}/recall", orderEditors, orderForm(recallTicket)},
+		{"POST /events/{event}/orders/{order}/refund", orderEditors, orderForm(refundOrder)},
+		{"POST /events/{event}/orders/{order}/refund/preview", orderEditors, d.previewRefund},
+		{"POST /events/{event}/orders/{order}/failed-refund", refundManagers, orderForm(resolveFailedRefund)},
+		{"GET /events/{event}/date", orderReaders, d.datePage},
+		{"POST /events/{event}/date/postpone", owners, d.postpone},
+		{"POST /events/{event}/date/venue", owners, d.changeVenue},
+		{"POST /events/{event}/date/cancel", owners, d.cancel},
+
+		{"GET /events/{event}/dates", allStaff, d.datesPage},
+		{"GET /events/{event}/reports", allStaff, d.reportsPage},
+		// The handler further restricts each report to the roles listed in reportReaders.
+		{"GET /events/{event}/reports/{file}", allStaff, d.download},
+		{"GET /events/{event}/guests", guestReaders, d.guestsPage},
+
+		{"GET /events/{event}/door", allStaff, d.doorPage},
+		{"GET /events/{event}/scanner", organizer.DoorStaff, d.scannerPage},
+		{"GET /scanner/{file}", nil, d.scannerFile},
+	}
+}
+
+// Patterns returns the http.ServeMux patterns of all routes, relative to Path.
+func Patterns() (all []string) {
+	for _, r := range new(Dashboard).routes() {
+		all = append(all, r.pattern)
+	}
+	return all
+}
+
+// tab is one link in the navigation bar of an event's dashboard.
+type tab struct {
+	Text, Path string // Path is relative to request.Base
+	roles      roles
+}
+
+var tabs = []tab{
+	{"Overview", "", figureReaders},
+	{"Sell", "/sell", seatManagers},
+	{"Edit", "/edit", owners},
+	{"Controls", "/controls", seatManagers},
+	{"Orders", "/orders", orderReaders},
+	{"Door", "/door", allStaff},
+	{"Reports", "/reports", allStaff},
+	{"All dates", "/dates", allStaff},
+	{"Postpone or cancel", "/date", owners},
+}
+
+func New(c Config) *Dashboard {
+	d := &Dashboard{
+		Config:        c,
+		mux:           http.NewServeMux(),
+		pages:         parsePages(),
+		staffStreams:  &operation.Semaphore{Max: streamsMax},
+		sharedStreams: &operation.Semaphore{Max: streamsMax},
+	}
+	d.uploads = &operation.Semaphore{Max: uploadsMax}
+	d.cache.events = map[holdfast.EventID]*cachedFigures{}
+	for _, r := range d.routes() {
+		d.mux.Handle(r.pattern, d.handler(r))
+	}
+	return d
+}
+
+func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	http.StripPrefix(Path, d.mux).ServeHTTP(w, r)
+}
+
+// acquire takes one permit of s for the organization of the request's event: see operation.Semaphore.
+func (req *request) acquire(s *operation.Semaphore, what string) (free func(), err error) {
+	return s.Acquire(req.Event.Spec.Organization, what)
+}

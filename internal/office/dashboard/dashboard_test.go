@@ -1,0 +1,309 @@
+package dashboard_test
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+)
+
+const (
+	readOrders  = "owner box-office support auditor"
+	readFigures = readOrders + " viewer"
+	readGuests  = readOrders + " check-in"
+	anyRole     = readFigures + " check-in"
+)
+
+// allowed lists the roles that may use each event route. Paths are relative to /events/{event}.
+var allowed = map[string]string{
+	"GET ":                     readFigures,
+	"GET /stream":              readFigures,
+	"GET /controls":            "owner box-office",
+	"POST /block":              "owner box-office",
+	"POST /pause":              "owner",
+	"POST /resume":             "owner",
+	"POST /queue/pause":        "owner",
+	"POST /queue/resume":       "owner",
+	"POST /queue/rate":         "owner",
+	"POST /queue/message":      "owner",
+	"POST /links":              "owner",
+	"POST /links/revoke":       "owner",
+	"GET /dates":               anyRole,
+	"GET /door":                anyRole,
+	"GET /scanner":             "owner box-office check-in",
+	"GET /reports":             anyRole,
+	"GET /reports/{file}":      readOrders, // the test substitutes tickets.csv for {file}
+	"GET /reports/orders.json": readOrders,
+	"GET /reports/sales.xlsx":  readFigures,
+	"GET /reports/guests.csv":  readGuests,
+	"GET /guests":              readGuests,
+
+	"GET /sell":                       "owner box-office",
+	"POST /sell":                      "owner box-office",
+	"POST /sell/complete":             "owner box-office",
+	"GET /sell/takings":               "owner box-office auditor",
+	"GET /orders/{order}/tickets.pdf": "owner box-office",
+	"POST /orders/{order}/invoice":    "owner box-office",
+
+	"GET /edit":          "owner",
+	"GET /edit/{step}":   "owner",
+	"POST /edit/{step}":  "owner",
+	"GET /edit/file":     "owner",
+	"POST /edit/file":    "owner",
+	"GET /edit/publish":  "owner",
+	"POST /edit/publish": "owner",
+	"POST /edit/delete":  "owner",
+	"GET /event.yaml":    "owner",
+	"GET /preview":       readFigures,
+	"GET /picture":       readFigures,
+
+	"GET /orders":                         readOrders,
+	"POST /orders":                        readOrders,
+	"GET /orders/{order}":                 readOrders,
+	"POST /orders/{order}/buyer":          "owner box-office support",
+	"GET /orders/{order}/move":            "owner box-office support",
+	"POST /orders/{order}/move":           "owner box-office support",
+	"GET /orders/{order}/change-date":     "owner box-office support",
+	"POST /orders/{order}/change-date":    "owner box-office support",
+	"POST /orders/{order}/recall":         "owner box-office support",
+	"POST /orders/{order}/refund":         "owner box-office support",
+	"POST /orders/{order}/refund/preview": "owner box-office support",
+	"POST /orders/{order}/failed-refund":  "owner support",
+	"GET /date":                           readOrders,
+	"POST /date/postpone":                 "owner",
+	"POST /date/venue":                    "owner",
+	"POST /date/cancel":                   "owner",
+}
+
+func TestEveryRoleTriesEveryRoute(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range dashboard.Patterns() {
+		if route := strings.Replace(pattern, "/events/{event}", "", 1); route != pattern && allowed[route] == "" {
+			t.Errorf("%s has no row in the table", pattern)
+		}
+	}
+	s := newSite(t)
+	s.as(holdfast.RoleOwner).form(gala+"/edit/details").attach("picture", "a.png", pngOf(4, 3)).send().confirm()
+	values := strings.NewReplacer("{step}", "prices", "{file}", "tickets.csv", "{order}", s.sell(0, 1).String())
+	try := func(b *browser, route string) page {
+		method, path, _ := strings.Cut(values.Replace(route), " ")
+		if method == http.MethodPost {
+			return b.post(gala + path)
+		}
+		return b.get(gala + path)
+	}
+	rival := s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
+	rival.get("/dashboard/").want(200).lacks("Winter Gala")
+	forger, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
+	forger.csrf = rival.csrf
+	for route := range allowed {
+		try(s.stranger(), route).want(401, "Sign in").lacks("Winter Gala")
+		try(rival, route).want(404).lacks("Winter Gala")
+		if strings.HasPrefix(route, "POST") {
+			try(forger, route).want(403, "nothing was changed")
+		}
+	}
+	if s.cluster.Commands(1) != before {
+		t.Error("a refused request has sent a command")
+	}
+	for role := holdfast.RoleOwner; role <= holdfast.RoleAuditor; role++ {
+		b := s.as(role)
+		b.get("/dashboard/").want(200, "Winter Gala")
+		for route, roles := range allowed {
+			p := try(b, route)
+			if strings.Contains(roles, role.String()) {
+				p.want(200)
+			} else {
+				p.want(403, "role")
+			}
+			if role == holdfast.RoleViewer {
+				p.lacks("Großmann", "juergen")
+			} else if role == holdfast.RoleCheckIn {
+				p.lacks("juergen", "€")
+			}
+		}
+	}
+}
+
+func TestSignInByMail(t *testing.T) {
+	s := newSite(t)
+	anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
+	s.must(s.client.PutUser(t.Context(), anna))
+	b := s.stranger()
+	b.post("/dashboard/signin", "mail", "").want(400, "Mail: ")
+	b.post("/dashboard/signin", "mail", "eve@example.org").want(200, "sent it a code")
+	if s.mails.String() != "" {
+		t.Error("an address without a role got a code")
+	}
+	state := b.post("/dashboard/signin", "mail", "Anna@example.org").find(`name="state" value="([^"]+)"`)
+	b.post("/dashboard/signin/code", "state", state, "code", "AAAAA-BBBBB").want(403, "code is wrong", state)
+	// The sign-in form's hidden "state" field must not work as a sign-in link. That would bypass the emailed code.
+	b.get("/dashboard/signin/" + state).want(403)
+	b.get(gala).want(401)
+	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
+	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).
+		want(200, "Tickets sold", anna.Mail).find(`name="csrf" value="([^"]+)"`)
+	b.post("/dashboard/signout").want(401)
+}
+
+func TestAccessEnds(t *testing.T) {
+	s := newSite(t)
+	owner, viewer := s.as(holdfast.RoleOwner), s.as(holdfast.RoleViewer)
+	link, stream := s.link("owner@example.org", time.Hour), viewer.get(gala+"/stream")
+	s.must(s.client.RemoveUser(t.Context(), "acme", "viewer@example.org"))
+	viewer.get(gala).want(401)
+	s.ahead.Add(int64(2 * time.Hour))
+	stream.streamUntil("event: denied")
+	s.stranger().get(link).want(403, "too old")
+	s.stranger().get(s.link("", 3*time.Hour)).want(403)
+	owner.get(gala).want(200)
+	s.ahead.Add(int64(11 * time.Hour))
+	owner.get(gala).want(401)
+}
+
+func TestStreamShowsSalesAndAlerts(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Mails refused")
+	s.sell(0, 1, 2)
+	stream.streamUntil("€75.00")
+	for mail, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
+		s.must(err)
+		s.must(s.client.ReportEffect(t.Context(), client.EffectReport{Event: s.event, Effect: mail.ID,
+			Amount: mail.Amount, Result: holdfast.EffectFailed}))
+	}
+	stream.streamUntil("Mails refused: 1")
+	support := s.as(holdfast.RoleSupport)
+	support.get(support.get(gala).find(`href="([^"]+)">Order …`)).want(200, "juergen@example.org")
+}
+
+func TestControls(t *testing.T) {
+	s := newSite(t, func(e *eventspec.Spec) { e.Queue.Enabled = true })
+	s.must(s.client.OpenQueue(t.Context(), s.event))
+	b := s.as(holdfast.RoleOwner)
+	for _, step := range []struct{ path, field, value, says, state string }{
+		{"/pause", "", "", "Resume the sale", `paused false 0 ""`},
+		{"/resume", "", "", "Pause the sale", `open false 0 ""`},
+		{"/queue/pause", "", "", "Resume admission", `open true 0 ""`},
+		{"/queue/resume", "", "", "Pause admission", `open false 0 ""`},
+		{"/queue/rate", "rate", "40", `value="40"`, `open false 40 ""`},
+		{"/queue/rate", "rate", "-1", "Rate: give a whole number", `open false 40 ""`},
+		{"/queue/message", "message", "Doors\r\nat 7", "shows your message", `open false 40 "Doors at 7"`},
+		{"/queue/message", "message", strings.Repeat("ü", 200), "Message: 400 bytes", `open false 40 "Doors at 7"`},
+		{"/queue/message", "message", "\x1b[2J", "control characters", `open false 40 "Doors at 7"`},
+		{"/queue/message", "message", "", "removed", `open false 40 ""`},
+	} {
+		b.post(gala+step.path, step.field, step.value).want(200, step.says)
+		q, err := s.client.Queue(t.Context(), s.event)
+		if got := fmt.Sprintf(
+			"%s %t %d %q",
+			s.current().Sale,
+			q.Paused,
+			q.Rate,
+			q.Message,
+		); err != nil ||
+			got != step.state {
+			t.Errorf("after %+v: %s, %v", step, got, err)
+		}
+	}
+}
+
+func TestBlockingIsAllOrNothing(t *testing.T) {
+	s := newSite(t)
+	s.sell(2)
+	b := s.as(holdfast.RoleBoxOffice)
+	b.post(gala+"/block", "seats", "Stalls/B\nStalls/C/1").
+		want(200, `"Stalls/C/1": there is no such seat`, ">0 blocked")
+	b.post(gala+"/block", "seats", "Stalls/A").want(200, "row A, seat 3 is held or sold", ">0 blocked")
+	b.post(gala+"/block", "seats", "Stalls/B\r\n Stalls/A/1 \r\n").want(200, ">11 blocked")
+	b.post(gala+"/block", "seats", "Stalls/B/4", "unblock", "yes").want(200, ">10 blocked")
+}
+
+func TestReadOnlyLinks(t *testing.T) {
+	s := newSite(t)
+	s.sell(0, 1)
+	owner, guest := s.as(holdfast.RoleOwner), s.stranger()
+	const address = ` revenue</span>\s*<input readonly value="http://[^/]+([^"]+)"`
+	made := owner.post(gala+"/links", "name", "The Band")
+	artist := made.find("without" + address)
+	promoter := owner.post(gala+"/links", "name", "promoter", "revenue", "on").find("with" + address)
+	guest.get(artist).want(200, "Winter Gala", `"sold">2<`).lacks("€", "Großmann", "<form", "<nav")
+	guest.get(promoter).want(200, "€50.00")
+	guest.get(artist[:len(artist)-4] + "AAAA").want(404)
+	guest.get(strings.Replace(artist, "/shared/", "/signin/", 1)).want(403)
+	guest.get(gala).want(401)
+
+	stream := guest.get(artist + "/stream")
+	owner.post(gala+"/links/revoke", "address", "owner@example.org").want(200, "no such link")
+	owner.post(gala+"/links/revoke", "address", made.find(`name="address" value="([^"]+)"`)).want(200).lacks(artist)
+	guest.get(artist).want(404).lacks("Winter Gala")
+	guest.get(promoter).want(200)
+	s.ahead.Add(int64(time.Minute))
+	stream.streamUntil("event: denied").want(200, "Tickets sold").lacks("€")
+}
+
+func TestNamesAreOnlyInReports(t *testing.T) {
+	s := newSite(t)
+	s.sell(0, 1)
+	b := s.as(holdfast.RoleOwner)
+	file := b.get(gala+"/reports/tickets.csv").
+		want(200, "Jürgen Großmann,juergen@example.org,", "-2,ticket,valid,Stalls,A,2,")
+	if got := file.Header.Get("Content-Disposition"); got != "attachment; filename=gala-tickets.csv" {
+		t.Error(got)
+	}
+	b.get(gala+"/guests").want(200, "Jürgen Großmann", "Stalls, row A, seat 1, 2")
+	b.get(gala + "/reports/tickets.pdf").want(404)
+	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
+	b.get(gala+"/reports/tickets.xlsx").want(400, "temporary folder")
+
+	metrics, err := s.server.Metrics().Gather()
+	s.must(err)
+	all := b.get(gala + "/stream").streamUntil("\n\n")
+	all.text += s.log.String() + fmt.Sprint(metrics)
+	// Sell a seat after the first message of the stream, so that the collected text includes a real change. The first
+	// message may hold only the current state.
+	var last holdfast.Revision
+	for changes, err := range s.client.Watch(t.Context(), s.event, 1) {
+		s.must(err)
+		if last == 0 {
+			s.sell(7)
+			last = s.current().Revision
+		}
+		if all.text += fmt.Sprintf("%+v", changes); changes.Revision >= last {
+			break
+		}
+	}
+	all.want(200, "ready", "GET /dashboard/", "sold sold", "Seats:[7").lacks("mann", "juergen")
+}
+
+// The heat map colours seats by how early they were sold: here seat 3 first, then seat 1. Standing room is on the same
+// drawing, with a sample of its places.
+func TestHeatMap(t *testing.T) {
+	for standing, parts := range map[uint32][]string{
+		10:     {`"heat5" d="m50 100h0"`, `"heat7" d="m0 100h0"`, `"heat0" d="m25 100h0m`, ">Stalls</text>"},
+		50_000: {"Stalls: 2 of 3 sold", "Field: 0 of 50,000 sold"},
+	} {
+		s := newSite(t, func(e *eventspec.Spec) {
+			e.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 3,
+				Points: []eventspec.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
+			e.Sections = append(
+				e.Sections,
+				eventspec.Section{Name: "Field", Tier: eventspec.TierOf(0), Capacity: standing},
+			)
+		})
+		s.sell(2)
+		s.sell(0)
+		if p := s.as(holdfast.RoleViewer).get(gala).want(200, parts...); len(p.text) > 20<<10 {
+			t.Errorf("the page has %d bytes", len(p.text))
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package dashboard
+
+// This file has the page with all dates of a show.
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+)
+
+// loadDates reads all dates of the event's show into req.Dates, ordered by their start.
+func (req *request) loadDates(opts ...client.ReadOption) error {
+	if req.Dates != nil {
+		return nil
+	}
+	dates, err := req.d.Client.Dates(req.Context(), req.Event, opts...)
+	for i := range dates {
+		req.Dates = append(req.Dates, &request{Request: req.Request, d: req.d, User: req.User, Event: &dates[i]})
+	}
+	return err
+}
+
+// IsShow reports whether the event is one of several dates.
+func (req *request) IsShow() bool { return len(req.Event.Dates) > 0 }
+
+// DraftDates returns those of req.Dates that visitors cannot see yet.
+func (req *request) DraftDates() []*request {
+	return slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return !date.IsDraft() })
+}
+
+// ComingDates returns up to n of req.Dates that are neither over nor cancelled, or else the last date.
+func (req *request) ComingDates(n int) []*request {
+	coming := slices.DeleteFunc(slices.Clone(req.Dates), func(date *request) bool { return date.Event.IsPast() })
+	if len(coming) == 0 {
+		return req.Dates[len(req.Dates)-1:]
+	}
+	return coming[:min(len(coming), n)]
+}
+
+// SeatsOfShow adds up the seats of req.Dates that are not cancelled.
+func (req *request) SeatsOfShow() (sum holdfast.Counts) {
+	for _, date := range req.Dates {
+		if n := date.Event.Total; date.Event.Spec.Status != eventspec.StatusCancelled {
+			sum.Sold, sum.Held, sum.Free = sum.Sold+n.Sold, sum.Held+n.Held+n.Paying, sum.Free+n.Free
+		}
+	}
+	return sum
+}
+
+func (d *Dashboard) datesPage(req *request) error {
+	if err := req.loadDates(); err != nil {
+		return err
+	}
+	var page struct {
+		Kinds   []report.Kind
+		Revenue []holdfast.Money // of each date; nil if the role may not see it
+		Total   *holdfast.Money  // nil if the dates differ in their currency
+	}
+	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
+		func(k report.Kind) bool { return k.Name == "guests" || !req.hasRole(organizer.ReportReaders[k.Name]) })
+	if req.hasRole(figureReaders) {
+		page.Total = &holdfast.Money{Currency: req.Event.Spec.Currency}
+		for _, date := range req.Dates {
+			revenue := holdfast.Money{Currency: date.Event.Spec.Currency}
+			if date.Event.Orders > 0 {
+				sales, err := req.Client.Sales(req.Context(), date.Event.EventRef)
+				if err != nil {
+					return err
+				}
+				revenue.AmountMinor = sales.Total.RevenueMinor
+			}
+			if page.Revenue = append(
+				page.Revenue,
+				revenue,
+			); page.Total != nil &&
+				revenue.Currency == page.Total.Currency {
+				page.Total.AmountMinor += revenue.AmountMinor
+			} else {
+				page.Total = nil
+			}
+		}
+	}
+	return req.render("dates", page)
+}

@@ -1,0 +1,107 @@
+package dashboard
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"html/template"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+)
+
+// This file has the page that shows who is in, and serves the scanner, which is an application in the folder scanner.
+
+func (d *Dashboard) doorPage(req *request) (err error) {
+	var page struct {
+		organizer.Attendance
+		Surplus, Latest organizer.Scans
+		CanScan         bool
+	}
+	ctx, caller, event := req.Context(), req.caller(), req.Event.Name
+	if page.Attendance, err = organizer.GetAttendance.Call(ctx, caller, organizer.EventRef{Event: event}); err != nil {
+		return err
+	}
+	if page.Latest, err = organizer.ListScans.Call(
+		ctx,
+		caller,
+		organizer.ScansRequest{Event: event, Limit: 12},
+	); err != nil {
+		return err
+	}
+	if page.Conflicts > 0 {
+		page.Surplus, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{Event: event, Conflicts: true})
+		if err != nil {
+			return err
+		}
+	}
+	page.CanScan = req.hasRole(organizer.DoorStaff)
+	return req.render("door", page)
+}
+
+// Clock returns the time of day at the venue, and the date if that is not today.
+func (req *request) Clock(t time.Time) string {
+	zone := req.Event.Spec.TimeZone.Name
+	at, now := timezone.In(t.UnixMilli(), zone), timezone.In(req.d.Staff.Now().UnixMilli(), zone)
+	if at.Format(time.DateOnly) == now.Format(time.DateOnly) {
+		return at.Format("15:04")
+	}
+	return at.Format("2 Jan 15:04")
+}
+
+//go:embed scanner
+var scannerFiles embed.FS
+
+var scannerTemplate = template.Must(
+	template.New("page.html").Funcs(functions).ParseFS(scannerFiles, "scanner/page.html"),
+)
+
+// scannerPage is the only page that may use the camera and WebAssembly. Phones store it, so it has no personal data and
+// nothing of the session.
+func (d *Dashboard) scannerPage(req *request) error {
+	verdicts, err := json.Marshal(operation.VerdictTexts)
+	if err != nil {
+		return err
+	}
+	req.Data = string(verdicts)
+	var html bytes.Buffer
+	if err := scannerTemplate.Execute(&html, req); err != nil {
+		return err
+	}
+	h := req.w.Header()
+	h.Set("Content-Security-Policy", h.Get("Content-Security-Policy")+"; script-src 'self' 'wasm-unsafe-eval'")
+	h.Set("Permissions-Policy", "camera=(self), microphone=(), geolocation=()")
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	_, _ = html.WriteTo(req.w) // fails only if the browser has disconnected
+	return nil
+}
+
+var scannerTypes = map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8",
+	".wasm": "application/wasm", ".txt": "text/plain; charset=utf-8"}
+
+// scannerFile serves a script of the scanner. The files of the barcode reader are stored with gzip, which every browser
+// with a camera accepts.
+func (d *Dashboard) scannerFile(req *request) error {
+	name, h := "scanner/"+req.PathValue("file"), req.w.Header()
+	compressed := strings.HasPrefix(name, "scanner/zxing-") && path.Ext(name) != ".txt"
+	contentType := scannerTypes[path.Ext(name)]
+	if compressed {
+		name += ".gz"
+	}
+	content, err := scannerFiles.ReadFile(name)
+	if err != nil || contentType == "" {
+		req.w.WriteHeader(http.StatusNotFound)
+		return nil
+	}
+	if h.Set("Content-Type", contentType); compressed {
+		h.Set("Content-Encoding", "gzip")
+	}
+	h.Set("Service-Worker-Allowed", Path+"/events/")
+	_, _ = req.w.Write(content)
+	return nil
+}

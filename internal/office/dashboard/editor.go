@@ -1,0 +1,394 @@
+package dashboard
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the editor's steps. Package eventform turns a submitted form into an event file, which goes to the
+// operations PlanEvent and UpdateEvent. A draft is saved at once. For a published event the page first shows what would
+// change.
+
+// editor is the data of a step's page.
+type editor struct {
+	*eventform.Form
+	Review *review
+
+	NewPicture string // Form.Picture, signed, so that it survives until the form is saved
+	NewPlan    string // the same for Form.Plan
+	Hall       *hallPreview
+	Timeline   []milestone
+	Map        *seatMap
+	Legend     []legendEntry
+	Groups     []accesscode.Group
+	NewCodes   *newCodes
+
+	surprises []string // in an uploaded plan
+	version   uint32   // of the event or show that the form was filled from
+}
+
+// stepLink is one entry of the editor's navigation.
+type stepLink struct {
+	Path, Title string
+	Current     bool
+}
+
+// Steps returns the pages of the editor.
+func (req *request) Steps() (links []stepLink) {
+	for _, step := range eventform.Steps {
+		links = append(links, stepLink{Path: step.Path, Title: step.Title})
+	}
+	links = append(
+		links,
+		stepLink{Path: "publish", Title: map[bool]string{true: "Publish", false: "Checks"}[req.IsDraft()]},
+		stepLink{Path: eventform.Website.Path, Title: eventform.Website.Title},
+		stepLink{Path: "file", Title: "Event file"},
+	)
+	for i, link := range links {
+		links[i].Current = req.URL.Path == "/events/"+req.Event.Name+"/edit/"+link.Path ||
+			link.Path == cmp.Or(req.PathValue("step"), eventform.Details.Path) &&
+				req.Pattern == "GET /events/{event}/edit" ||
+			link.Path == eventform.Hall.Path && req.PathValue("step") == eventform.ReplaceHall.Path
+	}
+	return links
+}
+
+// IsDraft reports whether visitors cannot see the event yet.
+func (req *request) IsDraft() bool {
+	queue := holdfast.QueueUnopened
+	if req.Event.Queue != nil {
+		queue = req.Event.Queue.State
+	}
+	return !req.Event.Spec.Published(req.Event.Sale, queue)
+}
+
+func (d *Dashboard) editStep(req *request) error {
+	steps, path := append(
+		slices.Clip(eventform.Steps),
+		eventform.ReplaceHall,
+		eventform.Website,
+	), cmp.Or(
+		req.PathValue("step"),
+		"details",
+	)
+	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
+	if at < 0 {
+		return apierror.NotFound("page of the editor")
+	}
+	stored, version, err := eventplan.Export(req.Context(), d.Client, req.Event)
+	if err != nil {
+		return err
+	}
+	form, err := eventform.New(steps[at], &stored.Spec, stored.Dates...)
+	if err != nil {
+		return err
+	}
+	form.OneOfSeveralFiles = req.IsShow() && len(stored.Dates) == 0
+	page := &editor{Form: form, version: version}
+	if req.Method == http.MethodPost {
+		if saved := page.submit(req); saved {
+			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), "Saved: "+form.Step.Title+".")
+		}
+	}
+	switch form.Step {
+	case eventform.Hall:
+		page.Hall = previewHall(form.Spec())
+	case eventform.Prices:
+		form.Accounts, err = req.paymentAccounts(req.User)
+	case eventform.Allocations:
+		page.drawAllocations(req)
+	case eventform.Phases:
+		page.Timeline = timeline(form.Spec())
+	case eventform.Codes:
+		page.Groups, err = accesscode.Groups(req.Context(), req.Client, req.Event)
+	}
+	if err != nil {
+		form.Fail("", req.explain(err).Message) // still show the form, with all that was typed
+	}
+	return req.renderForm("edit", page, form.Failed())
+}
+
+func (req *request) renderForm(name string, page any, failed bool) error {
+	// A picture that is not saved yet is shown from a data: address.
+	req.w.Header().
+		Set("Content-Security-Policy", req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data:")
+	if failed {
+		return req.renderStatus(http.StatusUnprocessableEntity, name, page)
+	}
+	return req.render(name, page)
+}
+
+// nextStep returns the page that follows a saved step. Only a draft is set up from step to step.
+func nextStep(req *request, saved *eventform.Step) string {
+	switch at := slices.Index(eventform.Steps, saved); {
+	case saved == eventform.ReplaceHall:
+		return eventform.Hall.Path
+	case at < 0 || !req.IsDraft() || req.PostFormValue("stay") != "":
+		return saved.Path
+	case at+1 < len(eventform.Steps):
+		return eventform.Steps[at+1].Path
+	}
+	return "publish"
+}
+
+// submit handles a submitted step, and reports whether it was saved. Otherwise the page shows the form again.
+func (e *editor) submit(req *request) (saved bool) {
+	if e.Step == eventform.Details || e.Step == eventform.ReplaceHall {
+		req.d.decoding.Lock()
+		e.readUploads(req)
+		req.d.decoding.Unlock()
+	}
+	var err error
+	if e.Marked, err = req.markedSeats(e.Spec().FreshLayout()); err != nil {
+		e.Fail("", req.explain(err).Message)
+	}
+	e.Read(req.PostForm)
+	if list := req.PostFormValue("add"); list != "" {
+		e.Add(list)
+		return false
+	}
+	if e.Step == eventform.Codes && e.submitAccessCodes(req) {
+		return false
+	}
+	file, ok := e.Build()
+	if !ok {
+		return false
+	}
+	if e.Step == eventform.ReplaceHall {
+		e.Hall = previewHall(&file.Spec)
+		e.surprises = slices.Compact(
+			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))),
+		)
+	}
+	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
+	if err != nil {
+		e.FailAt(req.objection(err))
+	} else if e.Review != nil {
+		e.Review.Warnings = append(e.Review.Warnings, e.surprises...)
+	}
+	return err == nil && e.Review == nil
+}
+
+// objection returns the field of the event file that an error of the cluster concerns, if any, and its message.
+func (req *request) objection(err error) (field, message string) {
+	e := req.explain(err)
+	if e.Field == "checkout" {
+		return "checkout.account", e.Message
+	}
+	return e.Field, e.Message
+}
+
+// review is what a change would do. The page asks before it is applied.
+type review struct {
+	Changes  []organizer.Difference // with the forms' labels as their fields
+	More     int                    // changes that are not listed
+	Orders   int
+	Impacts  []organizer.Impact
+	Warnings []string
+	// Token identifies the version that was shown and all that would change, so that a confirmation holds only for that.
+	Token string
+}
+
+var errSameMoment = apierror.New(http.StatusConflict, "event_changed",
+	"a colleague saved the event at the same moment; nothing was changed: save again")
+
+// apply changes req.Event to match a file. It returns a review instead if the organizer should see the change first, and
+// has not confirmed exactly this one: for a published event, with side effects, or if always is set. version,
+// unless it is 0, is that from which the file was made.
+func (req *request) apply(file eventfile.File, version uint32, always bool) (*review, error) {
+	in, err := fileRequest(&file)
+	if err == nil {
+		err = req.loadDates()
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan, err := organizer.PlanEvent.Call(req.Context(), req.caller(), in)
+	switch {
+	case err != nil:
+		return nil, err
+	case version != 0 && plan.Version != version:
+		return nil, errSameMoment
+	case plan.Action == "refuse":
+		return nil, req.refusalOf(&plan)
+	}
+	r := &review{Orders: plan.Orders, Impacts: plan.Impacts, Warnings: plan.Warnings}
+	r.Token = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, in.File, file.Spec.Details.Picture.Hash,
+		plan.Version, len(plan.Warnings), len(plan.Impacts))))
+	ask := always || len(req.DraftDates()) < len(req.Dates) || len(r.Warnings)+len(r.Impacts) > 0
+	if ask && plan.Action != "none" && req.PostFormValue("confirm") != r.Token {
+		if before := req.Event.Spec.WithoutRemoved(); before.Capacity() != file.Spec.Capacity() {
+			r.Changes = []organizer.Difference{
+				{Field: "Places", Before: count(before.Capacity()), After: count(file.Spec.Capacity())},
+			}
+		}
+		r.listChanges(plan.Changes)
+		return r, nil
+	}
+	updated, err := organizer.UpdateEvent.Call(
+		req.Context(),
+		req.caller(),
+		organizer.EventUpdate{Event: req.Event.Name, EventFile: in,
+			Version: plan.Version, Confirm: len(plan.Impacts) > 0},
+	)
+	if errors.Is(err, holdfast.EventChanged) {
+		return nil, errSameMoment
+	}
+	if err == nil {
+		req.Event.Name = updated.Name // another date, if the file no longer has this one
+	}
+	return nil, err
+}
+
+// fileRequest returns an event file as the operations take it.
+func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
+	described := file.Describe()
+	if file.Picture != nil {
+		described.Picture, in.Files = &eventfile.Picture{File: "picture"}, map[string][]byte{"picture": file.Picture}
+	}
+	text, err := yaml.Marshal(described)
+	in.File = string(text)
+	return in, err
+}
+
+func (req *request) refusalOf(plan *organizer.Plan) error {
+	message := plan.Refusal + "; nothing was changed"
+	var seats []holdfast.SeatIndex
+	for _, seat := range plan.Seats {
+		seats = append(seats, seat.Seat)
+	}
+	if seats != nil {
+		message += ". In the way: " + req.Event.Layout.Labels(seats)
+	}
+	return &apierror.Error{Status: http.StatusConflict, Field: plan.Field, Message: message}
+}
+
+// detail matches the fields that are too many and too small to list one by one.
+var detail = regexp.MustCompile(
+	`^(shapes|picture|sections\[.*?\]\.rows|allocations\[.*?\]\.seats|checkout\.promos)[.\[].*`,
+)
+
+func (r *review) listChanges(all []organizer.Difference) {
+	const listedMax, charactersMax = 40, 160
+	short := func(text string) string {
+		if characters := []rune(text); len(characters) > charactersMax {
+			return string(characters[:charactersMax]) + "…"
+		}
+		return cmp.Or(map[string]string{"": "–", "true": "yes"}[text], text)
+	}
+	for _, c := range all {
+		if field := detail.ReplaceAllString(c.Field, "$1"); field != c.Field {
+			c = organizer.Difference{Field: field, Before: " ", After: "changed"}
+		}
+		c = organizer.Difference{
+			Field:  capitalize(eventform.Label(c.Field)),
+			Before: short(c.Before),
+			After:  short(c.After),
+		}
+		if !slices.Contains(r.Changes, c) && len(r.Changes) < listedMax {
+			r.Changes = append(r.Changes, c)
+		} else if !slices.Contains(r.Changes, c) {
+			r.More++
+		}
+	}
+}
+
+// paymentAccounts returns the accounts that the events of a user's organization may name.
+func (req *request) paymentAccounts(user holdfast.User) (accounts []string, _ error) {
+	err := req.d.withClientOf(user, func(c *client.Client) error {
+		found, err := c.Organizations(req.Context(), user.Organization)
+		if len(found) > 0 {
+			accounts = found[0].Organization.PaymentAccounts
+		}
+		return err
+	})
+	return accounts, err
+}
+
+// newEvent shows and handles the form that creates a draft.
+func (d *Dashboard) newEvent(req *request) error {
+	form := eventform.Draft()
+	form.Taken = func(name string) bool {
+		_, err := d.Client.Event(req.Context(), client.Named(name))
+		return err == nil
+	}
+	for _, user := range req.users {
+		if user.Role == holdfast.RoleOwner {
+			form.Organizations = append(form.Organizations, user.Organization)
+		}
+	}
+	if req.Method == http.MethodPost {
+		form.Read(req.PostForm)
+		if file, ok := form.Build(); ok {
+			file.Spec.Organization = form.Typed("organization")
+			err := d.create(req, file, true)
+			if err == nil {
+				return req.redirectWithSuccess("/edit/details", "The draft is created. Only your team can see it.")
+			}
+			form.FailAt(req.objection(err))
+		}
+	}
+	return req.renderForm("new", &editor{Form: form}, form.Failed())
+}
+
+var errNameTaken = apierror.Invalid("name", "another event has this address; choose another one")
+
+// create stores a new draft for the organization that the file names, or else the person's first one, and sets
+// req.Event. With addCheckout, the event is paid to the organization's first account.
+func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) error {
+	ctx, spec := req.Context(), &file.Spec
+	spec.Organization = cmp.Or(spec.Organization, req.User.Organization)
+	user, _ := req.userFor(&view.Event{Spec: *spec})
+	if user.Role != holdfast.RoleOwner {
+		return apierror.Invalid("organization", "you are not an owner of %q", spec.Organization)
+	}
+	// The operation would also accept an event that exists and equals the file.
+	if _, err := d.Client.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
+		return cmp.Or[error](err, errNameTaken)
+	}
+	if dates, err := eventplan.Dates(
+		ctx,
+		d.Client,
+		spec.ShowKey(),
+	); spec.Details.Show == "" &&
+		(err != nil || len(dates) > 0) {
+		return cmp.Or[error](err, errNameTaken)
+	}
+	accounts, err := req.paymentAccounts(user)
+	if err != nil {
+		return err
+	}
+	if rule, _ := spec.Currency.Rule(); addCheckout && len(accounts) > 0 && !rule.Unsupported {
+		spec.PaymentRules = eventspec.PaymentRules{Account: accounts[0], Mode: holdfast.ModeLive}
+		if d.TestMode {
+			spec.PaymentRules.Mode = holdfast.ModeTest
+		}
+	}
+	in, err := fileRequest(&file)
+	if err != nil {
+		return err
+	}
+	created, err := organizer.CreateEvent.Call(ctx, d.Operations.As(req.users, user.Organization), in)
+	if err == nil {
+		req.Event = &view.Event{EventRef: client.Named(created.Name)}
+	}
+	return err
+}

@@ -1,0 +1,145 @@
+package dashboard
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"html/template"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/input/photo"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file receives the editor's forms, which may be large, and the files in them. Files stay in memory.
+
+const (
+	uploadBytesMax = 24 << 20
+	uploadsMax     = 4 // at once, for one organization
+	uploadTimeout  = 3 * time.Minute
+)
+
+var editorPath = regexp.MustCompile(`^/(new|organization|events/[^/]+/edit)(/|$)`)
+
+// ReadsOwnBody reports whether a request is for a form of the editor or of the organization. The server must neither limit nor read its body:
+// the dashboard does both, once it knows the sender.
+func ReadsOwnBody(r *http.Request) bool {
+	path, ok := strings.CutPrefix(r.URL.Path, Path)
+	return ok && isEditorForm(r, path)
+}
+
+func isEditorForm(r *http.Request, path string) bool {
+	// An escaped path can look like the editor's, and still belong to another route.
+	return r.Method == http.MethodPost && r.URL.RawPath == "" && editorPath.MatchString(path)
+}
+
+// receive parses a form of the editor. It returns the function that gives back the permit for its memory.
+func (req *request) receive() (free func(), err error) {
+	if free, err = req.d.uploads.Acquire(req.User.Organization, "changes of events"); err != nil {
+		return nil, err
+	}
+	control, deadline := http.NewResponseController(req.w), time.Now().Add(uploadTimeout)
+	_, _ = control.SetReadDeadline(
+		deadline,
+	), control.SetWriteDeadline(
+		deadline.Add(time.Minute),
+	) // else the usual ones stay
+	req.Body = http.MaxBytesReader(req.w, req.Body, uploadBytesMax)
+	if err = req.ParseForm(); err == nil {
+		err = req.ParseMultipartForm(uploadBytesMax)
+	}
+	if err == nil || errors.Is(err, http.ErrNotMultipart) {
+		return free, nil
+	}
+	free()
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		return nil, apierror.New(http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf(
+			"the files have more than %d MB; nothing was changed: go back, and choose smaller ones",
+			uploadBytesMax>>20,
+		))
+	}
+	return nil, apierror.Invalid("form", "it did not arrive whole; nothing was changed: go back, and send it again")
+}
+
+// uploaded returns the files of an input.
+func (req *request) uploaded(input string) []*multipart.FileHeader {
+	if req.MultipartForm == nil {
+		return nil
+	}
+	return req.MultipartForm.File[input]
+}
+
+func contentOf(file *multipart.FileHeader) ([]byte, error) {
+	opened, err := file.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer opened.Close()
+	return io.ReadAll(opened)
+}
+
+// A browser empties a file input when the form is shown again. So a converted file travels on in a hidden input, signed
+// so that it need not be converted again.
+const keptPicture, keptPlan = "kept_picture", "kept_plan"
+
+func (req *request) kept(input string) []byte {
+	if data, ok := req.d.verify(input, req.PostFormValue(input)); ok && len(data) > 0 {
+		return data
+	}
+	return nil
+}
+
+func (req *request) keep(input string, data []byte) string {
+	if data == nil {
+		return ""
+	}
+	return req.d.sign(input, data)
+}
+
+// readUploads converts the form's picture and seating plan. The caller holds Dashboard.decoding.
+func (e *editor) readUploads(req *request) {
+	e.Picture, e.Plan = req.kept(keptPicture), req.kept(keptPlan)
+	if req.PostForm.Has("picture.remove") {
+		e.Picture = nil
+	}
+	if files := req.uploaded("picture"); len(files) > 0 {
+		data, err := contentOf(files[0])
+		if err == nil {
+			e.Picture, err = photo.Fit(data)
+		}
+		if err != nil {
+			e.Fail("picture", err.Error())
+		}
+	}
+	if files := req.uploaded(eventform.PlanKey); len(files) > 0 {
+		data, err := contentOf(files[0])
+		if err == nil {
+			e.Plan, e.surprises, err = eventform.ConvertPlan(files[0].Filename, data)
+		}
+		if err != nil {
+			e.Fail(eventform.PlanKey, err.Error())
+		}
+	}
+	e.NewPicture, e.NewPlan = req.keep(keptPicture, e.Picture), req.keep(keptPlan, e.Plan)
+}
+
+// PictureURL returns where the picture of a form is, or "" if it has none.
+func (req *request) PictureURL(unsaved []byte) template.URL {
+	if unsaved != nil {
+		return dataURL("image/jpeg", unsaved)
+	}
+	if picture := req.Event.Spec.Details.Picture; picture.Width > 0 {
+		return template.URL(fmt.Sprintf("%s/picture?v=%x", req.Base(), picture.Hash[:6]))
+	}
+	return ""
+}
+
+func dataURL(kind string, data []byte) template.URL {
+	return template.URL("data:" + kind + ";base64," + base64.StdEncoding.EncodeToString(data))
+}

@@ -1,0 +1,142 @@
+package dashboard
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+)
+
+// This file has the accountant's page: the ledger of a year, month by month.
+
+type ledgerView struct {
+	Year, Show, Organization string
+	Shows, Organizations     []string
+	Months                   []ledgerMonth // those with documents, the latest first
+}
+
+type ledgerMonth struct {
+	Month, Name string
+	Closed      bool
+	Tables      []ledgerTable
+}
+
+// ledgerTable has a month's totals in one currency, and either in test mode or not.
+type ledgerTable struct {
+	Rows   []sales.LedgerTotal // by way of payment and rate
+	ByRate sales.LedgerTotals  // all ways of payment together; empty if that would repeat other rows
+	Sum    sales.LedgerTotal
+}
+
+// ledgerRow is a row of a ledgerTable, in words.
+type ledgerRow struct {
+	By, Rate string
+	Amounts  []holdfast.Money
+}
+
+// LedgerRow returns the cells of a total. Only the sum of a table has no rate.
+func (req *request) LedgerRow(by string, t sales.LedgerTotal, withRate bool) ledgerRow {
+	row := ledgerRow{By: req.PaidBy(by)}
+	if withRate {
+		row.Rate = locale.English.Percent(t.TaxBps)
+	}
+	for _, minor := range []int64{t.NetMinor, t.TaxMinor, t.GrossMinor, t.SalesMinor, t.CreditsMinor} {
+		row.Amounts = append(row.Amounts, holdfast.Money{AmountMinor: minor, Currency: t.Currency})
+	}
+	return row
+}
+
+// Download returns the address of a file, such as totals.csv, for a month or a year.
+func (v ledgerView) Download(file, period string) string {
+	return Path + "/ledger/" + file + "?" +
+		url.Values{"period": {period}, "show": {v.Show}, "organization": {v.Organization}}.Encode()
+}
+
+// LedgerOrganizations returns the organizations whose ledger the signed-in person may read.
+func (req *request) LedgerOrganizations() (names []string) {
+	for _, u := range req.users {
+		if slices.Contains(organizer.GetLedger.Roles, u.Role) {
+			names = append(names, u.Organization)
+		}
+	}
+	return names
+}
+
+func (d *Dashboard) ledgerPage(req *request) error {
+	page := ledgerView{
+		Year: cmp.Or(req.FormValue("year"), strconv.Itoa(d.Staff.Now().Year())),
+		Show: req.FormValue("show"),
+		Organization: cmp.Or(
+			req.FormValue("organization"),
+			req.User.Organization,
+		),
+		Organizations: req.LedgerOrganizations(),
+	}
+	ledger, err := organizer.GetLedger.Call(req.Context(), d.Operations.As(req.users, page.Organization),
+		organizer.LedgerRequest{Period: page.Year, Show: page.Show})
+	if err != nil {
+		return err
+	}
+	if page.Shows = ledger.Shows; page.Show != "" {
+		page.Shows = []string{page.Show}
+	}
+	for _, m := range slices.Backward(ledger.Months) {
+		if first, _ := time.Parse(holdfast.MonthLayout, m.Month); len(m.Totals) > 0 {
+			page.Months = append(
+				page.Months,
+				ledgerMonth{
+					Month:  m.Month,
+					Name:   first.Format("January 2006"),
+					Closed: m.Closed,
+					Tables: ledgerTables(m.Totals),
+				},
+			)
+		}
+	}
+	return req.render("ledger", page)
+}
+
+func ledgerTables(totals []sales.LedgerTotal) (tables []ledgerTable) {
+	for i, t := range totals {
+		if i == 0 || t.Currency != totals[i-1].Currency || t.Test != totals[i-1].Test {
+			tables = append(tables, ledgerTable{Sum: sales.LedgerTotal{Currency: t.Currency, Test: t.Test}})
+		}
+		table := &tables[len(tables)-1]
+		table.Rows = append(table.Rows, t)
+		table.Sum.AddAmounts(t)
+		t.By = ""
+		table.ByRate.Add(t)
+	}
+	for i, table := range tables {
+		if table.Rows[0].By == table.Rows[len(table.Rows)-1].By {
+			tables[i].ByRate = nil
+		}
+	}
+	return tables
+}
+
+func (d *Dashboard) downloadLedger(req *request) error {
+	report, format, _ := strings.Cut(req.PathValue("file"), ".")
+	file, err := organizer.ExportLedger.Call(req.Context(),
+		d.Operations.As(req.users, cmp.Or(req.FormValue("organization"), req.User.Organization)),
+		organizer.LedgerExport{Report: report, Format: format,
+			LedgerRequest: organizer.LedgerRequest{Period: req.FormValue("period"), Show: req.FormValue("show")}})
+	if err != nil {
+		return err
+	}
+	return operation.SendFile(req.w, file, d.Log)
+}
+
+// ReceiptName returns what the document of a ledger entry is called, with its number.
+func (*request) ReceiptName(entry holdfast.LedgerEntry) string {
+	return receipt.Heading(entry.Kind, entry.Receipt, locale.English)
+}

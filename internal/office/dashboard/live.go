@@ -1,0 +1,203 @@
+package dashboard
+
+import (
+	"compress/gzip"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+)
+
+// This file serves an event's overview page, and the server-sent events that keep the page up to date.
+
+// figures holds a copy of an event's sales numbers, and their charts. It is never modified.
+type figures struct {
+	*report.Overview
+	Event       *view.Event
+	Time        string
+	SalesCharts []chart
+	QueueChart  *chart
+	Hall        *drawing
+}
+
+// figureCache caches the sales figures of each event, so that many open dashboards cause only one read from the
+// cluster.
+type figureCache struct {
+	mu     sync.Mutex // guards events and each cachedFigures.used
+	events map[holdfast.EventID]*cachedFigures
+}
+
+type cachedFigures struct {
+	lastUsed time.Time
+
+	mu      sync.Mutex // held while the shard is read
+	expires time.Time  // when figures and err become stale
+	figures *figures
+	err     error
+}
+
+// entry returns an event's cache entry, creating it if needed. It also evicts entries unused for a minute.
+func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(
+		c.events,
+		func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.lastUsed) > time.Minute },
+	)
+	if c.events[event] == nil {
+		c.events[event] = &cachedFigures{}
+	}
+	c.events[event].lastUsed = time.Now()
+	return c.events[event]
+}
+
+// figuresOf returns the latest figures of the request's event.
+func (d *Dashboard) figuresOf(req *request) (*figures, error) {
+	c := d.cache.entry(req.Event.ID)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Now().After(c.expires) {
+		// Other requests share the result, so cancelling this request must not abort the read.
+		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef)
+		if c.err = err; err == nil {
+			c.figures = newFigures(&s)
+		}
+		c.expires = time.Now().Add(report.RefreshInterval(s.Event.Orders))
+	}
+	return c.figures, c.err
+}
+
+func newFigures(s *view.Sales) *figures {
+	return &figures{Overview: report.NewOverview(s), Event: &s.Event, SalesCharts: salesCharts(s),
+		QueueChart: queueChart(s), Hall: renderHall(s),
+		Time: timezone.In(s.AtMs, s.Event.Spec.TimeZone.Name).Format("15:04:05 MST")}
+}
+
+// overview is the template data for an event's overview page.
+type overview struct {
+	*figures
+	Stream       string // URL of the stream of updates
+	OrdersPath   string // base of order links; empty if the viewer may not read orders
+	Staff, Money bool   // whether to show alerts (Staff) and amounts of money (Money)
+}
+
+// overviewParts names the templates in overview.html that are updated live. The browser puts each update into the HTML
+// element whose id equals the template's name.
+var overviewParts = []string{"status", "alerts", "totals", "sales", "queue", "breakdowns", "hall", "funnel"}
+
+func (req *request) staffOverview() overview {
+	page := overview{Staff: true, Money: true}
+	if req.hasRole(orderReaders) {
+		page.OrdersPath = req.Base() + "/orders"
+	}
+	return page
+}
+
+func (d *Dashboard) overviewPage(req *request) error {
+	return d.showOverview(req, req.staffOverview())
+}
+
+func (d *Dashboard) overviewStream(req *request) error {
+	return d.stream(req, d.staffStreams, req.staffOverview(), func() error { return req.authorize(figureReaders) })
+}
+
+func (d *Dashboard) showOverview(req *request, page overview) (err error) {
+	if page.figures, err = d.figuresOf(req); err != nil {
+		return err
+	}
+	page.Stream = Path + req.URL.EscapedPath() + "/stream"
+	return req.render("overview", page)
+}
+
+const (
+	streamsMax = 200 // open streams per frontend and organization; staff and read-only links each get this many
+	streamTick = 250 * time.Millisecond
+	// checkInterval is how often a stream checks that its viewer still has access. The stream also sends a heartbeat at
+	// this interval if nothing has changed.
+	checkInterval = 5 * time.Second
+)
+
+// stream sends the changed parts of the overview page as server-sent events. It calls checkAccess periodically to
+// confirm that the viewer still has access, and ends at the first error. The browser then marks its figures as stale
+// until it reconnects.
+func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overview, checkAccess func() error) error {
+	release, err := req.acquire(limit, "live pages")
+	if err != nil {
+		return err
+	}
+	defer release()
+	send, sent, checked := req.beginStream(), map[string]string{}, d.Staff.Now()
+	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
+		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
+			if err := checkAccess(); err != nil {
+				if d.Explain(err).Status < http.StatusInternalServerError {
+					_ = send("denied", nil)
+				}
+				break
+			}
+			checked, page.figures = now, nil // nil forces a message below, which serves as the heartbeat
+		}
+		before := page.figures
+		if page.figures, err = d.figuresOf(req); err == nil && page.figures != before {
+			var changed map[string]string
+			if changed, err = d.changedParts(page, sent); err == nil {
+				err = send("message", changed)
+			}
+		}
+		select {
+		case <-tick:
+		case <-req.Context().Done():
+			return nil
+		}
+	}
+	return nil
+}
+
+// changedParts renders all overviewParts and returns the HTML of those that have changed. sent holds the HTML that was
+// last sent for each part; changedParts updates it.
+func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[string]string, error) {
+	changed := map[string]string{}
+	for _, part := range overviewParts {
+		var html strings.Builder
+		if err := d.pages["overview"].ExecuteTemplate(&html, part, page); err != nil {
+			return nil, err
+		}
+		if before, known := sent[part]; !known || before != html.String() {
+			sent[part], changed[part] = html.String(), html.String()
+		}
+	}
+	return changed, nil
+}
+
+// beginStream starts a server-sent event stream and returns a function that sends one event. The stream is compressed
+// because the seat map is large and repetitive.
+func (req *request) beginStream() (send func(event string, parts map[string]string) error) {
+	req.w.Header().Set("Content-Type", "text/event-stream")
+	req.w.Header().Set("X-Accel-Buffering", "no")
+	control := http.NewResponseController(req.w)
+	_ = control.SetReadDeadline(time.Time{})
+	out, flush := io.Writer(req.w), func() error { return nil }
+	if strings.Contains(req.Header.Get("Accept-Encoding"), "gzip") {
+		req.w.Header().Set("Content-Encoding", "gzip")
+		packed, _ := gzip.NewWriterLevel(req.w, gzip.BestSpeed) // fails only for an invalid compression level
+		out, flush = packed, packed.Flush
+	}
+	return func(event string, parts map[string]string) error {
+		_ = control.SetWriteDeadline(time.Now().Add(time.Minute))
+		data, _ := json.Marshal(parts) // cannot fail for strings
+		_, err := fmt.Fprintf(out, "event: %s\ndata: %s\n\n", event, data)
+		return errors.Join(err, flush(), control.Flush())
+	}
+}

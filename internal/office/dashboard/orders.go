@@ -1,0 +1,162 @@
+package dashboard
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// The page of an order, with its history and the forms that change it.
+
+var refundManagers = organizer.RefundManagers
+
+// desk reads orders. Changes are operations.
+func (req *request) desk() orderdesk.Desk {
+	return orderdesk.Desk{Event: req.Event, DataClient: req.d.Client, Vault: req.d.Persons}
+}
+
+// orderView is the template data for one order.
+type orderView struct {
+	report.Order
+	Summary      ordersummary.Summary
+	Status, Tone string // text and colour of the status badge
+	Sold         string // formatted time of the sale
+}
+
+var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn",
+	"invoice_open": "warn"}
+
+func (req *request) orderView(o report.Order) orderView {
+	state := o.DisplayState()
+	return orderView{Order: o, Summary: ordersummary.New(o.Order, req.Event.Spec, req.Event.Layout),
+		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
+}
+
+// StateText returns the label that the dashboard shows for an order's state.
+func (req *request) StateText(state string) string {
+	return capitalize(strings.ReplaceAll(state, "_", " "))
+}
+
+// Local formats a time in the venue's time zone.
+func (req *request) Local(unixMs int64) string {
+	return locale.English.Time(timezone.In(unixMs, req.Event.Spec.TimeZone.Name))
+}
+
+func (req *request) order() (report.Order, error) {
+	id, err := holdfast.ParseOrderID(req.PathValue("order"))
+	if err != nil {
+		return report.Order{}, apierror.NotFound("order")
+	}
+	return req.desk().Order(req.Context(), id)
+}
+
+func (d *Dashboard) orderPage(req *request) error {
+	o, err := req.order()
+	if err == nil {
+		err = req.loadDates(client.AllowStale())
+	}
+	if err != nil {
+		return err
+	}
+	page := struct {
+		orderView
+		Action, Link              string
+		CanEdit, CanResolveRefund bool
+		Changes                   []ordersummary.Change
+		NewTotal                  holdfast.Money
+		History                   []organizer.HistoryEntry
+	}{orderView: req.orderView(o), Action: req.Base() + "/orders/" + o.ID.String(), CanEdit: req.hasRole(orderEditors),
+		CanResolveRefund: req.hasRole(refundManagers)}
+	page.Changes, page.NewTotal = page.Summary.Changes(locale.English)
+	history, err := organizer.GetOrderHistory.Call(req.Context(), req.caller(),
+		organizer.OrderRef{Event: req.Event.Name, Order: o.ID.String()})
+	if err != nil {
+		return err
+	}
+	page.History = history.Items
+	slices.Reverse(page.History)
+	if page.CanEdit {
+		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
+	}
+	return req.render("order", page)
+}
+
+// orderForm returns the handler for a form on an order's page. The callback applies the form and returns the success
+// message.
+func orderForm(apply func(*request, holdfast.OrderID) (message string, err error)) func(*request) error {
+	return func(req *request) error {
+		id, err := holdfast.ParseOrderID(req.PathValue("order"))
+		if err != nil || req.ParseForm() != nil {
+			return apierror.NotFound("order")
+		}
+		message, err := apply(req, id)
+		if err != nil {
+			return req.redirectWithError("/orders/"+id.String(), err)
+		}
+		return req.redirectWithSuccess("/orders/"+id.String(), message)
+	}
+}
+
+// orderAction returns the request for a form on an order's page that has no values.
+func (req *request) orderAction(id holdfast.OrderID) organizer.OrderAction {
+	return organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()}
+}
+
+func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
+	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), organizer.BuyerChange{
+		Event:          req.Event.Name,
+		Order:          id.String(),
+		IdempotencyKey: req.formKey(),
+		Name:           req.PostFormValue("name"),
+		Mail:           req.PostFormValue("mail"),
+	})
+	if o.Mail == "" {
+		return "The name is saved. The order has no address, so no mail was sent.", err
+	}
+	return "The mail is on its way.", err
+}
+
+func recallTicket(req *request, id holdfast.OrderID) (string, error) {
+	number, _ := strconv.Atoi(req.PostFormValue("ticket")) // the operation refuses 0
+	return "The buyer has the ticket again, with a new code.", call(
+		req,
+		organizer.RecallTicket,
+		organizer.RecallRequest{
+			Event:          req.Event.Name,
+			Order:          id.String(),
+			IdempotencyKey: req.formKey(),
+			Ticket:         number,
+		},
+	)
+}
+
+func resolveFailedRefund(req *request, id holdfast.OrderID) (string, error) {
+	refund := organizer.FailedRefundRequest{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey(),
+		Effect: req.PostFormValue("effect"), Reference: strings.TrimSpace(req.PostFormValue("reference"))}
+	if req.PostFormValue("retry") != "" {
+		return "The refund is tried again.", call(req, organizer.RetryRefund, refund)
+	}
+	return "Recorded: the buyer has the money.", call(req, organizer.MarkRefunded, refund)
+}
+
+// AuthorName returns who has made a change, for the staff of the order's organization.
+func (req *request) AuthorName(author string) string {
+	if role, _, _ := strings.Cut(
+		author,
+		"/",
+	); role != req.User.Organization &&
+		(role == "frontend" || role == "settlement") {
+		return "the buyer"
+	}
+	return req.CashierName(author)
+}

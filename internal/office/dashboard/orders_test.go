@@ -1,0 +1,214 @@
+package dashboard_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+)
+
+func TestSupportHelpsABuyer(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	s.sell(5)
+	b.post(order+"/buyer", "mail", "quux").want(200, "Mail: not an email address", "juergen@")
+	b.post(order+"/buyer", "name", "Ida Quux", "mail", "quux@example.org").want(200, "on its way", "Ida Quux", "?t=")
+	b.post(gala+"/orders", "query", "quux").want(200, order).lacks("Großmann")
+	b.post(gala+"/orders", "query", "Stalls/A/6", "format", "csv").want(200, "Großmann").lacks("Quux")
+	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
+	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2" checked`)
+	b.post(order+"/move", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
+	b.post(order+"/move", "ticket", "1", "ticket", "2", "seat", "10").
+		want(200, "one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
+	for range 2 { // a double click
+		b.post(order+"/move", "key", "k", "ticket", "2", "seat", "10", "block", "on").
+			want(200, "were moved", "Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
+	}
+	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
+	b.post(order+"/refund", "ticket", "1").want(200, "refunded, not on sale")
+	b.post(order+"/refund", "ticket", "1").want(200, "refunded before")
+	b.post(order+"/refund", "ticket", "2", "resell", "on").want(200, "is recorded")
+	if got := s.current().Total; got != (holdfast.Counts{Free: 17, Sold: 2, Blocked: 1}) {
+		t.Errorf("%+v", got)
+	}
+	audited := s.as(holdfast.RoleAuditor).get(order).want(200, "Ida Quux").lacks("?t=", "/refund", "/move")
+	metrics, err := s.server.Metrics().Gather()
+	s.must(err)
+	audited.text = s.log.String() + fmt.Sprint(metrics)
+	audited.lacks("uux")
+}
+
+func TestTicketsMoveToAStandingSection(t *testing.T) {
+	s := newSite(t, withChildrenAndPress)
+	order, b := gala+"/orders/"+s.sell(0, 1, 2).String(), s.as(holdfast.RoleSupport)
+	b.get(order+"/move").want(200, "<option>Floor")
+	b.post(order+"/move", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
+		want(200, "seat 1 to Stalls, row A, seat 8", "seat 2 to Floor", "seat 3 to Floor")
+}
+
+func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
+	s := newSite(t)
+	first := gala + "/orders/" + s.sell(0).String()
+	sellIn := func(name, organization string) string {
+		spec := s.current().Spec
+		spec.Name, spec.Title, spec.Organization = name, "The "+name, organization
+		s.event = s.cluster.LoadEvent(spec)
+		return "/dashboard/events/" + name + "/orders/" + s.sell(12).String()
+	}
+	second, ofRival := sellIn("ball", "acme"), sellIn("rave", "rival")
+	b := s.as(holdfast.RoleSupport)
+	b.get("/dashboard/orders").want(200, "Search all events").lacks("No order was found")
+	for _, query := range []string{"GROSSMANN", "juergen@example.org", "Jurgen Grosman"} {
+		b.post("/dashboard/orders", "query", query, "organization", "rival").
+			want(200, first, second, "Winter Gala", "The ball").lacks(ofRival, "rave")
+	}
+	b.post("/dashboard/orders", "query", "Grosman").want(200, ">Similar<")
+	b.post("/dashboard/orders", "query", "b3").want(200, second).lacks(first, ">Similar<")
+	b.post(gala+"/orders", "query", "grosman").want(200, first).lacks(second)
+	s.as(holdfast.RoleViewer).post("/dashboard/orders", "query", "grossmann").want(403)
+
+	both := s.signIn(holdfast.User{Organization: "rival", Mail: "support@example.org", Role: holdfast.RoleAuditor})
+	both.post("/dashboard/orders", "query", "grossmann", "organization", "rival").want(200, ofRival).lacks(first)
+}
+
+func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
+	s := newSite(t, func(spec *eventspec.Spec) {
+		spec.TimeZone.Name, spec.Details.Venue.Name = "UTC", "Hall"
+		spec.Details.Starts.UnixMs = time.Date(2097, 5, 2, 20, 0, 0, 0, time.UTC).UnixMilli()
+	})
+	s.sell(0, 1)
+	b, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
+	date := []string{"starts", "2098-09-18T20:00", "returns", "on"}
+	key := b.post(gala+"/date/postpone", date...).
+		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get a mail<td>1").lacks("Großmann", "?t=").
+		find(`name="key" value="([^"]+)"`)
+	b.post(gala+"/date/venue", "name", "Old Barn").want(200, "New venue for Winter Gala", "Old Barn")
+	b.post(gala+"/date/cancel").want(200, "Winter Gala is cancelled", "return by hand<td><strong>€50.00")
+	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").
+		want(200, "Doors: ", `value="2098-09-18T20:00"`)
+	if s.cluster.Commands(1) != before {
+		t.Error("a preview has sent a command")
+	}
+	for range 2 { // a double click
+		b.post(gala+"/date/postpone", append(date, "key", key)...).want(200, "its new date", "Mails being sent<td>2")
+	}
+}
+
+func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
+		Selections: []client.Selection{client.SeatIndexes{0}}})
+	s.must(err)
+	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
+		Amount: h.Amount})
+	s.must(err)
+	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleSupport)
+	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
+	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
+	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
+}
+
+func TestStaffDownloadTickets(t *testing.T) {
+	s := newSite(t)
+	id, b := s.sell(0, 1).String(), s.as(holdfast.RoleBoxOffice)
+	file := "/dashboard/api/events/gala/orders/" + id + "/tickets.pdf"
+	b.get(gala+"/orders/"+id).want(200, file)
+	english := b.get(file).want(200, "%PDF-", "/Count 2")
+	if b.get(file+"?language=de").want(200).text == english.text {
+		t.Error("the language changes nothing")
+	}
+	b.get(file+"?language=xx").want(400, "language")
+	s.as(holdfast.RoleAuditor).get(file).want(403)
+	s.as(holdfast.RoleCheckIn).get(strings.TrimSuffix(file, ".pdf")).want(403)
+
+	b.post(gala+"/orders/"+id+"/refund", "ticket", "1", "ticket", "2", "reference", "till 2").want(200).lacks(file)
+	b.get(file).want(409, "no_valid_ticket")
+}
+
+func TestSearchSaysThatItStopped(t *testing.T) {
+	before := operation.SearchTimeMax
+	t.Cleanup(func() { operation.SearchTimeMax = before })
+	operation.SearchTimeMax = 0
+	s := newSite(t)
+	s.sell(0)
+	b := s.as(holdfast.RoleSupport)
+	b.post(gala+"/orders", "query", "grossmann").want(200, "has not read all orders").lacks("No order was found")
+	b.post(gala+"/orders", "query", "grossmann", "format", "csv").want(200, "Großmann")
+}
+
+func TestInvoiceIsReturnedByHand(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleOwner)
+	b.post(order+"/refund", "ticket", "1", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
+	b.post(gala+"/orders", "query", "till 2").want(200, order)
+	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
+	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "return this money yourself</a><td>1")
+	b.get(gala+"/orders?state=refund_pending").want(200, order)
+	b.post(order+"/refund", "owed", "1").want(200, "nothing was recorded", "Return €25.00 yourself")
+	b.post(order+"/refund", "owed", "1", "reference", "SEPA 7").want(200, "€25.00 returned by hand: SEPA 7").
+		lacks("yourself")
+	b.get(gala+"/date").want(200, "Orders refunded<td>1", "Money refunded<td>€50.00").lacks("this money yourself")
+}
+
+func TestFailedRefundIsReturnedByHand(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
+		Selections: []client.Selection{client.SeatIndexes{0}}})
+	s.must(err)
+	_, err = s.client.BeginPayment(
+		ctx,
+		client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+	)
+	s.must(err)
+	_, err = s.client.Sell(
+		ctx,
+		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
+			Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"},
+	)
+	s.must(err)
+	answer := func(effect holdfast.EffectID, result holdfast.EffectResult) {
+		s.must(
+			s.client.ReportEffect(
+				ctx,
+				client.EffectReport{Event: s.event, Effect: effect, Result: result, Amount: h.Amount},
+			),
+		)
+	}
+	answer(1, holdfast.EffectDone)
+	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleOwner)
+	b.post(gala+"/date/cancel", "confirm", "yes").want(200, "nothing was cancelled")
+	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "In progress", "Refunds being sent<td>1")
+	answer(2, holdfast.EffectFailed)
+	b.get(gala+"/date").want(200, "Needs your attention")
+	b.get(gala+"/orders?state=refund_failed").want(200, order)
+	b.get(gala+"/reports/orders.csv").want(200, ",refund_failed,0,")
+	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
+	answer(2, holdfast.EffectFailed)
+	b.get(order).want(200, "The refund of €25.00 failed")
+	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").
+		want(200, "€25.00 returned by hand: transfer 7")
+	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
+}
+
+func TestRefundIsReviewedFirst(t *testing.T) {
+	s := newSite(t)
+	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
+		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
+	}
+	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").
+		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
+	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").
+		want(200, "Refund €5.00", "does not change")
+	b.get(order).want(200).lacks("New total")
+	for range 2 { // a double click
+		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).
+			want(200, "is recorded", "New total</strong><td><strong>€45.00")
+	}
+	b.get(gala + "/stream").streamUntil("−€5.00") // the figures are cached for a second
+}

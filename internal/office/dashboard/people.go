@@ -1,0 +1,139 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+)
+
+// This file has the page of an organization's colleagues, and those on which an invited person answers.
+
+type colleague struct {
+	holdfast.User
+	Roles []settingsOption
+}
+
+func (d *Dashboard) peoplePage(req *request) (err error) {
+	var page struct {
+		settingsForm
+		People      []colleague
+		Invitations []organizer.Invitation
+	}
+	page.Inputs = []*settingsInput{
+		{Name: "mail", Label: "Mail address", Control: "email", Example: "anna@example.org"}, roleInput(),
+		{Name: "days", Label: "Can be accepted for", Control: "select",
+			Options: []settingsOption{{"1", "1 day", false}, {"7", "7 days", true}, {"30", "30 days", false}}},
+	}
+	if req.Method == http.MethodPost {
+		result, err := d.changePeople(req)
+		if err == nil && req.PostFormValue("mail") == req.User.Mail { // the person may no longer see this page
+			return req.redirectTo(Path+"/", result)
+		} else if err == nil {
+			return req.redirectTo(req.Settings(req.URL.Path), result)
+		} else if req.PostFormValue("action") == "invite" {
+			page.fill(req.PostForm)
+			page.explain(req, err)
+		} else {
+			page.refuse("", req.explain(err).Message)
+		}
+	}
+	for list := (organizer.UserList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
+		if list, err = organizer.ListUsers.Call(req.Context(), req.caller(),
+			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
+			return err
+		}
+		for _, u := range list.Items {
+			if !linkAddress.MatchString(u.Mail) {
+				page.People = append(page.People, colleague{u, roleOptions(u.Role)})
+			}
+		}
+	}
+	invited, err := organizer.ListInvitations.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	page.Invitations = invited.Items
+	return req.renderStatus(page.status(), "people", &page)
+}
+
+func (d *Dashboard) changePeople(req *request) (notice, error) {
+	who := organizer.UserRef{Mail: req.PostFormValue("mail")}
+	switch req.PostFormValue("action") {
+	case "remove":
+		return notice{Text: who.Mail + " has no access any more."}, call(req, organizer.RemoveUser, who)
+	case "revoke":
+		return notice{Text: "The invitation is withdrawn."}, call(req, organizer.RevokeInvitation, who)
+	case "role":
+		return notice{Text: who.Mail + " has the new role."},
+			call(req, organizer.PutUser, organizer.UserRequest{Mail: who.Mail, Role: req.role()})
+	}
+	days, _ := strconv.Atoi(req.PostFormValue("days")) // 0 is the default
+	i, err := organizer.Invite.Call(req.Context(), req.caller(),
+		organizer.InvitationRequest{Mail: who.Mail, Role: req.role(), Days: days})
+	if i.NotMailed != "" {
+		return notice{Failed: true, Text: fmt.Sprintf("%s is invited, but got no mail: %s. Ask them to sign in at %s/.",
+			i.Mail, i.NotMailed, d.PublicURL+Path)}, err
+	}
+	return notice{Text: "The invitation is on its way to " + i.Mail + "."}, err
+}
+
+// openInvitation handles the link in an invitation's mail. It accepts nothing, because mail scanners open links too.
+func (d *Dashboard) openInvitation(req *request) error {
+	return req.startSession(d.Staff.FinishInvitationLink(req.Context(), req.PathValue("link")))
+}
+
+type invitationView struct {
+	holdfast.User
+	Name, Described string
+	Look            *brand.Look
+}
+
+// invitationsPage shows the signed-in person's invitations. That person may have no role yet.
+func (d *Dashboard) invitationsPage(req *request) error {
+	req.session = req.cookie(SessionCookie)
+	open, err := d.Staff.Invitations(req.Context(), req.session)
+	if err != nil {
+		return err
+	}
+	if req.Method == http.MethodPost {
+		if !req.hasCSRF() {
+			return errCSRF
+		}
+		accept := req.PostFormValue("accept") != ""
+		if err := d.Staff.Answer(req.Context(), req.session, req.PostFormValue("organization"), accept); err != nil {
+			return req.redirectTo(Path+"/", notice{Text: sentence(req.explain(err)), Failed: true})
+		}
+		result := map[bool]string{true: "Welcome. You have joined.", false: "You have declined the invitation."}[accept]
+		if len(open) > 1 {
+			return req.redirectTo(Path+"/invitations", notice{Text: result})
+		}
+		return req.redirectTo(Path+"/", notice{Text: result})
+	}
+	if len(open) == 0 {
+		http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
+		return nil
+	}
+	var views []invitationView
+	for _, i := range open {
+		b, err := d.Operations.Brands.Of(req.Context(), i.User.Organization)
+		if err != nil {
+			return err
+		}
+		views = append(views, invitationView{i.User, cmp.Or(b.Profile.Name, i.User.Organization),
+			DescribeRole(i.User.Role), b.Look(locale.English)})
+	}
+	req.User.Mail = open[0].User.Mail
+	return req.render("invitations", views)
+}
+
+// isInvited reports whether a session's person has an open invitation.
+func (req *request) isInvited(session string) bool {
+	open, _ := req.d.Staff.Invitations(req.Context(), session) // after an error, the next page says what is wrong
+	return len(open) > 0
+}

@@ -1,0 +1,201 @@
+package dashboard
+
+import (
+	"encoding/base64"
+	"fmt"
+	"html/template"
+	"net/http"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/input/photo"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file has the pages of an organization's look, texts and translations.
+
+// unixLines undoes what browsers do to the line breaks of a form.
+func unixLines(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
+
+type profilePage struct {
+	settingsForm
+	// Before has each field as it was when the form was loaded. Only changed fields are saved, so two people can edit at once.
+	Before     map[string]string
+	Logo       template.URL
+	KeptLogo   string // a logo that was uploaded and is not saved yet, in base64
+	RemoveLogo bool
+}
+
+func (d *Dashboard) profilePage(req *request) error {
+	p, err := organizer.GetProfile.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	update := organizer.ProfileUpdate{Version: &p.Version}
+	page := &profilePage{Before: map[string]string{}, Logo: template.URL(strings.TrimPrefix(p.LogoURL, d.PublicURL))}
+	page.Inputs = []*settingsInput{{Name: "logo", Label: "Logo",
+		Hint: "Any usual picture, of any size. It is trimmed and scaled to fit."}}
+	for _, f := range []struct {
+		settingsInput
+		stored string
+		update **string
+	}{
+		{settingsInput{Name: "name", Label: "Name", Example: "City Theatre",
+			Hint: "On every page, and the sender of your mails."}, p.Name, &update.Name},
+		{settingsInput{Name: "colour", Label: "Brand colour", Control: "colour", Example: "#2f4bc0",
+			Hint: "Any colour works. Text gets a shade of it that can be read."}, p.Colour, &update.Colour},
+		{settingsInput{Name: "mail", Label: "Address for replies", Control: "email", Example: "tickets@example.org",
+			Hint: "Unless an event has a contact of its own."}, p.Mail, &update.Mail},
+		{settingsInput{Name: "welcome", Label: "Welcome", Control: "lines",
+			Hint: "Above the list of events, if the site has no other organization."}, p.Welcome, &update.Welcome},
+		{settingsInput{Name: "order_note", Label: "Note with the tickets", Control: "lines",
+			Hint: "On their page and in their mail: how to get there, when to come."}, p.OrderNote, &update.OrderNote},
+		{settingsInput{Name: "signature", Label: "Signature", Control: "lines",
+			Hint: "Ends the mails about an order."}, p.Signature, &update.Signature},
+		{settingsInput{Name: "footer", Label: "Footer", Control: "lines",
+			Hint: "Below every page and mail, such as your postal address."}, p.Footer, &update.Footer},
+		{settingsInput{Name: "imprint_url", Label: "Imprint", Control: "url"}, p.ImprintURL, &update.ImprintURL},
+		{settingsInput{Name: "privacy_url", Label: "Privacy policy", Control: "url"}, p.PrivacyURL, &update.PrivacyURL},
+		{settingsInput{Name: "terms_url", Label: "Terms", Control: "url"}, p.TermsURL, &update.TermsURL},
+	} {
+		in := &f.settingsInput
+		in.Value, page.Before[in.Name], page.Inputs = f.stored, f.stored, append(page.Inputs, in)
+		typed, before := unixLines(req.PostFormValue(in.Name)), unixLines(req.PostFormValue("before."+in.Name))
+		if req.Method != http.MethodPost || typed == before {
+			continue
+		}
+		if in.Value, *f.update = typed, &typed; f.stored != before && f.stored != typed {
+			page.refuse(
+				in.Name,
+				fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it", f.stored),
+			)
+		}
+	}
+	if req.Method == http.MethodPost {
+		if err := page.readLogo(req, &update); err != nil {
+			return err
+		}
+		if len(page.Failed) == 0 {
+			if err = call(req, organizer.UpdateProfile, update); err == nil {
+				return req.saved("Saved. Pages and mails have the new look.")
+			}
+			page.explain(req, err)
+		}
+	}
+	req.w.Header().Set("Content-Security-Policy",
+		req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data: blob:")
+	return req.renderStatus(page.status(), "profile", page)
+}
+
+// readLogo takes the logo from the form. A browser empties a file input when the form is shown again, so the logo travels
+// on in a hidden input.
+func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate) (err error) {
+	if files := req.uploaded("logo"); len(files) > 0 {
+		if update.Logo, err = contentOf(files[0]); err != nil {
+			return err
+		}
+	} else if page.RemoveLogo = req.PostFormValue("remove_logo") != ""; !page.RemoveLogo {
+		update.Logo, _ = base64.StdEncoding.DecodeString(req.PostFormValue("kept_logo"))
+	}
+	update.RemoveLogo = page.RemoveLogo
+	if fitted, _, err := photo.FitLogo(update.Logo); err == nil { // the operation reports a mistake with the others
+		kind := "png"
+		if photo.IsSVG(fitted) {
+			kind = "svg+xml"
+		}
+		update.Logo, page.KeptLogo = fitted, base64.StdEncoding.EncodeToString(fitted)
+		page.Logo = template.URL("data:image/" + kind + ";base64," + page.KeptLogo)
+	}
+	return nil
+}
+
+// sampleMail shows the saved look in a mail, for the frame on the page of the profile.
+func (d *Dashboard) sampleMail(req *request) error {
+	b, err := d.Operations.Brands.Of(req.Context(), req.User.Organization)
+	if err != nil {
+		return err
+	}
+	letter := mail.Letter{Brand: b, Site: d.PublicURL, Subject: "Your tickets are ready", Greeting: "Hello Anna,",
+		Paragraphs: []string{"Thank you for your order."}, Note: b.Look(locale.English).OrderNote,
+		Buttons: []brand.Link{{Text: "View my tickets", URL: "#"}}}
+	message, err := letter.To(person.Person{})
+	if err != nil {
+		return err
+	}
+	return req.showMail(message)
+}
+
+// showMail sends the HTML form of a mail, which may be shown in a frame.
+func (req *request) showMail(m mail.Message) error {
+	req.w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; img-src 'self' "+
+		req.d.PublicURL+"; base-uri 'none'; form-action 'none'; frame-ancestors 'self'")
+	req.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	_, _ = req.w.Write([]byte(m.HTML)) // fails only if the browser has disconnected
+	return nil
+}
+
+type translationsPage struct {
+	settingsForm
+	Language  *locale.Locale
+	Languages []*locale.Locale
+	Event     string
+	Events    []organizer.EventSummary
+	Items     []organizer.Translation // Text is the saved one; each has the input of the same index
+}
+
+func (d *Dashboard) translationsPage(req *request) (err error) {
+	page := &translationsPage{Language: locale.Find(req.FormValue("language")), Languages: locale.All,
+		Event: req.FormValue("event")}
+	if page.Language == nil { // most texts are written in the shop's own language
+		if page.Language = locale.All[1]; page.Language == d.Operations.Locale {
+			page.Language = locale.English
+		}
+	}
+	if page.Events, err = req.ownEvents(); err != nil {
+		return err
+	}
+	list, err := organizer.ListTranslations.Call(req.Context(), req.caller(),
+		organizer.TranslationsRequest{Language: page.Language.Tag, Event: page.Event})
+	if err != nil {
+		return err
+	}
+	typed := map[string]string{} // by original, because the list may have changed since the form was loaded
+	for i := 0; req.PostForm.Has(fmt.Sprint("original.", i)); i++ {
+		if text := unixLines(
+			req.PostFormValue(fmt.Sprint("text.", i)),
+		); text != unixLines(
+			req.PostFormValue(fmt.Sprint("before.", i)),
+		) {
+			typed[unixLines(req.PostFormValue(fmt.Sprint("original.", i)))] = text
+		}
+	}
+	update := organizer.TranslationsUpdate{Language: page.Language.Tag}
+	page.Items, page.inputOf = list.Items, map[string]string{}
+	for i, item := range list.Items {
+		in := &settingsInput{Name: fmt.Sprint("text.", i), Label: item.Original, Value: item.Text}
+		if len(item.Original) > 60 || strings.Contains(item.Original, "\n") {
+			in.Control = "lines"
+		}
+		if text, ok := typed[item.Original]; ok {
+			in.Value, page.inputOf[fmt.Sprintf("items[%d].text", len(update.Items))] = text, in.Name
+			update.Items = append(update.Items, organizer.Translation{Original: item.Original, Text: text})
+		}
+		page.Inputs = append(page.Inputs, in)
+	}
+	if req.Method == http.MethodPost {
+		if err = call(req, organizer.UpdateTranslations, update); err == nil {
+			return req.saved(
+				"Saved. Buyers now read these translations.",
+				"language",
+				page.Language.Tag,
+				"event",
+				page.Event,
+			)
+		}
+		page.explain(req, err)
+	}
+	return req.renderStatus(page.status(), "translations", page)
+}

@@ -1,0 +1,141 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventform"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// This file has the editor's last page, with the checks of "holdfast event check", and the preview for buyers.
+
+// checkSteps has the step that corrects the problem of a check.
+var checkSteps = map[string]*eventform.Step{"description": eventform.Details, "prices": eventform.Prices,
+	"payment account": eventform.Prices, "access codes": eventform.Codes, "times": eventform.Phases}
+
+type check struct {
+	Check, Problem, Advice string
+	Step                   *eventform.Step // may be nil
+}
+
+// OpensByHand reports whether the sale has not opened, and has no schedule that would open it.
+func (req *request) OpensByHand() bool {
+	return req.Event.Sale == holdfast.SaleDraft && len(req.Event.Spec.Phases) == 0 && !req.Event.Spec.Queue.Enabled
+}
+
+// DatesToOpen reports whether any of req.Dates waits for its sale to be opened by hand.
+func (req *request) DatesToOpen() bool { return slices.ContainsFunc(req.Dates, (*request).OpensByHand) }
+
+func (d *Dashboard) publishPage(req *request) error {
+	if err := req.loadDates(); err != nil {
+		return err
+	}
+	checks, err := organizer.CheckEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	if err != nil {
+		return err
+	}
+	written := req.Event.Spec.WithoutRemoved()
+	page := struct {
+		Checks   []check
+		Hall     *hallPreview
+		Timeline []milestone
+	}{Hall: previewHall(&written), Timeline: timeline(&written)}
+	for _, r := range checks.Checks {
+		if strings.HasPrefix(r.Advice, "not checked") && r.Problem == "" {
+			continue // the operator's checks
+		}
+		r.Problem, _, _ = strings.Cut(r.Problem, `: see "holdfast code`)
+		r.Problem = strings.TrimSuffix(r.Problem, ": correct the event's file and apply it")
+		for _, field := range req.Event.Spec.MissingFields() {
+			if r.Check == "description" {
+				r.Problem = strings.Replace(r.Problem, field, "“"+eventform.Label(field)+"”", 1)
+			}
+		}
+		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
+	}
+	return req.render("publish", page)
+}
+
+func (d *Dashboard) publish(req *request) error {
+	var e organizer.Event
+	err := req.loadDates()
+	for _, date := range req.Dates {
+		action := organizer.EventAction{Event: date.Event.Name}
+		if err == nil && (date.IsDraft() || date.Event.ID == req.Event.ID && !date.Event.IsPast()) {
+			e, err = organizer.PublishEvent.Call(req.Context(), req.caller(), action)
+		}
+		if err == nil && req.PostFormValue("open") != "" && date.OpensByHand() {
+			e, err = organizer.OpenSale.Call(req.Context(), req.caller(), action)
+		}
+	}
+	switch {
+	case err != nil:
+		field, message := req.objection(err)
+		return req.redirect("/edit/publish", notice{Failed: true,
+			Text: "Not done. " + capitalize(strings.TrimPrefix(eventform.Label(field)+": "+message, ": ")) + "."})
+	case e.Sale == holdfast.SaleOpen.String():
+		return req.redirectWithSuccess("/edit/publish", "The event is published and on sale.")
+	}
+	return req.redirectWithSuccess("/edit/publish", "The event is published. Its sale has not opened yet.")
+}
+
+func (d *Dashboard) deleteDraft(req *request) error {
+	if err := req.loadDates(); err != nil {
+		return err
+	}
+	var others []*request
+	if req.IsDraft() {
+		others = slices.DeleteFunc(req.DraftDates(), func(date *request) bool { return date.Event.ID == req.Event.ID })
+	}
+	for _, date := range append(others, req) { // this date comes last, so that its page can show an error
+		if err := call(req, organizer.DeleteEvent, organizer.EventRef{Event: date.Event.Name}); err != nil {
+			return req.redirectWithError("/edit/publish", err)
+		}
+	}
+	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
+	return nil
+}
+
+// ShopURL returns the address of the event's page for buyers.
+func (req *request) ShopURL() string {
+	return cmp.Or(strings.TrimSuffix(req.d.PublicURL, "/"), "//"+req.Host) + "/e/" + req.Event.Name
+}
+
+// Snippets returns the HTML that puts the event's shop on another site: with a script, and as a plain frame.
+func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
+	shop, name := req.ShopURL(), req.Event.Name
+	snippets.Script = fmt.Sprintf(
+		"<script src=%q data-event=%q async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
+		strings.TrimSuffix(shop, "/e/"+name)+page.EmbedScriptPath,
+		name,
+		shop,
+	)
+	snippets.Frame = fmt.Sprintf(
+		`<iframe src=%q title="Tickets" allow="payment" style="width: 100%%; height: 90vh; border: 0"></iframe>`, shop)
+	return snippets
+}
+
+func (d *Dashboard) preview(req *request) error {
+	return d.Preview(req.w, req.Request, *req.Event, string(req.PictureURL(nil)))
+}
+
+// picture serves the event's picture, which the shop does not while the event is a draft.
+func (d *Dashboard) picture(req *request) error {
+	file, err := organizer.GetPicture.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	if err != nil {
+		return err
+	}
+	if !strings.HasPrefix(file.ContentType, "image/") {
+		return apierror.NotFound("picture")
+	}
+	req.w.Header().Set("Content-Type", file.ContentType)
+	_ = file.Write(req.w) // fails only if the browser has disconnected
+	return nil
+}

@@ -1,0 +1,74 @@
+package dashboard
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// A refund takes two steps. The form on the order's page leads to a page with the amount that the shard would refund,
+// and that page posts the same fields again to make the refund.
+
+// refundRequest parses the refund form.
+func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundRequest, err error) {
+	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
+	// cancellation. That form lists no tickets.
+	refund = organizer.RefundRequest{
+		Event:           req.Event.Name,
+		Order:           id.String(),
+		IdempotencyKey:  req.formKey(),
+		Owed:            req.PostFormValue("owed") != "",
+		Tickets:         req.PostForm["ticket"],
+		KeepSeats:       req.PostFormValue("resell") == "",
+		ManualReference: strings.TrimSpace(req.PostFormValue("reference")),
+	}
+	if req.PostFormValue("fees") != "" {
+		refund.Reason = holdfast.RefundOrganizer.String()
+	}
+	switch text := strings.TrimSpace(req.PostFormValue("amount")); {
+	case text != "":
+		amount, err := holdfast.ParseMoney(text, req.Event.Spec.Currency)
+		if err != nil {
+			return refund, apierror.Invalid("amount", "%v; nothing was refunded", err)
+		} else if amount.AmountMinor == 0 {
+			return refund, apierror.Invalid("amount", "it must be more than 0; nothing was refunded")
+		}
+		refund.AmountMinor = &amount.AmountMinor
+	case refund.Owed && refund.ManualReference == "":
+		err = apierror.Invalid("reference", "give the reference of your transfer; nothing was recorded")
+	case !refund.Owed && len(refund.Tickets) == 0:
+		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was changed")
+	}
+	return refund, err
+}
+
+func (d *Dashboard) previewRefund(req *request) error {
+	o, err := req.order()
+	if err != nil {
+		return err
+	}
+	page := struct {
+		orderView
+		Preview organizer.RefundPreview
+		Form    url.Values
+	}{orderView: req.orderView(o), Form: req.fields("ticket", "amount", "resell", "fees", "reference")}
+	refund, err := req.refundRequest(o.ID)
+	if err == nil {
+		page.Preview, err = organizer.PreviewRefund.Call(req.Context(), req.caller(), refund)
+	}
+	if err != nil {
+		return req.redirectWithError("/orders/"+o.ID.String(), err)
+	}
+	return req.render("refund", page)
+}
+
+func refundOrder(req *request, id holdfast.OrderID) (message string, err error) {
+	refund, err := req.refundRequest(id)
+	if err == nil {
+		err = call(req, organizer.Refund, refund)
+	}
+	return "The refund is recorded.", err
+}

@@ -1,0 +1,108 @@
+package dashboard
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"html/template"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+)
+
+//go:embed templates static
+var files embed.FS
+
+var functions = template.FuncMap{
+	"capital": capitalize,
+	"count":   count,
+	"money":   locale.English.Money,
+	// The template function "minor" formats an amount given in minor units, such as cents, of the event's currency.
+	"minor": func(e *view.Event, minor int64) string {
+		return locale.English.Money(holdfast.Money{AmountMinor: minor, Currency: e.Spec.Currency})
+	},
+	"title": func(e *view.Event) string { return eventinfo.Title(&e.Spec) },
+	"when":  func(e *view.Event) string { return eventinfo.When(&e.Spec, locale.English) },
+
+	"deliveryResult": deliveryResult,
+
+	"status":  report.Status,
+	"tone":    func(status string) string { return tones[status] },
+	"wait":    report.FormatWait,
+	"percent": func(n, all int) int { return 100 * n / max(all, 1) }, // rounds down, so 99.9% is not shown as 100%
+	"meter":   func(sold, held, free int) meter { return meter{sold, held, max(sold+held+free, 1)} },
+	"part":    func(n, all int) meter { return meter{Done: n, All: max(all, 1)} },
+}
+
+var tones = map[string]string{report.OnSale: "good", report.SoldOut: "good", report.Paused: "warn"}
+
+// meter is a progress bar that shows Done and Held as fractions of All.
+type meter struct{ Done, Held, All int }
+
+func count(n int) string { return locale.English.Count(int64(n)) }
+
+func capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	if size == 0 {
+		return ""
+	}
+	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+// parsePages parses each page template together with frame.html and the parts that pages share. The map is keyed by file
+// name without the extension.
+var parsePages = sync.OnceValue(func() map[string]*template.Template {
+	pages := map[string]*template.Template{}
+	entries, _ := files.ReadDir("templates") // embedded files, so this cannot fail
+	for _, file := range entries {
+		if file.IsDir() {
+			continue
+		}
+		page, err := template.New("frame.html").Funcs(functions).
+			ParseFS(files, "templates/frame.html", "templates/parts/*.html", "templates/"+file.Name())
+		pages[strings.TrimSuffix(file.Name(), ".html")] = template.Must(page, err)
+	}
+	return pages
+})
+
+// render sends the named page with status 200. The data argument is available to the template as .Data.
+func (req *request) render(page string, data any) error {
+	return req.renderStatus(http.StatusOK, page, data)
+}
+
+func (req *request) renderStatus(status int, page string, data any) error {
+	body, ok := req.d.verify(cookieNotice, req.cookie(cookieNotice))
+	if ok && json.Unmarshal(body, &req.Notice) == nil {
+		req.setCookie(cookieNotice, "", -time.Second)
+	}
+	req.Data = data
+	var html bytes.Buffer
+	if err := req.d.pages[page].Execute(&html, req); err != nil {
+		return err
+	}
+	req.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	req.w.WriteHeader(status)
+	_, _ = html.WriteTo(req.w) // fails only if the browser has disconnected
+	return nil
+}
+
+func (d *Dashboard) static(req *request) error {
+	name := "static/" + req.PathValue("file")
+	content, err := files.ReadFile(name)
+	if err != nil {
+		req.w.WriteHeader(http.StatusNotFound)
+		return nil
+	}
+	// The names have no hash, so caches must not keep these files: after an upgrade they would not fit the pages.
+	http.ServeContent(req.w, req.Request, name, time.Time{}, bytes.NewReader(content))
+	return nil
+}

@@ -1,0 +1,271 @@
+package dashboard
+
+import (
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// request is an HTTP request with its signed-in user and its event. Templates get it as their data.
+type request struct {
+	*http.Request
+	User   holdfast.User  // the user and their role in the event's organization
+	Event  *view.Event    // nil if the URL names no event
+	Client *client.Client // sends commands on behalf of User; nil if Event is nil
+	Data   any            // what the handler passed to render
+	Notice notice
+	// InSettings is set on the pages of an organization's settings.
+	InSettings bool
+	Dates      []*request // one for each date of the event's show, after loadDates
+
+	d       *Dashboard
+	w       http.ResponseWriter
+	session string          // session token, from the cookie
+	users   []holdfast.User // one record for each organization that the person works for
+}
+
+// notice is a flash message that shows a form's result on the next page.
+type notice struct {
+	Text   string
+	Failed bool
+}
+
+const (
+	// SessionCookie has the session of the signed-in person.
+	SessionCookie = "hf_staff"
+	cookieNotice  = "hf_staff_notice"
+)
+
+var (
+	errNoRole = apierror.New(http.StatusUnauthorized, "no_role", "you no longer work for an organization here")
+	errRole   = apierror.New(http.StatusForbidden, "denied", "your role does not allow this; ask an owner")
+	errCSRF   = apierror.New(http.StatusForbidden, "denied", "the form is too old; nothing was changed: load it again")
+	errEvent  = apierror.NotFound("event in your organization")
+)
+
+func (d *Dashboard) handler(route route) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("Content-Security-Policy",
+			"default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'")
+		req := &request{Request: r, d: d, w: w}
+		if err := req.serve(route); err != nil {
+			req.fail(err)
+		}
+	}
+}
+
+func (req *request) serve(route route) error {
+	if route.roles == nil {
+		return route.handler(req)
+	}
+	if err := req.authorize(route.roles); err != nil {
+		return err
+	}
+	if isEditorForm(req.Request, req.URL.Path) {
+		free, err := req.receive()
+		if err != nil {
+			return err
+		}
+		defer free()
+	}
+	if req.Method == http.MethodPost && !req.hasCSRF() {
+		return errCSRF
+	}
+	if req.Event == nil {
+		return route.handler(req)
+	}
+	return req.d.withClientOf(req.User, func(c *client.Client) error {
+		req.Client = c
+		return route.handler(req)
+	})
+}
+
+// withClientOf calls the function `use` with a client that acts as the given user.
+func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) error) error {
+	c, release, err := d.Operations.ClientOf(user)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return use(c)
+}
+
+// caller executes operations as the signed-in person.
+func (req *request) caller() organizer.Caller {
+	return req.d.Operations.As(req.users, req.User.Organization)
+}
+
+// call executes an operation whose response the page does not need.
+func call[In, Out any](req *request, op organizer.Operation[In, Out], in In) error {
+	_, err := op.Call(req.Context(), req.caller(), in)
+	return err
+}
+
+// authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
+func (req *request) authorize(allowed roles) (err error) {
+	req.session = req.cookie(SessionCookie)
+	if req.users, err = req.d.Staff.Roles(req.Context(), req.session); err != nil {
+		return err
+	}
+	if len(req.users) == 0 {
+		return errNoRole
+	}
+	// Without an event, a person who works for several organizations acts for the first one in which the role is enough.
+	first := slices.IndexFunc(req.users, func(u holdfast.User) bool { return slices.Contains(allowed, u.Role) })
+	req.User = req.users[max(first, 0)]
+	if name := req.PathValue("event"); name != "" {
+		e, err := req.d.Client.Event(req.Context(), client.Named(name))
+		if err != nil && !errors.Is(err, holdfast.NotFound) {
+			return err
+		}
+		user, ok := req.userFor(&e)
+		if !ok {
+			return errEvent
+		}
+		req.User, req.Event = user, &e
+	}
+	if !req.hasRole(allowed) {
+		return errRole
+	}
+	return nil
+}
+
+// userFor returns the signed-in person's user record for the organization that owns event e.
+func (req *request) userFor(e *view.Event) (holdfast.User, bool) {
+	for _, u := range req.users {
+		if u.Organization == e.Spec.Organization {
+			return u, true
+		}
+	}
+	return holdfast.User{}, false
+}
+
+func (req *request) hasRole(r roles) bool { return slices.Contains(r, req.User.Role) }
+
+// CSRF returns the anti-forgery token for this session's forms. Other sites cannot compute it, because they cannot read
+// the session cookie.
+func (req *request) CSRF() string {
+	sum := sha256.Sum256([]byte("csrf " + req.session))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+func (req *request) hasCSRF() bool {
+	return subtle.ConstantTimeCompare([]byte(req.PostFormValue("csrf")), []byte(req.CSRF())) == 1
+}
+
+// Base returns the path prefix of the event's dashboard pages.
+func (req *request) Base() string { return Path + "/events/" + url.PathEscape(req.Event.Name) }
+
+// Tabs returns the event's dashboard pages that the signed-in user may open.
+func (req *request) Tabs() []tab {
+	return slices.DeleteFunc(
+		slices.Clone(tabs),
+		func(t tab) bool { return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow() },
+	)
+}
+
+// Home returns the path of the event's first dashboard tab that the user's role may open, or of the editor for a draft.
+func (req *request) Home() string {
+	if req.IsOwner() && req.IsDraft() {
+		return req.Base() + "/edit"
+	}
+	return req.Base() + req.Tabs()[0].Path
+}
+
+// In reports whether the requested page belongs to the dashboard tab t.
+func (req *request) In(t tab) bool {
+	rest := strings.TrimPrefix(req.URL.Path, "/events/"+req.Event.Name)
+	return rest == t.Path || t.Path != "" && strings.HasPrefix(rest, t.Path+"/")
+}
+
+// redirectWithSuccess redirects to path, relative to Base, and shows text there as a one-time success message.
+func (req *request) redirectWithSuccess(path, text string) error {
+	return req.redirect(path, notice{Text: text})
+}
+
+// redirectWithError handles a failed form submission. It redirects to path, relative to Base, where err is shown once.
+func (req *request) redirectWithError(path string, err error) error {
+	return req.redirect(path, notice{Text: sentence(req.explain(err)), Failed: true})
+}
+
+func (req *request) redirect(path string, n notice) error { return req.redirectTo(req.Base()+path, n) }
+
+func (req *request) redirectTo(address string, n notice) error {
+	// Truncate the text: an error may quote long user input, and the notice must fit in a 4 KiB cookie.
+	const textBytesMax = 400
+	n.Text = n.Text[:min(len(n.Text), textBytesMax)]
+	body, _ := json.Marshal(n) // marshalling a string and a bool cannot fail
+	req.setCookie(cookieNotice, req.d.sign(cookieNotice, body), time.Minute)
+	http.Redirect(req.w, req.Request, address, http.StatusSeeOther)
+	return nil
+}
+
+// explain returns the user-facing form of an error, and logs the error if it indicates a bug.
+func (req *request) explain(err error) *apierror.Error {
+	e := req.d.Explain(err)
+	if e.Status == http.StatusInternalServerError && req.Context().Err() == nil {
+		req.d.Log.Error("a request of the dashboard failed", "route", req.Pattern, "err", err)
+	}
+	return e
+}
+
+// sentence formats an error message for display, with a capital first letter and a full stop.
+func sentence(e *apierror.Error) string {
+	text := strings.TrimSuffix(e.Message, ".") + "."
+	if e.Field != "" && e.Status == http.StatusBadRequest {
+		text = e.Field + ": " + text
+	}
+	return capitalize(text)
+}
+
+func (req *request) fail(err error) {
+	e := req.explain(err)
+	if e.Status == http.StatusUnauthorized {
+		err = req.signInPage(e.Status, signInForm{})
+	} else {
+		err = req.renderStatus(e.Status, "error", sentence(e))
+	}
+	if err != nil {
+		http.Error(req.w, sentence(req.explain(err)), http.StatusInternalServerError)
+	}
+}
+
+func (req *request) cookie(name string) string {
+	c, err := req.Cookie(name)
+	if err != nil {
+		return ""
+	}
+	return c.Value
+}
+
+// setCookie sets a cookie, or deletes it if lifetime is negative.
+func (req *request) setCookie(name, value string, lifetime time.Duration) {
+	http.SetCookie(req.w, &http.Cookie{Name: name, Value: value, Path: Path, MaxAge: int(lifetime / time.Second),
+		HttpOnly: true, Secure: req.d.Secure, SameSite: http.SameSiteLaxMode})
+}
+
+// sign adds a MAC to body and encodes the result for a URL or a cookie. Any frontend can check it by calling verify
+// with the same purpose.
+func (d *Dashboard) sign(purpose string, body []byte) string {
+	return base64.RawURLEncoding.EncodeToString(d.Staff.AddMAC(purpose, body))
+}
+
+func (d *Dashboard) verify(purpose, text string) (body []byte, ok bool) {
+	raw, err := base64.RawURLEncoding.DecodeString(text)
+	body, ok = d.Staff.CheckMAC(purpose, raw)
+	return body, ok && err == nil
+}

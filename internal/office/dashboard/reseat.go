@@ -1,0 +1,96 @@
+package dashboard
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// The page on which staff move tickets: they tick the tickets, and mark as many free seats on the map.
+
+// reseatPage is the data of reseat.html.
+type reseatPage struct {
+	orderView
+	Map      *seatMap
+	Movable  []movableTicket
+	Standing []string // sections with free places
+	Problem  string
+}
+
+type movableTicket struct {
+	ordersummary.Ticket
+	Chosen bool
+}
+
+func (d *Dashboard) reseatPage(req *request) error { return req.renderReseat(nil) }
+
+// renderReseat shows the form. If it was refused, the page says why, and keeps what was chosen.
+func (req *request) renderReseat(refused error) error {
+	o, err := req.order()
+	if err != nil {
+		return err
+	}
+	seats, err := req.d.Client.Seats(req.Context(), req.Event.EventRef)
+	if err != nil {
+		return err
+	}
+	e, page := req.Event, reseatPage{orderView: req.orderView(o)}
+	if refused != nil {
+		page.Problem = req.saleProblem(refused)
+	}
+	for _, t := range page.Summary.Tickets {
+		if t.Valid() && !t.Extra {
+			chosen := refused == nil || slices.Contains(req.PostForm["ticket"], strconv.Itoa(int(t.Number)))
+			page.Movable = append(page.Movable, movableTicket{t, chosen})
+		}
+	}
+	for i, s := range e.Spec.Sections {
+		if s.General() && !e.Spec.IsExtra(holdfast.SectionIndex(i)) && e.Sections[i].Free > 0 {
+			page.Standing = append(page.Standing, s.Name)
+		}
+	}
+	if req.FormValue("part") == "" && len(page.Movable) > 0 {
+		req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat)))
+	}
+	marked, _ := req.markedSeats(e.Layout) // reseat has reported the error
+	look := req.seatLooks(seats.States, nil)
+	page.Map = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
+		l := look(seat)
+		if l.Marked = !l.Disabled && slices.Contains(marked, seat); slices.Contains(o.Seats, seat) {
+			l.Class, l.Note = "own", "in this order"
+		}
+		return l
+	})
+	return req.renderStatus(http.StatusOK, "reseat", page)
+}
+
+func (d *Dashboard) reseat(req *request) error {
+	marked, err := req.markedSeats(req.Event.Layout)
+	move := organizer.ReseatRequest{Event: req.Event.Name, Order: req.PathValue("order"), IdempotencyKey: req.formKey(),
+		Tickets: req.PostForm["ticket"], Block: req.PostFormValue("block") != ""}
+	for _, seat := range marked {
+		move.To = append(move.To, req.Event.Layout.Label(seat))
+	}
+	for section := req.PostFormValue("standing"); section != "" && len(move.To) < len(move.Tickets); {
+		move.To = append(move.To, section)
+	}
+	switch {
+	case err != nil:
+	case len(move.Tickets) == 0:
+		err = apierror.Invalid("ticket", "choose at least one ticket; nothing was moved")
+	case len(move.To) != len(move.Tickets):
+		err = apierror.Invalid("seat", "mark one seat for each chosen ticket (%d), not %d; nothing was moved",
+			len(move.Tickets), len(move.To))
+	default:
+		err = call(req, organizer.Reseat, move)
+	}
+	if err != nil {
+		return req.renderReseat(err)
+	}
+	return req.redirectWithSuccess("/orders/"+move.Order, "The tickets were moved.")
+}

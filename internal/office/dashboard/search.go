@@ -1,0 +1,94 @@
+package dashboard
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+)
+
+// listedOrdersMax limits the orders on a page. Downloads are not limited.
+const listedOrdersMax = 100
+
+// searchPage is the data of orders.html.
+type searchPage struct {
+	organizer.FindRequest
+	organizer.FoundOrders
+	States        []string
+	Organizations []string // in which the person may read orders
+	Searched      bool
+}
+
+// ordersPage searches the orders of the request's event, or else those of all events of an organization.
+func (d *Dashboard) ordersPage(req *request) (err error) {
+	page := searchPage{States: orderdesk.States, FindRequest: organizer.FindRequest{Query: req.PostFormValue("query"),
+		State: req.FormValue("state"), Cursor: req.PostFormValue("cursor"), Limit: listedOrdersMax}}
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
+	if req.Event != nil {
+		page.Event = req.Event.Name
+		if req.IsShow() && strings.TrimSpace(page.Query) != "" { // a caller may be wrong about the date
+			page.Event, page.Show = "", req.Event.Spec.ShowName()
+		}
+	}
+	for _, u := range req.users {
+		if req.Event != nil || !slices.Contains(orderReaders, u.Role) {
+			continue
+		}
+		if page.Organizations = append(
+			page.Organizations,
+			u.Organization,
+		); u.Organization == req.FormValue(
+			"organization",
+		) {
+			req.User = u
+		}
+	}
+	if format := req.PostFormValue("format"); format != "" && req.Event != nil {
+		file, err := organizer.ExportOrders.Call(req.Context(), req.caller(),
+			organizer.OrderExport{Event: req.Event.Name, Query: page.Query, State: page.State, Format: format})
+		if err != nil {
+			return err
+		}
+		return operation.SendFile(req.w, file, d.Log)
+	}
+	if page.Searched = strings.TrimSpace(page.Query)+page.State+page.Event != ""; page.Searched {
+		if page.FoundOrders, err = organizer.FindOrders.Call(
+			req.Context(),
+			req.caller(),
+			page.FindRequest,
+		); err != nil {
+			return err
+		}
+	}
+	return req.render("orders", page)
+}
+
+// ReadsOrders reports whether the signed-in person may read the orders of any organization.
+func (req *request) ReadsOrders() bool {
+	for _, u := range req.users {
+		if slices.Contains(orderReaders, u.Role) {
+			return true
+		}
+	}
+	return false
+}
+
+// Starts formats the start of an order's event, which must have a date.
+func (searchPage) Starts(o organizer.FoundOrder) string {
+	return locale.English.Time(timezone.In(o.StartsAt.UnixMilli(), o.TimeZone))
+}
+
+// Sold formats the time of an order's sale.
+func (searchPage) Sold(o organizer.FoundOrder) string {
+	at, _ := time.Parse(time.RFC3339, o.SoldAt) // the operation has formatted it
+	return locale.English.Time(timezone.In(at.UnixMilli(), o.TimeZone))
+}
+
+// Tone returns the colour of an order's badge.
+func (searchPage) Tone(o organizer.FoundOrder) string { return orderTones[o.Status] }

@@ -1,0 +1,434 @@
+package dashboard
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// The box office's page. Its basket is a staff hold, whose id is in the form and in the address, so the seats are safe
+// while the customer pays, and a repeated form sells the same hold. The page is one form; sell.js posts it after each
+// change, and gets back only the basket.
+
+// sellPage is the data of sell.html.
+type sellPage struct {
+	Map     *seatMap
+	Hold    holdfast.Hold // zero while the basket is empty
+	Key     string        // makes a repeated form the same request
+	Problem string
+
+	Sold   *orderView // the sale before this one
+	Change *holdfast.Money
+}
+
+// basket returns the open hold that the request names. It is zero if there is none, or if that has ended or is sold.
+func (req *request) basket() (holdfast.Hold, error) {
+	id, err := holdfast.ParseHoldID(req.FormValue("hold"))
+	if err != nil {
+		return holdfast.Hold{}, nil
+	}
+	h, err := req.d.Client.GetHold(req.Context(), req.Event.EventRef, id)
+	if _, ended := errors.AsType[*holdfast.Refusal](err); ended || errors.Is(err, holdfast.NotFound) ||
+		err == nil && (h.State != holdfast.HoldHeld || h.Buyer != id.StaffBuyer()) {
+		return holdfast.Hold{}, nil
+	}
+	return h, err
+}
+
+func (d *Dashboard) sellPage(req *request) error { return req.renderSell(nil) }
+
+// renderSell shows the basket that the request names, and why the form was refused, unless that is nil.
+func (req *request) renderSell(refused error) (err error) {
+	page, status := &sellPage{Key: rand.Text()}, http.StatusOK
+	if page.Hold, err = req.basket(); err != nil {
+		return err
+	}
+	if refused != nil {
+		status, page.Problem = req.explain(refused).Status, req.saleProblem(refused)
+	}
+	seats, err := req.d.Client.Seats(req.Context(), req.Event.EventRef)
+	if err != nil {
+		return err
+	}
+	page.Map = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats.States, page.Hold.Seats))
+	if id, err := holdfast.ParseOrderID(req.URL.Query().Get("sold")); err == nil {
+		o, err := req.desk().Order(req.Context(), id)
+		if err != nil {
+			return err
+		}
+		page.Sold = new(req.orderView(o))
+		if given, _ := strconv.ParseInt(req.FormValue("given"), 10, 64); given >= max(o.Amount.AmountMinor, 1) {
+			page.Change = &holdfast.Money{AmountMinor: given - o.Amount.AmountMinor, Currency: o.Amount.Currency}
+		}
+	}
+	return req.renderStatus(status, "sell", page)
+}
+
+// saleProblem says in the cashier's terms why a change of the basket or a sale was refused.
+func (req *request) saleProblem(err error) string {
+	if r, ok := errors.AsType[*holdfast.Refusal](err); ok && len(r.Unavailable) > 0 {
+		return "No longer free: " + req.Event.Layout.Labels(r.Unavailable) + "."
+	}
+	e := *req.explain(err)
+	e.Field = map[string]string{"name": "name", "mail": "mail address"}[e.Field]
+	return sentence(&e)
+}
+
+// seatLooks returns how the map shows each seat. own has the seats in the basket.
+func (req *request) seatLooks(states []holdfast.SeatState, own []holdfast.SeatIndex) func(holdfast.SeatIndex) seatLook {
+	e := req.Event
+	allocations, soldAs := e.Layout.Allocations(&e.Spec), e.Spec.AllocationsAt(time.Now().UnixMilli())
+	return func(seat holdfast.SeatIndex) seatLook {
+		look := seatLook{
+			Class:  "open",
+			Note:   e.Spec.Tiers[e.Layout.Tier(seat)].Name,
+			Marked: slices.Contains(own, seat),
+		}
+		if a := allocations[seat]; a != holdfast.Public && (soldAs == nil || soldAs[a] != holdfast.Public) {
+			look.Class, look.Note = "kept", look.Note+", "+e.Spec.Allocations[a-1].Name
+		}
+		if int(seat) < len(states) && states[seat] != holdfast.Free && !look.Marked {
+			look.Disabled = true
+		}
+		return look
+	}
+}
+
+// States returns one letter for each seat of the map, for sell.js: in the basket (x), free (.) or taken (-).
+func (p *sellPage) States() string {
+	var letters strings.Builder
+	for _, row := range p.Map.Rows {
+		for _, seat := range row.Seats {
+			switch {
+			case seat.Marked:
+				letters.WriteByte('x')
+			case seat.Disabled:
+				letters.WriteByte('-')
+			default:
+				letters.WriteByte('.')
+			}
+		}
+	}
+	return letters.String()
+}
+
+// OnlyBasket reports whether sell.js has sent the request, which keeps its map.
+func (req *request) OnlyBasket() bool { return req.Header.Get("Holdfast-Part") == "basket" }
+
+// An offer is one way to add tickets without the map.
+type offer struct {
+	Text, Price string // Price is that of a single ticket, or empty
+	choose      func(count int) client.Selection
+}
+
+// Offers lists the best seats, overall and by tier and section, the general-admission sections, and wheelchair spaces.
+func (req *request) Offers() []offer {
+	e := req.Event
+	var best, tiers, general, sections []offer
+	price := func(tier holdfast.TierIndex) string {
+		return locale.English.Money(e.FullPrice(tier, 0))
+	}
+	seated := map[holdfast.TierIndex]bool{}
+	for seat := range holdfast.SeatIndex(e.Spec.Units()) {
+		if at, _ := e.Layout.SeatLocation(seat); !e.Spec.Sections[at.Section].General() {
+			seated[e.Layout.Tier(seat)] = true
+		}
+	}
+	for i, t := range e.Spec.Tiers {
+		if seated[holdfast.TierIndex(i)] && len(seated) > 1 {
+			tiers = append(tiers, offer{"Best in " + t.Name, price(holdfast.TierIndex(i)),
+				func(n int) client.Selection { return client.Best{Count: n, Tier: t.Name} }})
+		}
+	}
+	for i, s := range e.Spec.Sections {
+		switch {
+		case e.Spec.IsExtra(holdfast.SectionIndex(i)), e.Sections[i] == holdfast.Counts{}:
+		case s.General():
+			general = append(general, offer{s.Name, price(s.Tier.Index()),
+				func(n int) client.Selection { return client.General{Count: n, Section: s.Name} }})
+		default:
+			sections = append(sections, offer{"Best in section " + s.Name, "",
+				func(n int) client.Selection { return client.Best{Count: n, Section: s.Name} }})
+		}
+	}
+	if len(sections) > 0 {
+		best = []offer{{"Best seats", "", func(n int) client.Selection { return client.Best{Count: n} }}}
+		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], offer{"Best seats, even apart", "",
+			func(n int) client.Selection { return client.Best{Count: n, AllowSplit: true} }})
+	}
+	if e.Spec.Accessible.Allocation != holdfast.Public {
+		general = append(general, offer{"Wheelchair space with companions", "",
+			func(n int) client.Selection { return client.Wheelchair{Companions: n - 1} }})
+	}
+	return slices.Concat(best, tiers, general, sections)
+}
+
+// An extra is an add-on with its count in the basket.
+type extra struct {
+	Name, Field string
+	Count, Max  int
+}
+
+// Extras lists the event's add-ons for a basket.
+func (req *request) Extras(h holdfast.Hold) (all []extra) {
+	e := req.Event
+	for _, section := range e.Spec.Extras() {
+		tier := e.Spec.Sections[section].Tier.Index()
+		x := extra{Name: e.Spec.Sections[section].Name, Field: fmt.Sprint("extra.", section),
+			Max: int(e.Spec.Tiers[tier].PerOrderMax)}
+		for _, t := range h.Tickets {
+			if t.Extra && t.Tier == tier {
+				x.Count++
+			}
+		}
+		if x.Count > 0 || e.Sections[section].Free > 0 {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
+// A question is one of the event's questions, for the order or for a ticket.
+type question struct {
+	eventspec.Question
+	Field, Seat string
+	Consent     bool
+}
+
+// Questions lists what the event asks the customer of a basket.
+func (req *request) Questions(h holdfast.Hold) (all []question) {
+	for q, seat := range checkout.Questions(req.Event, h.Seats) {
+		asked := question{Question: q, Field: checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat),
+			Consent: q.Kind == eventspec.AskConsent}
+		if seat != person.WholeOrder {
+			asked.Seat = req.Event.Layout.Label(seat)
+		}
+		all = append(all, asked)
+	}
+	return all
+}
+
+// changeBasket makes the hold what the form shows.
+func (d *Dashboard) changeBasket(req *request) error {
+	h, err := req.basket()
+	if err != nil {
+		return err
+	}
+	change, err := req.basketRequest(&h)
+	switch {
+	case err != nil:
+	case len(change.Selections) > 0:
+		h, err = req.Client.StaffHold(req.Context(), change)
+	case !h.ID.IsZero():
+		err = req.Client.Release(req.Context(), client.HoldRef{Event: req.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
+		h.ID = holdfast.HoldID{}
+	}
+	if err != nil {
+		return req.renderSell(err)
+	}
+	query := url.Values{"part": {req.FormValue("part")}}
+	if !h.ID.IsZero() {
+		query.Set("hold", h.ID.String())
+	}
+	if req.OnlyBasket() {
+		req.Form["hold"] = query["hold"]
+		return req.renderSell(nil)
+	}
+	http.Redirect(req.w, req.Request, req.Base()+"/sell?"+query.Encode(), http.StatusSeeOther)
+	return nil
+}
+
+// basketRequest returns the change of h that the form asks for. It has no selections if no ticket is left.
+func (req *request) basketRequest(h *holdfast.Hold) (change client.StaffHoldRequest, err error) {
+	e := req.Event
+	marked, err := req.markedSeats(e.Layout)
+	if err != nil || req.PostFormValue("do") == "clear" {
+		return change, err
+	}
+	change = client.StaffHoldRequest{Event: e.EventRef, Hold: h.ID, IdempotencyKey: req.PostForm.Encode()}
+	// The map decides about its own seats. Standing places, and seats on other parts of the map, stay.
+	onMap := map[holdfast.SeatIndex]bool{}
+	req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook { onMap[seat] = true; return seatLook{} })
+	var seats client.SeatIndexes
+	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
+		name := fmt.Sprint(uint32(seat))
+		if (!onMap[seat] || slices.Contains(marked, seat)) && !slices.Contains(seats, seat) &&
+			req.PostFormValue("remove") != name {
+			seats = append(seats, seat)
+			change.PriceTypes = append(
+				change.PriceTypes,
+				cmp.Or(req.PostFormValue("type."+name), req.PostFormValue("type")),
+			)
+		}
+		if len(seats) > holdfast.UnitsPerHoldMax {
+			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerHoldMax)
+		}
+	}
+	if len(seats) > 0 {
+		change.Selections = append(change.Selections, seats)
+	}
+	if req.PostFormValue("do") == "add" {
+		offers := req.Offers()
+		at := slices.IndexFunc(offers, func(o offer) bool { return o.Text == req.PostFormValue("offer") })
+		count, _ := strconv.Atoi(req.PostFormValue("count"))
+		if at < 0 {
+			return change, apierror.Invalid("offer", "the event has changed: load the page again")
+		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
+			return change, apierror.Invalid("count", "add 1 to %d tickets", holdfast.UnitsPerHoldMax)
+		}
+		change.Selections, change.Allocation = append(
+			change.Selections,
+			offers[at].choose(count),
+		), req.PostFormValue(
+			"from",
+		)
+		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.PostFormValue("type")}, count)...)
+	}
+	for _, x := range req.Extras(*h) {
+		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count &&
+			len(change.Selections) > 0 {
+			change.Selections = append(change.Selections, client.Extra{Name: x.Name, Count: count})
+		}
+	}
+	return change, nil
+}
+
+// completeSale sells the basket for the total that the cashier has seen, and leads to an empty one.
+func (d *Dashboard) completeSale(req *request) error {
+	if req.PostFormValue("hold") == "" {
+		return req.redirectWithError("/sell", apierror.Invalid("", "the basket is empty; nothing was sold"))
+	}
+	h, err := req.basket()
+	if err != nil {
+		return err
+	}
+	total, _ := strconv.ParseInt(req.PostFormValue("total"), 10, 64)
+	sale := organizer.SellRequest{Event: req.Event.Name, Hold: req.PostFormValue("hold"), By: req.PostFormValue("by"),
+		TotalMinor: &total, Reference: req.PostFormValue("reference"), Name: req.PostFormValue("name"),
+		Mail: req.PostFormValue("mail"), SkipQuestions: req.PostFormValue("skip") != ""}
+	if !sale.SkipQuestions {
+		sale.Answers = map[string][]string{}
+		for _, q := range req.Questions(h) {
+			sale.Answers[q.Name] = append(sale.Answers[q.Name], req.PostFormValue(q.Field))
+		}
+	}
+	next := url.Values{"part": {req.FormValue("part")}}
+	if text := strings.TrimSpace(req.PostFormValue("cash")); text != "" && sale.By == holdfast.SoldForCash.String() {
+		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
+		if err != nil || given.AmountMinor < total {
+			return req.renderSell(
+				apierror.Invalid("cash", "the cash is no amount, or less than the total; nothing was sold"),
+			)
+		}
+		next.Set("given", strconv.FormatInt(given.AmountMinor, 10))
+	}
+	o, err := organizer.Sell.Call(req.Context(), req.caller(), sale)
+	if err != nil {
+		return req.renderSell(err)
+	}
+	next.Set("sold", o.Order)
+	http.Redirect(req.w, req.Request, req.Base()+"/sell?"+next.Encode(), http.StatusSeeOther)
+	return nil
+}
+
+// printTickets opens an order's PDF in the browser, where a cashier prints it faster than a download.
+func (d *Dashboard) printTickets(req *request) error {
+	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(),
+		organizer.PrintRequest{Event: req.Event.Name, Order: req.PathValue("order")})
+	if err != nil {
+		return err
+	}
+	var pdf bytes.Buffer
+	if err := file.Write(&pdf); err != nil {
+		return err
+	}
+	req.w.Header().Set("Content-Type", file.ContentType)
+	_, _ = pdf.WriteTo(req.w) // fails only if the browser has disconnected
+	return nil
+}
+
+// TicketPage returns the address of the page that shows an order's tickets.
+func (req *request) TicketPage(o *orderView) string {
+	return req.d.PublicURL + req.d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
+}
+
+var saleKindTexts = map[string]string{"payment": "Online", "card": "Card on your terminal", "free": "Free of charge"}
+
+// PaidBy returns the label of a way of payment, given the name of its holdfast.SaleKind.
+func (req *request) PaidBy(name string) string { return cmp.Or(saleKindTexts[name], capitalize(name)) }
+
+// CashierName returns a cashier's name without the organization.
+func (req *request) CashierName(author string) string {
+	return strings.TrimPrefix(apikey.AuthorLabel(author), req.User.Organization+"/")
+}
+
+// Sells reports whether the user may sell tickets, and settle invoices.
+func (req *request) Sells() bool { return slices.Contains(organizer.SeatManagers, req.User.Role) }
+
+// SeesTakings reports whether the user may see the cashiers' totals.
+func (req *request) SeesTakings() bool {
+	return slices.Contains(organizer.TakingsReaders, req.User.Role)
+}
+
+// cashierDay is one cashier's table on the page of the takings.
+type cashierDay struct {
+	Name   string
+	Totals []cashierTotal
+}
+
+type cashierTotal struct {
+	By                 string
+	Orders, Tickets    int
+	Sold, PaidOut, Net holdfast.Money
+}
+
+func (d *Dashboard) takingsPage(req *request) error {
+	today := timezone.In(time.Now().UnixMilli(), req.Event.Spec.TimeZone.Name).Format(time.DateOnly)
+	takings, err := organizer.GetTakings.Call(req.Context(), req.caller(),
+		organizer.TakingsRequest{Day: cmp.Or(req.FormValue("day"), today)})
+	if err != nil {
+		return err
+	}
+	cashiers := []cashierDay{{Name: req.User.Mail}} // the user's own table comes first
+	for _, t := range takings.Totals {
+		name := cmp.Or(req.CashierName(t.Cashier), "Others")
+		at := slices.IndexFunc(cashiers, func(c cashierDay) bool { return c.Name == name })
+		if at < 0 {
+			at, cashiers = len(cashiers), append(cashiers, cashierDay{Name: name})
+		}
+		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: t.Currency} }
+		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
+			money(t.SoldMinor), money(t.RefundedMinor), money(t.NetMinor())})
+	}
+	return req.render("takings", map[string]any{"Day": takings.Day, "Cashiers": cashiers})
+}
+
+// InvoiceDue returns what is still to be paid of the order's invoice, in minor units.
+func (o orderView) InvoiceDue() int64 { return o.InvoiceDueMinor() }
+
+func settleInvoice(req *request, id holdfast.OrderID) (message string, err error) {
+	op, message := organizer.MarkInvoicePaid, "Recorded: the invoice is paid."
+	if req.PostFormValue("cancel") != "" {
+		op, message = organizer.CancelInvoice, "The order is cancelled, and its seats are on sale again."
+	}
+	return message, call(req, op, req.orderAction(id))
+}

@@ -1,0 +1,88 @@
+package dashboard
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// signInForm is the template data for the sign-in page. Users sign in with a mailed code, through an external sign-in
+// provider, or with a link printed by "holdfast user link". The sign-in forms have no CSRF token, because the token is
+// derived from a session, which does not exist yet. The frontend checks the request's origin instead.
+type signInForm struct {
+	ByMail, ByProvider bool
+	State              string // token that is sent back with the mailed code; empty means no code was mailed yet
+}
+
+func (req *request) signInPage(status int, form signInForm) error {
+	form.ByMail, form.ByProvider = req.d.Staff.Mail != nil, req.d.Staff.Provider != nil
+	return req.renderStatus(status, "signin", form)
+}
+
+// signInFailed shows the sign-in form again, with err as its error message.
+func (req *request) signInFailed(err error) error {
+	e := req.explain(err)
+	req.Notice = notice{Text: sentence(e), Failed: true}
+	return req.signInPage(e.Status, signInForm{State: req.PostFormValue("state")})
+}
+
+func (d *Dashboard) mailCode(req *request) error {
+	var sent staff.MailResponse
+	to, err := person.Clean(person.Person{Mail: req.PostFormValue("mail")})
+	if err == nil {
+		err = d.LimitMails(req.Request, to.Mail)
+	}
+	if err == nil {
+		sent, err = d.Staff.BeginMail(req.Context(), &staff.MailRequest{Mail: to.Mail})
+	}
+	if err != nil {
+		return req.signInFailed(err)
+	}
+	return req.signInPage(http.StatusOK, signInForm{State: sent.State})
+}
+
+func (d *Dashboard) checkCode(req *request) error {
+	proof := staff.CodeRequest{State: req.PostFormValue("state"), Code: req.PostFormValue("code")}
+	return req.startSession(d.Staff.FinishMail(req.Context(), &proof))
+}
+
+func (d *Dashboard) checkLink(req *request) error {
+	return req.startSession(d.Staff.FinishLink(req.Context(), req.PathValue("link")))
+}
+
+var errUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
+	"the sign-in provider has not verified your mail address")
+
+// SignIn completes a sign-in through the external sign-in provider. mail is the user's address, or empty if the
+// provider has not verified it.
+func (d *Dashboard) SignIn(w http.ResponseWriter, r *http.Request, mail string) {
+	d.handler(route{handler: func(req *request) error {
+		if mail == "" {
+			return req.signInFailed(errUnverified)
+		}
+		return req.startSession(d.Staff.NewSession(req.Context(), mail))
+	}})(w, r)
+}
+
+// startSession sets the session cookie and redirects to the event list, or to the person's invitations.
+func (req *request) startSession(s staff.Session, err error) error {
+	if err != nil {
+		return req.signInFailed(err)
+	}
+	req.setCookie(SessionCookie, s.Session, time.UnixMilli(s.ExpiresMs).Sub(req.d.Staff.Now()))
+	to := "/?start"
+	if req.isInvited(s.Session) {
+		to = "/invitations"
+	}
+	http.Redirect(req.w, req.Request, Path+to, http.StatusSeeOther)
+	return nil
+}
+
+func (d *Dashboard) signOut(req *request) error {
+	req.setCookie(SessionCookie, "", -time.Second)
+	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
+	return nil
+}

@@ -1,0 +1,107 @@
+package dashboard
+
+import (
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/eventexample"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has what a shop offers for rehearsals: an example event, and a page with the mails that were not sent.
+
+// TestMode reports whether the shop's payments move no money.
+func (req *request) TestMode() bool { return req.d.TestMode }
+
+// KeepsMail reports whether mails are shown in the dashboard instead of being sent.
+func (req *request) KeepsMail() bool { return req.d.Mailbox != nil }
+
+// IsOwner reports whether the signed-in user is an owner.
+func (req *request) IsOwner() bool { return req.hasRole(owners) }
+
+// OffersExample reports whether the signed-in user may publish the example event.
+func (req *request) OffersExample() bool { return req.d.OfferExample && req.IsOwner() }
+
+// publishExample puts the example theatre on sale for the user's organization. Repeating it completes an attempt that
+// was interrupted.
+func (d *Dashboard) publishExample(req *request) error {
+	if !d.OfferExample {
+		return apierror.NotFound("example event: only a shop with the built-in payment sandbox has one")
+	}
+	f, err := eventfile.ParseIn(eventexample.Files, "the example", eventexample.Theatre)
+	if err != nil {
+		return err
+	}
+	// Without its presale, waiting room and questions, a newcomer has a ticket at once.
+	f.Spec.Phases, f.Spec.Queue, f.Spec.Questions = nil, eventspec.QueueRules{}, nil
+	f.Spec.Name, f.Spec.Organization = req.User.Organization+"-example", req.User.Organization
+	in, err := fileRequest(&f)
+	if err == nil {
+		err = call(req, organizer.CreateEvent, in)
+	}
+	if err == nil {
+		err = call(req, organizer.OpenSale, organizer.EventAction{Event: f.Spec.Name})
+	}
+	if err != nil {
+		return err
+	}
+	http.Redirect(req.w, req.Request, Path+"/", http.StatusSeeOther)
+	return nil
+}
+
+var errMailPage = apierror.New(
+	http.StatusForbidden,
+	"denied",
+	"the mails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them",
+)
+
+// letter is a kept mail, with its text split so that the page can show links.
+type letter struct {
+	mail.Kept
+	Parts []letterPart
+}
+
+type letterPart struct{ Text, Link string }
+
+var linkInText = regexp.MustCompile(`https?://\S+`)
+
+// mailPage shows the kept mails. Anyone can have a sign-in code mailed to any member of staff, so a reader of this page
+// can sign in as any of them. It is therefore only for people who gain no right by that.
+func (d *Dashboard) mailPage(req *request) error {
+	if d.Mailbox == nil {
+		return apierror.NotFound("page of mails: this shop does not keep its mails")
+	}
+	everyone, err := d.Client.Users(req.Context(), "")
+	if err != nil {
+		return err
+	}
+	for _, other := range everyone {
+		if !slices.ContainsFunc(req.users, func(u holdfast.User) bool {
+			return u.Organization == other.Organization && u.Role == holdfast.RoleOwner
+		}) {
+			return errMailPage
+		}
+	}
+	var letters []letter
+	for _, kept := range d.Mailbox.Messages() {
+		if req.FormValue("show") == strconv.FormatInt(kept.At.UnixNano(), 10) {
+			return req.showMail(kept.Message)
+		}
+		l, links := letter{Kept: kept}, append(linkInText.FindAllString(kept.Text, -1), "")
+		for i, text := range linkInText.Split(kept.Text, -1) {
+			l.Parts = append(l.Parts, letterPart{text, links[i]})
+		}
+		letters = append(letters, l)
+	}
+	return req.render("mail", struct {
+		Letters []letter
+		Max     int
+	}{letters, mail.MailboxMax})
+}

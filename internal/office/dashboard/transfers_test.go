@@ -1,0 +1,29 @@
+package dashboard_test
+
+import (
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func TestSupportSeesWhoHoldsATicketAndRecallsIt(t *testing.T) {
+	s := newSite(t, func(spec *eventspec.Spec) { spec.Transfers.Enabled = true })
+	id, transfer := s.sell(0, 1), client.NewTransferID(s.event.ID)
+	friend, err := s.vault.Encrypt(t.Context(), s.event.ID, transfer.Hold(),
+		person.Person{Name: "Bob Baum", Mail: "bob@example.org"})
+	s.must(err)
+	_, err = s.client.OfferTicket(t.Context(), client.OfferRequest{Transfer: transfer, Person: friend,
+		TicketRequest: client.TicketRequest{Event: s.event, Ticket: holdfast.TicketID{Order: id, Number: 2}}})
+	s.must(err)
+	s.must(s.client.AcceptTicket(t.Context(), client.AcceptRequest{Event: s.event, Order: id, Transfer: transfer}))
+
+	order, b := gala+"/orders/"+id.String(), s.as(holdfast.RoleSupport)
+	b.get(order).want(200, "Passed on to Bob Baum", "/recall")
+	b.get("/dashboard/api/events/gala/orders/"+id.String()).want(200, "holder_mail", "bob@example.org")
+	s.as(holdfast.RoleAuditor).get(order).want(200, "Bob Baum").lacks("/recall")
+	b.post(order+"/recall", "ticket", "3").want(200, "has the tickets 1 to 2")
+	b.post(order+"/recall", "ticket", "2").want(200, "The buyer has the ticket again").lacks("Bob Baum")
+}

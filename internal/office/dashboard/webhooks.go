@@ -1,0 +1,173 @@
+package dashboard
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+type webhooksPage struct {
+	settingsForm
+	Webhooks   []organizer.Webhook
+	Chosen     *organizer.Webhook // nil on the page that lists them
+	Deliveries []organizer.Delivery
+	Secret     string                   // of the webhook that was just created
+	Silent     []organizer.EventSummary // events that are not over, and do not send to webhooks
+}
+
+// webhooksPage lists the webhooks or shows one. A new secret is shown in the response to its form, so that it is in no
+// cookie and no address.
+func (d *Dashboard) webhooksPage(req *request) (err error) {
+	topics := &settingsInput{
+		Name:    "topics",
+		Label:   "Topics",
+		Control: "ticks",
+		Hint:    "With no tick, it gets all topics.",
+	}
+	for _, topic := range notify.Topics() {
+		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: strings.ReplaceAll(topic, "_", " ")})
+	}
+	page := &webhooksPage{settingsForm: settingsForm{Inputs: []*settingsInput{
+		{Name: "url", Label: "Address", Control: "url", Example: "https://shop.example.org/hooks"}, topics,
+		{Name: "personal_data", Label: "Personal data", Control: "ticks",
+			Options: []settingsOption{{Value: "yes", Text: "Send the buyer's name, address and answers too"}}},
+	}}}
+	id, action := req.FormValue("webhook"), req.PostFormValue("action")
+	if req.Method == http.MethodPost {
+		result, err := d.changeWebhooks(req, page)
+		if action == "delete" {
+			id = ""
+		}
+		switch {
+		case err != nil:
+			page.explain(req, err)
+		case page.Secret == "":
+			return req.redirectTo(req.Settings(req.URL.Path, "webhook", id), result)
+		}
+	}
+	list, err := organizer.ListWebhooks.Call(req.Context(), req.caller(), organizer.None{})
+	if err != nil {
+		return err
+	}
+	page.Webhooks = list.Items
+	if at := slices.IndexFunc(list.Items, func(w organizer.Webhook) bool { return w.ID == id }); at >= 0 {
+		w := &list.Items[at]
+		page.fill(
+			url.Values{
+				"url":           {w.URL},
+				"topics":        w.Topics,
+				"personal_data": {map[bool]string{true: "yes"}[w.PersonalData]},
+			},
+		)
+		deliveries, err := organizer.ListDeliveries.Call(req.Context(), req.caller(), organizer.WebhookRef{Webhook: id})
+		if err != nil {
+			return err
+		}
+		page.Chosen, page.Deliveries = w, deliveries.Items
+	} else if id != "" {
+		return apierror.NotFound("webhook")
+	} else if len(list.Items) > 0 {
+		if page.Silent, err = d.silentEvents(req); err != nil {
+			return err
+		}
+	}
+	if action == "save" && len(page.Failed) > 0 {
+		page.fill(req.PostForm)
+	}
+	return req.renderStatus(page.status(), "webhooks", page)
+}
+
+func (d *Dashboard) changeWebhooks(req *request, page *webhooksPage) (notice, error) {
+	id := req.FormValue("webhook")
+	switch req.PostFormValue("action") {
+	case "delete":
+		return notice{
+				Text: "The webhook is deleted.",
+			}, call(
+				req,
+				organizer.DeleteWebhook,
+				organizer.WebhookRef{Webhook: id},
+			)
+	case "resend":
+		sent, err := organizer.Redeliver.Call(req.Context(), req.caller(),
+			organizer.DeliveryRef{Webhook: id, Delivery: req.PostFormValue("delivery")})
+		return notice{Text: "Sent again. " + deliveryResult(sent) + ".", Failed: !sent.Delivered}, err
+	case "notify":
+		for _, name := range req.PostForm["event"] {
+			if err := req.switchOnWebhooks(name); err != nil {
+				return notice{}, err
+			}
+		}
+		return notice{Text: "These events now send their orders to your webhooks."}, nil
+	}
+	settings := organizer.WebhookSettings{URL: req.PostFormValue("url"), Topics: req.PostForm["topics"],
+		PersonalData: req.PostFormValue("personal_data") != ""}
+	if id != "" {
+		return notice{Text: "Saved."},
+			call(req, organizer.UpdateWebhook, organizer.WebhookUpdate{Webhook: id, WebhookSettings: settings})
+	}
+	created, err := organizer.CreateWebhook.Call(req.Context(), req.caller(), settings)
+	page.Secret = created.Secret
+	return notice{}, err
+}
+
+// switchOnWebhooks adds "notify: true" to an event's file.
+func (req *request) switchOnWebhooks(event string) error {
+	const line = "\nnotify: true\n"
+	e, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: event})
+	if err != nil || strings.Contains(e.File, line) {
+		return err
+	}
+	return call(req, organizer.UpdateEvent,
+		organizer.EventUpdate{Event: event, Version: e.Version, EventFile: organizer.EventFile{File: e.File + line}})
+}
+
+// ownEvents returns the events of req.User's organization, newest first.
+func (req *request) ownEvents() (own []organizer.EventSummary, err error) {
+	for list := (organizer.EventList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
+		if list, err = organizer.ListEvents.Call(req.Context(), req.caller(),
+			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
+			return nil, err
+		}
+		own = append(own, list.Items...)
+	}
+	slices.Reverse(own)
+	return own, nil
+}
+
+// silentEvents returns those of the newest events that can still have orders, and do not send them to webhooks.
+func (d *Dashboard) silentEvents(req *request) (silent []organizer.EventSummary, err error) {
+	all, err := req.ownEvents()
+	for _, listed := range all[:min(len(all), eventsPerPage)] {
+		e, err := d.Client.Event(req.Context(), client.Named(listed.Name))
+		if err != nil && !errors.Is(err, holdfast.NotFound) {
+			return nil, err
+		}
+		if err == nil && !e.Spec.Notify && !e.Over && e.Sale != holdfast.SaleClosed {
+			silent = append(silent, listed)
+		}
+	}
+	return silent, err
+}
+
+// deliveryResult says in a sentence, without its full stop, how the last try ended.
+func deliveryResult(d organizer.Delivery) string {
+	if text, ok := map[string]string{
+		"timeout":     "Your server did not answer in time",
+		"unreachable": "Your server could not be reached",
+		"certificate": "Your server's certificate is not valid",
+		"private":     "The address is not in the public internet",
+		"url":         "The address is not allowed",
+	}[d.Result]; ok {
+		return text
+	}
+	return "Your server answered " + d.Result
+}

@@ -1,0 +1,291 @@
+// Package eventcheck checks that an event is ready for sale: buyers can pay, tickets can be mailed, and the sale opens
+// at the announced time. Organizers run the checks with `holdfast event check`. Watcher also runs them automatically
+// before a waiting room or sale opens.
+package eventcheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+)
+
+// Result is the result of one check.
+type Result struct {
+	Check   string `json:"check"`
+	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
+	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
+}
+
+// Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
+// If a mail sender is given, it also signs in to the mail server. If a check has to be skipped, its Advice says so.
+func Run(
+	ctx context.Context,
+	c *client.Client,
+	e *view.Event,
+	endpoints []string,
+	sender mail.Sender,
+	now time.Time,
+) []Result {
+	return []Result{
+		{Check: "description", Problem: checkDescription(&e.Spec)},
+		checkPrices(e),
+		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
+		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
+		MailServer(ctx, sender),
+		checkFailedMails(ctx, c, e),
+		{Check: "times", Problem: cmp.Or(checkEnd(&e.Spec, now), checkLocalTimes(&e.Spec))},
+		checkCluster(ctx, c, e, endpoints),
+		{Check: "receipts", Advice: checkSeller(&e.Spec)},
+		{Check: "printing", Advice: checkPrinting(&e.Spec)},
+		{Check: "wheelchair spaces", Advice: checkWheelchairSpaces(&e.Spec)},
+	}
+}
+
+const needsOperator = "not checked: this needs an operator's access"
+
+// Problems returns the results with a problem.
+func Problems(results []Result) []Result {
+	return slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Problem == "" })
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+func checkDescription(s *eventspec.Spec) string {
+	if missing := s.MissingFields(); len(missing) > 0 {
+		return "buyers need to know " + strings.Join(missing, ", ")
+	}
+	return ""
+}
+
+func checkSeller(s *eventspec.Spec) string {
+	if slices.Max(s.NormalPrices()) == 0 || s.Seller.Name != "" && s.Seller.Address != "" && s.Seller.TaxID != "" {
+		return ""
+	}
+	return "add the seller's name, address and tax id before the sale: a receipt cannot be changed once it is issued"
+}
+
+func checkPrices(e *view.Event) Result {
+	if e.CodesHidden() {
+		return Result{Check: "prices", Advice: "not checked: your role may not see the event's codes"}
+	}
+	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew())}
+}
+
+// Payable returns an error if buyers could not pay: the event has prices, but no running frontend serves its payment
+// account. accounts lists the accounts that running frontends serve. An empty list is accepted unless requireFrontend
+// is set, because the frontends may simply not have started yet.
+func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFrontend bool) error {
+	priced := slices.Max(s.NormalPrices()) > 0
+	wanted := holdfast.PaymentAccount{Name: s.PaymentRules.Account, Mode: s.PaymentRules.Mode}
+	if !priced || len(accounts) == 0 && !requireFrontend || slices.Contains(accounts, wanted) {
+		return nil
+	}
+	served := "no frontend with a payment provider is running"
+	if len(accounts) > 0 {
+		var all []string
+		for _, a := range accounts {
+			all = append(all, fmt.Sprintf("account %s in mode %s", a.Name, a.Mode))
+		}
+		served = "the frontends take money for " + strings.Join(all, " and ")
+	}
+	field, problem := "checkout", "is missing"
+	if s.PaymentRules.Enabled() {
+		field, problem = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
+	}
+	return &holdfast.Error{
+		Kind:  holdfast.Invalid,
+		Op:    "event",
+		Field: field,
+		Message: fmt.Sprintf(
+			"%s, but %s, so buyers could not pay: correct the event's file and apply it",
+			problem,
+			served,
+		),
+	}
+}
+
+// checkAccessCodes reports a problem if an upcoming sale phase requires an access code, but no valid code exists for
+// it.
+func checkAccessCodes(ctx context.Context, c *client.Client, e *view.Event, now time.Time) string {
+phases:
+	for i, p := range e.Spec.Phases {
+		if p.Audience != eventspec.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
+			continue
+		}
+		for code, err := range c.Codes(ctx, e.EventRef) {
+			if err != nil {
+				return fmt.Sprintf("the access codes cannot be read: %v", err)
+			}
+			if !code.Revoked && (code.Phase == 0 || int(code.Phase) == i+1) && (code.UsesMax == 0 || code.Uses < code.UsesMax) {
+				continue phases
+			}
+		}
+		return fmt.Sprintf("phase %q needs an access code, but no code is valid in it: see \"holdfast code create\"", p.Name)
+	}
+	return ""
+}
+
+// checkWheelchairSpaces returns advice that lists the tiers that have numbered seats but no wheelchair space.
+func checkWheelchairSpaces(stored *eventspec.Spec) string {
+	spec, hasSpace := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
+	for _, sec := range spec.Sections {
+		for _, row := range sec.Rows {
+			for _, seat := range row.SeatList() {
+				tier := seat.Tier.Or(row.Tier.Or(sec.Tier.Index()))
+				hasSpace[tier] = hasSpace[tier] || seat.Access == eventspec.WheelchairSpace
+			}
+		}
+	}
+	var without []string
+	for i, t := range spec.Tiers {
+		if space, hasSeats := hasSpace[holdfast.TierIndex(i)]; hasSeats && !space {
+			without = append(without, t.Name)
+		}
+	}
+	if without == nil {
+		return ""
+	}
+	return "none in " + strings.Join(without, ", ") + ": offer some at every price, with seat_tiers if necessary"
+}
+
+// checkPrinting returns advice if the font of the PDFs lacks characters of the event's texts.
+func checkPrinting(s *eventspec.Spec) string {
+	missing := ticket.Unprintable(s)
+	if len(missing) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(
+		"PDF tickets show boxes for %d characters, such as %q: add the text in Latin letters",
+		len(missing),
+		string(missing[:min(len(missing), 10)]),
+	)
+}
+
+// MailServer checks that the mail server is reachable and accepts the password.
+// MailServer is the check that signs in to the mail server.
+func MailServer(ctx context.Context, sender mail.Sender) Result {
+	r := Result{Check: "mail server"}
+	if server, ok := sender.(*mail.SMTP); ok {
+		r.Problem = errorText(server.Probe(ctx))
+	} else {
+		r.Advice = `not checked: this needs --mail-config; or run "holdfast settings check"`
+	}
+	return r
+}
+
+// checkFailedMails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
+// shard, because they use the same mail server.
+func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
+	r, failed, code := Result{Check: "mail"}, 0, ""
+	for effect, err := range plumbing.Of(c).ShardEffects(ctx, e.Shard) {
+		switch {
+		case errors.Is(err, holdfast.Denied):
+			r.Advice = needsOperator
+			return r
+		case err != nil:
+			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
+			return r
+		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1):
+			failed, code = failed+1, effect.Code
+		}
+	}
+	if failed > 0 {
+		r.Problem = fmt.Sprintf(
+			"%d mails with tickets could not be sent, the last one because of %q: check the frontends' mail server, then see \"holdfast payments effects\"",
+			failed,
+			code,
+		)
+	}
+	return r
+}
+
+// checkEnd reports a problem if the event is over, or would be before a part of its sale opens.
+func checkEnd(s *eventspec.Spec, now time.Time) string {
+	end := timezone.In(s.EndMs(), s.TimeZone.Name).Format("2006-01-02 15:04")
+	if s.IsOver(now.UnixMilli()) {
+		return fmt.Sprintf(
+			"the event has been over since %s, so nothing is on sale: correct its date, or postpone it",
+			end,
+		)
+	}
+	if s.IsOver(max(s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs)) {
+		return fmt.Sprintf("the sale ends with the event at %s, before its queue lets buyers in", end)
+	}
+	for _, p := range s.Phases {
+		if s.IsOver(p.Opens.UnixMs) {
+			return fmt.Sprintf("the sale ends with the event at %s, before phase %q opens", end, p.Name)
+		}
+	}
+	return ""
+}
+
+// checkLocalTimes reports a problem if a scheduled local time no longer matches its stored timestamp, which happens
+// when time zone rules change.
+func checkLocalTimes(s *eventspec.Spec) string {
+	for _, f := range s.TimeFields() {
+		if *f.Local == "" {
+			continue
+		}
+		recomputed, err := timezone.Parse(*f.Local, s.TimeZone.Name)
+		if err != nil {
+			return fmt.Sprintf("%s: %v", f.Field, err)
+		}
+		if recomputed.UnixMs != *f.UnixMs {
+			return fmt.Sprintf(
+				"%s is %s in the event's file, but would happen at %s, because the rules of %s have changed: apply the file again",
+				f.Field,
+				*f.Local,
+				timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"),
+				s.TimeZone.Name,
+			)
+		}
+	}
+	return ""
+}
+
+// checkCluster checks that every member answers, is ready, and has enough disk space.
+func checkCluster(ctx context.Context, c *client.Client, e *view.Event, endpoints []string) Result {
+	r := Result{Check: "cluster"}
+	if e.Suspended {
+		r.Problem = holdfast.SuspendedAdvice
+		return r
+	}
+	if len(endpoints) == 0 {
+		r.Advice = needsOperator
+	}
+	var problems []string
+	for _, address := range endpoints {
+		status, err := admin.Of(c).Status(ctx, address)
+		switch {
+		case err != nil:
+			problems = append(problems, fmt.Sprintf("member %s does not answer", address))
+		case !status.GetReady():
+			problems = append(problems, fmt.Sprintf("member %s is not ready", status.GetName()))
+		case status.GetDiskLow():
+			problems = append(problems, fmt.Sprintf("the disk of member %s is nearly full", status.GetName()))
+		}
+	}
+	if len(problems) > 0 {
+		r.Problem = strings.Join(problems, "; ") + `: see "holdfast cluster health"`
+	}
+	return r
+}

@@ -1,0 +1,318 @@
+package eventform
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+)
+
+// This file has the kinds of fields, which convert between an input's text and a value of the event file, and the
+// functions that the steps refer to.
+
+type kind int
+
+const (
+	text kind = iota
+	paragraphs
+	lines // a list of texts
+	sites // a list of origins
+	mail
+	address // the event's name
+	number
+	price
+	percent
+	minutes // a time span; a plain number means minutes
+	dateTime
+	tick
+	block  // a tick that says whether the file has a block, which may be empty
+	ticks  // a list of options
+	choice // one of the options
+	tiles  // a choice with a drawing for each option
+	audience
+	fixed // shown, but not changed
+	picture
+	planFile
+)
+
+// controls says how each kind is rendered: see Input.Control. The others are one line of text.
+var controls = map[kind]string{
+	paragraphs: "paragraphs",
+	lines:      "lines",
+	sites:      "lines",
+	mail:       "email",
+	dateTime:   "datetime-local",
+	number:     "numeric",
+	minutes:    "numeric",
+	price:      "decimal",
+	percent:    "decimal",
+	tick:       "tick",
+	block:      "tick",
+	ticks:      "ticks",
+	choice:     "select",
+	audience:   "select",
+	tiles:      "tiles",
+	fixed:      "fixed",
+	picture:    "picture",
+	planFile:   "file",
+}
+
+const (
+	ticked  = "yes"
+	invited = "invited" // the audience of a phase that has a list of mail addresses
+	// anyName is the stand-in for names that must differ within a list.
+	anyName    = "\x00"
+	pictureKey = "picture"
+)
+
+// show returns the text of an input for a value of the event file, which may be nil.
+func (k kind) show(value any, zone string) string {
+	switch v := value.(type) {
+	case nil:
+		return ""
+	case bool:
+		return map[bool]string{true: ticked}[v]
+	case object:
+		return cmp.Or(v.text("sha256"), ticked)
+	case []any:
+		if k == audience {
+			return invited
+		}
+		var all []string
+		for _, one := range v {
+			all = append(all, fmt.Sprint(one))
+		}
+		return strings.Join(all, "\n")
+	}
+	s := strings.TrimSpace(fmt.Sprint(value))
+	switch k {
+	case minutes:
+		if d, err := time.ParseDuration(s); err == nil && d%time.Minute == 0 {
+			return inMinutes(d.Milliseconds())
+		}
+	case dateTime:
+		if t, err := time.Parse(time.RFC3339, s); err == nil {
+			return timezone.In(t.UnixMilli(), zone).Format("2006-01-02T15:04")
+		}
+		return strings.Replace(s, " ", "T", 1)
+	}
+	return s
+}
+
+var (
+	decimalComma = regexp.MustCompile(`^(\d+),(\d\d?)$`)
+	pageAddress  = regexp.MustCompile(`^(\w+://)?([^/?#]*)`)
+)
+
+// parse is the inverse of show. It returns nil for an empty input. It passes on what it cannot convert, for package
+// eventfile to refuse.
+func (k kind) parse(s string) any {
+	if s == "" {
+		return nil
+	}
+	n, err := strconv.ParseInt(s, 10, 64)
+	switch {
+	case k == tick:
+		return true
+	case k == number && err == nil:
+		return n
+	case k == minutes && err == nil:
+		return s + "m"
+	case k == price, k == percent:
+		return decimalComma.ReplaceAllString(s, "$1.$2")
+	case k == dateTime:
+		return strings.Replace(s, "T", " ", 1)
+	case k == sites:
+		var all []any
+		for site := range strings.FieldsSeq(strings.ToLower(s)) {
+			if site != eventspec.EmbedAnywhere { // people paste the address of a page, or type only the host
+				parts := pageAddress.FindStringSubmatch(site)
+				site = cmp.Or(parts[1], "https://") + parts[2]
+			}
+			all = append(all, site)
+		}
+		return all
+	case k == lines, k == ticks:
+		var all []any
+		for line := range strings.Lines(s) {
+			if line = strings.TrimSpace(line); line != "" {
+				all = append(all, line)
+			}
+		}
+		return all
+	}
+	return s
+}
+
+func inMinutes(ms int64) string { return strconv.FormatInt(ms/60_000, 10) }
+
+// Option is one value that an input offers.
+type Option struct {
+	Value, Text, Note string
+	Chosen            bool
+}
+
+// options returns fixed options, from pairs of a value and its text.
+func options(pairs ...string) func(*Form) []Option {
+	return func(*Form) (all []Option) {
+		for pair := range slices.Chunk(pairs, 2) {
+			all = append(all, Option{Value: pair[0], Text: pair[1]})
+		}
+		return all
+	}
+}
+
+func optionsOf(none string, values []string, text func(string) string) []Option {
+	all := []Option{{Text: none}}
+	for _, value := range values {
+		all = append(all, Option{Value: value, Text: text(value)})
+	}
+	return all
+}
+
+var zoneNames = sync.OnceValue(func() []string {
+	place := regexp.MustCompile(`^(UTC$|(Africa|America|Antarctica|Asia|Atlantic|Australia|Europe|Indian|Pacific)/)`)
+	return slices.DeleteFunc(timezone.Names(), func(name string) bool { return !place.MatchString(name) })
+})
+
+func zones(*Form) []Option {
+	return optionsOf("Choose…", zoneNames(), strings.NewReplacer("_", " ").Replace)
+}
+
+var currencyCodes = sync.OnceValue(func() []string {
+	all := []string{"eur", "usd", "gbp", "chf"}
+	for n := range 26 * 26 * 26 {
+		code := string([]byte{'a' + byte(n/26/26), 'a' + byte(n/26%26), 'a' + byte(n%26)})
+		if rule, known := holdfast.Currency(code).Rule(); known && rule.Successor == "" && !slices.Contains(all, code) {
+			all = append(all, code)
+		}
+	}
+	return all
+})
+
+func currencies(*Form) []Option { return optionsOf("", currencyCodes(), strings.ToUpper)[1:] }
+
+func accounts(f *Form) []Option { return optionsOf("None", f.Accounts, strings.Clone) }
+
+func namesOf(list, none string) func(*Form) []Option {
+	return func(f *Form) []Option { return optionsOf(none, f.stored.names(list), strings.Clone) }
+}
+
+func allocationNames(f *Form) []Option {
+	return append([]Option{{Value: "public", Text: "Public seats"}}, namesOf("allocations", "")(f)[1:]...)
+}
+
+func isNew(_ *Form, entry object) bool { return entry == nil }
+
+func has(key string) func(*Form, object) bool {
+	return func(_ *Form, entry object) bool { return entry.get(key) != nil }
+}
+
+func lacks(key string) func(*Form, object) bool {
+	return func(_ *Form, entry object) bool { return entry.get(key) == nil }
+}
+
+func eventHas(key string) func(*Form, object) bool {
+	return func(f *Form, _ object) bool { return f.stored.get(key) != nil }
+}
+
+func always(value string) func(*Form, object) string {
+	return func(*Form, object) string { return value }
+}
+
+func endOfHash(_ *Form, entry object) string {
+	hash := entry.text("hash")
+	return "Hidden (…" + hash[max(len(hash)-4, 0):] + ")"
+}
+
+// fromTitle returns a name for a new event. If another event has the title's name, it adds the date.
+func fromTitle(f *Form, _ string) string {
+	name := ShortName(f.typed["title"])
+	if day, _, _ := strings.Cut(f.typed["starts"], "T"); name != "" && f.Taken != nil && f.Taken(name) {
+		return ShortName(name[:min(len(name), 29)] + " " + day)
+	}
+	return name
+}
+
+func fromLabel(f *Form, prefix string) string { return ShortName(f.typed[prefix+"label"]) }
+
+// ShortName turns what a person typed into a name for addresses: "Théâtre d'Été" becomes theatre-d-ete.
+func ShortName(typed string) string {
+	const bytesMax = 40
+	plain := strings.Map(func(r rune) rune {
+		switch {
+		case r >= 'a' && r <= 'z', r >= '0' && r <= '9':
+			return r
+		case unicode.Is(unicode.Mn, r):
+			return -1
+		}
+		return ' '
+	}, norm.NFKD.String(strings.ReplaceAll(strings.ToLower(typed), "ß", "ss")))
+	name := strings.Join(strings.Fields(plain), "-")
+	return strings.TrimSuffix(name[:min(len(name), bytesMax)], "-")
+}
+
+// priceColumns returns a price for each price type that the form has, saved or not.
+func priceColumns(f *Form) []field {
+	all := []field{{key: "price", label: "Price", kind: price, width: 2, standIn: "0"}}
+	ids := slices.DeleteFunc(slices.Clone(f.rows["price_types"]), func(id string) bool {
+		return f.typed[rowName("price_types", id)+removeKey] != ""
+	})
+	for i, id := range ids[:min(len(ids), eventspec.PriceTypesMax)] {
+		row := rowName("price_types", id)
+		if label := cmp.Or(f.typed[row+".name"], "New price type"); i == 0 {
+			all[0].label = label
+		} else {
+			all = append(all, field{key: typePrices + id, label: label, kind: price, width: 2, example: "Same"})
+		}
+	}
+	if len(all) < 3 {
+		for i := range all {
+			all[i].width = 4
+		}
+	}
+	return all
+}
+
+// promoteFirstType makes the prices of the first price type the normal ones. It has its own only if the type before it
+// was just removed.
+func promoteFirstType(file object) {
+	types := file.names("price_types")
+	if len(types) == 0 {
+		return
+	}
+	for _, tier := range file.list("tiers") {
+		for _, entry := range append(tier.list("steps"), tier) {
+			if own := []string{"prices", types[0]}; entry.at(own) != nil {
+				entry["price"] = entry.at(own)
+				entry.set(own, nil)
+			}
+		}
+	}
+}
+
+// typePrices begins the key of a price type's price. The id of the type's row follows; see Form.path.
+const typePrices = "prices."
+
+func hasOwnQueue(f *Form) bool { return f.stored.get("queue") != nil && f.stored.get("phases") == nil }
+
+// dropUnusedQueue removes an empty block of the queue that was there only because a phase had a waiting room. It would
+// give an event without phases a waiting room that never opens.
+func dropUnusedQueue(f *Form, file object) {
+	queue, _ := file["queue"].(object)
+	implied := slices.ContainsFunc(f.stored.list("phases"), func(p object) bool { return p["waiting_room"] != nil })
+	if implied && len(queue) == 0 {
+		delete(file, "queue")
+	}
+}

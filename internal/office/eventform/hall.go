@@ -1,0 +1,204 @@
+package eventform
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/input/venue"
+)
+
+// This file makes a hall from a template or from an uploaded plan.
+
+// PlanKey is the name of the input for a seating plan.
+const PlanKey = "hall.plan"
+
+var (
+	templates = []Option{
+		{Value: "standing", Text: "Standing", Note: "One area without seats"},
+		{Value: "theatre", Text: "Theatre", Note: "Stalls and a balcony"},
+		{Value: "arena", Text: "Arena", Note: "A floor with blocks around it"},
+	}
+	ownPlan  = Option{Value: "own", Text: "Your own plan", Note: "CSV, pretix or YAML"}
+	template = field{key: "hall.template", label: "Kind of hall", kind: tiles, width: 12, get: always("theatre"),
+		options: func(*Form) []Option { return templates }}
+
+	// hallSizes has the default, the least and the most of each number of the templates.
+	hallSizes = map[string][3]int{"places": {500, 1, 1_000_000}, "rows": {14, 2, 26}, "seats": {24, 8, 80},
+		"balcony": {5, 0, 26}}
+)
+
+func hallSize(key, label string) field {
+	return field{key: "hall." + key, label: label, kind: number, width: 3, get: always(strconv.Itoa(hallSizes[key][0]))}
+}
+
+func (f *Form) size(key string) int {
+	limits := hallSizes[key]
+	n, err := strconv.Atoi(cmp.Or(f.typed["hall."+key], strconv.Itoa(limits[0])))
+	if err != nil || n < limits[1] || n > limits[2] {
+		f.Fail("hall."+key, fmt.Sprintf("give a number from %d to %d", limits[1], limits[2]))
+		return limits[0]
+	}
+	return n
+}
+
+// setHall replaces the hall. Tiers that the event has already keep their prices, and unused ones go.
+func setHall(f *Form, file object) {
+	var hall eventfile.Event
+	switch f.typed[template.key] {
+	case "standing":
+		hall.Tiers = []eventfile.Tier{{Name: "Admission", Price: "25"}}
+		hall.Sections = []eventfile.Section{{Name: "Standing", Tier: "Admission", Capacity: uint32(f.size("places"))}}
+	case "arena":
+		hall = arena(f.size("places"), f.size("rows"), f.size("seats"))
+	case ownPlan.Value:
+		if f.Plan == nil {
+			f.Fail(PlanKey, "choose a file")
+			return
+		}
+		plan, err := eventfile.ParsePlan("the plan", f.Plan)
+		if err != nil {
+			f.Fail(PlanKey, err.Error())
+			return
+		}
+		plan.Spec.Currency = f.spec.Currency
+		for i := range plan.Spec.Tiers {
+			// A plan has no prices. The highest one of the event cannot give tickets away by mistake.
+			plan.Spec.Tiers[i].PriceMinor = slices.Max(f.spec.NormalPrices())
+		}
+		hall = eventfile.Describe(&plan.Spec)
+	default:
+		hall = theatre(f.size("rows"), f.size("seats"), f.size("balcony"))
+	}
+	parts, err := objectOf(hall)
+	if err != nil {
+		f.Fail("", err.Error())
+		return
+	}
+	tiers, _ := parts["tiers"].([]any)
+	for i, name := range parts.names("tiers") {
+		if at := slices.Index(file.names("tiers"), name); at >= 0 {
+			tiers[i] = file.list("tiers")[at]
+		}
+	}
+	for _, key := range []string{"tiers", "sections", "shapes"} {
+		file.set([]string{key}, parts[key])
+	}
+}
+
+// The templates' coordinates are in the unit of event files, in which seats are 25 apart and rows 30.
+
+func rectangle(text string, left, top, right, bottom int) eventfile.Shape {
+	return eventfile.Shape{Text: text,
+		Points: []eventfile.Point{{float64(left), float64(top)}, {float64(right), float64(bottom)}}}
+}
+
+// seatedSection returns a section whose rows have the tier front, and from row number split on the tier back. The first row of
+// each tier has a wheelchair space with three seats beside it.
+func seatedSection(
+	name string,
+	x, y int,
+	rows int,
+	seats eventfile.Labels,
+	front, back string,
+	split int,
+) eventfile.Section {
+	s := eventfile.Section{Name: name, Tier: front, At: &eventfile.Point{float64(x), float64(y)}}
+	for i := range rows {
+		row := eventfile.Row{Row: string(rune('A' + i)), Seats: seats}
+		if i >= split {
+			row.Tier = back
+		}
+		if i == 0 || i == split {
+			row.Wheelchair, row.Companion = "1", "2-4"
+		}
+		s.Rows = append(s.Rows, row)
+	}
+	return s
+}
+
+func theatre(rows, seats, balcony int) eventfile.Event {
+	labels := eventfile.Labels(fmt.Sprintf("1-%d | %d-%d", seats/2, seats/2+1, seats))
+	hall := eventfile.Event{
+		Tiers:    []eventfile.Tier{{Name: "Stalls", Price: "45"}, {Name: "Rear stalls", Price: "35"}},
+		Shapes:   []eventfile.Shape{rectangle("Stage", -seats*8, 0, seats*8, 50)},
+		Sections: []eventfile.Section{seatedSection("Stalls", 0, 120, rows, labels, "Stalls", "Rear stalls", rows*3/5)},
+	}
+	if balcony > 0 {
+		hall.Tiers = append(hall.Tiers, eventfile.Tier{Name: "Balcony", Price: "25"})
+		hall.Sections = append(
+			hall.Sections,
+			seatedSection("Balcony", 0, 170+30*rows, balcony, labels, "Balcony", "", balcony),
+		)
+	}
+	return hall
+}
+
+// arena has three blocks on each side of the floor and two opposite the stage, numbered anticlockwise.
+func arena(places, rows, seats int) eventfile.Event {
+	width, labels := 25*(seats+3), eventfile.Labels(strconv.Itoa(seats)) // of a block with its gangway
+	hall := eventfile.Event{
+		Tiers: []eventfile.Tier{{Name: "Floor", Price: "55"}, {Name: "Lower rows", Price: "65"},
+			{Name: "Upper rows", Price: "45"}},
+		Shapes: []eventfile.Shape{rectangle("Stage", -width/2, 0, width/2, width/3),
+			rectangle("Floor", 60-width, width/3+40, width-60, 3*width-60)},
+		Sections: []eventfile.Section{{Name: "Floor", Tier: "Floor", Capacity: uint32(places)}},
+	}
+	// x and y of each block in halves of a block's width, and how it is turned.
+	for i, at := range [][3]int{{-2, 1, 90}, {-2, 3, 90}, {-2, 5, 90}, {-1, 6, 0}, {1, 6, 0}, {2, 5, -90}, {2, 3, -90},
+		{2, 1, -90}} {
+		x, y := at[0]*width/2, at[1]*width/2
+		if at[2] == 0 {
+			y += 40
+		}
+		s := seatedSection(strconv.Itoa(101+i), x, y, rows, labels, "Lower rows", "Upper rows", rows/2)
+		s.Turn = float64(at[2])
+		hall.Sections = append(hall.Sections, s)
+	}
+	return hall
+}
+
+func seatsOfSection(f *Form, entry object) string {
+	i := slices.IndexFunc(f.spec.Sections, func(s eventspec.Section) bool { return s.Name == entry.text("name") })
+	seats := 0
+	for _, row := range f.spec.Sections[i].Rows {
+		seats += int(row.Seats)
+	}
+	return fmt.Sprintf("%d in %d rows", seats, len(f.spec.Sections[i].Rows))
+}
+
+// PlanBytesMax limits an uploaded seating plan. It is enough for 60,000 seats from pretix.
+const PlanBytesMax = 8 << 20
+
+// ConvertPlan converts an uploaded seating plan for Form.Plan. The file's name says whether it is CSV, JSON of pretix,
+// or a plan of holdfast. It also returns what is surprising in the plan.
+func ConvertPlan(name string, data []byte) (plan []byte, surprises []string, err error) {
+	var text bytes.Buffer
+	out := eventfile.NewPlanWriter(&text)
+	switch extension := strings.ToLower(path.Ext(name)); {
+	case len(data) > PlanBytesMax:
+		err = fmt.Errorf("the file has more than %d MB", PlanBytesMax>>20)
+	case extension == ".json":
+		err = venue.ImportPretix(bytes.NewReader(data), nil, out)
+	case extension == ".yaml", extension == ".yml":
+		text.Write(data)
+	case extension == ".csv", extension == ".tsv", extension == ".txt":
+		err = venue.ImportCSV(bytes.NewReader(data), out)
+	default:
+		err = errors.New("this is not a CSV, JSON or YAML file; in a spreadsheet, save it as CSV UTF-8")
+	}
+	if err == nil && text.Len() > eventfile.BytesMax {
+		err = errors.New("the plan is too large for the dashboard: convert it with holdfast venue import")
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return text.Bytes(), out.Surprises(), nil
+}

@@ -1,0 +1,123 @@
+package eventplan
+
+import (
+	"fmt"
+	"hash/crc32"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+)
+
+// Difference is a field whose value differs between two versions of an event.
+type Difference = organizer.Difference
+
+// Diff returns the fields that differ between two versions of an event, in the order in which an event file lists them.
+func Diff(before, after *eventspec.Spec) (changes []Difference, err error) {
+	olds, err := fieldValues(before)
+	if err != nil {
+		return nil, err
+	}
+	news, err := fieldValues(after)
+	if err != nil {
+		return nil, err
+	}
+	values := map[string]string{}
+	for _, f := range olds {
+		values[f.Field] = f.Before
+	}
+	for _, f := range news {
+		if old := values[f.Field]; old != f.Before {
+			changes = append(changes, Difference{Field: f.Field, Before: old, After: f.Before})
+		}
+		delete(values, f.Field)
+	}
+	for _, f := range olds {
+		if _, gone := values[f.Field]; gone {
+			changes = append(changes, f)
+		}
+	}
+	return append(changes, movedTimes(before, after)...), nil
+}
+
+// movedTimes returns the fields whose local time is unchanged but now means a different instant, for example because
+// the time zone's rules changed.
+func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
+	text := func(f eventspec.TimeField, zone string) string {
+		return fmt.Sprintf("%s in %s = %s", *f.Local, zone, timezone.In(*f.UnixMs, "").Format(time.RFC3339))
+	}
+	olds := map[string]eventspec.TimeField{}
+	for _, f := range before.TimeFields() {
+		olds[f.Field] = f
+	}
+	for _, f := range after.TimeFields() {
+		if old, ok := olds[f.Field]; ok && *f.Local != "" && *old.Local == *f.Local && *old.UnixMs != *f.UnixMs {
+			changes = append(
+				changes,
+				Difference{
+					Field:  f.Field,
+					Before: text(old, before.TimeZone.Name),
+					After:  text(f, after.TimeZone.Name),
+				},
+			)
+		}
+	}
+	return changes
+}
+
+// fieldValues lists the path and value of every field of s. It reuses the Difference type, and stores each value in
+// Before.
+func fieldValues(s *eventspec.Spec) (all []Difference, err error) {
+	var doc yaml.Node
+	if err := doc.Encode(eventfile.Describe(s)); err != nil {
+		return nil, fmt.Errorf("event file: %w", err)
+	}
+	var walk func(field string, n *yaml.Node)
+	walk = func(field string, n *yaml.Node) {
+		switch {
+		case n.Kind == yaml.MappingNode:
+			for i := 0; i+1 < len(n.Content); i += 2 {
+				walk(strings.TrimPrefix(field+"."+n.Content[i].Value, "."), n.Content[i+1])
+			}
+		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.MappingNode:
+			for i, e := range n.Content {
+				walk(fmt.Sprintf("%s[%s]", field, elementName(e, i)), e)
+			}
+		case n.Kind == yaml.SequenceNode && len(n.Content) > 0 && n.Content[0].Kind == yaml.SequenceNode:
+			sum := crc32.NewIEEE() // a list of points is too long to print, so show its checksum
+			for _, point := range n.Content {
+				for _, coordinate := range point.Content {
+					fmt.Fprintln(sum, coordinate.Value)
+				}
+			}
+			text := fmt.Sprintf("%d points (checksum %08x)", len(n.Content), sum.Sum32())
+			all = append(all, Difference{Field: field, Before: text})
+		case n.Kind == yaml.SequenceNode:
+			var values []string
+			for _, e := range n.Content {
+				values = append(values, e.Value)
+			}
+			all = append(all, Difference{Field: field, Before: strings.Join(values, ", ")})
+		default:
+			all = append(all, Difference{Field: field, Before: n.Value})
+		}
+	}
+	walk("", &doc)
+	return all, nil
+}
+
+// elementName returns the name that identifies a list element in a diff, or its index if it has no name.
+func elementName(n *yaml.Node, index int) string {
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		switch n.Content[i].Value {
+		case "name", "names", "row", "rows", "code":
+			return n.Content[i+1].Value
+		}
+	}
+	return fmt.Sprint(index)
+}

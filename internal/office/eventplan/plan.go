@@ -1,0 +1,126 @@
+// Package eventplan works out what an event file would change, applies it, and publishes the event. The command line
+// and the frontends both use it, so that they refuse and warn of the same things.
+package eventplan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+)
+
+// Make asks the cluster what Apply would do with this description. It changes nothing. It fails if the event was
+// described with newer time zone rules than this program has.
+func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
+	spec.Status = eventspec.StatusDraft
+	plan, err := c.PlanEvent(ctx, spec)
+	if err != nil {
+		return view.Plan{}, err
+	}
+	have := plan.Current.Spec.TimeZone.Release
+	if plan.Changes() && have != "" && !timezone.IsNewerThan(have) && have != timezone.Release() {
+		return view.Plan{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "venue.time_zone",
+			Message: fmt.Sprintf("%s was described with the time zone rules of release %s, and this program has the "+
+				"older %s: update the program or the package tzdata; nothing was changed",
+				plan.Next.Name, have, timezone.Release())}
+	}
+	return plan, nil
+}
+
+// Refusal returns why a plan must not be applied, or nil. That is the shard's *holdfast.Refusal, or a *holdfast.Error
+// if the sale is open and buyers could not pay after the change.
+func Refusal(p *view.Plan) error {
+	switch {
+	case !p.Changes():
+		return nil
+	case p.Refusal != nil:
+		return p.Refusal
+	case p.Current.Sale == holdfast.SaleOpen:
+		return eventcheck.Payable(&p.Next, p.Current.PaymentAccounts, false)
+	}
+	return nil
+}
+
+// Warnings returns a sentence for each side effect of the planned change.
+func Warnings(p *view.Plan) (warnings []string) {
+	add := func(text string, seats []holdfast.SeatIndex) {
+		const shown = 20
+		var labels []string
+		for _, seat := range seats[:min(len(seats), shown)] {
+			labels = append(labels, p.Current.Layout.Label(seat))
+		}
+		if len(seats) > shown {
+			labels = append(labels, fmt.Sprintf("and %d more", len(seats)-shown))
+		}
+		if len(seats) > 0 {
+			warnings = append(warnings, text+strings.Join(labels, "; "))
+		}
+	}
+	add("held or sold seats change their allocation; their buyers keep them: ", p.Reallocated)
+	add("blocked seats are no longer in the plan, and are blocked again if they return: ", p.LostBlocks)
+	if p.StayAllocated > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			`seats stay where "event allocate" has put them, until "event allocate --to public": %d`, p.StayAllocated))
+	}
+	if p.Unallocated > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			`seats from "event allocate" lose their allocation, and are blocked if they are free: %d`, p.Unallocated))
+	}
+	if p.RevokedCodes > 0 {
+		warnings = append(warnings, fmt.Sprintf(
+			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d",
+			p.RevokedCodes,
+		))
+	}
+	return warnings
+}
+
+// Apply creates the event of a file without dates as a draft, or changes it; an existing event keeps its status. It
+// uploads the file's picture unless the cluster has it. It is safe to repeat after an error.
+func Apply(
+	ctx context.Context,
+	c *client.Client,
+	f eventfile.File,
+	opts ...client.ChangeOption,
+) (client.Applied, error) {
+	if len(f.Dates) > 0 {
+		return client.Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
+			Message: "this takes the file of a single event; nothing was changed"}
+	}
+	f.Spec.Status = eventspec.StatusDraft
+	applied, err := c.ApplyEvent(ctx, f.Spec, opts...)
+	if err != nil || f.Picture == nil {
+		return applied, err
+	}
+	if _, err = c.Picture(ctx, applied.EventRef); errors.Is(err, holdfast.NotFound) {
+		err = c.PutPicture(ctx, applied.EventRef, f.Picture)
+	}
+	return applied, err
+}
+
+// Publish shows a draft to visitors and starts its schedule, unless buyers could not pay. It returns the event as it is
+// afterwards, when its sale may have opened.
+func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef) (view.Event, error) {
+	e, err := c.Event(ctx, event)
+	if err == nil {
+		err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
+	}
+	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
+		err = c.InheritCodes(ctx, event)
+	}
+	if err == nil {
+		err = c.PublishEvent(ctx, event)
+	}
+	if err != nil {
+		return view.Event{}, err
+	}
+	return c.Event(ctx, event)
+}

@@ -1,0 +1,445 @@
+package notify
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// organizer is a server that receives notifications.
+type receiver struct {
+	*httptest.Server
+	mu     sync.Mutex
+	status int
+	header http.Header
+	answer string
+	got    []notification
+}
+
+type notification struct {
+	header http.Header
+	body   []byte
+}
+
+func newOrganizer(t *testing.T) *receiver {
+	o := &receiver{status: http.StatusNoContent}
+	o.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.got = append(o.got, notification{r.Header, body})
+		maps.Copy(w.Header(), o.header)
+		w.WriteHeader(o.status)
+		_, _ = io.WriteString(w, o.answer)
+	}))
+	t.Cleanup(o.Close)
+	return o
+}
+
+func (o *receiver) last(t *testing.T) notification {
+	t.Helper()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.got) == 0 {
+		t.Fatal("nothing came")
+	}
+	return o.got[len(o.got)-1]
+}
+
+// shop is a cluster with one order.
+type shop struct {
+	book   *ordersummary.OrderReader
+	vault  *person.Vault
+	people people
+	cause  ordersummary.Notification
+}
+
+// people is a fake of the shard's store of encrypted personal data.
+type people map[holdfast.HoldID][]byte
+
+func (p people) Person(_ context.Context, _ holdfast.EventRef, hold holdfast.HoldID) ([]byte, error) {
+	return p[hold], nil
+}
+
+func newShop(t *testing.T) *shop {
+	t.Helper()
+	cluster := testcluster.New(t, testcluster.Config{})
+	c, ctx := cluster.Client(), t.Context()
+	event := cluster.LoadEvent(
+		eventspec.Spec{
+			Name:     "concert",
+			Title:    "Spring Concert",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
+			Sections: []eventspec.Section{
+				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			},
+		},
+	)
+	buyer := holdfast.BuyerID{1}
+	hold, err := c.Hold(
+		ctx,
+		client.HoldRequest{Event: event, Buyer: buyer, Selections: []client.Selection{client.SeatIndexes{2, 3}}},
+	)
+	must(t, err)
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount},
+	); err != nil {
+		t.Fatal(err)
+	}
+	s := &shop{
+		book:   ordersummary.NewOrderReader(c),
+		vault:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		people: people{},
+	}
+	s.cause = ordersummary.Notification{
+		Effect: 7,
+		Event:  event,
+		Order:  hold.ID.Order(),
+		Reason: holdfast.NotificationPaid,
+	}
+	if s.people[hold.ID], err = s.vault.Encrypt(
+		ctx,
+		event.ID,
+		hold.ID,
+		person.Person{Mail: "anna@example.org", Name: "Anna"},
+	); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func (s *shop) webhooks(t *testing.T, logger *slog.Logger, endpoints ...Endpoint) *Webhooks {
+	t.Helper()
+	w, err := New(
+		Options{
+			Config:       Config{Endpoints: endpoints, Timeout: 2 * time.Second},
+			Orders:       s.book,
+			PersonalData: s.people,
+			Vault:        s.vault,
+			Logger:       logger,
+		},
+	)
+	must(t, err)
+	t.Cleanup(w.Close)
+	return w
+}
+
+func secretOf(b byte) string {
+	return secretPrefix + base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32))
+}
+
+func secretFile(t *testing.T, b byte) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "secret")
+	must(t, os.WriteFile(file, []byte(secretOf(b)+"\n"), 0o600))
+	return file
+}
+
+func TestNotificationIsSigned(t *testing.T) {
+	s, o := newShop(t), newOrganizer(t)
+	w := s.webhooks(
+		t,
+		nil,
+		Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1), secretFile(t, 2)}},
+	)
+	for range 2 {
+		must(t, w.Send(t.Context(), s.cause))
+	}
+	first, n := o.got[0], o.last(t)
+	for _, secret := range []byte{1, 2} {
+		if _, err := Verify(secretOf(secret), n.header, n.body, time.Now()); err != nil {
+			t.Errorf("secret %d: %v", secret, err)
+		}
+	}
+	if first.header.Get(headerID) != n.header.Get(headerID) || !strings.HasPrefix(n.header.Get(headerID), "msg_") {
+		t.Errorf(
+			"the repeated notification has the ID %q, the first had %q",
+			n.header.Get(headerID),
+			first.header.Get(headerID),
+		)
+	}
+	var p payload
+	must(t, json.Unmarshal(n.body, &p))
+	if p.Version != 2 || p.Type != "order.paid" || p.Data.Event.Name != "concert" ||
+		p.Data.Event.Title != "Spring Concert" ||
+		p.Data.Order.ID != s.cause.Order.String() ||
+		p.Data.Order.Currency != "eur" ||
+		p.Data.Index == 0 ||
+		len(p.Data.Order.Tickets) != 2 ||
+		p.Data.Order.Tickets[0].Label != "Stalls, row A, seat 3" {
+		t.Errorf("the notification is %s", n.body)
+	}
+	if bytes.Contains(n.body, []byte("anna")) || bytes.Contains(n.body, []byte("Anna")) || p.Data.Buyer != nil {
+		t.Errorf("the notification contains personal data: %s", n.body)
+	}
+}
+
+func TestVerifyRefusesForgedAndOldNotifications(t *testing.T) {
+	s, o := newShop(t), newOrganizer(t)
+	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
+	must(t, w.Send(t.Context(), s.cause))
+	n, now := o.last(t), time.Now()
+	changed := n.header.Clone()
+	changed.Set(headerID, "msg_other")
+	bare := n.header.Clone()
+	bare.Del(headerSignature)
+	for name, err := range map[string]error{
+		"another secret": second(Verify(secretOf(9), n.header, n.body, now)),
+		"another body":   second(Verify(secretOf(1), n.header, append(n.body, ' '), now)),
+		"another id":     second(Verify(secretOf(1), changed, n.body, now)),
+		"no signature":   second(Verify(secretOf(1), bare, n.body, now)),
+		"old":            second(Verify(secretOf(1), n.header, n.body, now.Add(TimestampTolerance+2*time.Second))),
+		"from tomorrow":  second(Verify(secretOf(1), n.header, n.body, now.Add(-TimestampTolerance-2*time.Second))),
+	} {
+		if err == nil {
+			t.Errorf("%s was accepted", name)
+		}
+	}
+}
+
+func second(_ string, err error) error { return err }
+
+// Verify must accept the example message from the Standard Webhooks specification.
+func TestStandardWebhooksSignature(t *testing.T) {
+	header := http.Header{}
+	header.Set(headerID, "msg_p5jXN8AQM9LWM0D4loKWxJek")
+	header.Set(headerTimestamp, "1614265330")
+	header.Set(headerSignature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=")
+	if _, err := Verify(
+		"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
+		header,
+		[]byte(`{"test": 2432232314}`),
+		time.Unix(1614265330, 0),
+	); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestPersonalDataNeedsConfiguration(t *testing.T) {
+	s, o := newShop(t), newOrganizer(t)
+	var log bytes.Buffer
+	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
+	must(t, w.Send(t.Context(), s.cause))
+	if n := o.last(t); !bytes.Contains(n.body, []byte(`"buyer":{"mail":"anna@example.org","name":"Anna"}`)) {
+		t.Errorf("the notification is %s", n.body)
+	}
+	if strings.Contains(log.String(), "anna") || !strings.Contains(log.String(), "notification sent") {
+		t.Errorf("the log contains %s", log.String())
+	}
+	delete(s.people, s.cause.Order.Hold())
+	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte("buyer")) {
+		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
+	}
+	if _, err := New(
+		Options{
+			Config: Config{
+				Endpoints: []Endpoint{
+					{
+						URL:                 o.URL,
+						AllowPrivate:        true,
+						IncludePersonalData: true,
+						SecretFiles:         []string{secretFile(t, 1)},
+					},
+				},
+			},
+			Orders: s.book,
+		},
+	); err == nil {
+		t.Error("an endpoint with personal data was accepted without a key to decrypt them")
+	}
+}
+
+func TestStatusDecidesRetry(t *testing.T) {
+	s, o := newShop(t), newOrganizer(t)
+	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
+	other := newOrganizer(t)
+	for status, want := range map[int]payment.ErrorKind{200: 0, 299: 0, 301: payment.ResultUnknown, 307: payment.ResultUnknown, 400: payment.ResultUnknown, 404: payment.ResultUnknown,
+		410: payment.Invalid, 429: payment.RateLimited, 500: payment.ResultUnknown, 503: payment.ResultUnknown} {
+		o.mu.Lock()
+		o.status, o.header, o.answer = status, http.Header{"Location": {other.URL}}, strings.Repeat("x", 1<<20)
+		o.mu.Unlock()
+		if err := w.Send(t.Context(), s.cause); payment.KindOf(err) != want {
+			t.Errorf("%d gave %v, want kind %v", status, err, want)
+		}
+	}
+	if len(other.got) != 0 {
+		t.Error("a redirect was followed")
+	}
+}
+
+func TestTimeout(t *testing.T) {
+	s := newShop(t)
+	stuck := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-stuck }))
+	defer server.Close()
+	defer close(stuck)
+	w, err := New(
+		Options{
+			Config: Config{
+				Timeout: 50 * time.Millisecond,
+				Endpoints: []Endpoint{
+					{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
+				},
+			},
+			Orders: s.book,
+		},
+	)
+	must(t, err)
+	defer w.Close()
+	began := time.Now()
+	err = w.Send(t.Context(), s.cause)
+	if !payment.KindOf(err).Retryable() || time.Since(began) > 2*time.Second || strings.Contains(err.Error(), "hush") {
+		t.Errorf("the slow endpoint gave %v after %v", err, time.Since(began))
+	}
+}
+
+// Webhooks to private IP addresses are refused unless allow_private is set. The check runs on each connection, since
+// DNS may have changed after the configuration was read.
+func TestPrivateAddressesNeedConfiguration(t *testing.T) {
+	s := newShop(t)
+	asked := false
+	server := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
+	defer server.Close()
+	for _, url := range []string{server.URL, strings.Replace(server.URL, "127.0.0.1", "localhost", 1)} {
+		w := s.webhooks(t, nil, Endpoint{URL: url, SecretFiles: []string{secretFile(t, 1)}})
+		err := w.Send(t.Context(), s.cause)
+		var failure *payment.Error
+		if !errors.As(err, &failure) || failure.Kind != payment.Invalid || failure.Code != "private" {
+			t.Errorf("%s gave %v", url, err)
+		}
+	}
+	if asked {
+		t.Error("an endpoint at a private address got a request")
+	}
+	for _, address := range []string{"127.0.0.1", "10.1.2.3", "172.16.0.1", "192.168.1.1", "169.254.169.254", "100.64.0.1", "0.0.0.0", "224.0.0.1", "255.255.255.255",
+		"::1", "::", "fe80::1%eth0", "fd00:ec2::254", "ff02::1", "::ffff:127.0.0.1", "::ffff:10.0.0.1", "64:ff9b::7f00:1", "2002:7f00:1::", "2001:0:1::", "::7f00:1", "198.18.0.1"} {
+		if isPublic(netip.MustParseAddr(address)) {
+			t.Errorf("%s is taken for a public address", address)
+		}
+	}
+	for _, address := range []string{"1.1.1.1", "172.32.0.1", "100.128.0.1", "2606:4700::1111", "::ffff:1.1.1.1"} {
+		if !isPublic(netip.MustParseAddr(address)) {
+			t.Errorf("%s is not taken for a public address", address)
+		}
+	}
+}
+
+func TestEndpointOfEventIsPreferred(t *testing.T) {
+	s, all, own := newShop(t), newOrganizer(t), newOrganizer(t)
+	w := s.webhooks(
+		t,
+		nil,
+		Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
+		Endpoint{
+			URL:          own.URL,
+			AllowPrivate: true,
+			SecretFiles:  []string{secretFile(t, 2)},
+			Events:       []string{"concert"},
+			Topics:       []string{"refunded"},
+		},
+	)
+	must(t, w.Send(t.Context(), s.cause))
+	if len(all.got)+len(own.got) != 0 {
+		t.Error("a notification was sent for a reason that the endpoint did not select")
+	}
+	s.cause.Reason = holdfast.NotificationRefunded
+	if err := w.Send(t.Context(), s.cause); err != nil || len(own.got) != 1 || len(all.got) != 0 {
+		t.Errorf("%d and %d notifications were sent, %v", len(own.got), len(all.got), err)
+	}
+	nobody := s.webhooks(t, nil)
+	if err := nobody.Send(t.Context(), s.cause); err != nil {
+		t.Errorf("without endpoints: %v", err)
+	}
+}
+
+func TestConfigErrorsNameField(t *testing.T) {
+	secret := secretFile(t, 1)
+	weak := filepath.Join(t.TempDir(), "weak")
+	must(t, os.WriteFile(weak, []byte("whsec_aHVzaA=="), 0o600))
+	good := Endpoint{URL: "https://shop.example.org/hooks", SecretFiles: []string{secret}}
+	for field, change := range map[string]func(*Endpoint){
+		"url":          func(e *Endpoint) { e.URL = "http://shop.example.org" },
+		"topics":       func(e *Endpoint) { e.Topics = []string{"sold"} },
+		"secret_files": func(e *Endpoint) { e.SecretFiles = nil },
+	} {
+		e := good
+		change(&e)
+		_, err := Config{Endpoints: []Endpoint{good, e}}.loadEndpoints()
+		var failure *holdfast.Error
+		if !errors.As(err, &failure) || failure.Field != "endpoints[1]."+field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+	for _, file := range []string{"", "missing", weak} {
+		e := good
+		e.SecretFiles = []string{file}
+		if _, err := (Config{Endpoints: []Endpoint{e}}).loadEndpoints(); err == nil ||
+			strings.Contains(err.Error(), "aHVzaA") {
+			t.Errorf("secret file %q: %v", file, err)
+		}
+	}
+	for _, url := range []string{"ftp://a", "https://user:pass@a", "https://", "://", "https://a/" + strings.Repeat("x", 3000)} {
+		if _, err := (Config{Endpoints: []Endpoint{{URL: url, SecretFiles: []string{secret}}}}).loadEndpoints(); err == nil {
+			t.Errorf("%.40s was accepted", url)
+		}
+	}
+	file := filepath.Join(t.TempDir(), "notify.yaml")
+	for text, ok := range map[string]bool{"timeout: 3s\nendpoints:\n- url: https://a.example\n  events: [concert]\n  secret_files: [x]\n  personal: true\n": true,
+		"endpoints:\n- address: https://a.example\n": false} {
+		must(t, os.WriteFile(file, []byte(text), 0o600))
+		c, err := ReadConfig(file)
+		if (err == nil) != ok || ok && (c.Timeout != 3*time.Second || !c.Endpoints[0].IncludePersonalData) {
+			t.Errorf("%q reads %+v, %v", text, c, err)
+		}
+	}
+}
+
+func TestEndpointsGetOnlyTheEventsOfTheirOrganization(t *testing.T) {
+	all := []endpoint{
+		{Endpoint: Endpoint{URL: "rival", Organization: "rival", Events: []string{"gala"}}},
+		{Endpoint: Endpoint{URL: "operator"}},
+		{Endpoint: Endpoint{URL: "acme", Organization: "acme"}},
+	}
+	for organization, want := range map[string]string{"acme": "acme", "rival": "rival", "": "operator", "third": ""} {
+		if e, _ := findEndpoint(
+			all,
+			&eventspec.Spec{Name: "gala", Organization: organization},
+			holdfast.NotificationPaid,
+		); e.URL != want {
+			t.Errorf("an event of %q goes to %q", organization, e.URL)
+		}
+	}
+}

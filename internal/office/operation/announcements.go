@@ -1,0 +1,108 @@
+package operation
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+)
+
+// This file has the changes of an event that mail all its buyers, and their previews.
+
+func init() {
+	handleChange(organizer.PostponeEvent, func(c *Call, in *organizer.Postponement) error {
+		to, err := c.newDate(in)
+		if err != nil {
+			return err
+		}
+		options := append(confirmed(in.Confirm), client.IfVersion(c.Event.Version))
+		return c.Client.PostponeEvent(c, c.Event.EventRef, to, options...)
+	}, showEvent)
+	handleChange(organizer.ChangeVenue, func(c *Call, in *organizer.VenueChange) error {
+		return c.Client.ChangeVenue(c, c.Event.EventRef, newVenue(in), confirmed(in.Confirm)...)
+	}, showEvent)
+	handleChange(organizer.CancelEvent, func(c *Call, in *organizer.Cancellation) error {
+		return c.Client.CancelEvent(c, c.Event.EventRef, confirmed(in.Confirm)...)
+	}, showEvent)
+
+	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
+		to, err := c.newDate(in)
+		if err != nil {
+			return organizer.Announcement{}, err
+		}
+		change := orderdesk.DescribeDate(to, c.Event.Spec.TimeZone.Name)
+		return c.announcement(holdfast.NotificationPostponed, change, func(s *eventspec.Spec, o *holdfast.Order) {
+			d := &s.Details
+			if to.Starts.UnixMilli() != d.Starts.UnixMs {
+				s.Postponed.FromMs = d.Starts.UnixMs
+			}
+			d.Doors, d.Starts, d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Doors)},
+				eventspec.LocalTime{
+					UnixMs: holdfast.WallMs(to.Starts),
+				}, eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
+			o.ReturnUntil = to.RefundUntil
+		})
+	})
+	handle(organizer.PreviewVenueChange, func(c *Call, in *organizer.VenueChange) (organizer.Announcement, error) {
+		venue := newVenue(in)
+		change := "New venue: " + strings.Trim(venue.Name+", "+venue.Address, ", ") + "."
+		return c.announcement(holdfast.NotificationVenueChanged, change,
+			func(s *eventspec.Spec, _ *holdfast.Order) { s.Details.Venue = venue })
+	})
+	handle(organizer.PreviewCancellation, func(c *Call, _ *organizer.Cancellation) (organizer.Announcement, error) {
+		const change = "The sale closes for good, and every order is refunded with its fees."
+		return c.announcement(holdfast.NotificationEventCancelled, change, func(s *eventspec.Spec, o *holdfast.Order) {
+			s.Status, o.Ledger.Owed = eventspec.StatusCancelled, o.Ledger.Owed+o.RemainingMinor
+			for i, t := range o.Tickets {
+				if !t.Refunded {
+					o.Tickets[i].Status = holdfast.TicketEventCancelled
+				}
+			}
+		})
+	})
+}
+
+func (c *Call) newDate(in *organizer.Postponement) (client.NewDate, error) {
+	date := orderdesk.NewDate{Starts: in.Starts, Doors: in.Doors, Ends: in.Ends, RefundUntil: in.RefundUntil}
+	return date.Parse(&c.Event.Spec, c.now())
+}
+
+func newVenue(in *organizer.VenueChange) eventspec.Venue {
+	return eventspec.Venue{Name: strings.TrimSpace(in.Name), Address: strings.TrimSpace(in.Address)}
+}
+
+// announcement asks the shard whom a change would concern, and writes the mail for one of them. pretend makes the change
+// in copies of the event and of that order.
+func (c *Call) announcement(reason holdfast.NotificationReason, change string,
+	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, err error) {
+	affected, err := c.Client.Affected(c, c.Event.EventRef)
+	out = organizer.Announcement{Change: change, Orders: affected.Orders, Mails: affected.Mails}
+	if reason == holdfast.NotificationEventCancelled {
+		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}
+		out.ByHand = &holdfast.Money{AmountMinor: affected.ByHandMinor, Currency: c.Event.Spec.Currency}
+	}
+	if err != nil || affected.Mails == 0 {
+		return out, err
+	}
+	o, err := c.Client.GetOrder(c, c.Event.EventRef, affected.Example)
+	if err != nil {
+		return out, err
+	}
+	spec := c.Event.Spec
+	pretend(&spec, &o)
+	b, err := c.Brands.Of(c, spec.Organization)
+	if err != nil {
+		return out, err
+	}
+	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, c.PublicURL+"/o/…", b,
+		cmp.Or(c.Locale, locale.English))
+	out.Subject, out.Text = message.Subject, message.Text
+	return out, err
+}

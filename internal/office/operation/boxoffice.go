@@ -1,0 +1,239 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func init() {
+	handle(organizer.Sell, sell)
+	handleChange(organizer.MarkInvoicePaid, settleInvoice((*client.Client).MarkInvoicePaid), showOrder)
+	handleChange(organizer.CancelInvoice, settleInvoice((*client.Client).CancelInvoice), showOrder)
+	handle(organizer.GetTakings, takings)
+}
+
+func notSold(field, format string, args ...any) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "sell", Field: field,
+		Message: fmt.Sprintf(format, args...) + "; nothing was sold"}
+}
+
+func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
+	by, err := holdfast.ParseStaffSaleKind(in.By)
+	if err != nil {
+		return out, err
+	}
+	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or way of
+	// payment under it.
+	request, repeated, err := c.lookUpKey(organizer.Sell.Row, reflect.ValueOf(in).Elem())
+	if err != nil {
+		return out, err
+	}
+	h, err := c.holdToSell(in)
+	if err != nil {
+		return out, err
+	}
+	err = c.sellHold(in, by, &h)
+	if err != nil && in.Hold == "" && h.State == holdfast.HoldHeld && !errors.Is(err, holdfast.Unknown) &&
+		!errors.Is(err, holdfast.Unavailable) && !errors.Is(err, holdfast.Overloaded) { // a retry needs the hold
+		// If this fails too, the hold expires.
+		_ = c.Client.Release(c, client.HoldRef{Event: c.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
+	}
+	if err != nil {
+		return out, err
+	}
+	if !repeated {
+		c.rememberKey(request)
+	}
+	o, err := c.Desk().Order(c, h.ID.Order())
+	if err != nil {
+		return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
+			Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}
+	}
+	return c.ShowOrder(o), nil
+}
+
+// holdToSell reads the hold that a sale names, or makes one of its selection. The hold may be sold already.
+func (c *Call) holdToSell(in *organizer.SellRequest) (holdfast.Hold, error) {
+	selections := Selections(&in.Selection)
+	switch {
+	case in.Hold == "" && len(selections) == 0:
+		return holdfast.Hold{}, notSold("seats", "give seats, best, wheelchair, general or a hold")
+	case in.Hold == "":
+		return c.Client.StaffHold(c, client.StaffHoldRequest{IdempotencyKey: c.key(in.IdempotencyKey),
+			Event: c.Event.EventRef, Selections: selections, Allocation: in.Allocation, PriceTypes: in.PriceTypes})
+	case len(selections)+len(in.PriceTypes) > 0:
+		return holdfast.Hold{}, notSold("hold", "give either a hold, or seats and price types")
+	}
+	id, err := holdfast.ParseHoldID(in.Hold)
+	if err != nil {
+		return holdfast.Hold{}, notSold("hold", "it is hold_ and 32 hex digits")
+	}
+	return c.DataClient.GetHold(c, c.Event.EventRef, id)
+}
+
+// Selections returns a selection in the terms of package client.
+func Selections(s *organizer.Selection) (all []client.Selection) {
+	if len(s.Seats) > 0 {
+		all = append(all, client.Seats(s.Seats))
+	}
+	if s.Best != 0 {
+		all = append(all, client.Best{Count: s.Best, Section: s.Section, Tier: s.Tier, AllowSplit: s.AllowApart})
+	}
+	if s.Wheelchair != 0 {
+		all = append(all, client.Wheelchair{Companions: s.Wheelchair - 1, Section: s.Section, Tier: s.Tier})
+	}
+	if s.General != 0 {
+		all = append(all, client.General{Count: s.General, Section: s.Section})
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Extras)) {
+		all = append(all, client.Extra{Name: name, Count: s.Extras[name]})
+	}
+	return all
+}
+
+// sellHold stores the customer's data, and sells the hold. If that is sold already, it changes nothing, and succeeds if
+// the sale was the same.
+func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *holdfast.Hold) (err error) {
+	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by, Amount: h.Total(),
+		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid}
+	customer, isSold := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)},
+		h.State == holdfast.HoldSold
+	if !isSold {
+		if in.TotalMinor != nil && *in.TotalMinor != sale.Amount.AmountMinor {
+			return notSold("total_minor", "the tickets cost %s %s now", sale.Amount.Decimal(),
+				strings.ToUpper(string(sale.Amount.Currency)))
+		}
+		if customer.Answers, err = checkAnswers(c.Event, h.Seats, in); err != nil {
+			return err
+		}
+	}
+	if customer != (person.Person{}) && c.Vault == nil {
+		return notSold("master-keys-file", "names, addresses and answers need the master keys")
+	}
+	if customer.Mail != "" {
+		if customer, err = person.Clean(customer); err != nil {
+			return err
+		}
+		sale.MailHash = c.Vault.MailHash(c.Event.ID, customer.Mail)
+	}
+	if customer != (person.Person{}) && !isSold {
+		blob, err := c.Vault.Encrypt(c, c.Event.ID, h.ID, customer)
+		if err == nil {
+			err = plumbing.Of(c.DataClient).PutPerson(c, c.Event.EventRef, h.ID, blob)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if by == holdfast.SoldComplimentary {
+		sale.Amount.AmountMinor = 0
+	}
+	// The shard would also accept a repeat without a key, but the audit log would then show two sales.
+	sale.IdempotencyKey = fmt.Sprint(by, sale.Amount, sale.Payment, sale.InvoiceOpen, sale.MailHash)
+	_, err = c.Client.Sell(c, sale)
+	return err
+}
+
+// checkAnswers returns the answers of a sale for the given seats. Its error lists the event's questions.
+func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellRequest) (person.Answers, error) {
+	if in.SkipQuestions && len(in.Answers) == 0 {
+		return person.Answers{}, nil
+	}
+	left, values := maps.Clone(in.Answers), map[string]string{}
+	for q, seat := range checkout.Questions(e, seats) {
+		if list := left[q.Name]; len(list) > 0 {
+			values[checkout.AnswerKey(q.Name, seat)], left[q.Name] = list[0], list[1:]
+		}
+	}
+	for name, rest := range left {
+		if len(rest) > 0 {
+			return person.Answers{}, notSold("answers", "%.40q is no question, or has too many answers", name)
+		}
+	}
+	answers, err := checkout.CheckAnswers(e, seats, values)
+	if invalid, ok := errors.AsType[*holdfast.Error](err); ok && invalid.Field != "answers" {
+		var questions []string
+		for _, q := range e.Spec.Questions {
+			questions = append(questions, describeQuestion(q))
+		}
+		name, _, _ := strings.Cut(strings.TrimPrefix(invalid.Field, checkout.AnswerFieldPrefix), ".")
+		err = notSold("answers", "%s: an answer is missing or invalid; the questions are %s", name,
+			strings.Join(questions, ", "))
+	}
+	return answers, err
+}
+
+func describeQuestion(q eventspec.Question) string {
+	form := cmp.Or(strings.Join(q.Choices, " | "), "one line")
+	if q.Kind == eventspec.AskConsent {
+		form = person.Yes
+	}
+	if q.PerTicket {
+		form += ", for each ticket"
+	}
+	if !q.Required {
+		form += ", optional"
+	}
+	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
+}
+
+func settleInvoice(
+	send func(*client.Client, context.Context, holdfast.EventRef, holdfast.OrderID) error,
+) func(*Call, *organizer.OrderAction) error {
+	return func(c *Call, in *organizer.OrderAction) error {
+		o, err := c.Order(in.Order)
+		if err != nil {
+			return err
+		}
+		return send(c.Client, c, c.Event.EventRef, o.ID)
+	}
+}
+
+func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err error) {
+	day, err := time.Parse(time.DateOnly, in.Day)
+	if err != nil {
+		return out, &holdfast.Error{Kind: holdfast.Invalid, Field: "day", Message: "give a date such as 2027-03-12"}
+	}
+	out = organizer.Takings{Day: in.Day, Totals: []sales.CashierTotal{}}
+	var events []holdfast.EventRef                             // none means all that the client sees
+	if c.Client == c.DataClient && c.User.Organization != "" { // that client sees other organizations too
+		all, err := c.Client.Events(c)
+		if err != nil {
+			return out, err
+		}
+		for _, summary := range all {
+			if e, err := c.Client.Event(c, summary.EventRef); err != nil {
+				return out, err
+			} else if e.Spec.Organization == c.User.Organization {
+				events = append(events, e.EventRef)
+			}
+		}
+		if len(events) == 0 {
+			return out, nil
+		}
+	}
+	totals, err := c.Client.Takings(c, day, events...)
+	for _, total := range totals {
+		total.Cashier = apikey.AuthorLabel(total.Cashier)
+		out.Totals = append(out.Totals, total)
+	}
+	return out, err
+}

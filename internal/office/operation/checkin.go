@@ -1,0 +1,178 @@
+package operation
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/client/ticket"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() {
+	handle(organizer.ScanTicket, scanTicket)
+	handle(organizer.UndoScan, undoScan)
+	handle(organizer.ListScans, listScans)
+	handle(organizer.GetAttendance, getAttendance)
+	handle(organizer.FindGuests, findGuests)
+	handle(organizer.GetDoorList, getDoorList)
+}
+
+// VerdictText is a verdict in words, and what staff should do about it.
+type VerdictText struct{ Title, Advice string }
+
+// VerdictTexts has the words for each verdict. Do not modify it.
+var VerdictTexts = map[holdfast.Verdict]VerdictText{
+	holdfast.ScanWelcome:    {"Welcome", ""},
+	holdfast.ScanGoodbye:    {"Goodbye", "The ticket can enter again."},
+	holdfast.ScanAlreadyIn:  {"Already in", ""},
+	holdfast.ScanNotIn:      {"Not inside", "This ticket has not entered."},
+	holdfast.ScanUnknown:    {"Unknown ticket", "Send the guest to the box office."},
+	holdfast.ScanWrongEvent: {"Wrong date or event", "Look at the date on the ticket."},
+	holdfast.ScanEventOver:  {"The event is over", "Check that this scanner is on today's event."},
+	holdfast.ScanVoucher:    {"Voucher, not a ticket", "Ask for the ticket."},
+	holdfast.ScanNotVoucher: {"Ticket, not a voucher", "This scanner is set to vouchers."},
+	holdfast.ScanPassedOn:   {"Passed on", "Someone else has this ticket now."},
+	holdfast.ScanReplaced:   {"Replaced", "Ask for the newest ticket, from the latest mail."},
+	holdfast.ScanRefunded:   {"Refunded", "This ticket is no longer valid."},
+	holdfast.ScanUnpaid:     {"Not paid", "Send the guest to the box office."},
+	holdfast.ScanDisputed:   {"Payment disputed", "Send the guest to the box office."},
+	holdfast.ScanCancelled:  {"Event cancelled", ""},
+	holdfast.ScanOnResale:   {"Returned", "The buyer gave this ticket back."},
+	holdfast.ScanInvalid:    {"Not a valid code", "It is not a ticket from this shop."},
+}
+
+func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err error) {
+	req := client.ScanRequest{Event: c.Event.EventRef, Door: strings.TrimSpace(in.Door), Out: in.Out,
+		Vouchers: in.Vouchers, OfflineAt: in.OfflineAt}
+	if in.ID != "" {
+		if req.ID, err = holdfast.ParseScanID(in.ID); err != nil {
+			return out, apierror.Invalid("id", "write scan_ and 32 random hex digits")
+		}
+	} else if in.IdempotencyKey != "" {
+		hash := sha256.Sum256([]byte(c.key(in.IdempotencyKey)))
+		req.ID = holdfast.ScanID(hash[:])
+	}
+	switch {
+	case (in.Code == "") == (in.Ticket == ""):
+		return out, apierror.Invalid("code", "give either a code or the name of a ticket")
+	case in.Ticket != "":
+		if req.Ticket, err = holdfast.ParseTicketName(in.Ticket); err != nil {
+			return out, apierror.Invalid("ticket", "%v", err)
+		}
+	default:
+		var valid bool
+		if req.Ticket, valid, err = c.verify(in.Code, in.Alternative); err != nil {
+			return out, err
+		} else if !valid {
+			v := holdfast.ScanInvalid
+			return organizer.Scan{Verdict: v.String(), Message: VerdictTexts[v].Title, Door: req.Door, Out: in.Out}, nil
+		}
+	}
+	scan, err := c.Client.Scan(c, req)
+	return newScan(c.Event, scan), err
+}
+
+// verify returns the ticket of the first code that has a valid signature.
+func (c *Call) verify(codes ...string) (_ holdfast.TicketRef, valid bool, _ error) {
+	signer, err := c.TicketSigner()
+	if err != nil {
+		return holdfast.TicketRef{}, false, err
+	}
+	verifier, err := ticket.NewVerifier(signer.Public())
+	if err != nil {
+		return holdfast.TicketRef{}, false, err
+	}
+	for _, code := range codes {
+		if t, err := verifier.Verify(code); err == nil || errors.Is(err, ticket.ErrVoucher) {
+			return t.TicketRef, true, nil
+		}
+	}
+	return holdfast.TicketRef{}, false, nil
+}
+
+func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
+	out := organizer.Scan{ID: s.ID.String(), Verdict: s.Verdict.String(), Passes: s.Verdict.Passes() && !s.Undone,
+		Message: VerdictTexts[s.Verdict].Title, Ticket: s.Ticket.String(), Door: s.Door, Out: s.Out, At: s.At,
+		Offline: s.Offline, Undone: s.Undone, Conflict: s.Conflict, OtherDoor: s.OtherDoor, OtherAt: s.OtherAt}
+	if s.Known {
+		if out.Seat = e.Layout.Label(s.Seat); !e.Layout.IsExtra(s.Seat) {
+			out.PriceType = e.Layout.PriceType(s.Type)
+		}
+	}
+	return out
+}
+
+func undoScan(c *Call, in *organizer.ScanRef) (organizer.Scan, error) {
+	id, err := holdfast.ParseScanID(in.Scan)
+	if err != nil {
+		return organizer.Scan{}, apierror.Invalid("scan", "write scan_ and 32 hex digits")
+	}
+	scan, err := c.Client.UndoScan(c, c.Event.EventRef, id)
+	return newScan(c.Event, scan), err
+}
+
+func listScans(c *Call, in *organizer.ScansRequest) (out organizer.Scans, _ error) {
+	limit, list, skipping := cmp.Or(in.Limit, 100), c.Client.Scans, in.After != ""
+	if limit < 0 || limit > 10_000 {
+		return out, apierror.Invalid("limit", "it must be from 1 to 10000")
+	}
+	if in.Conflicts {
+		list = c.Client.Conflicts
+	}
+	out.Scans = []organizer.Scan{}
+	for scan, err := range list(c, c.Event.EventRef) {
+		switch {
+		case err != nil:
+			return organizer.Scans{}, err
+		case skipping:
+			skipping = scan.ID.String() != in.After
+		case len(out.Scans) == limit:
+			out.Next = out.Scans[limit-1].ID
+			return out, nil
+		default:
+			out.Scans = append(out.Scans, newScan(c.Event, scan))
+		}
+	}
+	if skipping {
+		return out, apierror.Invalid("after", "the list has no such scan: start again without it")
+	}
+	return out, nil
+}
+
+func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error) {
+	a, err := c.Client.Attendance(c, c.Event.EventRef)
+	out := organizer.Attendance{Tickets: a.Tickets, Arrived: a.Arrived, Inside: a.Inside, Conflicts: a.Conflicts,
+		Doors: []organizer.DoorCount{}}
+	for _, d := range a.Doors {
+		out.Doors = append(out.Doors, organizer.DoorCount(d))
+	}
+	return out, err
+}
+
+// guestsMax is the most tickets that a search returns. One order always fits.
+const guestsMax = holdfast.UnitsPerHoldMax
+
+func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ error) {
+	free, err := c.Searches.Acquire(c.User.Organization, "searches")
+	if err != nil {
+		return out, err
+	}
+	defer free()
+	out.Guests = []organizer.Guest{}
+	for guest, err := range c.Desk().FindGuests(c, in.Text) {
+		if out.More = len(out.Guests) == guestsMax; out.More || err != nil {
+			return out, err
+		}
+		out.Guests = append(
+			out.Guests,
+			organizer.Guest{Name: guest.Name, DoorTicket: newDoorTicket(c.Event, guest.Ticket)},
+		)
+	}
+	return out, nil
+}

@@ -1,0 +1,81 @@
+package operation
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() {
+	handle(organizer.PutCodes, putCodes)
+	handle(organizer.RevokeCodes, revokeCodes)
+	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
+		n := 0 // codes are never removed
+		codes, paging, err := pageOf(c.Client.Codes(c, c.Event.EventRef), in.Cursor, in.Limit, numberCursor,
+			func(holdfast.Code) string { n++; return fmt.Sprintf("%010d", n) })
+		list := organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
+		for _, code := range codes {
+			list.Items = append(list.Items, NewCode(c.Event, code))
+		}
+		return list, err
+	})
+}
+
+func putCodes(c *Call, in *organizer.CodesRequest) (count organizer.CodeCount, err error) {
+	if len(in.Codes) == 0 {
+		return count, apierror.Invalid("codes", "there are none")
+	}
+	for i, code := range in.Codes {
+		if err := accesscode.Check(code); err != nil {
+			return count, apierror.Invalid(fmt.Sprintf("codes[%d]", i), "%v; nothing was changed", err)
+		}
+	}
+	scope := eventspec.CodeScope{UsesMax: *cmp.Or(in.Uses, new(uint32(1))), Phase: in.Phase, Allocation: in.Allocation,
+		PriceType: in.PriceType, Seats: in.Seats}
+	stored, err := accesscode.Put(c, c.Client, c.Event.EventRef, scope, in.Codes)
+	return organizer.CodeCount{Codes: stored, Skipped: len(in.Codes) - stored}, err
+}
+
+func revokeCodes(c *Call, in *organizer.CodeRevocation) (_ organizer.CodeCount, err error) {
+	hashes := make([]holdfast.AccessCode, len(in.Codes))
+	for i, code := range in.Codes {
+		// Accept either a code's hash or the code itself. Anything that does not parse as a hash is hashed.
+		if hashes[i], err = holdfast.ParseAccessCode(code); err != nil {
+			hashes[i] = eventspec.AccessCodeOf(code)
+		}
+	}
+	if err = c.Client.RevokeCodes(c, c.Event.EventRef, hashes...); errors.Is(err, holdfast.CodeInvalid) {
+		err = apierror.Invalid("codes", "the event does not have one of these codes: correct it and repeat the request")
+	}
+	return organizer.CodeCount{Codes: len(hashes)}, err
+}
+
+// codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.
+var codeStates = map[holdfast.Outcome]string{
+	holdfast.OK:          "valid",
+	holdfast.CodeInvalid: "not valid now",
+	holdfast.CodeUsedUp:  "used up",
+}
+
+// NewCode returns the JSON form of an access code.
+func NewCode(e *view.Event, code holdfast.Code) organizer.Code {
+	o := organizer.Code{ID: code.Code.String(), State: codeStates[code.Outcome], Uses: code.Uses,
+		CodeTerms: accesscode.TermsOf(e, code)}
+	if code.Revoked {
+		o.State = "revoked"
+	}
+	var seats []string
+	for _, s := range code.Seats {
+		seats = append(seats, e.Layout.Label(s))
+	}
+	o.Seats = strings.Join(seats, "; ")
+	return o
+}

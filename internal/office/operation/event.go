@@ -1,0 +1,220 @@
+package operation
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+)
+
+// This file builds the JSON forms of an event and of a plan to change it.
+
+// utc converts t to UTC for JSON output. It returns nil if t is not set.
+func utc(t eventspec.LocalTime) *time.Time {
+	if !t.IsSet() {
+		return nil
+	}
+	return new(time.UnixMilli(t.UnixMs).UTC())
+}
+
+// NewEvent returns the JSON form of an event.
+func NewEvent(e view.Event) organizer.Event {
+	d := &e.Spec.Details
+	o := organizer.Event{
+		DoorsAt:   utc(d.Doors),
+		StartsAt:  utc(d.Starts),
+		EndsAt:    utc(d.Ends),
+		TimeZone:  e.Spec.TimeZone.Name,
+		Venue:     d.Venue.Name,
+		Event:     e.ID.String(),
+		Name:      e.Name,
+		Title:     e.Spec.Title,
+		Show:      e.Spec.ShowName(),
+		Shard:     e.Shard,
+		Sale:      e.Sale.String(),
+		Suspended: e.Suspended,
+		Version:   e.Version,
+		Revision:  e.Revision,
+		Index:     e.LogPosition.Index,
+		Currency:  e.Spec.Currency,
+		Holds:     e.Holds,
+		Orders:    e.Orders,
+		Total:     organizer.CountsOf(e.Total),
+	}
+	o.Sections, o.Tiers, o.Allocations = []organizer.SectionCounts{}, []organizer.TierCounts{}, []organizer.AllocationCounts{}
+	if e.Spec.Status != eventspec.StatusUnset {
+		o.Status = e.Spec.Status.String()
+	}
+	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
+	for i, n := range e.Sections {
+		sec := &e.Spec.Sections[i]
+		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
+		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
+			continue
+		}
+		o.Sections = append(
+			o.Sections,
+			organizer.SectionCounts{
+				Name:    sec.Name,
+				Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
+				General: sec.General(),
+				Counts:  organizer.CountsOf(n),
+			},
+		)
+	}
+	for i, n := range e.Tiers {
+		t, list := e.Spec.Tiers[i], &o.Tiers
+		if t.Removed {
+			continue
+		}
+		if t.Extra {
+			list = &o.Extras
+		}
+		*list = append(
+			*list,
+			organizer.TierCounts{
+				Name:   t.Name,
+				Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
+				Counts: organizer.CountsOf(n),
+			},
+		)
+	}
+	for i, n := range e.Allocations {
+		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))
+		o.Allocations = append(o.Allocations, organizer.AllocationCounts{Name: name, Counts: organizer.CountsOf(n)})
+	}
+	o.Phases = phaseOutputs(&e.Spec, time.Now())
+	return o
+}
+
+// audienceNames maps each audience (who may buy during a sale phase) to its name in the output.
+var audienceNames = map[eventspec.Audience]string{
+	eventspec.ForEveryone:  "everyone",
+	eventspec.ForCodes:     "codes",
+	eventspec.ForAddresses: "mail addresses",
+}
+
+func phaseOutputs(spec *eventspec.Spec, now time.Time) []organizer.Phase {
+	phases, current := []organizer.Phase{}, spec.PhaseAt(now.UnixMilli())
+	for i := range spec.Phases {
+		p := &spec.Phases[i]
+		out := organizer.Phase{
+			Name:     p.Name,
+			OpensAt:  time.UnixMilli(p.Opens.UnixMs).UTC(),
+			Audience: audienceNames[p.Audience],
+			Open:     i == current && p.Opens.UnixMs <= now.UnixMilli() && !spec.IsOver(now.UnixMilli()),
+		}
+		if end := spec.PhaseEndMs(i); end != 0 {
+			out.ClosesAt = new(time.UnixMilli(end).UTC())
+		}
+		phases = append(phases, out)
+	}
+	return phases
+}
+
+// Impacts returns what a plan changes for people who have tickets.
+func Impacts(p *view.Plan) (all []organizer.Impact) {
+	for _, impact := range p.Impacts {
+		out := organizer.Impact{Field: impact.Field, Change: impact.Text}
+		if impact.Notice != 0 {
+			out.Notice = impact.Notice.String()
+		}
+		all = append(all, out)
+	}
+	return all
+}
+
+// NewPlan returns the JSON form of a plan.
+func NewPlan(p *view.Plan) (organizer.Plan, error) {
+	out := organizer.Plan{
+		Name:     p.Next.Name,
+		Action:   "none",
+		Changes:  []eventplan.Difference{},
+		Capacity: p.Next.Capacity(),
+	}
+	if out.Version = p.Current.Version; p.IsNew() {
+		out.Action = "create"
+		return out, nil
+	}
+	if !p.Changes() {
+		return out, nil
+	}
+	out.Action, out.Orders, out.Holds = "change", p.Current.Orders, p.Current.Holds
+	if q := p.Current.Queue; q != nil {
+		out.Waiting = max(int(q.Tail)-int(q.CalledUpTo), 0)
+	}
+	if p.Next.Status == eventspec.StatusDeleted && p.Refusal == nil {
+		out.Action = "delete"
+		return out, nil
+	}
+	if p.Refusal != nil {
+		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
+		out.Seats = seatsOf(p.Current.Layout, p.Refusal.Unavailable)
+	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
+		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
+	}
+	if p.Next.Status == eventspec.StatusDeleted {
+		return out, nil
+	}
+	out.Reallocated, out.Warnings = seatsOf(p.Current.Layout, p.Reallocated), eventplan.Warnings(p)
+	out.Impacts = Impacts(p)
+	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
+	out.Changes = append(out.Changes, changes...)
+	return out, err
+}
+
+// newShowPlan sums up the plans of a show's dates. A change that several dates share is listed once.
+func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (organizer.Plan, error) {
+	out := organizer.Plan{Name: file.Spec.ShowName(), Action: "none", Changes: []eventplan.Difference{},
+		Capacity: file.Spec.Capacity(), Version: version}
+	for i := range steps {
+		p, err := NewPlan(&steps[i].Plan)
+		if err != nil {
+			return out, err
+		}
+		out.Dates = append(out.Dates, organizer.DatePlan{Name: p.Name, Action: p.Action})
+		date := "dates[" + p.Name + "]"
+		switch {
+		case p.Action == "create":
+			p.Changes = []eventplan.Difference{{Field: date, After: "new"}}
+		case p.Action == "delete":
+			p.Changes = []eventplan.Difference{{Field: date, After: "deleted"}}
+		case p.Action == "refuse" && out.Action != "refuse":
+			out.Action, out.Field, out.Refusal, out.Seats = p.Action, p.Field, p.Name+": "+p.Refusal, p.Seats
+		}
+		if p.Action != "none" && out.Action == "none" {
+			out.Action = map[bool]string{true: "create", false: "change"}[version == 0]
+		}
+		for j, change := range p.Changes {
+			if slices.Contains([]string{"doors", "starts", "ends"}, change.Field) {
+				p.Changes[j].Field = date + "." + change.Field
+			}
+		}
+		out.Changes, out.Impacts = appendNew(out.Changes, p.Changes), appendNew(out.Impacts, p.Impacts)
+		out.Warnings, out.Reallocated = appendNew(out.Warnings, p.Warnings), appendNew(out.Reallocated, p.Reallocated)
+		out.Orders, out.Holds, out.Waiting = out.Orders+p.Orders, out.Holds+p.Holds, out.Waiting+p.Waiting
+	}
+	return out, nil
+}
+
+// appendNew appends the items that the list does not have yet.
+func appendNew[T comparable](list, items []T) []T {
+	has := make(map[T]bool, len(list))
+	for _, item := range list {
+		has[item] = true
+	}
+	return append(list, slices.DeleteFunc(items, func(item T) bool { return has[item] })...)
+}
+
+func seatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) (all []organizer.Seat) {
+	for _, seat := range seats {
+		all = append(all, organizer.Seat{Seat: seat, Label: layout.Label(seat)})
+	}
+	return all
+}

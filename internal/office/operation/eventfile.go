@@ -1,0 +1,215 @@
+package operation
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"testing/fstest"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the operations on an event's description.
+
+func init() {
+	handle(organizer.PlanEvent, func(c *Call, in *organizer.EventFile) (organizer.Plan, error) {
+		p, err := c.plan(in)
+		switch {
+		case err != nil:
+			return organizer.Plan{}, err
+		case len(p.file.Dates) > 0:
+			return newShowPlan(&p.file, p.steps, p.version)
+		}
+		return NewPlan(&p.steps[0].Plan)
+	})
+	handle(organizer.CreateEvent, createEvent)
+	handleChange(organizer.UpdateEvent, func(c *Call, in *organizer.EventUpdate) error {
+		if in.Version == 0 {
+			return apierror.Invalid("version", "send the version that you have read; nothing was changed")
+		}
+		p, err := c.plan(&in.EventFile)
+		if err == nil {
+			err = p.check(in.Version, in.Confirm)
+		}
+		if err == nil {
+			err = c.apply(&p, in.Confirm)
+		}
+		return err
+	}, showEvent)
+	handle(organizer.ExportEvent, exportEvent)
+	handle(organizer.GetPicture, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+		data, err := c.Client.Picture(c, c.Event.EventRef)
+		return organizer.File{Name: c.Event.Name, ContentType: http.DetectContentType(data),
+			Write: func(w io.Writer) error { _, err := w.Write(data); return err }}, err
+	})
+	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
+		file, version, err := eventplan.Export(c, c.Client, c.Event)
+		if err != nil {
+			return err
+		}
+		described, p := file.Describe(), filePlan{}
+		described.Picture = &eventfile.Picture{File: "data"}
+		if file, err = described.BuildIn(fstest.MapFS{"data": {Data: in.Data}}); err == nil {
+			p.steps, p.version, err = eventplan.Steps(c, c.Client, file)
+		}
+		if err == nil {
+			err = p.check(version, false)
+		}
+		if err == nil {
+			err = c.apply(&p, false)
+		}
+		return err
+	}, showEvent)
+}
+
+// filePlan is what an event file would change.
+type filePlan struct {
+	file    eventfile.File
+	steps   []eventplan.Step
+	version uint32 // of the event or the show as it is now
+}
+
+// check refuses a file before any of its steps is applied.
+func (p *filePlan) check(version uint32, confirm bool) error {
+	for _, step := range p.steps {
+		if err := eventplan.Refusal(&step.Plan); err != nil {
+			return err
+		}
+		switch {
+		case step.Changes() && version != p.version:
+			return &holdfast.Refusal{Op: "apply event", Outcome: holdfast.EventChanged, Version: p.version}
+		case len(step.Impacts) > 0 && !confirm && len(p.steps) > 1: // for one event, the shard says it
+			return &holdfast.Refusal{
+				Op:      "apply event",
+				Outcome: holdfast.ConfirmationRequired,
+				Field:   step.Impacts[0].Field,
+				Reason:  "this change needs a confirmation, because people have tickets: " + step.Impacts[0].Text,
+			}
+		}
+	}
+	return nil
+}
+
+// apply carries out a plan. If the call has no event, or its date is deleted, it gets the file's first date.
+func (c *Call) apply(p *filePlan, confirm bool) error {
+	first := p.steps[0].Current.EventRef
+	for i, step := range p.steps {
+		if step.Untouched() {
+			continue
+		}
+		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), client.IfVersion(step.Current.Version))...)
+		if err != nil && slices.ContainsFunc(p.steps[:i], func(s eventplan.Step) bool { return s.Changes() }) {
+			return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
+				Message: "only the dates before " + step.Next.Name + " are changed: plan and apply the file again"}
+		} else if err != nil {
+			return err
+		}
+		if i == 0 {
+			first = applied.EventRef
+		}
+		if step.Deletes() && c.Event != nil && c.Event.ID == applied.ID {
+			c.Event = nil
+		}
+	}
+	if c.Event == nil {
+		c.Event = &view.Event{EventRef: first}
+	}
+	return nil
+}
+
+// plan reads an event file, and asks the cluster what it would change. The file need not name the caller's organization.
+func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
+	if (in.File == "") == (len(in.Spec) == 0) {
+		return p, apierror.Invalid("file", "give either file or spec")
+	}
+	folder, text := fstest.MapFS{}, []byte(in.File)
+	for name, data := range in.Files {
+		folder[name] = &fstest.MapFile{Data: data}
+	}
+	if in.File == "" {
+		// JSON is YAML, except for escapes that some encoders write, such as \/ and surrogate pairs. Go's does not.
+		var spec any
+		decoder := json.NewDecoder(bytes.NewReader(in.Spec))
+		if decoder.UseNumber(); decoder.Decode(&spec) == nil {
+			text, _ = json.Marshal(spec) // cannot fail: it came from JSON
+		}
+	}
+	if p.file, err = eventfile.ParseIn(folder, "event", text); err != nil {
+		return p, err
+	}
+	spec := &p.file.Spec
+	switch spec.Organization = cmp.Or(spec.Organization, c.User.Organization); {
+	case !c.owns(spec.Organization):
+		return p, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
+	case c.Event != nil && len(p.file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():
+		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Spec.ShowName())
+	case c.Event != nil && len(p.file.Dates) == 0 && spec.Name != c.Event.Name:
+		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Name)
+	}
+	p.steps, p.version, err = eventplan.Steps(c, c.Client, p.file)
+	for i := 0; err == nil && i < len(p.steps); i++ {
+		err = c.checkNameIsOurs(&p.steps[i])
+	}
+	return p, err
+}
+
+// checkNameIsOurs refuses a step whose name belongs to another organization. To the caller's own client, such a name
+// looks free.
+func (c *Call) checkNameIsOurs(step *eventplan.Step) (err error) {
+	e := step.Current
+	if step.IsNew() {
+		if e, err = c.DataClient.Event(c, client.Named(step.Next.Name)); errors.Is(err, holdfast.NotFound) {
+			return nil
+		}
+	}
+	if err == nil && !c.owns(e.Spec.Organization) {
+		return &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict, Field: "name",
+			Reason: "another organization's event is called " + step.Next.Name + ": choose another name"}
+	}
+	return err
+}
+
+var errNameTaken = &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict,
+	Reason: "an event of this name exists, with another description"}
+
+func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
+	p, err := c.plan(in)
+	if err == nil && slices.ContainsFunc(p.steps, func(s eventplan.Step) bool { return !s.IsNew() && s.Changes() }) {
+		err = errNameTaken
+	}
+	if err == nil {
+		err = c.apply(&p, false)
+	}
+	if err != nil {
+		return organizer.Event{}, err
+	}
+	return showEvent(c, in)
+}
+
+// exportEvent reads with the caller's rights, because the file has hashes that only some roles may see.
+func exportEvent(c *Call, _ *organizer.EventRef) (organizer.ExportedEvent, error) {
+	e, err := c.Client.Event(c, c.Event.EventRef)
+	if err != nil {
+		return organizer.ExportedEvent{}, err
+	}
+	if e.CodesHidden() {
+		return organizer.ExportedEvent{}, &holdfast.Error{Kind: holdfast.Denied, Message: "your role may not see the " +
+			"event's promotion codes and invited addresses, so the file would be incomplete: ask an owner"}
+	}
+	file, version, err := eventplan.Export(c, c.Client, &e)
+	if err != nil {
+		return organizer.ExportedEvent{}, err
+	}
+	text, err := file.Format()
+	return organizer.ExportedEvent{File: string(text), Version: version}, err
+}

@@ -1,0 +1,146 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the operations on the life of an event. Those on its description are in eventfile.go, and
+// those that mail all buyers in announcements.go.
+
+func init() {
+	handle(organizer.ListEvents, listEvents)
+	handle(organizer.GetEvent, func(c *Call, _ *organizer.EventRef) (organizer.Event, error) {
+		return NewEvent(*c.Event), nil
+	})
+	handle(organizer.CheckEvent, func(c *Call, _ *organizer.EventRef) (out organizer.Checks, _ error) {
+		for _, result := range eventcheck.Run(c, c.Client, c.Event, c.Members, nil, c.now()) {
+			out.Checks = append(out.Checks, organizer.Check(result))
+		}
+		advice, err := c.checkWebhooks()
+		out.Checks = append(out.Checks, advice...)
+		return out, err
+	})
+	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {
+		return organizer.None{}, c.Client.DeleteEvent(c, c.Event.EventRef)
+	})
+	handle(organizer.GetProgress, func(c *Call, _ *organizer.EventRef) (holdfast.RefundProgress, error) {
+		return c.Client.Progress(c, c.Event.EventRef)
+	})
+	handleChange(organizer.PublishEvent, func(c *Call, _ *organizer.EventAction) error {
+		if c.namesShow {
+			_, err := eventplan.PublishAll(c, c.Client, c.Event)
+			return err
+		}
+		_, err := eventplan.Publish(c, c.Client, c.Event.EventRef)
+		return err
+	}, showEvent)
+	handleChange(organizer.OpenSale, func(c *Call, _ *organizer.EventAction) error {
+		err := eventcheck.Payable(&c.Event.Spec, c.Event.PaymentAccounts, false)
+		if err == nil {
+			err = c.publishDraft()
+		}
+		if err != nil {
+			return err
+		}
+		return c.Client.OpenSale(c, c.Event.EventRef)
+	}, showEvent)
+	handleChange(organizer.PauseSale, func(c *Call, _ *organizer.EventAction) error {
+		return c.Client.PauseSale(c, c.Event.EventRef)
+	}, showEvent)
+	handleChange(organizer.CloseSale, func(c *Call, _ *organizer.EventAction) error {
+		return c.Client.CloseSale(c, c.Event.EventRef)
+	}, showEvent)
+	handleChange(organizer.BlockSeats, func(c *Call, in *organizer.SeatsRequest) error {
+		return c.changeSeats(in.Seats, c.Client.Block)
+	}, showEvent)
+	handleChange(organizer.UnblockSeats, func(c *Call, in *organizer.SeatsRequest) error {
+		return c.changeSeats(in.Seats, c.Client.Unblock)
+	}, showEvent)
+	handleChange(organizer.AllocateSeats, func(c *Call, in *organizer.AllocateRequest) error {
+		return c.changeSeats(
+			in.Seats,
+			func(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
+				return c.Client.Allocate(ctx, event, in.To, seats...)
+			},
+		)
+	}, showEvent)
+}
+
+// showEvent returns the call's event as it is after a change.
+func showEvent[In any](c *Call, _ *In) (organizer.Event, error) {
+	e, err := c.DataClient.Event(c, c.Event.EventRef)
+	if err != nil {
+		return organizer.Event{}, err
+	}
+	return NewEvent(e), nil
+}
+
+func confirmed(yes bool) []client.ChangeOption {
+	if yes {
+		return []client.ChangeOption{client.Confirm()}
+	}
+	return nil
+}
+
+// publishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
+func (c *Call) publishDraft() error {
+	if c.Event.Spec.Status != eventspec.StatusDraft {
+		return nil
+	}
+	return c.Client.PublishEvent(c, c.Event.EventRef)
+}
+
+func (c *Call) changeSeats(
+	names []string,
+	change func(context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error,
+) error {
+	var seats []holdfast.SeatIndex
+	for _, name := range names {
+		found, err := c.Event.Layout.FindSeats(name)
+		if err != nil {
+			return apierror.Invalid("seats", "%v; nothing was changed", err)
+		}
+		if seats = append(seats, found...); len(seats) > 2*c.Event.Spec.Units()+len(names) {
+			return apierror.Invalid("seats", "the list repeats itself; nothing was changed")
+		}
+	}
+	slices.Sort(seats)
+	return change(c, c.Event.EventRef, slices.Compact(seats)...)
+}
+
+func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error) {
+	all, err := c.Client.Events(c)
+	if c.Identity == nil && c.User.Organization != "" { // nodes without certificates list the events of all
+		all = slices.DeleteFunc(all, func(listed holdfast.EventSummary) bool {
+			e, err := c.Client.Event(c, listed.EventRef)
+			return err != nil || !c.owns(e.Spec.Organization)
+		})
+	}
+	events, paging, err := pageOf(listOf(all, err), in.Cursor, in.Limit, numberCursor,
+		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
+	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}
+	for _, e := range events {
+		list.Items = append(
+			list.Items,
+			organizer.EventSummary{
+				Event:     e.ID.String(),
+				Name:      e.Name,
+				Title:     e.Title,
+				Show:      e.Show,
+				Published: e.Published,
+				Shard:     e.Shard,
+			},
+		)
+	}
+	return list, err
+}

@@ -1,0 +1,100 @@
+package operation
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+)
+
+func init() { handle(organizer.GetOrderHistory, getOrderHistory) }
+
+func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, err error) {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return out, err
+	}
+	entries, err := c.Client.OrderHistory(c, c.Event.EventRef, o.ID)
+	for _, x := range entries {
+		entry := organizer.HistoryEntry{
+			At:     x.At.UTC(),
+			Kind:   x.Kind.String(),
+			Door:   x.Door,
+			Author: apikey.AuthorLabel(x.Author),
+		}
+		if x.Kind == holdfast.HistoryBooked {
+			entry.Kind = x.Ledger.String()
+		}
+		entry.Text = cmp.Or(historyTexts[entry.Kind], strings.ReplaceAll(entry.Kind, "_", " "))
+		switch {
+		case x.Mail != 0:
+			entry.Mail = x.Mail.String()
+			entry.Text += ": " + cmp.Or(mailTexts[x.Mail], strings.ReplaceAll(entry.Mail, "_", " "))
+		case x.Kind == holdfast.HistoryReseated:
+			entry.From, entry.To = c.Event.Layout.Label(x.From), c.Event.Layout.Label(x.To)
+			entry.Text = fmt.Sprintf("Moved from %s to %s", entry.From, entry.To)
+		case x.Door != "":
+			entry.Text += " at " + x.Door
+		case x.AmountMinor != 0:
+			entry.Amount = &holdfast.Money{AmountMinor: x.AmountMinor, Currency: o.Amount.Currency}
+		}
+		for _, number := range x.Tickets {
+			entry.Tickets = append(entry.Tickets, ordersummary.TicketName(o.Code, number))
+		}
+		out.Items = append(out.Items, entry)
+	}
+	return out, err
+}
+
+// historyTexts has the words for each organizer.HistoryEntry.Kind.
+var historyTexts = map[string]string{
+	"sale":              "Sold",
+	"captured":          "Payment received",
+	"capture_failed":    "The payment failed",
+	"refund":            "Refund granted",
+	"refund_paid":       "Refund paid out",
+	"refund_failed":     "The refund failed",
+	"refund_retried":    "Refund tried again",
+	"provider_refund":   "Refunded at the payment provider",
+	"dispute_opened":    "The payment is disputed",
+	"dispute_won":       "Dispute won",
+	"chargeback":        "Dispute lost: the bank took the money back",
+	"invoice_paid":      "Invoice paid",
+	"invoice_cancelled": "Invoice cancelled",
+	"mail_requested":    "Tickets requested again",
+	"mail_sent":         "Mail to the buyer",
+	"mail_failed":       "Mail could not be delivered",
+	"friend_mailed":     "Mail to a friend",
+	"address_changed":   "Mail address changed",
+	"details_changed":   "Buyer's details changed",
+	"erased":            "Personal data erased",
+	"offered":           "Offered to a friend",
+	"offer_withdrawn":   "Offer withdrawn",
+	"passed_on":         "Accepted by a friend",
+	"recalled":          "Given back to the buyer",
+	"returned":          "Returned for resale",
+	"return_withdrawn":  "Return withdrawn",
+	"moved_out":         "Moved to another date",
+	"moved_in":          "Moved here from another date",
+	"scanned_in":        "Entered",
+	"scanned_out":       "Left",
+	"scan_refused":      "Turned away",
+	"scan_undone":       "Scanned by mistake",
+}
+
+// mailTexts says what a mail was about, where the name of its reason does not.
+var mailTexts = map[holdfast.NotificationReason]string{
+	holdfast.NotificationPaid:           "tickets",
+	holdfast.NotificationRefunded:       "refund",
+	holdfast.NotificationUnpaid:         "payment failed",
+	holdfast.NotificationCancelled:      "order cancelled",
+	holdfast.NotificationMoved:          "new seats",
+	holdfast.NotificationDateChanged:    "tickets for the other date",
+	holdfast.NotificationPostponed:      "new date",
+	holdfast.NotificationAddressChanged: "notice to the previous address",
+	holdfast.NotificationRecalled:       "ticket is back with the buyer",
+}

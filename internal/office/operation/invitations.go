@@ -1,0 +1,83 @@
+package operation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// This file has the operations on invitations. Package staff lets the invited person answer.
+
+const invitationDaysDefault, invitationDaysMax = 7, 30
+
+func init() {
+	handleOrganization(organizer.Invite, invite)
+	handleOrganization(organizer.ListInvitations, func(c *Call, _ *organizer.None) (organizer.InvitationList, error) {
+		all, err := plumbing.Of(c.Client).Invitations(c, query.UsersRequest{Organization: c.User.Organization})
+		list := organizer.InvitationList{Items: []organizer.Invitation{}}
+		for _, i := range all {
+			list.Items = append(list.Items, c.invitationOf(i))
+		}
+		return list, err
+	})
+	handleOrganization(organizer.RevokeInvitation, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
+		user := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail)}
+		return organizer.None{}, plumbing.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
+	})
+}
+
+func (c *Call) invitationOf(i organization.Invitation) organizer.Invitation {
+	expires := time.UnixMilli(i.ExpiresMs).UTC()
+	return organizer.Invitation{
+		Mail:      i.User.Mail,
+		Role:      i.User.Role,
+		ExpiresAt: expires,
+		Expired:   !expires.After(c.now()),
+		InvitedBy: strings.TrimPrefix(apikey.AuthorLabel(i.Author), c.User.Organization+"/"),
+	}
+}
+
+func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation, err error) {
+	users, err := c.users(false)
+	if err != nil {
+		return out, err
+	}
+	var m mistakes
+	user := holdfast.User{
+		Organization: c.User.Organization,
+		Mail:         strings.ToLower(m.mail("mail", in.Mail)),
+		Role:         in.Role,
+	}
+	if apikey.Is(user.Mail) || slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Mail == user.Mail }) {
+		m.add("mail", "this address already works for the organization")
+	}
+	if in.Role == holdfast.NoRole {
+		m.add("role", "choose a role")
+	}
+	if in.Days < 0 || in.Days > invitationDaysMax {
+		m.add("days", "an invitation lasts 1 to %d days", invitationDaysMax)
+	}
+	invitation := organization.Invitation{User: user, Author: c.User.Organization + "/" + c.User.Mail,
+		ExpiresMs: c.now().AddDate(0, 0, cmp.Or(in.Days, invitationDaysDefault)).UnixMilli()}
+	if err = m.err(); err == nil {
+		err = plumbing.Of(c.Client).
+			SubmitToDirectory(c, &command.PutInvitation{User: user, ExpiresMs: invitation.ExpiresMs})
+	}
+	if err != nil {
+		return out, err
+	}
+	out = c.invitationOf(invitation)
+	if out.NotMailed = "there is no mail server here"; c.MailInvitation != nil {
+		out.NotMailed = c.MailInvitation(c, user.Organization, out)
+	}
+	return out, nil
+}

@@ -1,0 +1,131 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/receipt"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() {
+	handle(organizer.GetLedger, getLedger)
+	handle(organizer.ExportLedger, exportLedger)
+	handle(organizer.GetReceipts, getReceipts)
+	handle(organizer.PrintReceipts, printReceipts)
+}
+
+// ledgerRequest names the caller's organization, because an operator's client sees all, and so does a user's in a
+// cluster without certificates.
+func (c *Call) ledgerRequest(in *organizer.LedgerRequest) client.LedgerRequest {
+	return client.LedgerRequest{Period: holdfast.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
+}
+
+func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err error) {
+	free, err := c.Reports.Acquire(c.User.Organization, "reports")
+	if err != nil {
+		return out, err
+	}
+	defer free()
+	ledger, err := c.Client.Ledger(c, c.ledgerRequest(in))
+	if err != nil {
+		return out, err
+	}
+	out.Shows = append([]string{}, ledger.Shows...)
+	for day, until, _ := holdfast.Period(in.Period).Days(); day.Before(until); day = day.AddDate(0, 1, 0) {
+		name := holdfast.Period(day.Format(holdfast.MonthLayout))
+		month := organizer.LedgerMonth{
+			Month:  string(name),
+			Closed: name.IsClosedAt(ledger.WallMs),
+			Totals: []sales.LedgerTotal{},
+		}
+		for _, t := range ledger.Totals {
+			if t.Month == name {
+				month.Totals = append(month.Totals, t)
+			}
+		}
+		out.Months = append(out.Months, month)
+	}
+	return out, nil
+}
+
+func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err error) {
+	format := cmp.Or(in.Format, sheet.JSON)
+	switch {
+	case in.Report != "totals" && in.Report != "receipts":
+		return file, apierror.NotFound("report")
+	case sheet.ContentTypes[format] == "":
+		return file, apierror.Invalid("format", "use csv, xlsx or json")
+	case in.Report == "totals":
+		ledger, err := getLedger(c, &in.LedgerRequest)
+		return TableFile("ledger-"+in.Period, format, report.LedgerTable(ledger)), err
+	}
+	if err := holdfast.Period(in.Period).Validate(); err != nil {
+		return file, err
+	}
+	free, err := c.Reports.Acquire(c.User.Organization, "reports")
+	if err != nil {
+		return file, err
+	}
+	context.AfterFunc(c, free)
+	all := c.Client.Receipts(c, c.ledgerRequest(&in.LedgerRequest))
+	return TableFile("receipts-"+in.Period, format, report.ReceiptTable(all)), nil
+}
+
+// receipts reads an order and its documents.
+func (c *Call) receipts(name string) (o report.Order, all []holdfast.Receipt, err error) {
+	if o, err = c.Order(name); err == nil {
+		all, err = c.Client.OrderReceipts(c, c.Event.EventRef, o.ID)
+	}
+	return o, all, err
+}
+
+func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
+	_, all, err := c.receipts(in.Order)
+	out := organizer.Receipts{Receipts: []organizer.Receipt{}}
+	for _, r := range all {
+		one := organizer.Receipt{
+			Number:        r.Number,
+			Kind:          receipt.Kind(&r),
+			Reason:        r.Kind.String(),
+			Corrects:      r.Corrects,
+			IssuedAt:      receipt.IssuedAt(&r).Format(time.RFC3339),
+			Test:          r.Test,
+			SellerName:    r.SellerName,
+			SellerAddress: r.SellerAddress,
+			SellerTaxID:   r.SellerTaxID,
+			Title:         r.Title,
+			By:            r.SaleKind.String(),
+			Currency:      string(r.Currency),
+			Taxes:         ordersummary.TaxesJSON(r.Taxes()),
+		}
+		for _, line := range r.Lines {
+			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(line, locale.English),
+				Count: line.Count, TaxTotal: ordersummary.TaxedJSON(line.Taxed)})
+		}
+		out.Receipts = append(out.Receipts, one)
+	}
+	return out, err
+}
+
+func printReceipts(c *Call, in *organizer.ReceiptsPrintRequest) (organizer.File, error) {
+	o, all, err := c.receipts(in.Order)
+	if err != nil {
+		return organizer.File{}, err
+	}
+	language, err := c.printLanguage(&in.PrintRequest)
+	if err != nil {
+		return organizer.File{}, err
+	}
+	file, name, err := receipt.PDF(all, in.Number, language(o))
+	return pdfFile(name, file), err
+}

@@ -1,0 +1,269 @@
+package operation
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"image"
+	"image/png"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+const galaFile = `name: gala
+title: Gala
+venue: {name: Hall, time_zone: Europe/Berlin}
+starts: 2091-05-02 21:00
+currency: eur
+tiers: [{name: all, price: "20.00"}]
+allocations: [{name: press}]
+sections: [{name: Stalls, tier: all, rows: "A-C x 12"}]
+checkout: {mode: test, account: acct_acme, invoices: true}
+transfers: {enabled: true}
+`
+
+// shop is a cluster, and a frontend at which an owner of acme works.
+type shop struct {
+	*testing.T
+	cluster *testcluster.Cluster
+	client  *client.Client
+	vault   *person.Vault
+	owner   organizer.Caller
+}
+
+func newShop(t *testing.T) *shop {
+	s := &shop{T: t, cluster: testcluster.New(t, testcluster.Config{})}
+	s.client = s.cluster.Client()
+	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
+	s.owner = s.frontend("acme")
+	return s
+}
+
+// frontend returns an owner at a new frontend.
+func (s *shop) frontend(organization string) organizer.Caller {
+	return New(Config{DataClient: s.cluster.Client(), Vault: s.vault}).
+		As([]holdfast.User{{Organization: organization, Mail: "ann@example.org", Role: holdfast.RoleOwner}}, "")
+}
+
+func (s *shop) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+func do[In, Out any](s *shop, op organizer.Operation[In, Out], in In) Out {
+	s.Helper()
+	out, err := op.Call(s.Context(), s.owner, in)
+	if err != nil {
+		s.Fatalf("%s: %v", op.Name, err)
+	}
+	return out
+}
+
+// A step is an operation with its request.
+type step struct {
+	row *organizer.Row
+	in  any // a pointer
+}
+
+func stepOf[In, Out any](op organizer.Operation[In, Out], in In) step { return step{op.Row, &in} }
+
+func (s *shop) send(c organizer.Caller, x step) error {
+	return c.Do(s.Context(), x.row, x.in, reflect.New(x.row.Response).Interface())
+}
+
+var logPosition = regexp.MustCompile(`"(index|revision)":\d+`)
+
+// state returns what an owner can read of the event and the organization.
+func (s *shop) state() string {
+	var all []any
+	add := func(v any, _ error) { all = append(all, v) } // the event or its waiting room may not exist
+	ctx, gala := s.Context(), organizer.EventRef{Event: "gala"}
+	add(organizer.GetEvent.Call(ctx, s.owner, gala))
+	add(organizer.GetQueue.Call(ctx, s.owner, gala))
+	add(organizer.GetProgress.Call(ctx, s.owner, gala))
+	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{Event: "gala"}))
+	add(organizer.ListEvents.Call(ctx, s.owner, organizer.ListRequest{}))
+	add(organizer.ListUsers.Call(ctx, s.owner, organizer.ListRequest{}))
+	add(organizer.ListAPIKeys.Call(ctx, s.owner, organizer.ListRequest{}))
+	add(organizer.ListWebhooks.Call(ctx, s.owner, organizer.None{}))
+	orders, _ := organizer.ListOrders.Call(ctx, s.owner, organizer.OrderListRequest{Event: "gala"})
+	for _, o := range orders.Items {
+		all = append(all, o, do(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: o.Order}))
+	}
+	text, err := json.Marshal(all)
+	s.must(err)
+	return logPosition.ReplaceAllString(string(text), "")
+}
+
+// changes counts what the shard has executed for staff.
+func (s *shop) changes() int {
+	audited := do(s, organizer.ListEventAudit, organizer.EventListRequest{Event: "gala", Limit: 200})
+	return len(audited.Items) + strings.Count(s.state(), "mail_requested") // it has no author here
+}
+
+// interrupt sends a request with a key to a frontend that stands still once the shard has made the change. Then the
+// later steps happen, and the request is repeated at another frontend, where it must succeed and change nothing.
+func (s *shop) interrupt(x step, later ...step) {
+	s.Helper()
+	reflect.ValueOf(x.in).Elem().FieldByName("IdempotencyKey").SetString(x.row.Name)
+	before, frozen, ended := s.changes(), s.frontend("acme"), make(chan error, 1)
+	answer := s.cluster.SuspendNext(1, true)
+	go func() { ended <- s.send(frozen, x) }()
+	for {
+		select {
+		case err := <-ended:
+			s.Fatalf("%s has changed nothing: %v", x.row.Name, err)
+		case <-answer.Arrived():
+		}
+		if s.changes() > before {
+			break
+		}
+		next := s.cluster.SuspendNext(1, true)
+		answer.Resume()
+		answer = next
+	}
+	for _, y := range later {
+		s.must(s.send(s.owner, y))
+	}
+	want := s.state()
+	repeated := s.send(s.owner, x)
+	answer.Resume()
+	if err := errors.Join(repeated, <-ended, s.send(s.owner, x)); err != nil {
+		s.Errorf("%s: %v", x.row.Name, err)
+	}
+	if got := s.state(); got != want {
+		s.Errorf("the repeat of %s has changed\n%s\nto\n%s", x.row.Name, want, got)
+	}
+}
+
+// twice sends a request without a key twice. The second may be refused, but must change nothing.
+func (s *shop) twice(x step) {
+	s.Helper()
+	before := s.state()
+	s.must(s.send(s.owner, x))
+	want := s.state()
+	_ = s.send(s.owner, x)
+	if got := s.state(); got != want || want == before {
+		s.Errorf("%s has changed\n%s\nto\n%s\nand its repeat to\n%s", x.row.Name, before, want, got)
+	}
+}
+
+func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
+	s := newShop(t)
+	file := galaFile + "queue: {}\n"
+	version := do(s, organizer.CreateEvent, organizer.EventFile{File: file}).Version
+	gala := organizer.EventAction{Event: "gala"}
+	s.interrupt(stepOf(organizer.UpdateEvent, organizer.EventUpdate{Event: "gala", Version: version,
+		EventFile: organizer.EventFile{File: strings.Replace(file, "title: Gala", "title: Ball", 1)}}))
+	var picture bytes.Buffer
+	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	s.interrupt(stepOf(organizer.PutPicture, organizer.PictureRequest{Event: "gala", Data: picture.Bytes()}))
+	s.interrupt(stepOf(organizer.PublishEvent, gala))
+	s.interrupt(stepOf(organizer.OpenQueue, gala))
+	s.interrupt(stepOf(organizer.PauseQueue, gala), stepOf(organizer.ResumeQueue, gala))
+	s.interrupt(stepOf(organizer.ResumeQueue, gala), stepOf(organizer.PauseQueue, gala))
+	for _, op := range []organizer.Operation[organizer.QueueLimit, organizer.Queue]{organizer.SetQueueRate,
+		organizer.SetQueueCeiling} {
+		s.interrupt(stepOf(op, organizer.QueueLimit{Event: "gala", Value: 5}),
+			stepOf(op, organizer.QueueLimit{Event: "gala", Value: 7}))
+	}
+	s.interrupt(stepOf(organizer.SetQueueMessage, organizer.QueueMessage{Event: "gala", Text: "Soon"}))
+	s.interrupt(stepOf(organizer.OpenSale, gala), stepOf(organizer.PauseSale, gala))
+	s.interrupt(stepOf(organizer.PauseSale, gala), stepOf(organizer.OpenSale, gala))
+	row := organizer.SeatsRequest{Event: "gala", Seats: []string{"Stalls/C"}}
+	s.interrupt(stepOf(organizer.BlockSeats, row), stepOf(organizer.UnblockSeats, row))
+	s.interrupt(stepOf(organizer.UnblockSeats, row), stepOf(organizer.BlockSeats, row))
+	allocate := func(to string) step {
+		return stepOf(
+			organizer.AllocateSeats,
+			organizer.AllocateRequest{Event: "gala", Seats: []string{"Stalls/B"}, To: to},
+		)
+	}
+	s.interrupt(allocate("press"), allocate("public"))
+
+	s.interrupt(stepOf(organizer.Sell, organizer.SellRequest{Event: "gala", Selection: organizer.Selection{Best: 2},
+		By: "cash", Mail: "ada@example.org"}))
+	postpone := func(starts string) step {
+		return stepOf(organizer.PostponeEvent, organizer.Postponement{Event: "gala", Starts: starts, Confirm: true})
+	}
+	s.interrupt(postpone("2092-01-01 20:00"), postpone("2093-01-01 20:00"))
+	move := func(venue string) step {
+		return stepOf(organizer.ChangeVenue, organizer.VenueChange{Event: "gala", Name: venue, Confirm: true})
+	}
+	s.interrupt(move("Barn"), move("Tent"))
+	s.interrupt(stepOf(organizer.CloseQueue, gala))
+	s.interrupt(stepOf(organizer.CloseSale, gala))
+	s.interrupt(stepOf(organizer.CancelEvent, organizer.Cancellation{Event: "gala", Confirm: true}))
+}
+
+func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
+	s := newShop(t)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: "gala"})
+	sell := func(seats ...string) organizer.OrderAction {
+		return organizer.OrderAction{Event: "gala", Order: do(s, organizer.Sell, organizer.SellRequest{Event: "gala",
+			Selection: organizer.Selection{Seats: seats}, By: "invoice", Name: "Ada", Mail: "ada@example.org"}).Code}
+	}
+	order := sell("Stalls/A/1", "Stalls/A/2")
+	s.interrupt(stepOf(organizer.MarkInvoicePaid, order))
+	s.interrupt(stepOf(organizer.CancelInvoice, sell("Stalls/B/1")))
+	s.interrupt(stepOf(organizer.MailOrder, order))
+	address := func(mail string) step {
+		return stepOf(organizer.ChangeBuyer, organizer.BuyerChange{Event: "gala", Order: order.Order, Mail: mail})
+	}
+	s.interrupt(address("wrong@example.org"), address("right@example.org"))
+	s.interrupt(stepOf(organizer.Reseat, organizer.ReseatRequest{Event: "gala", Order: order.Order,
+		From: []string{"Stalls/A/1"}, To: []string{"Stalls/A/9"}}))
+	refund := organizer.RefundRequest{Event: "gala", Order: order.Order, Tickets: []string{"2"}}
+	s.interrupt(stepOf(organizer.Refund, refund))
+
+	refund.IdempotencyKey, refund.Tickets = organizer.Refund.Name, []string{"1"}
+	if err := s.send(s.owner, stepOf(organizer.Refund, refund)); !errors.Is(err, holdfast.CommandReused) {
+		t.Errorf("a key with other contents: %v", err)
+	}
+	scan := organizer.ScanRequest{Event: "gala", Ticket: order.Order + "-1", Door: "North", IdempotencyKey: "scan"}
+	first := do(s, organizer.ScanTicket, scan)
+	if again := do(s, organizer.ScanTicket, scan); again != first || !again.Passes {
+		t.Errorf("a scan is %+v, and its repeat %+v", first, again)
+	}
+	s.twice(stepOf(organizer.UndoScan, organizer.ScanRef{Event: "gala", Scan: first.ID}))
+}
+
+// withoutKey has the operations that use POST and take no idempotency key, although they change something.
+var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.Row, organizer.RevokeCodes.Row,
+	organizer.CreateAPIKey.Row, organizer.UndoScan.Row, organizer.CreateWebhook.Row,
+	organizer.Redeliver.Row} // the receiver knows a repeat by its id
+
+func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
+	s, codes := newShop(t), []string{"press-01", "press-02"}
+	s.twice(stepOf(organizer.CreateEvent, organizer.EventFile{File: galaFile}))
+	s.twice(stepOf(organizer.PutCodes, organizer.CodesRequest{Event: "gala", Codes: codes}))
+	s.twice(stepOf(organizer.RevokeCodes, organizer.CodeRevocation{Event: "gala", Codes: codes}))
+	s.twice(stepOf(organizer.DeleteEvent, organizer.EventRef{Event: "gala"}))
+	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))
+	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Mail: "sam@example.org"}))
+	s.twice(stepOf(organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "shop", Role: holdfast.RoleViewer}))
+	s.twice(stepOf(organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "shop"}))
+	s.twice(stepOf(organizer.CreateWebhook, organizer.WebhookSettings{URL: "https://shop.example.org"}))
+
+	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans)$`)
+	for _, row := range organizer.All() {
+		_, hasKey := row.Request.FieldByName("IdempotencyKey")
+		if strings.HasPrefix(row.Route, "POST") && !hasKey && !onlyReads.MatchString(row.Route) &&
+			!slices.Contains(withoutKey, row) {
+			t.Errorf("%s needs the header Idempotency-Key, or a test that it can be repeated without", row.Name)
+		}
+	}
+}

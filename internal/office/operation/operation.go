@@ -1,0 +1,221 @@
+// Package operation executes the operations that package organizer lists. A frontend serves them over HTTP and calls
+// them from the dashboard. The command line of an operator runs them in its own process.
+//
+// An operation checks the caller's role against its row, and sends its commands with the caller's own rights. So the
+// nodes check the role again, the shard decides, and the audit log names the caller. docs/internals/new-operation.md
+// says how to add one.
+package operation
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// Config has what operations need. An operator's command line may lack the secrets, and so Vault, OrderPath and Signer.
+type Config struct {
+	// DataClient has the program's own certificate, with which it may read and write personal data.
+	DataClient *client.Client
+	// Identity signs the tokens of users. If it is nil, the cluster has no certificates, or the caller is an operator.
+	Identity  *identity.Identity
+	Vault     *person.Vault
+	PublicURL string
+	Now       func() time.Time // nil means time.Now
+	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
+	Signer    func(context.Context) (*ticketcode.Signer, error)
+	Printer   *ticket.Printer // nil means one that reports nothing
+	Locale    *locale.Locale  // of buyers who chose none; nil means English
+	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
+	Brands    *brand.Cache    // is told of changes; may be nil
+	Webhooks  notify.Config   // its endpoints are not used
+	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
+	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
+}
+
+// Service executes operations. It is safe for concurrent use.
+type Service struct {
+	Config
+	Reports, Searches Semaphore
+	clients           userClients
+	doorLists         doorListCache
+	scannedEvents     Recent[view.Event]
+}
+
+// New returns a Service, which the caller must close.
+func New(c Config) *Service {
+	return &Service{Config: c, Reports: Semaphore{Max: 4}, Searches: Semaphore{Max: 8}}
+}
+
+// Call is one execution of an operation. It is also the context of that execution.
+type Call struct {
+	context.Context
+	*Service
+	User   holdfast.User  // for an operator, it has no role and no address, and may have no organization
+	Event  *view.Event    // nil if the route names no event
+	Client *client.Client // acts as User
+
+	namesShow bool // the request has the name of a show with several dates, of which Event is one
+}
+
+// May reports whether the caller is an operator, or has one of the roles.
+func (c *Call) May(roles organizer.Roles) bool {
+	return c.User.Role == holdfast.NoRole || slices.Contains(roles, c.User.Role)
+}
+
+func (s *Service) now() time.Time {
+	if s.Now == nil {
+		return time.Now()
+	}
+	return s.Now()
+}
+
+// Desk returns the order desk of the call's event.
+func (c *Call) Desk() orderdesk.Desk {
+	return orderdesk.Desk{Event: c.Event, StaffClient: c.Client, DataClient: c.DataClient, Vault: c.Vault}
+}
+
+// TicketSigner returns the signer of ticket codes, or an error that tells an operator how to get it.
+func (c *Call) TicketSigner() (*ticketcode.Signer, error) {
+	if c.Signer == nil {
+		return nil, apierror.Invalid("secret-file", "this needs the secret of the frontends, or holdfast login")
+	}
+	return c.Signer(c)
+}
+
+var handlers = map[*organizer.Row]func(c *Call, in, out any) error{}
+
+// handle sets the function that executes an operation.
+func handle[In, Out any](op organizer.Operation[In, Out], execute func(*Call, *In) (Out, error)) {
+	handlers[op.Row] = func(c *Call, in, out any) (err error) {
+		*out.(*Out), err = execute(c, in.(*In))
+		return err
+	}
+}
+
+// As returns a caller that acts as a person or an API key, who has these roles. organization selects one of the roles
+// for operations without an event; it may be empty if there is only one.
+func (s *Service) As(roles []holdfast.User, organization string) organizer.Caller {
+	return &caller{Service: s, roles: roles, organization: organization}
+}
+
+// AsOperator returns a caller that acts with the rights of Config.DataClient. organization may be empty.
+func (s *Service) AsOperator(organization string) organizer.Caller {
+	return &caller{Service: s, operator: true, organization: organization}
+}
+
+type caller struct {
+	*Service
+	operator     bool
+	roles        []holdfast.User
+	organization string
+}
+
+var (
+	// ErrRole refuses a caller whose role is not among those of an operation.
+	ErrRole  = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
+	errEvent = apierror.NotFound("event in your organization")
+)
+
+func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
+	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
+	if strings.Contains(row.Route, "{event}") {
+		name := reflect.ValueOf(in).Elem().FieldByName("Event").String()
+		e, err := a.event(ctx, row, name)
+		if row.TakesShow && (errors.Is(err, holdfast.NotFound) || err == nil && !a.worksFor(e.Spec.Organization)) {
+			if date, showErr := a.firstDateOf(ctx, name); !errors.Is(showErr, holdfast.NotFound) {
+				e, err = date, showErr
+			}
+		}
+		c.namesShow = len(e.Dates) > 0 && strings.EqualFold(name, e.Spec.ShowName())
+		if errors.Is(err, holdfast.NotFound) && !a.operator {
+			return a.noSuchEvent(ctx, row, name)
+		} else if err != nil {
+			return err
+		}
+		c.Event = &e
+	}
+	if c.User, err = a.userFor(c.Event); err != nil {
+		return err
+	}
+	if !c.May(row.Roles) {
+		return ErrRole
+	}
+	if !a.operator {
+		var release func()
+		if c.Client, release, err = a.ClientOf(c.User); err != nil {
+			return err
+		}
+		if _, later := out.(*organizer.File); later {
+			context.AfterFunc(ctx, release)
+		} else {
+			defer release()
+		}
+	}
+	return handlers[row](c, in, out)
+}
+
+// event reads the event of a call. A stadium's event costs ten times as much as a scan, so scans share it.
+func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (view.Event, error) {
+	read := func() (view.Event, error) { return s.DataClient.Event(ctx, ParseEventRef(name)) }
+	switch row {
+	case organizer.ScanTicket.Row:
+		return s.scannedEvents.Get(name, time.Now(), read)
+	case organizer.DeleteEvent.Row: // a repeat frees the name of an event whose deletion was interrupted
+		if e, err := read(); !errors.Is(err, holdfast.NotFound) {
+			return e, err
+		}
+		return plumbing.Of(s.DataClient).EventEvenIfDeleted(ctx, ParseEventRef(name))
+	}
+	return read()
+}
+
+// userFor returns the caller's role in the organization that the call is about. e may be nil.
+func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
+	organization := a.organization
+	if e != nil {
+		organization = e.Spec.Organization
+	} else if organization == "" && len(a.roles) == 1 {
+		organization = a.roles[0].Organization
+	}
+	at := slices.IndexFunc(a.roles, func(u holdfast.User) bool {
+		return u.Organization == organization && u.Role != holdfast.NoRole
+	})
+	switch {
+	case a.operator:
+		return holdfast.User{Organization: organization}, nil
+	case at >= 0:
+		return a.roles[at], nil
+	case e != nil:
+		return holdfast.User{}, errEvent
+	case organization == "":
+		return holdfast.User{}, apierror.Invalid(strings.ToLower(organizer.OrganizationHeader),
+			"you work for several organizations: name one")
+	}
+	return holdfast.User{}, ErrRole
+}
+
+// ParseEventRef parses an event's name, or its id in the form evt_7, in any letter case.
+func ParseEventRef(text string) holdfast.EventRef {
+	if id, err := holdfast.ParseEventID(strings.ToLower(text)); err == nil {
+		return holdfast.EventRef{ID: id}
+	}
+	return client.Named(strings.ToLower(text))
+}

@@ -1,0 +1,169 @@
+package operation
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/input/suggest"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func listOrders(c *Call, in *organizer.OrderListRequest) (list organizer.OrderList, err error) {
+	var q query.FeedRequest
+	if in.Cursor != "" {
+		if q.AfterOrder, err = holdfast.ParseOrderID(in.Cursor); err != nil {
+			return list, errCursor
+		}
+	}
+	if list, _, err = c.orderPage(q, in.Limit); len(list.Items) > 0 {
+		list.NextCursor = list.Items[len(list.Items)-1].Order
+	}
+	return list, err
+}
+
+// listOrderChanges has cursors that name their event, because that of another event would skip changes.
+func listOrderChanges(c *Call, in *organizer.OrderListRequest) (list organizer.OrderList, err error) {
+	q, prefix := query.FeedRequest{ByChange: true}, c.Event.ID.String()+"."
+	if in.Cursor != "" {
+		number, ok := strings.CutPrefix(in.Cursor, prefix)
+		if q.AfterChange, err = strconv.ParseUint(number, 10, 64); err != nil || !ok {
+			return list, errCursor
+		}
+	}
+	list, last, err := c.orderPage(q, in.Limit)
+	list.NextCursor = prefix + strconv.FormatUint(max(last, q.AfterChange), 10)
+	return list, err
+}
+
+// orderPage reads a page of orders with their buyers. It also returns the number of the last one's latest change.
+func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderList, lastChange uint64, err error) {
+	if limit, err = pageLimit(limit); err != nil {
+		return list, 0, err
+	}
+	q.Limit = uint32(limit)
+	page, err := plumbing.Of(c.DataClient).OrderFeed(c, c.Event.EventRef, q)
+	if err != nil {
+		return list, 0, err
+	}
+	// Read the event after its orders, so that it has all their seats.
+	if *c.Event, err = c.DataClient.Event(c, c.Event.EventRef); err != nil {
+		return list, 0, err
+	}
+	for i := range page.Orders {
+		page.Orders[i].Event = c.Event.EventRef
+	}
+	persons := make([]person.Person, len(page.Orders))
+	if c.Vault != nil {
+		if persons, err = c.Vault.DecryptPage(
+			c,
+			c.DataClient,
+			query.OrderPage{Orders: page.Orders, Persons: page.Persons},
+		); err != nil {
+			return list, 0, err
+		}
+	}
+	list.Items, list.HasMore = []organizer.Order{}, page.More
+	for i, o := range page.Orders {
+		list.Items, lastChange = append(
+			list.Items,
+			c.ShowOrder(report.Order{Order: o, Person: persons[i]}),
+		), page.Changes[i]
+	}
+	return list, lastChange, nil
+}
+
+// beginSearch checks the state that a search asks for, and takes a permit.
+func (c *Call) beginSearch(state string) (free func(), err error) {
+	if state != "" && !slices.Contains(orderdesk.States, state) {
+		return nil, apierror.Invalid(
+			"state",
+			"there is no state %q%s",
+			state,
+			suggest.DidYouMean(state, orderdesk.States),
+		)
+	}
+	return c.Searches.Acquire(c.User.Organization, "searches")
+}
+
+// searchOrders has the cursors of listOrders. The order of a cursor may have left the state that is asked for.
+func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList, err error) {
+	limit, err := pageLimit(in.Limit)
+	if err != nil {
+		return list, err
+	}
+	free, err := c.beginSearch(in.State)
+	if err != nil {
+		return list, err
+	}
+	defer free()
+	found := in.Cursor == ""
+	afterCursor := func(yield func(report.Order, error) bool) {
+		for o, err := range c.Desk().Find(c, in.Query) {
+			if !found && err == nil {
+				found = o.ID.String() == in.Cursor
+			} else if !yield(o, err) {
+				return
+			}
+		}
+	}
+	list.Items = []organizer.Order{}
+	for o, err := range orderdesk.InState(afterCursor, in.State) {
+		if err != nil {
+			return list, err
+		}
+		if list.HasMore = len(list.Items) == limit; list.HasMore {
+			break
+		}
+		list.Items, list.NextCursor = append(list.Items, c.ShowOrder(o)), o.ID.String()
+	}
+	if !found {
+		return list, errCursor
+	}
+	return list, nil
+}
+
+func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err error) {
+	format, desk := cmp.Or(in.Format, sheet.JSON), c.readingDesk()
+	switch {
+	case sheet.ContentTypes[format] == "":
+		return file, apierror.Invalid("format", "use csv, xlsx or json")
+	case in.Query != "" && !c.May(organizer.OrderReaders):
+		return file, ErrRole
+	}
+	free, err := c.beginSearch(in.State)
+	if err != nil {
+		return file, err
+	}
+	context.AfterFunc(c, free)
+	if file = TableFile(c.Event.Name+"-orders", format, desk.Table(c, in.Query, in.State)); format == sheet.JSON {
+		file.Write = func(w io.Writer) error {
+			buffered := bufio.NewWriter(w)
+			lines := json.NewEncoder(buffered)
+			lines.SetEscapeHTML(false)
+			for o, err := range orderdesk.InState(desk.Find(c, in.Query), in.State) {
+				if err == nil {
+					err = lines.Encode(NewOrder(o, c.Event))
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return buffered.Flush()
+		}
+	}
+	return file, nil
+}

@@ -1,0 +1,39 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() { handle(organizer.GetReport, getReport) }
+
+// getReport reads as the frontend, because nodes do not return personal data to users.
+func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err error) {
+	format := cmp.Or(in.Format, sheet.JSON)
+	switch readers := organizer.ReportReaders[in.Report]; {
+	case readers == nil:
+		return file, apierror.NotFound("report")
+	case !c.May(readers):
+		return file, ErrRole
+	case sheet.ContentTypes[format] == "":
+		return file, apierror.Invalid("format", "use csv, xlsx or json")
+	case in.Dates != "" && in.Dates != "all":
+		return file, apierror.Invalid("dates", "give all, or leave it out")
+	}
+	free, err := c.Reports.Acquire(c.User.Organization, "reports")
+	if err != nil {
+		return file, err
+	}
+	context.AfterFunc(c, free)
+	open, name := report.Open, c.Event.Name
+	if in.Dates != "" || c.namesShow && name != c.Event.Spec.ShowName() {
+		open, name = report.OpenShow, name+"-all-dates"
+	}
+	table, err := open(c, c.DataClient, c.Vault, c.Event, in.Report)
+	return TableFile(name+"-"+in.Report, format, table), err
+}

@@ -1,0 +1,83 @@
+package operation
+
+import (
+	"cmp"
+	"io"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() {
+	handle(organizer.GetTickets, getTickets)
+	handle(organizer.PrintTickets, printTickets)
+}
+
+// tickets reads an order, and the tickets that its buyer has. If language is not nil, it chooses the language of the
+// organizer's texts.
+func (c *Call) tickets(
+	name string,
+	language func(report.Order) *locale.Locale,
+) (o report.Order, set ticket.Set, err error) {
+	signer, err := c.TicketSigner()
+	if err == nil {
+		o, err = c.Order(name)
+	}
+	if err != nil {
+		return o, set, err
+	}
+	summary := ordersummary.New(o.Order, c.Event.Spec, c.Event.Layout)
+	holder := ticket.Holder{Person: o.Person}
+	if language != nil {
+		b, _ := c.Brands.Of(c, c.Event.Spec.Organization) // a ticket is good without translations
+		summary = summary.WithTexts(b.Spec(language(o), summary.Spec))
+		holder.Translate = func(choice string) string { return b.Text(language(o), choice) }
+	}
+	return o, ticket.For(summary, holder, ticket.Codes(signer, summary)), nil
+}
+
+func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
+	o, set, err := c.tickets(in.Order, nil)
+	if err != nil {
+		return organizer.Tickets{}, err
+	}
+	out := organizer.Tickets{Order: o.ID.String(), Page: c.ShowOrder(o).Page, Tickets: []organizer.TicketCode{}}
+	for _, t := range set.Usable() {
+		out.Tickets = append(out.Tickets, organizer.TicketCode{Name: t.Name, Seat: t.Label, Code: t.Code})
+	}
+	return out, nil
+}
+
+func printTickets(c *Call, in *organizer.PrintRequest) (organizer.File, error) {
+	language, err := c.printLanguage(in)
+	if err != nil {
+		return organizer.File{}, err
+	}
+	o, set, err := c.tickets(in.Order, language)
+	if err != nil {
+		return organizer.File{}, err
+	}
+	file, err := cmp.Or(c.Printer, new(ticket.Printer)).PDF(set, language(o))
+	return pdfFile(set.FileName(), file), err
+}
+
+// printLanguage returns what chooses the language of an order's PDF: the one asked for, the buyer's, or the shop's.
+func (c *Call) printLanguage(in *organizer.PrintRequest) (func(report.Order) *locale.Locale, error) {
+	if in.Language != "" && locale.Find(in.Language) == nil {
+		return nil, apierror.Invalid("language", "%q is not a language of the pages", in.Language)
+	}
+	return func(o report.Order) *locale.Locale {
+		return cmp.Or(locale.Find(cmp.Or(in.Language, o.Person.Language)), c.Locale, locale.English)
+	}, nil
+}
+
+func pdfFile(name string, content []byte) organizer.File {
+	return organizer.File{Name: name, ContentType: ticket.PDFType, Write: func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	}}
+}

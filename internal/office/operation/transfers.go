@@ -1,0 +1,19 @@
+package operation
+
+import (
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+func init() { handleChange(organizer.RecallTicket, recallTicket, showOrder) }
+
+func recallTicket(c *Call, in *organizer.RecallRequest) error {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	if in.Ticket < 1 || in.Ticket > len(o.Tickets) {
+		return apierror.Invalid("ticket", "order %s has the tickets 1 to %d", o.Code, len(o.Tickets))
+	}
+	return c.Client.RecallTicket(c, c.Event.EventRef, o.TicketID(o.Tickets[in.Ticket-1]))
+}

@@ -1,0 +1,114 @@
+package operation
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the operations on an organization's users and API keys. Package apikey says how a key is a user.
+
+func init() {
+	handle(organizer.ListUsers, func(c *Call, in *organizer.ListRequest) (list organizer.UserList, err error) {
+		list.Items, list.Paging, err = pageOf(listOf(c.users(false)), in.Cursor, in.Limit, addressCursor, addressOf)
+		return list, err
+	})
+	handle(organizer.PutUser, func(c *Call, in *organizer.UserRequest) (holdfast.User, error) {
+		u := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail), Role: in.Role}
+		if apikey.Is(u.Mail) {
+			return u, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
+		}
+		if err := c.keepAnOwner(u); err != nil {
+			return u, err
+		}
+		return u, c.Client.PutUser(c, u)
+	})
+	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
+		if err := c.keepAnOwner(holdfast.User{Mail: strings.ToLower(in.Mail)}); err != nil {
+			return organizer.None{}, err
+		}
+		return organizer.None{}, c.Client.RemoveUser(c, c.User.Organization, strings.ToLower(in.Mail))
+	})
+	handle(organizer.CreateAPIKey, createAPIKey)
+	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
+		users, paging, err := pageOf(listOf(c.users(true)), in.Cursor, in.Limit, addressCursor, addressOf)
+		list := organizer.APIKeyList{Items: []organizer.APIKey{}, Paging: paging}
+		for _, u := range users {
+			list.Items = append(list.Items, keyOf(u))
+		}
+		return list, err
+	})
+	handle(organizer.RevokeAPIKey, revokeAPIKey)
+}
+
+// keepAnOwner refuses a change that leaves no person who can manage the organization. An operator may make it.
+func (c *Call) keepAnOwner(changed holdfast.User) error {
+	if changed.Role == holdfast.RoleOwner || c.User.Role == holdfast.NoRole {
+		return nil
+	}
+	users, err := c.users(false)
+	owners := slices.DeleteFunc(users, func(u holdfast.User) bool { return u.Role != holdfast.RoleOwner })
+	if len(owners) == 1 && owners[0].Mail == changed.Mail {
+		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
+	}
+	return err
+}
+
+// addressOf is a user's cursor. It has the organization, because an operator may list the users of all.
+func addressOf(u holdfast.User) string { return u.Organization + " " + u.Mail }
+
+func keyOf(u holdfast.User) organizer.APIKey {
+	name, fingerprint, _ := apikey.Describe(u.Mail)
+	return organizer.APIKey{Name: name, Role: u.Role, Fingerprint: fingerprint}
+}
+
+// users returns either the API keys or the other users of the caller's organization.
+func (c *Call) users(keys bool) ([]holdfast.User, error) {
+	if keys && c.User.Organization == "" {
+		return nil, apierror.Invalid("organization", "name one")
+	}
+	all, err := c.Client.Users(c, c.User.Organization)
+	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) != keys }), err
+}
+
+func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, err error) {
+	switch {
+	case c.User.Organization == "":
+		return out, apierror.Invalid("organization", "name one")
+	case !apikey.IsName(in.Name):
+		return out, apierror.Invalid("name", "use 1 to 40 lower-case letters, digits and dashes; no key was made")
+	case in.Role == holdfast.NoRole:
+		return out, apierror.Invalid("role", "it is missing; no key was made")
+	}
+	key := apikey.New(c.User.Organization, in.Name)
+	_, address, ok := apikey.Parse(key)
+	if !ok {
+		return out, apierror.Invalid("organization", "lower-case letters, digits and dashes only")
+	}
+	user := holdfast.User{Organization: c.User.Organization, Mail: address, Role: in.Role}
+	if err := c.Client.PutUser(c, user); errors.Is(err, holdfast.NameTaken) {
+		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
+	} else if err != nil {
+		return out, err
+	}
+	out = keyOf(user)
+	out.Key = key
+	return out, nil
+}
+
+func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err error) {
+	keys, err := c.users(true)
+	if err != nil {
+		return none, err
+	}
+	at := slices.IndexFunc(keys, func(u holdfast.User) bool { return keyOf(u).Name == in.Name })
+	if at < 0 {
+		return none, apierror.NotFound("API key")
+	}
+	return none, c.Client.RemoveUser(c, keys[at].Organization, keys[at].Mail)
+}

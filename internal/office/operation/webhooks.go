@@ -1,0 +1,170 @@
+package operation
+
+import (
+	"crypto/rand"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// This file has the operations on an organization's webhooks. Package notify sends to them.
+
+func init() {
+	handleOrganization(
+		organizer.CreateWebhook,
+		func(c *Call, in *organizer.WebhookSettings) (organizer.Webhook, error) {
+			var secret organization.Secret
+			_, _ = rand.Read(secret[:]) // crypto/rand does not fail
+			out, err := c.putWebhook("wh_"+strings.ToLower(rand.Text()[:12]), in, secret)
+			if err == nil {
+				out.Secret = notify.SecretText(secret)
+			}
+			return out, err
+		},
+	)
+	handleOrganization(organizer.UpdateWebhook, func(c *Call, in *organizer.WebhookUpdate) (organizer.Webhook, error) {
+		e, err := c.webhook(in.Webhook)
+		if err != nil {
+			return organizer.Webhook{}, err
+		}
+		out, err := c.putWebhook(in.Webhook, &in.WebhookSettings, organization.Secret{})
+		out.Failed = webhookOf(e).Failed
+		return out, err
+	})
+	handleOrganization(organizer.ListWebhooks, func(c *Call, _ *organizer.None) (organizer.WebhookList, error) {
+		all, err := c.webhooks()
+		list := organizer.WebhookList{Items: []organizer.Webhook{}}
+		for _, e := range all {
+			list.Items = append(list.Items, webhookOf(e))
+		}
+		return list, err
+	})
+	handleOrganization(
+		organizer.DeleteWebhook,
+		func(c *Call, in *organizer.WebhookRef) (none organizer.None, err error) {
+			if _, err := c.webhook(in.Webhook); err != nil {
+				return none, err
+			}
+			return none, plumbing.Of(c.Client).SubmitToDirectory(c,
+				&command.PutWebhook{Organization: c.User.Organization, Webhook: organization.Webhook{ID: in.Webhook}})
+		},
+	)
+	handleOrganization(
+		organizer.ListDeliveries,
+		func(c *Call, in *organizer.WebhookRef) (organizer.DeliveryList, error) {
+			e, err := c.webhook(in.Webhook)
+			list := organizer.DeliveryList{Items: []organizer.Delivery{}}
+			for _, d := range e.Deliveries {
+				list.Items = append(list.Items, deliveryOf(d))
+			}
+			return list, err
+		},
+	)
+	handleOrganization(organizer.Redeliver, redeliver)
+}
+
+func (c *Call) webhooks() ([]organization.Endpoint, error) {
+	return plumbing.Of(c.Client).Webhooks(c, query.WebhooksRequest{Organization: c.User.Organization, Deliveries: true})
+}
+
+func (c *Call) webhook(id string) (none organization.Endpoint, _ error) {
+	all, err := c.webhooks()
+	if err != nil {
+		return none, err
+	}
+	if at := slices.IndexFunc(all, func(e organization.Endpoint) bool { return e.Webhook.ID == id }); at >= 0 {
+		return all[at], nil
+	}
+	return none, apierror.NotFound("webhook")
+}
+
+// checkWebhooks returns advice if the organization has a webhook that the call's event does not send to.
+func (c *Call) checkWebhooks() ([]organizer.Check, error) {
+	if c.Event.Spec.Notify || c.User.Organization == "" {
+		return nil, nil
+	}
+	all, err := c.webhooks()
+	if len(all) == 0 {
+		return nil, err
+	}
+	return []organizer.Check{{Check: "webhooks", Advice: "your webhooks get no orders of this event: " +
+		`switch it on under Organization, Webhooks, or write "notify: true" in its file`}}, nil
+}
+
+func webhookOf(e organization.Endpoint) organizer.Webhook {
+	w := &e.Webhook
+	out := organizer.Webhook{ID: w.ID,
+		WebhookSettings: organizer.WebhookSettings{URL: w.URL, Topics: w.Topics, PersonalData: w.PersonalData}}
+	for _, d := range e.Deliveries {
+		if !d.Delivered {
+			out.Failed++
+		}
+	}
+	return out
+}
+
+func deliveryOf(d organization.Delivery) organizer.Delivery {
+	return organizer.Delivery{ID: d.Message, Topic: d.Topic.String(), Event: d.EventName, Order: d.Order.String(),
+		Code: d.OrderCode,
+		At:   time.UnixMilli(d.AtMs).UTC(), Tries: d.Tries, Delivered: d.Delivered, Result: d.Result}
+}
+
+func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organization.Secret) (
+	none organizer.Webhook, _ error) {
+	var m mistakes
+	w := organization.Webhook{
+		ID:           id,
+		URL:          m.text("url", in.URL, organization.URLBytesMax),
+		PersonalData: in.PersonalData,
+		Topics:       slices.Compact(slices.Sorted(slices.Values(in.Topics))),
+	}
+	if problem := notify.CheckURL(w.URL, c.Webhooks.AllowPrivate); problem != "" {
+		m.add("url", "%s", problem)
+	}
+	for _, topic := range w.Topics {
+		if !slices.Contains(notify.Topics(), topic) {
+			m.add("topics", "%.40q is not one of %s", topic, strings.Join(notify.Topics(), ", "))
+		}
+	}
+	err := m.err()
+	if err == nil {
+		err = plumbing.Of(c.Client).SubmitToDirectory(c,
+			&command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
+	}
+	if errors.Is(err, holdfast.NameTaken) {
+		m.add("url", "another webhook has this address")
+		err = m.err()
+	}
+	if err != nil {
+		return none, err
+	}
+	return webhookOf(organization.Endpoint{Webhook: w}), nil
+}
+
+func redeliver(c *Call, in *organizer.DeliveryRef) (none organizer.Delivery, _ error) {
+	free, err := c.Searches.Acquire(c.User.Organization, "searches and deliveries")
+	if err != nil {
+		return none, err
+	}
+	defer free()
+	hooks, err := notify.New(notify.Options{Client: c.DataClient, Orders: ordersummary.NewOrderReader(c.DataClient),
+		Config: notify.Config{Timeout: c.Webhooks.Timeout, AllowPrivate: c.Webhooks.AllowPrivate},
+		Vault:  c.Vault, PersonalData: plumbing.Of(c.DataClient)})
+	if err != nil {
+		return none, err
+	}
+	defer hooks.Close()
+	d, err := hooks.Resend(c, c.User.Organization, in.Webhook, in.Delivery)
+	return deliveryOf(d), err
+}

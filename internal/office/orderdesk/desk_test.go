@@ -1,0 +1,262 @@
+package orderdesk_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
+// access code and two payment attempts.
+func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other view.Event) {
+	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
+	spec := eventspec.Spec{
+		Name:     "gala",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: 25_00}},
+		PaymentRules: eventspec.PaymentRules{
+			Mode:    holdfast.ModeTest,
+			Account: "acct",
+			Promos:  []eventspec.Promo{{Code: promo, AmountMinor: 100}},
+		},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+		},
+	}
+	cluster, ctx := testcluster.New(t, testcluster.Config{Shards: 1}), t.Context()
+	event, c := cluster.LoadEvent(spec), cluster.Client()
+	e := must(c.Event(ctx, event))
+	d = orderdesk.Desk{
+		Event:       &e,
+		StaffClient: c,
+		DataClient:  c,
+		Vault:       person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+	}
+	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
+	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
+	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
+		buyer := holdfast.BuyerID{byte(1 + i)}
+		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
+			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
+		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
+		sale := client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Amount:   must(c.Quote(ctx, event, h.ID, promo)).Total,
+		}
+		for range 2 - i {
+			sale.Attempt++
+			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
+			must(
+				c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
+					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}),
+			)
+			must(
+				0,
+				c.AttachPayment(
+					ctx,
+					client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment},
+				),
+			)
+		}
+		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
+	}
+	spec.Name, spec.PaymentRules.AllowInvoices = "other", true
+	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
+}
+
+func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any) {
+	t.Helper()
+	for _, text := range texts {
+		var got []holdfast.OrderID
+		for o, err := range d.Find(t.Context(), fmt.Sprint(text)) {
+			got = append(got, must(o, err).ID)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%q finds %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	d, orders, other := newDesk(t)
+	o := must(d.Order(t.Context(), orders[0]))
+	code := must(ticketcode.NewSigner(make([]byte, 32))).Code(ticketcode.Ticket{TicketRef: o.TicketRef(o.Tickets[0])})
+	finds(t, d, orders[:1], "grossmann, JURGEN", "Ju\u0308rg", "@exmaple", "Stalls/A/1", "Stalls, row A, seat 1",
+		code, strings.ToLower(code), "spring", "fanclub7", "pi_0_1", " pi_0_2 ", "eff_1",
+		o.Code, strings.ToLower(o.Code.String()), o.Code.String()+"-1", o.TicketID(o.Tickets[0]),
+		o.ID, o.ID.Hold(), holdfast.CommandID(o.ID), o.Buyer, o.MailHash, o.Promo, eventspec.AccessCodeOf("FANCLUB7"),
+		"https://shop.example/o/"+o.ID.String()+"?t=x", o.ID.String()[20:])
+	finds(t, d, orders[:1], "Juergen", "A1", "a 01", "row a seat 1", "Stalls A-1", "seat 1, row A, Stalls", "stall a1",
+		"Reihe A Platz 1", "seat 1")
+	finds(t, d, orders[:1], o.Entries[0].Receipt, strings.ToLower(o.Entries[0].Receipt))
+	finds(t, d, orders, "row a", "stalls a")
+	finds(t, d, nil, "A11", "1A", "Balcony A1", "row b seat 1", "row 1", "seat a")
+	finds(t, d, orders[1:], "zoe o'neill", "Zoe@Example.org", "oe@example.or")
+	finds(t, d, orders, "", "Stalls/A")
+	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
+
+	must(plumbing.Of(d.StaffClient).ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	finds(t, d, nil, "jurgen", "jg@exmaple.org")
+	// Searching in a different event must not find these orders, because that event may belong to another organization.
+	d.Event = &other
+	finds(t, d, nil, orders[1], o.Code, "zoe", "eff_1")
+}
+
+func TestSearchForgivesSpelling(t *testing.T) {
+	d, _, _ := newDesk(t)
+	for text, want := range map[string]string{
+		"jurgen": "Jürgen", "Jürgen Grosman": "~Jürgen", "grossmnan": "~Jürgen", "Yurgen": "~Jürgen",
+		"oneill": "~Zoë", "zoe neil": "Zoë", "Neyl": "~Zoë", "jg@example.org": "~Jürgen", "zoe@exmaple.org": "~Zoë",
+		"zoe grosman": "", "kleinmann": "", "joe": "", "pi_1_2": "", "someone@example.org": "",
+	} {
+		got := ""
+		for match, err := range d.Search(t.Context(), text) {
+			if must(match, err).Similar {
+				got += "~"
+			}
+			got += strings.Fields(match.Person.Name)[0]
+		}
+		if got != want {
+			t.Errorf("%q finds %q, want %q", text, got, want)
+		}
+	}
+	finds(t, d, nil, "grossmnan") // a download has only what was asked for
+}
+
+func TestChangesKeepTheRest(t *testing.T) {
+	d, orders, _ := newDesk(t)
+	ctx, first := t.Context(), []holdfast.SeatIndex{0}
+	for _, err := range []error{
+		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Reseat(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
+		d.Reseat(ctx, orders[0], first, []string{"Roof"}, false), d.Reseat(ctx, orders[0], first, nil, false),
+	} {
+		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
+			t.Errorf("bad input: %v", err)
+		}
+	}
+	// First change the address the way a buyer does on the order page.
+	must(d.Vault.ChangeMail(ctx, d.StaffClient, d.Event.EventRef, orders[0], "jg@example.com"))
+
+	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
+	// change must not use them up.
+	for range 10 {
+		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
+	}
+	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
+	o := must(d.Order(ctx, orders[0]))
+	if got := fmt.Sprint(
+		o.Person.Name,
+		o.Seats,
+		o.Person.Answers.List(o.Seats),
+	); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
+		t.Error(got)
+	}
+	if o.TicketVersion != 1 {
+		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
+	}
+	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.ID, "jg@example.org"))
+}
+
+func TestOnlyANewAddressRevokesTickets(t *testing.T) {
+	d, _, withCheckout := newDesk(t)
+	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
+	spec.Name, spec.PaymentRules = "counter", eventspec.PaymentRules{}
+	counter := must(c.ApplyEvent(ctx, spec)).EventRef
+	must(0, c.OpenSale(ctx, counter))
+	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
+	defer closed.Close()
+	for _, e := range []view.Event{withCheckout, must(c.Event(ctx, counter))} {
+		d.Event = &e
+		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
+			Selections: []client.Selection{client.SeatIndexes{0}}}))
+		buyer := person.Person{Mail: "a@example.org", Language: "de"}
+		must(0, plumbing.Of(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
+		// Simulate an order whose email hash was computed with a master key that has since been removed.
+		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
+			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
+		send := func(name, mail string, ticketVersion uint16) {
+			t.Helper()
+			must(0, d.ChangeBuyer(ctx, id, name, mail))
+			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
+				t.Errorf(
+					"%s, %s: ticketVersion %d, want %d; language %s",
+					e.Name,
+					mail,
+					o.TicketVersion,
+					ticketVersion,
+					o.Person.Language,
+				)
+			}
+		}
+		send("", "a@example.org", 0)
+		send("Ann", "A@example.org", 0)
+		broken := d
+		broken.StaffClient = closed
+		if broken.ChangeBuyer(ctx, id, "", "b@example.org") == nil {
+			t.Fatal("the mail was sent without a cluster")
+		}
+		send("", "b@example.org", 1)
+		send("", "b@example.org", 1)
+	}
+}
+
+func TestNewDate(t *testing.T) {
+	const zone, form = "Europe/Berlin", "2006-01-02 15:04 MST"
+	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}}
+	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", zone))
+	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", zone))
+	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
+	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: orderdesk.NoReturns}.Parse(&spec, now))
+	if to.Doors.Format(form) != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
+		t.Errorf("%+v", to)
+	}
+	for field, date := range map[string]orderdesk.NewDate{"starts": {Starts: "2027-03-28 02:30"},
+		"doors": {Starts: summer, Doors: "18:00"}, "refund-until": {Starts: summer, RefundUntil: "soon"}} {
+		var e *holdfast.Error
+		if _, err := date.Parse(&spec, now); !errors.As(err, &e) || e.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+
+	// A festival keeps its days and hours if the clocks change during the old date, the new one, or both.
+	for _, c := range []struct{ starts, ends, newStart, newEnd string }{
+		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-03-26 14:00", "2032-03-28 23:00 CEST"},
+		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-10-29 14:00", "2032-10-31 23:00 CET"},
+		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-06-11 14:00", "2032-06-13 23:00 CEST"},
+		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-10-29T12:00:00Z", "2032-10-31 23:00 CET"},
+		{"2031-06-13 22:00", "2031-06-14 02:30", "2032-03-27 22:00", "2032-03-28 03:30 CEST"}, // 02:30 does not exist
+	} {
+		spec.Details = eventspec.Details{
+			Starts: must(timezone.Parse(c.starts, zone)),
+			Ends:   must(timezone.Parse(c.ends, zone)),
+		}
+		if to := must(orderdesk.NewDate{Starts: c.newStart}.Parse(&spec, now)); to.Ends.Format(form) != c.newEnd {
+			t.Errorf("%+v: it ends at %s", c, to.Ends.Format(form))
+		}
+	}
+}

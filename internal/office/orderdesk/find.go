@@ -1,0 +1,300 @@
+package orderdesk
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"iter"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// queryBytesMax limits the search text. It is large enough for a pasted order link.
+const queryBytesMax = 512
+
+// A Match is an order that a search has found.
+type Match struct {
+	report.Order
+	Similar bool // it matches only if the spelling of a name or an address is forgiven
+}
+
+// Search returns the orders that match a search text, oldest first. An empty text matches all orders. The text can be:
+//
+//   - parts of the name and address of the buyer, or of a friend who holds a ticket, in any order; this needs a Vault;
+//   - a seat or a row, such as C12, "row c seat 12" or Stalls/C;
+//   - the short code of an order, such as K7M3QXA, or the name or id of a ticket;
+//   - a ticket code, an access code or a promotion code;
+//   - the reference of a payment attempt, an invoice or a manual refund, or the number of a receipt;
+//   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
+//     six digits of its id.
+//
+// Unless the text names one order or is a buyer's complete address, Search reads all orders of the event, because names
+// are encrypted and have no index. An error ends the sequence.
+func (d Desk) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
+	text = strings.TrimSpace(text)
+	return func(yield func(Match, error) bool) {
+		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
+			return
+		}
+		q, err := d.parseQuery(ctx, text)
+		if err != nil {
+			yield(Match{}, err)
+			return
+		}
+		for o, err := range report.Orders(ctx, d.DataClient, d.Vault, d.Event.EventRef) {
+			fits := same
+			if err == nil && text != "" {
+				fits = q.likenessOf(&o)
+			}
+			if fits != unlike && !yield(Match{o, fits == similar}, err) {
+				return
+			}
+		}
+	}
+}
+
+// Find is Search without the orders that are only similar.
+func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for match, err := range d.Search(ctx, text) {
+			if !match.Similar && !yield(match.Order, err) {
+				return
+			}
+		}
+	}
+}
+
+// CanLookUp reports whether a search text has the form of something that LookUp finds.
+func CanLookUp(text string) bool {
+	text = strings.TrimSpace(text)
+	_, isTicket := ticketcode.Parse(text)
+	_, noCode := holdfast.ParseOrderCode(TrimTicketNumber(text))
+	_, noAddress := person.Clean(person.Person{Mail: text})
+	return isTicket || noCode == nil || noAddress == nil || orderIDPattern.MatchString(text)
+}
+
+// LookUp is the cheap part of Search. It finds orders by id, order code, ticket code or a complete address.
+func (d Desk) LookUp(ctx context.Context, text string) iter.Seq2[Match, error] {
+	text = strings.TrimSpace(text)
+	return func(yield func(Match, error) bool) {
+		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
+			return
+		}
+		if o, err := d.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
+			yield(Match{Order: o}, err)
+		}
+	}
+}
+
+// findNamed reports whether the text names one order, and passes that to yield if the event has it.
+func (d Desk) findNamed(ctx context.Context, text string, yield func(Match, error) bool) bool {
+	id, named, err := d.namedOrder(ctx, text)
+	var o report.Order
+	if named && err == nil {
+		o, err = d.Order(ctx, id)
+	}
+	if named && !errors.Is(err, holdfast.NotFound) {
+		yield(Match{Order: o}, err)
+	}
+	return named
+}
+
+// findByAddress is the fast path of Search for a complete email address: the shard looks up the orders by the address's
+// hash. It passes them to yield, and reports whether it called yield at all.
+func (d Desk) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
+	if d.Vault == nil {
+		return false
+	}
+	contact := d.Vault.MailHash(d.Event.ID, text)
+	if contact == (holdfast.MailHash{}) {
+		return false
+	}
+	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
+		o, hasPerson := report.Order{Order: order}, false
+		if err == nil {
+			o.Person, hasPerson, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, o.ID.Hold())
+		}
+		if err == nil && !hasPerson { // skip orders whose personal data was erased
+			continue
+		}
+		if found = true; !yield(Match{Order: o}, err) || err != nil {
+			break
+		}
+	}
+	return found
+}
+
+var (
+	// An order, its hold and the command that created the hold share the same hex id; only the prefix differs.
+	orderIDPattern        = regexp.MustCompile(`(?i)\b(?:ord|hold|cmd)_([0-9a-f]{32})\b`)
+	partialOrderIDPattern = regexp.MustCompile(`^(ord_)?[0-9a-f]{6,32}$`)
+	ticketNumberSuffix    = regexp.MustCompile(`^(.{7,})-\d\d?$`)
+)
+
+// namedOrder returns the order that text identifies directly, by a full id or a ticket code.
+func (d Desk) namedOrder(ctx context.Context, text string) (id holdfast.OrderID, named bool, err error) {
+	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
+		_, err := hex.Decode(id[:], []byte(match[1]))
+		return id, true, err
+	}
+	code, named := ticketcode.Parse(text)
+	if !named {
+		return id, false, nil
+	}
+	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code.Ticket.Order)
+	if err == nil && (code.Ticket.Event != d.Event.ID || code.Ticket.Check != o.ID.Check()) {
+		err = holdfast.OrderUnknown
+	}
+	return o.ID, true, err
+}
+
+// TrimTicketNumber turns the name or id of a ticket, such as K7M3QXA-2, into that of its order. Other text is unchanged.
+func TrimTicketNumber(text string) string { return ticketNumberSuffix.ReplaceAllString(text, "$1") }
+
+// OrderID returns the id of the order that text names by its id or its short code.
+func (d Desk) OrderID(ctx context.Context, text string) (holdfast.OrderID, error) {
+	code, err := holdfast.ParseOrderCode(text)
+	if err != nil {
+		return holdfast.ParseOrderID(text)
+	}
+	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code)
+	return o.ID, err
+}
+
+// A query holds each possible interpretation of a search text. Fields that do not apply are zero.
+type query struct {
+	text           string
+	words          []nameWord
+	partialOrderID string
+	orderCode      holdfast.OrderCode // only a candidate: a name or a promotion code can look the same
+	seat           *seatQuery
+	seats          []holdfast.SeatIndex
+	buyer          holdfast.BuyerID
+	mailHash       holdfast.MailHash
+	promo          holdfast.PromoCode
+	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
+}
+
+func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
+	switch {
+	case text == "":
+		return q, nil
+	case len(text) > queryBytesMax:
+		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
+	}
+	q = query{text: text, words: nameWords(text), seat: newSeatQuery(d.Event.Layout, text),
+		orders: map[holdfast.OrderID]bool{}}
+	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
+		q.partialOrderID = lower
+	}
+	q.seats, _ = d.Event.Layout.FindSeats(text) // lists, and labels without letters or digits
+	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
+	q.buyer, _ = holdfast.ParseBuyerID(text)
+	q.mailHash, _ = holdfast.ParseMailHash(text)
+	if q.promo, err = holdfast.ParsePromoCode(text); err != nil {
+		q.promo = eventspec.PromoOf(text)
+	}
+	code, err := holdfast.ParseAccessCode(text)
+	if err != nil {
+		code = eventspec.AccessCodeOf(text)
+	}
+	for o, err := range d.DataClient.OrdersWithCode(ctx, d.Event.EventRef, code) {
+		if err != nil {
+			return q, err
+		}
+		q.orders[o.ID] = true
+	}
+	// Ignore a permission error: if the user's role may not read payments, the search continues without this lookup.
+	if err := d.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
+		return q, err
+	}
+	return q, nil
+}
+
+// findByPaymentOrEffect adds an order to q.orders if the search text is the id of one of its payments (such as
+// pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
+func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
+	if id, err := holdfast.ParseEffectID(q.text); err == nil {
+		for e, err := range plumbing.Of(d.DataClient).ShardEffects(ctx, d.Event.Shard) {
+			if err != nil || e.ID == id {
+				q.orders[e.Hold.Order()] = err == nil
+				return err
+			}
+		}
+	}
+	if !strings.HasPrefix(q.text, "pi_") {
+		return nil
+	}
+	all, err := d.DataClient.Payments(ctx, d.Event.EventRef)
+	for _, p := range all.Payments {
+		if p.Ref == q.text {
+			q.orders[p.Hold.Order()] = true
+		}
+	}
+	return err
+}
+
+func (q *query) likenessOf(o *report.Order) likeness {
+	switch {
+	case q.orders[o.ID],
+		o.Payment == q.text,
+		equalNonZero(q.buyer, o.Buyer),
+		equalNonZero(q.mailHash, o.MailHash),
+		equalNonZero(q.promo, o.Promo),
+		q.orderCode != 0 && q.orderCode == o.Code,
+		q.partialOrderID != "" && strings.Contains(o.ID.String(), q.partialOrderID),
+		slices.ContainsFunc(o.Seats, func(s holdfast.SeatIndex) bool { return slices.Contains(q.seats, s) }),
+		slices.ContainsFunc(o.Seats, q.seat.matches),
+		slices.ContainsFunc(o.Entries, func(e holdfast.LedgerEntry) bool { return strings.EqualFold(e.Receipt, q.text) }),
+		slices.ContainsFunc(o.ManualRefunds, func(r holdfast.ManualRefund) bool { return r.Reference == q.text }):
+		return same
+	}
+	best := likenessOf(q.words, &o.Person)
+	for _, t := range o.Tickets {
+		if !t.Holder.IsZero() {
+			best = max(best, likenessOf(q.words, new(o.HolderOf(t))))
+		}
+	}
+	return best
+}
+
+// equalNonZero reports whether two ids are equal and not zero.
+func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
+
+// States lists the state names that InState accepts.
+var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
+	"refund_failed", "invoice_open"}
+
+// IsInState reports whether an order is in one of States. An empty state matches all orders.
+func IsInState(o *report.Order, state string) bool {
+	return state == "" || state == o.State.String() || state == o.DisplayState()
+}
+
+// InState filters orders by state. An empty state matches all orders.
+func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[report.Order, error] {
+	return func(yield func(report.Order, error) bool) {
+		for o, err := range orders {
+			if (err != nil || IsInState(&o, state)) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
+// the table has one row for each ticket. Otherwise it has one row for each order.
+func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
+	if text == "" && state == "" {
+		return report.TicketTable(d.Event, d.Find(ctx, ""))
+	}
+	return report.OrderTable(d.Event, InState(d.Find(ctx, text), state))
+}

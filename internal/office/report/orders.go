@@ -1,0 +1,359 @@
+// Package report builds the reports for organizers (see Kinds and Open) and the live overview of a sale (Overview). The
+// dashboard and the command line both use it. Each report shows one consistent state of the event. Times are in the
+// venue's time zone.
+package report
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/collate"
+	"golang.org/x/text/language"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/pace"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Order is an order with its buyer.
+type Order struct {
+	holdfast.Order
+	Person person.Person // zero if not requested, never provided, or erased
+	// Holders has the friends who hold tickets of the order, under the same conditions. It may have others too.
+	Holders map[holdfast.TransferID]person.Person
+}
+
+// Orders returns all orders of an event, oldest first. If vault is set, the buyers' personal data is included,
+// and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
+// so that a large report does not slow down buyers' requests (see package pace).
+func Orders(
+	ctx context.Context,
+	c *client.Client,
+	vault *person.Vault,
+	event holdfast.EventRef,
+) iter.Seq2[Order, error] {
+	return func(yield func(Order, error) bool) {
+		var pacer pace.Pacer
+		for page, err := range plumbing.Of(c).OrderPages(ctx, event, vault != nil) {
+			persons := make([]person.Person, len(page.Orders))
+			if err == nil && vault != nil {
+				persons, err = vault.DecryptPage(ctx, c, page)
+			}
+			var holders map[holdfast.TransferID]person.Person
+			if err == nil && vault != nil {
+				holders, err = vault.DecryptHolders(ctx, c, page)
+			}
+			if err != nil {
+				yield(Order{}, err)
+				return
+			}
+			for i := range page.Orders {
+				pacer.Step()
+				if !yield(Order{page.Orders[i], persons[i], holders}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// HolderOf returns the person who has one of the order's tickets: its buyer, or a friend to whom it was passed on.
+func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
+	if t.Holder.IsZero() {
+		return o.Person
+	}
+	return o.Holders[t.Holder]
+}
+
+// DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
+// indicates a problem, such as a failed refund.
+func (o *Order) DisplayState() string {
+	switch {
+	case len(o.FailedRefunds) > 0:
+		return "refund_failed"
+	case o.Disputed:
+		return "disputed"
+	case o.Ledger.Owed > 0:
+		return "refund_pending"
+	case o.InvoiceOpen:
+		return "invoice_open"
+	case len(o.MovedTo) > 0 && !slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Status != holdfast.TicketMoved }):
+		return "moved"
+	}
+	return o.State.String()
+}
+
+var (
+	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}
+	amountColumns = []string{"phase", "sold_by", "payment", "currency", "price", "discount", "fees", "tax",
+		"tax_included", "total", "revenue", "revenue_fees", "revenue_tax"}
+)
+
+// row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
+// address. The amounts are those of the sale, and what the ledger says is left of them.
+func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) []any {
+	ms, phase := o.SoldAt.UnixMilli(), ""
+	if len(e.Spec.Phases) > 0 {
+		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
+	}
+	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
+		o.Person.Name, o.Person.Mail)
+	row = append(append(row, middle...), phase, o.SaleKind.String(), o.Payment, string(e.Spec.Currency))
+	return appendMoney(row, e, sold.PriceMinor, sold.DiscountMinor, sold.FeesMinor, sold.TaxMinor,
+		sold.TaxIncludedMinor, sold.Total(), left.Total(), left.FeesMinor, left.Tax())
+}
+
+// booked returns the sum of what the order's ledger has booked for one ticket, or for another kind of part.
+func (o *Order) booked(kind holdfast.LedgerPartKind, ticket holdfast.TicketNumber) (sum holdfast.Amounts) {
+	for _, entry := range o.Entries {
+		for _, part := range entry.Parts {
+			if part.Kind == kind && part.Ticket == ticket {
+				sum = sum.Plus(part.Amounts)
+			}
+		}
+	}
+	return sum
+}
+
+// unrecordedRefunds returns what the ledger has refunded of an order that was not paid through the provider, without a
+// record of how the money goes back: the organizer lowers the invoice, or returns it outside the shop.
+func (o *Order) unrecordedRefunds() (minor int64) {
+	if o.SaleKind == holdfast.SoldByPayment {
+		return 0
+	}
+	for _, entry := range o.Entries {
+		if entry.Kind == holdfast.LedgerRefund {
+			minor += entry.AmountMinor
+		}
+	}
+	return minor - o.Ledger.Refunded - o.Ledger.Owed
+}
+
+func appendMoney(row []any, e *view.Event, amounts ...int64) []any {
+	return appendAmounts(row, e.Spec.Currency, amounts...)
+}
+
+var errEventGrew = &holdfast.Error{Kind: holdfast.Unavailable, Op: "report",
+	Message: "seats were added to the event while the report began: try again"}
+
+// rowsOf turns a sequence of orders into a sequence of table rows, using the callback to build each order's rows.
+func rowsOf(e *view.Event, orders iter.Seq2[Order, error], rows func(*Order) [][]any) iter.Seq2[[]any, error] {
+	units := e.Spec.Units()
+	return func(yield func([]any, error) bool) {
+		for o, err := range orders {
+			for _, t := range o.Tickets {
+				if int(t.Seat) >= units || int(t.Tier) >= len(e.Spec.Tiers) {
+					err = errEventGrew
+				}
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			for _, row := range rows(&o) {
+				if !yield(row, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// TicketTable has one row for each ticket and each add-on, such as parking. Money that belongs to no ticket has rows of
+// its own, so that each column of amounts has the same sum as in OrderTable. docs/organizers/reports.md explains the columns.
+func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	ticketColumns := []string{"ticket", "kind", "state", "section", "row", "seat", "tier", "price_type"}
+	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
+		for _, t := range o.Tickets {
+			name, _ := e.Layout.SeatName(t.Seat)
+			kind, priceType, seats := "ticket", e.Layout.PriceType(t.Type), []holdfast.SeatIndex{t.Seat}
+			if t.Extra {
+				kind, priceType = "extra", ""
+			}
+			if t.SeatReturned {
+				seats = nil
+			}
+			cells := o.row(
+				e,
+				t.Amounts,
+				o.booked(holdfast.PartTicket, t.Number),
+				ordersummary.TicketName(o.Code, t.Number),
+				kind,
+				t.Status.String(),
+				name.Section,
+				name.Row,
+				name.Number,
+				e.Spec.Tiers[t.Tier].Name,
+				priceType,
+			)
+			rows = append(rows, o.appendAnswers(append(cells, o.holderCells(t)...), e, seats))
+		}
+		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
+			var sold holdfast.Amounts
+			if kind == holdfast.PartOrderFee {
+				sold = o.OrderFee
+			}
+			if left := o.booked(kind, 0); cmp.Or(sold, left) != (holdfast.Amounts{}) {
+				cells := o.row(e, sold, left, "", kind.String(), "", "", "", "", "", "")
+				rows = append(rows, o.appendAnswers(append(cells, "", "", ""), e, nil))
+			}
+		}
+		return rows
+	})
+	columns := slices.Concat(buyerColumns, ticketColumns, amountColumns, holderColumns, answerColumns(e))
+	return sheet.Table{Name: "Tickets", Columns: columns, Rows: rows}
+}
+
+var holderColumns = []string{"holder", "holder_name", "holder_mail"}
+
+func (o *Order) holderCells(t holdfast.Ticket) []any {
+	who := "friend"
+	if t.Holder.IsZero() {
+		who = "buyer"
+	}
+	return []any{who, o.HolderOf(t).Name, o.HolderOf(t).Mail}
+}
+
+// AnswerColumn returns the name of the column with the answers to a question of the checkout.
+func AnswerColumn(question string) string { return "answer_" + strings.ReplaceAll(question, "-", "_") }
+
+func answerColumns(e *view.Event) (columns []string) {
+	for _, q := range e.Spec.AllQuestions() {
+		columns = append(columns, AnswerColumn(q.Name))
+	}
+	return columns
+}
+
+// appendAnswers appends one cell per checkout question to row. It includes the buyer's answers for the order as a whole
+// and for the given seats.
+func (o *Order) appendAnswers(row []any, e *view.Event, seats []holdfast.SeatIndex) []any {
+	answers := o.Person.Answers.List(seats)
+	for _, q := range e.Spec.AllQuestions() {
+		var values []string
+		for _, a := range answers {
+			if a.Question == q.Name {
+				values = append(values, a.Value)
+			}
+		}
+		row = append(row, strings.Join(values, "; "))
+	}
+	return row
+}
+
+// OrderTable has one row for each order. docs/organizers/reports.md explains the columns.
+func OrderTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	columns := slices.Concat(buyerColumns, []string{"state", "tickets", "seats", "tiers"}, amountColumns,
+		[]string{"captured", "refunded", "refunded_by_hand", "refund_pending", "refund_failed", "charged_back",
+			"refunded_unrecorded", "invoice_due", "cashier"},
+		answerColumns(e))
+	return sheet.Table{Name: "Orders", Columns: columns, Rows: rowsOf(e, orders, func(o *Order) [][]any {
+		var tiers []string
+		var seats []holdfast.SeatIndex
+		for _, t := range o.Tickets {
+			if t.Refunded || t.Status == holdfast.TicketReturned || t.Status == holdfast.TicketMoved {
+				continue
+			}
+			seats = append(seats, t.Seat)
+			if tier := e.Spec.Tiers[t.Tier].Name; !slices.Contains(tiers, tier) {
+				tiers = append(tiers, tier)
+			}
+		}
+		var left holdfast.Amounts
+		for _, entry := range o.Entries {
+			left = left.Plus(entry.Amounts())
+		}
+		var byHand, failed int64
+		for _, r := range o.ManualRefunds {
+			byHand += r.AmountMinor
+		}
+		for _, r := range o.FailedRefunds {
+			failed += r.AmountMinor
+		}
+		row := o.row(e, o.Amounts, left, o.DisplayState(), len(e.Layout.Tickets(seats)), e.Layout.Labels(seats),
+			strings.Join(tiers, "; "))
+		row = appendMoney(row, e, o.Ledger.Captured, o.Ledger.Refunded-byHand, byHand, o.Ledger.Owed-failed, failed,
+			o.Ledger.ChargedBack, o.unrecordedRefunds(), o.InvoiceDueMinor())
+		row = append(row, apikey.AuthorLabel(o.Cashier))
+		return [][]any{o.appendAnswers(row, e, seats)}
+	})}
+}
+
+// guestsMax limits a guest list, because it is sorted in memory.
+const guestsMax = 100_000
+
+var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
+	Message: "a guest list has at most 100,000 orders: use the report of tickets"}
+
+// GuestTable is the guest list for the entrance: the orders with valid tickets, sorted by name, without addresses and
+// amounts. Orders without a name come last, except that orders of the box office are listed under their reference.
+// A ticket that was passed on has a row of its own, under its holder's name.
+func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
+	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
+		add := func(name string, seats ...holdfast.SeatIndex) {
+			rows = append(
+				rows,
+				[]any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()},
+			)
+		}
+		var seats []holdfast.SeatIndex
+		for _, t := range o.Tickets {
+			if t.Valid() && t.Holder.IsZero() {
+				seats = append(seats, t.Seat)
+			} else if t.Valid() {
+				add(o.HolderOf(t).Name, t.Seat)
+			}
+		}
+		name := o.Person.Name
+		if o.SaleKind.ByStaff() {
+			name = cmp.Or(name, o.Payment)
+		}
+		if len(seats) > 0 {
+			add(name, seats...)
+		}
+		return rows
+	})
+	sorted := func(yield func([]any, error) bool) {
+		var rows [][]any
+		for row, err := range unsorted {
+			if len(rows) == guestsMax {
+				err = errGuests
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			rows = append(rows, row)
+		}
+		alphabet := collate.New(language.Und)
+		slices.SortStableFunc(rows, func(a, b []any) int {
+			x, y := a[0].(string), b[0].(string)
+			if x == "" || y == "" {
+				return len(y) - len(x)
+			}
+			return alphabet.CompareString(x, y)
+		})
+		rowSeq(rows)(yield)
+	}
+	return sheet.Table{Name: "Guests", Columns: []string{"name", "tickets", "seats", "order", "code"}, Rows: sorted}
+}
+
+func rowSeq(rows [][]any) iter.Seq2[[]any, error] {
+	return func(yield func([]any, error) bool) {
+		for _, row := range rows {
+			if !yield(row, nil) {
+				return
+			}
+		}
+	}
+}

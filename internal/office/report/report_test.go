@@ -1,0 +1,338 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// theatre is a test event with 10 % fees, 20 % tax on top of the prices, child prices, parking, one question for
+// buyers, and two sale phases.
+type theatre struct {
+	*testing.T
+	cluster *testcluster.Cluster
+	client  *client.Client
+	vault   *person.Vault
+	event   holdfast.EventRef
+	buyers  int
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func newTheatre(t *testing.T) *theatre {
+	const zone = "Europe/Berlin"
+	spec := eventspec.Spec{
+		Name:     "play",
+		Currency: "eur",
+		PaymentRules: eventspec.PaymentRules{
+			Mode:          holdfast.ModeTest,
+			Account:       "acct",
+			FeeBps:        1000,
+			TaxBps:        2000,
+			KeepFees:      true,
+			AllowInvoices: true,
+		},
+		Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 50_00}, {Name: "standing", PriceMinor: 20_00}},
+		Prices: eventspec.Prices{
+			Types: []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{25_00, 10_00}}},
+		},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
+			{Name: "Pit", Tier: eventspec.TierOf(1), Capacity: 2000},
+		},
+		Questions: []eventspec.Question{{Name: "diet", Label: "Diet", PerTicket: true}},
+		Phases: []eventspec.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
+			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}},
+	}
+	spec.TimeZone.Name, spec.TimeZone.Release = zone, timezone.Release()
+	spec.AddExtra("Parking", 5_00, 10, 2)
+	cluster := testcluster.New(t, testcluster.Config{})
+	c := cluster.Client()
+	return &theatre{
+		T:       t,
+		cluster: cluster,
+		client:  c,
+		vault:   person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		event:   cluster.LoadEvent(spec),
+	}
+}
+
+var pit = client.General{Count: 1}
+
+func (s *theatre) hold(selections ...client.Selection) client.HoldRef {
+	s.buyers++
+	buyer := holdfast.BuyerID{byte(s.buyers), byte(s.buyers >> 8)}
+	h := must(s.client.Hold(s.Context(), client.HoldRequest{Event: s.event, Buyer: buyer, Selections: selections}))
+	return client.HoldRef{Event: s.event, Buyer: buyer, Hold: h.ID}
+}
+
+func (s *theatre) total(h client.HoldRef) holdfast.Money {
+	return must(s.client.Quote(s.Context(), s.event, h.Hold, holdfast.PromoCode{})).Total
+}
+
+func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) holdfast.Hold {
+	return must(s.client.BeginPayment(s.Context(), client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.Hold,
+		Attempt: 1, Amount: s.total(h), CaptureMethod: how}))
+}
+
+func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
+	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
+	p.Answers, _ = person.NewAnswers(answers)
+	must(
+		0,
+		plumbing.Of(s.client).
+			PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))),
+	)
+	return must(
+		s.client.Sell(s.Context(), client.SellRequest{
+			Event:    s.event,
+			Hold:     h.Hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   s.beginPayment(h, holdfast.CaptureAutomatic).Amount,
+			Payment:  fmt.Sprint("pi_", s.buyers),
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+		}),
+	).ID
+}
+
+func (s *theatre) invoice(h client.HoldRef) {
+	must(s.client.Sell(s.Context(), client.SellRequest{Event: s.event, Hold: h.Hold, SaleKind: holdfast.SoldByInvoice,
+		Amount: s.total(h), Payment: "press"}))
+}
+
+// shows checks that the report of the given kind matches the table in want. Only the columns named in want's first line
+// are compared.
+func (s *theatre) shows(kind, want string) {
+	s.Helper()
+	table := must(Open(s.Context(), s.client, s.vault, new(must(s.client.Event(s.Context(), s.event))), kind))
+	heading, _, _ := strings.Cut(want, "\n")
+	got := heading
+	for row, err := range table.Rows {
+		if err != nil || len(row) != len(table.Columns) {
+			s.Fatal(row, err)
+		}
+		var cells []string
+		for column := range strings.SplitSeq(heading, "|") {
+			cells = append(cells, sheet.Text(row[slices.Index(table.Columns, column)]))
+		}
+		got += "\n" + strings.Join(cells, "|")
+	}
+	if got != want {
+		s.Errorf("%s:\n%s\nwant\n%s", kind, got, want)
+	}
+}
+
+func TestReportsOfASale(t *testing.T) {
+	s, ctx := newTheatre(t), t.Context()
+	family := s.hold(client.SeatIndexes{0, 1}, client.Extra{Name: "Parking", Count: 2})
+	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
+		Types: map[holdfast.SeatIndex]string{1: "child"}}))
+	s.buy(family, "Zander", person.Answer{Question: "diet", Seat: 1, Value: "no nuts"})
+	// 23:30 UTC is already 2 January in Berlin, so the following sales belong to a second day.
+	s.cluster.SetWall(time.Date(2026, 1, 1, 23, 30, 0, 0, time.UTC))
+	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
+	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
+		must(
+			s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
+				ReturnSeats: back, Reason: holdfast.RefundBuyer}),
+		)
+	}
+	must(plumbing.Of(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
+	s.invoice(s.hold(pit))
+
+	s.shows(
+		"tickets",
+		`name|kind|state|section|row|seat|tier|price_type|phase|payment|price|fees|tax|total|revenue|answer_diet
+Zander|ticket|valid|Stalls|A|1|seat|adult|early|pi_1|50.00|5.00|11.00|66.00|66.00|
+Zander|ticket|valid|Stalls|A|2|seat|child|early|pi_1|25.00|2.50|5.50|33.00|33.00|no nuts
+Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
+Zander|extra|valid|Parking|||Parking||early|pi_1|5.00|0.50|1.10|6.60|6.60|
+Ärzte|ticket|valid|Stalls|A|3|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|66.00|
+Ärzte|ticket|refunded|Stalls|A|4|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
+Ärzte|ticket|refunded|Stalls|A|5|seat|adult|general|pi_2|50.00|5.00|11.00|66.00|0.00|
+Ärzte|kept_fees|||||||general|pi_2|0.00|0.00|0.00|0.00|12.00|
+|ticket|valid|Pit|||standing|adult|general|pi_3|20.00|2.00|4.40|26.40|26.40|
+|ticket|valid|Pit|||standing|adult|general|press|20.00|2.00|4.40|26.40|26.40|`,
+	)
+	s.shows("orders", `mail|sold_at|tickets|tiers|sold_by|fees|tax|total|revenue|captured|refund_pending|answer_diet
+b1@example.org|2026-01-01 01:00:00|2|seat; Parking|payment|8.50|18.70|112.20|112.20|112.20|0.00|no nuts
+b2@example.org|2026-01-02 00:30:00|1|seat|payment|15.00|33.00|198.00|78.00|198.00|120.00|
+|2026-01-02 00:30:00|1|standing|payment|2.00|4.40|26.40|26.40|26.40|0.00|
+|2026-01-02 00:30:00|1|standing|invoice|2.00|4.40|26.40|26.40|0.00|0.00|`)
+	s.shows("guests", `name|tickets|seats
+Ärzte|1|Stalls, row A, seat 3
+press|1|Pit
+Zander|2|Stalls, row A, seat 1, 2; 2 × Parking
+|1|Pit`)
+	s.shows("sales", `by|name|count|fees|tax|revenue
+tier|seat|3|12.50|27.50|165.00
+tier|standing|2|4.00|8.80|52.80
+extra|Parking|2|1.00|2.20|13.20
+other|kept fees|0|10.00|2.00|12.00
+price type|adult|4|14.00|30.80|184.80
+price type|child|1|2.50|5.50|33.00
+price type|extras|0|1.00|2.20|13.20
+price type|kept fees|0|10.00|2.00|12.00
+sold by|invoice|1|2.00|4.40|26.40
+sold by|payment|4|25.50|36.10|216.60
+phase|early|2|8.50|18.70|112.20
+phase|general|3|19.00|21.80|130.80
+day|2026-01-01|2|8.50|18.70|112.20
+day|2026-01-02|3|19.00|21.80|130.80
+total||5|27.50|40.50|243.00
+adjustment|sold by invoice or outside the shop||||-26.40
+adjustment|refunds not completed||||120.00
+payout|before the provider's fees||||336.60`)
+}
+
+func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
+	s := newTheatre(t)
+	h := s.hold(client.SeatIndexes{0, 1, 2})
+	s.invoice(h)
+	refund := client.RefundRequest{Event: s.event, Order: h.Hold.Order(), Seats: []holdfast.SeatIndex{0},
+		Reason: holdfast.RefundBuyer}
+	must(s.client.Refund(t.Context(), refund))
+	refund.Seats, refund.Reason, refund.ManualReference = []holdfast.SeatIndex{1}, holdfast.RefundOrganizer, "cash"
+	must(s.client.Refund(t.Context(), refund))
+	s.shows("orders", `total|revenue|refunded|refunded_by_hand|refund_pending|refunded_unrecorded
+198.00|72.00|0.00|66.00|0.00|60.00`)
+}
+
+// Reading all orders must give a consistent result, although they arrive in pages: changes made during the read must
+// not appear. Each order must have the right buyer's data, even when long answers to checkout questions shorten a page.
+func TestOrdersAreFromOneState(t *testing.T) {
+	const orders = 1100
+	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
+	var last holdfast.OrderID
+	for i := 1; i <= orders; i++ {
+		if i <= 100 || i%100 == 0 {
+			last = s.buy(s.hold(pit), fmt.Sprint("pi_", i), long...)
+		} else {
+			s.invoice(s.hold(pit))
+		}
+	}
+	count := 0
+	for o, err := range Orders(t.Context(), s.client, s.vault, s.event) {
+		if count++; count == 1 {
+			s.invoice(s.hold(pit))
+			must(
+				s.client.Refund(
+					t.Context(),
+					client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer, All: true},
+				),
+			)
+		}
+		if err != nil || o.State != holdfast.OrderPaid || o.Person.Name != strings.TrimPrefix(o.Payment, "press") {
+			t.Fatal(count, o.State, o.Person.Name, err)
+		}
+	}
+	if count != orders {
+		t.Error(count)
+	}
+	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)), s.event) {
+		if err == nil {
+			t.Fatal("the wrong master key gives a list without names instead of an error")
+		}
+	}
+}
+
+func TestDropOutsAndAlerts(t *testing.T) {
+	s, ctx := newTheatre(t), t.Context()
+	order := s.buy(s.hold(pit), "Ann")
+	if o := NewOverview(new(must(s.client.Sales(ctx, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
+		t.Errorf("%+v", o)
+	}
+	refund := must(
+		s.client.Refund(
+			ctx,
+			client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer, All: true},
+		),
+	)
+	must(
+		0,
+		s.client.ReportEffect(
+			ctx,
+			client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
+				Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}},
+		),
+	)
+	// Abandon ten holds. Five of them have a payment in progress; four of those expire and one is released. Of the
+	// other five, three expire and two are released.
+	for i := range 10 {
+		h := s.hold(pit)
+		if i < 5 {
+			s.beginPayment(h, holdfast.CaptureManual)
+		}
+		if i == 4 {
+			must(s.client.CancelPayment(ctx, h))
+		}
+		if i == 4 || i >= 8 {
+			must(0, s.client.Release(ctx, h))
+		}
+	}
+	s.cluster.Advance(20 * time.Minute)
+	s.hold(client.SeatIndexes{0, 1})
+	o := NewOverview(new(must(s.client.Sales(ctx, s.event))))
+	var titles []string
+	for _, a := range o.Alerts {
+		titles = append(titles, a.Title)
+	}
+	got := fmt.Sprintf(
+		"%+v\n%v\n%q\n%d %d %d",
+		o.DropOuts,
+		o.Funnel,
+		titles,
+		o.Total.Held,
+		o.Phases[0].Held,
+		o.SoldLastMinute,
+	)
+	if got != `{Released:2 Expired:3 Cancelled:1 NotPaid:4}
+[{held seats 12} {checked out 6} {bought 1}]
+["Payments are not connected" "Payments are failing" "Refunds stuck: 1"]
+2 2 0` {
+		t.Error(got)
+	}
+}
+
+// In this scenario, 3,000 visitors join the queue before the draw. Then, for 100 seconds, ten visitors get their turn
+// each second, and nine of them enter the shop.
+func TestWaitingTimes(t *testing.T) {
+	const drawMs = 600_000
+	s := view.Sales{
+		Queue: &holdfast.Queue{
+			QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000},
+		},
+	}
+	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []sales.Sample{{AtMs: 1, Tail: 3000}}
+	for second := uint32(0); second <= 100; second += 20 {
+		s.QueueHistory = append(
+			s.QueueHistory,
+			sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
+		)
+	}
+	want := Queue{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
+		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}
+	if got := newQueue(&s); *got != want {
+		t.Errorf("%+v", got)
+	}
+}

@@ -1,0 +1,116 @@
+package report
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Kind describes a type of report.
+type Kind struct {
+	Name, Summary string
+	Personal      bool // the report contains buyers' names
+}
+
+// Kinds lists the reports that Open makes.
+var Kinds = []Kind{
+	{"sales", "Sales by tier, price type, way of payment, phase and day, and the money at the payment provider", false},
+	{"tickets", "One line for each ticket, with name, seat, tier, price, fees, tax and payment reference", true},
+	{"orders", "One line for each order, with name, amounts, refunds and payment reference", true},
+	{"guests", "Names and seats of all valid tickets, in alphabetical order, for the entrance", true},
+}
+
+// Open returns the report of the given kind, or an error of kind holdfast.NotFound if Kinds has no such report. Buyers'
+// personal data is included only if vault is not nil. Rows are fetched from the cluster as the caller iterates over
+// them.
+func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Event,
+	kind string) (sheet.Table, error) {
+	switch orders := Orders(ctx, c, vault, e.EventRef); kind {
+	case "tickets":
+		return TicketTable(e, orders), nil
+	case "orders":
+		return OrderTable(e, orders), nil
+	case "guests":
+		return GuestTable(e, orders), nil
+	case "sales":
+		s, err := c.Sales(ctx, e.EventRef)
+		return salesTable(&s), err
+	}
+	return sheet.Table{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "report", Message: "there is no such report"}
+}
+
+// salesTable builds the sales report. Totals are values rather than formulas, because most XLSX readers do not evaluate
+// formulas.
+func salesTable(s *view.Sales) sheet.Table {
+	var rows [][]any
+	currency := string(s.Event.Spec.Currency)
+	add := func(by string, groups ...sales.Group) {
+		for i, g := range groups {
+			row := []any{by, g.Name, g.NetSold(), currency}
+			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
+				row[0] = "extra"
+			}
+			rows = append(rows, appendMoney(row, &s.Event, g.FeesMinor, g.TaxMinor, g.RevenueMinor))
+		}
+	}
+	add("tier", s.Tiers...)
+	add("other", otherGroups(s)...)
+	if len(s.PriceTypes) > 0 {
+		add("price type", slices.Concat(s.PriceTypes, otherGroups(s))...)
+	}
+	add("sold by", s.SaleKinds...)
+	add("phase", s.Phases...)
+	add("day", s.Days...)
+	add("total", s.Total)
+	for _, a := range Adjustments(&s.Figures) {
+		rows = append(rows, appendMoney([]any{"adjustment", a.Name, nil, currency, nil, nil}, &s.Event, a.Minor))
+	}
+	payout := []any{"payout", "before the provider's fees", nil, currency, nil, nil}
+	return sheet.Table{Name: "Sales", Columns: []string{"by", "name", "count", "currency", "fees", "tax", "revenue"},
+		Rows: rowSeq(append(rows, appendMoney(payout, &s.Event, s.Balance.ProviderMinor)))}
+}
+
+// otherGroups returns the revenue that belongs to no ticket, with names for people.
+func otherGroups(s *view.Sales) []sales.Group {
+	groups := slices.Clone(s.Other)
+	for i := range groups {
+		groups[i].Name = strings.ReplaceAll(groups[i].Name, "_", " ")
+	}
+	return groups
+}
+
+// An Adjustment is an amount that explains part of the difference between the revenue and the balance at the payment
+// provider.
+type Adjustment struct {
+	Name  string
+	Minor int64
+}
+
+// Adjustments returns the non-zero amounts that explain the difference between the revenue and the balance at the
+// payment provider.
+func Adjustments(f *sales.Figures) (all []Adjustment) {
+	b, atCounter := f.Balance, map[string]int64{}
+	for _, g := range f.SaleKinds {
+		atCounter[g.Name] = g.RevenueMinor
+	}
+	cash, card := atCounter[holdfast.SoldForCash.String()], atCounter[holdfast.SoldByCard.String()]
+	for _, a := range []Adjustment{
+		{"taken in cash", -cash}, {"taken on your own card terminal", -card}, {"open invoices", -f.OpenInvoicesMinor},
+		{"sold by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},
+		{"not captured yet", -b.CapturingMinor},
+		{"refunds not completed", b.PendingMinor},
+		{"refunded by hand", b.ByHandMinor}, {"chargebacks after a refund", -b.OverdrawnMinor},
+	} {
+		if a.Minor != 0 {
+			all = append(all, a)
+		}
+	}
+	return all
+}

@@ -1,0 +1,193 @@
+package staff
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/golang-jwt/jwt/v5"
+	"golang.org/x/oauth2"
+
+	"crypto"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/mac"
+)
+
+// How a provider expects the client's credentials.
+const (
+	// Like npm's oidc-provider: in every request, in either the header or the body but not both.
+	inHeader = "in the header"
+	inBody   = "in the body"
+	// Like dex: it accepts any first request, but the sign-in fails unless that had the secret in its body.
+	likeDex = "like dex"
+)
+
+// provider is a fake OIDC provider that supports the device flow.
+type provider struct {
+	*httptest.Server
+	key       *ecdsa.PrivateKey
+	expects   string
+	hadSecret atomic.Bool // the body of the first request had the secret
+	confirmed atomic.Bool // the user has confirmed the sign-in
+	claims    map[string]any
+}
+
+const clientID, clientSecret = "hold fast", "s+cret/ß"
+
+func newProvider(t *testing.T, expects string) *provider {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &provider{
+		key:     key,
+		expects: expects,
+		claims:  map[string]any{"email": "Anna@example.org", "email_verified": true},
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /device", p.authenticated(func(*http.Request) (int, any) {
+		return http.StatusOK, map[string]any{
+			"device_code":      "dc",
+			"user_code":        "WXYZ",
+			"verification_uri": p.URL + "/enter",
+			"expires_in":       600,
+			"interval":         1,
+		}
+	}))
+	mux.HandleFunc("POST /token", p.authenticated(func(r *http.Request) (int, any) {
+		if r.PostFormValue("device_code") != "dc" {
+			return http.StatusBadRequest, map[string]string{"error": "invalid_grant"}
+		}
+		if !p.confirmed.Load() {
+			return http.StatusBadRequest, map[string]string{"error": "authorization_pending"}
+		}
+		claims := jwt.MapClaims{"iss": p.URL, "sub": "1", "aud": clientID, "exp": time.Now().Add(time.Hour).Unix()}
+		maps.Copy(claims, p.claims)
+		signed, err := jwt.NewWithClaims(jwt.SigningMethodES256, claims).SignedString(p.key)
+		if err != nil {
+			t.Error(err)
+		}
+		return http.StatusOK, map[string]any{"access_token": "at", "token_type": "Bearer", "id_token": signed}
+	}))
+	p.Server = httptest.NewServer(mux)
+	t.Cleanup(p.Close)
+	return p
+}
+
+func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		id, secret, ok := r.BasicAuth()
+		id, _ = url.QueryUnescape(id)
+		secret, _ = url.QueryUnescape(secret)
+		switch inForm := r.PostFormValue("client_secret"); p.expects {
+		case inHeader:
+			ok = ok && inForm == ""
+		case inBody:
+			ok, id, secret = !ok, r.PostFormValue("client_id"), inForm
+		case likeDex:
+			if r.URL.Path == "/device" {
+				p.hadSecret.Store(inForm == clientSecret)
+			}
+			ok, id, secret = r.URL.Path == "/device" || p.hadSecret.Load(), clientID, clientSecret
+		}
+		status, body := http.StatusUnauthorized, any(map[string]string{"error": "invalid_client"})
+		if ok && id == clientID && secret == clientSecret {
+			status, body = answer(r)
+		}
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(status)
+		_ = json.NewEncoder(w).Encode(body)
+	}
+}
+
+func (p *provider) service(t *testing.T) *Service {
+	c := testcluster.New(t, testcluster.Config{}).Client()
+	if err := c.PutUser(
+		t.Context(),
+		holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
+	); err != nil {
+		t.Fatal(err)
+	}
+	keys := mac.Keys{[]byte("key")}
+	verifier := oidc.NewVerifier(
+		p.URL,
+		&oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}},
+		&oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}},
+	)
+	return New(Config{Client: c, Now: time.Now,
+		AddMAC:   func(purpose string, body []byte) []byte { return keys.Append(body, []byte(purpose), body) },
+		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return keys.Cut(signed, purpose) },
+		Provider: func() (*oauth2.Config, *oidc.IDTokenVerifier, error) {
+			return &oauth2.Config{ClientID: clientID, ClientSecret: clientSecret, Scopes: []string{"openid", "email"},
+				Endpoint: oauth2.Endpoint{DeviceAuthURL: p.URL + "/device", TokenURL: p.URL + "/token"}}, verifier, nil
+		}})
+}
+
+func TestDeviceFlow(t *testing.T) {
+	t.Parallel()
+	for _, expects := range []string{inHeader, inBody, likeDex} {
+		t.Run(expects, func(t *testing.T) {
+			t.Parallel()
+			p := newProvider(t, expects)
+			s := p.service(t)
+			d, err := s.BeginDevice(t.Context(), nil)
+			if err != nil || d.Code != "WXYZ" || d.URL != p.URL+"/enter" {
+				t.Fatalf("%+v, %v", d, err)
+			}
+			p.confirmed.Store(true)
+			session, err := s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
+			if err != nil || session.Mail != "anna@example.org" || len(session.Roles) != 1 ||
+				session.Roles[0].Role != holdfast.RoleOwner {
+				t.Errorf("%+v, %v", session, err)
+			}
+		})
+	}
+}
+
+func TestDeviceFlowRefusals(t *testing.T) {
+	t.Parallel()
+	for code, claims := range map[string]map[string]any{
+		"mail_unverified": {"email": "anna@example.org", "email_verified": false},
+		"no_role":         {"email": "stranger@example.org", "email_verified": true},
+		"sign_in_failed":  {"aud": "another client"},
+	} {
+		p := newProvider(t, inHeader)
+		p.claims = claims
+		p.confirmed.Store(true)
+		s := p.service(t)
+		d, err := s.BeginDevice(t.Context(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = s.FinishDevice(t.Context(), &DeviceRequest{d.Device})
+		if refused := (*apierror.Error)(nil); !errors.As(err, &refused) || refused.Code != code {
+			t.Errorf("%v: %v, want %s", claims, err, code)
+		}
+	}
+}
+
+// A site that offers only one way to sign in names that way when it is asked for the other.
+func TestOtherWayToSignInIsNamed(t *testing.T) {
+	s := newProvider(t, inHeader).service(t)
+	if _, err := s.BeginMail(t.Context(), &MailRequest{}); !errors.Is(err, errOnlyProvider) {
+		t.Errorf("without a mail server: %v", err)
+	}
+	s.Provider, s.Mail = nil, func(context.Context, string, string) error { return nil }
+	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
+		t.Errorf("without a provider: %v", err)
+	}
+}

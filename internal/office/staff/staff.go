@@ -1,0 +1,232 @@
+// Package staff signs in the staff of event organizers, and forwards their commands to the cluster.
+//
+// A user first proves ownership of an email address, either through the OAuth device flow (RFC 8628) or with an emailed
+// code. The cluster knows which organizations that address belongs to, and with which role. The user then gets a
+// session that lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Nodes
+// look up the role for each call, so a change of role takes effect at once.
+//
+// Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
+package staff
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// Config holds the dependencies of the staff sign-in Service. The fields Provider and Mail may be nil.
+type Config struct {
+	Client   *client.Client
+	Identity *identity.Identity // this frontend's certificate (role settlement); nil in a cluster without TLS
+	// AddMAC adds a MAC to body. The MAC is valid only for the given purpose. CheckMAC verifies and removes the MAC,
+	// even if another frontend added it.
+	AddMAC   func(purpose string, body []byte) []byte
+	CheckMAC func(purpose string, signed []byte) (body []byte, ok bool)
+	// Provider returns the OpenID Connect provider at which staff can sign in.
+	Provider func() (*oauth2.Config, *oidc.IDTokenVerifier, error)
+	// Mail sends a sign-in code.
+	Mail func(ctx context.Context, to, code string) error
+	Now  func() time.Time
+}
+
+// Service signs in staff and forwards their calls to the cluster. It is safe for concurrent use.
+type Service struct {
+	Config
+	forwarder http.Handler
+}
+
+const (
+	// sessionLifetime is how long a staff session lasts: one working day.
+	sessionLifetime = 12 * time.Hour
+	// codeLifetime is how long a mailed code is valid.
+	codeLifetime = 15 * time.Minute
+	// pollTimeout is how long one request waits for the user to confirm the sign-in at the identity provider.
+	pollTimeout = 20 * time.Second
+)
+
+// Each token is signed together with its purpose, so that one kind of token cannot be used as another.
+const (
+	purposeSession = "staff session"
+	purposeCode    = "staff code"
+	purposeLink    = "staff link"
+	purposeDevice  = "staff device"
+)
+
+func New(c Config) *Service {
+	s := &Service{Config: c}
+	s.forwarder = s.newForwarder()
+	return s
+}
+
+var errNotConfigured = apierror.New(
+	http.StatusNotFound,
+	"login_unavailable",
+	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server",
+)
+
+// Available returns an error if this frontend cannot give out user tokens. s may be nil.
+func (s *Service) Available() error {
+	if s == nil || s.Identity == nil {
+		return errNotConfigured
+	}
+	return nil
+}
+
+// signedState is the state of a sign-in or a session. The client stores it, so it is protected by a MAC. However, all
+// frontends know the MAC key, including the less trusted ones that serve only buyers. If the cluster uses certificates,
+// the state is therefore also signed with this frontend's private key.
+type signedState struct {
+	Until int64  `json:"until"` // Unix seconds
+	Mail  string `json:"mail,omitempty"`
+	// Device is the identity provider's response at the start of an OAuth device flow.
+	Device json.RawMessage `json:"device,omitempty"`
+}
+
+func (s *Service) sign(purpose string, lifetime time.Duration, state signedState) (string, error) {
+	state.Until = s.Now().Add(lifetime).Unix()
+	body, err := json.Marshal(state)
+	if err != nil {
+		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
+	}
+	if body = s.AddMAC(purpose, body); s.Identity != nil {
+		body, err = s.Identity.SignStaffToken(body)
+	}
+	return base64.RawURLEncoding.EncodeToString(body), err
+}
+
+func (s *Service) verify(purpose, text string) (state signedState, ok bool) {
+	raw, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil {
+		return state, false
+	}
+	if s.Identity != nil {
+		if raw, ok = s.Identity.VerifyStaffToken(raw); !ok {
+			return state, false
+		}
+	}
+	body, ok := s.CheckMAC(purpose, raw)
+	return state, ok && json.Unmarshal(body, &state) == nil && s.Now().Unix() < state.Until
+}
+
+// Session is the result of a successful staff sign-in.
+type Session struct {
+	Session   string          `json:"session"` // secret; valid for 12 hours
+	ExpiresMs int64           `json:"expires_ms"`
+	Mail      string          `json:"mail"`
+	Roles     []holdfast.User `json:"roles"` // one for each organization
+}
+
+var errNoRole = apierror.New(
+	http.StatusForbidden,
+	"no_role",
+	"this address works for no organization here; ask an owner to add it",
+)
+
+// NewSession returns a session for a person whose mail address is verified.
+func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
+	mail = strings.ToLower(mail)
+	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, mail)
+	if err != nil {
+		return Session{}, err
+	}
+	if ok, err := s.mayEnter(ctx, mail, len(roles)); !ok || err != nil {
+		return Session{}, cmp.Or[error](err, errNoRole)
+	}
+	session, err := s.sign(purposeSession, sessionLifetime, signedState{Mail: mail})
+	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
+}
+
+// TokenRequest asks for a user token. Organization may be empty if the person works for only one.
+type TokenRequest struct {
+	Session      string `json:"session"`                // or an API key
+	Organization string `json:"organization,omitempty"` // needed by people who work for several
+}
+
+// TokenResponse has a token for the Authorization header of calls to the cluster.
+type TokenResponse struct {
+	Token     string `json:"token"`
+	ExpiresMs int64  `json:"expires_ms"`
+}
+
+var errSession = apierror.New(
+	http.StatusUnauthorized,
+	"session_expired",
+	"you are not signed in any more: sign in again",
+)
+
+// Roles returns the current roles of a session's user, one per organization.
+func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {
+	state, ok := s.verify(purposeSession, session)
+	if !ok {
+		return nil, errSession
+	}
+	return plumbing.Of(s.Client).UsersByMail(ctx, state.Mail)
+}
+
+var errKey = apierror.New(http.StatusUnauthorized, "key_invalid", "this API key does not exist, or has been revoked")
+
+// RolesOfToken is like Roles for a session or an API key.
+func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.User, error) {
+	organization, address, isKey := apikey.Parse(token)
+	if !isKey {
+		return s.Roles(ctx, token)
+	}
+	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, address)
+	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != organization })
+	if err == nil && len(roles) == 0 {
+		err = errKey
+	}
+	return roles, err
+}
+
+// Link returns a sign-in token for a mail address, to be passed to FinishLink. lifetime is how long the token is valid.
+// Link uses only Identity, AddMAC and Now from the Config.
+func (s *Service) Link(mail string, lifetime time.Duration) (string, error) {
+	return s.sign(purposeLink, lifetime, signedState{Mail: mail})
+}
+
+var errLink = apierror.New(http.StatusForbidden, "sign_in_failed", "this link is wrong or too old; ask for a new one")
+
+// FinishLink verifies the token of a sign-in link, and returns a session.
+func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) {
+	state, ok := s.verify(purposeLink, link)
+	if !ok {
+		return Session{}, errLink
+	}
+	return s.NewSession(ctx, state.Mail)
+}
+
+// Token exchanges a session or an API key for a user token, if it still has a role.
+func (s *Service) Token(ctx context.Context, req *TokenRequest) (TokenResponse, error) {
+	roles, err := s.RolesOfToken(ctx, req.Session)
+	if err != nil {
+		return TokenResponse{}, err
+	}
+	if req.Organization != "" {
+		roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != req.Organization })
+	}
+	switch len(roles) {
+	case 0:
+		return TokenResponse{}, errNoRole
+	case 1:
+	default:
+		return TokenResponse{}, apierror.Invalid("organization", "you work for several organizations: name one")
+	}
+	token, expires, err := s.Identity.SignUser(roles[0])
+	return TokenResponse{Token: token, ExpiresMs: expires.UnixMilli()}, err
+}

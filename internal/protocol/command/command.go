@@ -1,0 +1,190 @@
+// Package command defines the commands that change a shard, their results, and the log entries that carry them. The
+// client encodes commands, the node copies them into log entries unchanged, and the state machines decode them.
+//
+// Start with kind.go, which has one row for each command. A command is a struct that embeds Header, in the file of its
+// topic. Its body is the struct in CBOR (see package codec), and an optional method Validate refuses values that would
+// be invalid for every event. Only the six claims (claims.go) and the results are encoded by hand, with little-endian
+// integers. The format is canonical: each value has exactly one encoding. See docs/internals/new-command.md.
+//
+// An encoded command is
+//
+//	length uint16 | kind uint8 | id [16] | event uint32 | body
+//
+// where length counts the bytes that follow it. If the highest bit of kind is set, a 16-byte idempotency key follows
+// the event. Some commands, such as PutEvent and PutPicture, can exceed 64 KiB (see Kind.MayBeLong). Their length field
+// is 0xFFFF, followed by the true length as uint32.
+package command
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"reflect"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+)
+
+// Header is the common part of all commands.
+type Header struct {
+	Kind  Kind // set by Append and by decoding
+	ID    holdfast.CommandID
+	Event holdfast.EventID // 0 for commands without an event
+	// IdempotencyKey, if not zero, identifies a request across retries: a retry gets the original outcome even if its
+	// ID differs. Only some commands can have one; see Kind.CanHaveKey and Kind.IsPreparatory.
+	IdempotencyKey holdfast.IdempotencyKey
+}
+
+// NewIdempotencyKey hashes the caller's idempotency key (text) together with the request's kind, buyer and hold into a
+// fixed-size key. Requests that differ in any of these get different keys. If text is empty, it returns the zero key.
+//
+// Never change this computation: a request that is repeated after an upgrade must have the same key.
+func NewIdempotencyKey(
+	text string,
+	kind Kind,
+	buyer holdfast.BuyerID,
+	hold holdfast.HoldID,
+) (key holdfast.IdempotencyKey) {
+	if text == "" {
+		return key
+	}
+	h := sha256.New()
+	h.Write([]byte{byte(kind)})
+	h.Write(buyer[:])
+	h.Write(hold[:])
+	h.Write([]byte(text))
+	copy(key[:], buyer[:8])
+	copy(key[8:], h.Sum(nil))
+	return key
+}
+
+// Head returns the header. Every command struct embeds Header, and so gets this method of the Command interface.
+func (h *Header) Head() *Header { return h }
+
+// Command is a pointer to one of the command structs.
+type Command interface{ Head() *Header }
+
+const (
+	headerBytes = 1 + 16 + 4 // kind, id, event
+	keyBytes    = len(holdfast.IdempotencyKey{})
+	// keyFlag is a bit in the encoded kind byte. If it is set, an idempotency key follows the header.
+	keyFlag = 0x80
+)
+
+// bodyOffset returns the offset of an encoded command's body, which follows the header and any idempotency key.
+func bodyOffset(cmd []byte) int {
+	if cmd[0]&keyFlag != 0 {
+		return headerBytes + keyBytes
+	}
+	return headerBytes
+}
+
+// longLengthMarker in a command's length field means that the true length follows as uint32.
+const longLengthMarker = 0xFFFF
+
+// Split cuts the first encoded command off b, and returns it without its length prefix. It fails if the command is
+// truncated, or is longer than its kind allows.
+func Split(b []byte) (cmd, rest []byte, err error) {
+	if len(b) < 2 {
+		return nil, nil, malformed("length", "%d bytes left, need 2", len(b))
+	}
+	n, b := int(binary.LittleEndian.Uint16(b)), b[2:]
+	long := n == longLengthMarker
+	if long {
+		if len(b) < 4 {
+			return nil, nil, malformed("length", "the long length is incomplete")
+		}
+		n, b = int(binary.LittleEndian.Uint32(b)), b[4:]
+	}
+	if n < headerBytes || n > len(b) || n < bodyOffset(b) {
+		return nil, nil, malformed("length", "%d bytes, have %d", n, len(b))
+	}
+	kind := KindOf(b)
+	if n > kind.bytesMax() || long != kind.MayBeLong() {
+		return nil, nil, malformed("length", "a %s of %d bytes", kind, n)
+	}
+	if HasKey(b) && !kind.CanHaveKey() && !kind.IsPreparatory() {
+		return nil, nil, malformed("idempotency key", "a %s cannot have one", kind)
+	}
+	return b[:n:n], b[n:], nil
+}
+
+// Append appends the encoding of c to b, and sets c's Kind. It does not validate c; decoding does. It panics if c's
+// type has no row in the table of kinds.
+func Append(b []byte, c Command) []byte {
+	h := c.Head()
+	h.Kind = kindOfType(reflect.TypeOf(c))
+	at := len(b)
+	if h.Kind.MayBeLong() {
+		b = append(binary.LittleEndian.AppendUint16(b, longLengthMarker), 0, 0, 0, 0)
+	} else {
+		b = append(b, 0, 0)
+	}
+	start, kind := len(b), byte(h.Kind)
+	if h.IdempotencyKey != (holdfast.IdempotencyKey{}) {
+		kind |= keyFlag
+	}
+	b = append(append(b, kind), h.ID[:]...)
+	b = binary.LittleEndian.AppendUint32(b, uint32(h.Event))
+	if kind&keyFlag != 0 {
+		b = append(b, h.IdempotencyKey[:]...)
+	}
+	if claim, ok := c.(interface{ appendBody([]byte) []byte }); ok {
+		b = claim.appendBody(b)
+	} else {
+		b = codec.Append(b, c)
+	}
+	if h.Kind.MayBeLong() {
+		binary.LittleEndian.PutUint32(b[at+2:], uint32(len(b)-start))
+	} else {
+		binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-start))
+	}
+	return b
+}
+
+// Encode returns the encoding of c without its length prefix, as Split returns it and Decode takes it.
+func Encode(c Command) []byte {
+	b := Append(nil, c)
+	if c.Head().Kind.MayBeLong() {
+		return b[6:]
+	}
+	return b[2:]
+}
+
+// KindOf returns the kind of an encoded command. cmd must not include the length prefix.
+func KindOf(cmd []byte) Kind { return Kind(cmd[0] &^ keyFlag) }
+
+// IDOf returns the id of an encoded command. cmd must be a single command, as Split returns it.
+func IDOf(cmd []byte) holdfast.CommandID { return holdfast.CommandID(cmd[1:17]) }
+
+// SetID replaces the id in an encoded command. cmd must not include the length prefix.
+func SetID(cmd []byte, id holdfast.CommandID) { copy(cmd[1:17], id[:]) }
+
+// EventOf returns the event id of an encoded command. cmd must not include the length prefix.
+func EventOf(cmd []byte) holdfast.EventID {
+	return holdfast.EventID(binary.LittleEndian.Uint32(cmd[17:]))
+}
+
+// HasKey reports whether an encoded command has an idempotency key. cmd must not include the length prefix.
+func HasKey(cmd []byte) bool { return cmd[0]&keyFlag != 0 }
+
+// KeyOf returns the idempotency key of a command for which HasKey is true.
+func KeyOf(cmd []byte) holdfast.IdempotencyKey { return holdfast.IdempotencyKey(cmd[headerBytes:]) }
+
+// RequestFingerprint returns a hash of an encoded command that leaves out the command's id and event. It is for
+// comparing commands that have the same idempotency key but different ids. Visitors choose both the key and the
+// contents, so the hash is cryptographic: the first half of a SHA-256.
+func RequestFingerprint(cmd []byte) [16]byte {
+	if _, ok := table[KindOf(cmd)].zero.(withRandomFields); ok {
+		if c, err := Decode(cmd); err == nil {
+			c.(withRandomFields).clearRandomFields()
+			cmd = Encode(c)
+		}
+	}
+	_, cmd = cutSpecVersion(cmd)
+	contents := append(append(make([]byte, 0, 512), cmd[0]), cmd[headerBytes:]...) // on the stack, for a claim
+	sum := sha256.Sum256(contents)
+	return [16]byte(sum[:])
+}
+
+// withRandomFields is a command with fields that differ when its request is repeated. Its fingerprint leaves them out.
+type withRandomFields interface{ clearRandomFields() }

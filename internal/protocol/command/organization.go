@@ -1,0 +1,157 @@
+package command
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// This file has the commands with which the directory stores the records of package organization. Each is safe to repeat.
+
+// OrganizationOf returns the organization that a command of the directory is about, or "".
+func OrganizationOf(c Command) string {
+	switch c := c.(type) {
+	case *AssignEvent:
+		return c.Spec.Organization
+	case *PutUser:
+		return c.User.Organization
+	case *PutOrganization:
+		return c.Organization.Name
+	case *PutProfile:
+		return c.Organization
+	case *PutTranslations:
+		return c.Organization
+	case *PutInvitation:
+		return c.User.Organization
+	case *AnswerInvitation:
+		return c.Organization
+	case *PutWebhook:
+		return c.Organization
+	case *RecordDelivery:
+		return c.Organization
+	}
+	return ""
+}
+
+// PutProfile replaces an organization's profile. It is refused with holdfast.ProfileChanged unless Version is the
+// current one, or the profile is already the same.
+type PutProfile struct {
+	Header       `cbor:"-"`
+	Organization string               `cbor:"1,keyasint,omitzero"`
+	Version      uint32               `cbor:"2,keyasint,omitzero" audit:"-"`
+	Profile      organization.Profile `cbor:"3,keyasint,omitzero"`
+	// Logo: the bytes of Profile.Logo. If it is empty, the stored ones stay.
+	Logo []byte `cbor:"4,keyasint,omitempty" audit:"logo_bytes"`
+}
+
+func (c *PutProfile) Validate() error {
+	p := &c.Profile
+	return cmp.Or(
+		validOrganization(c.Organization),
+		validText("name", p.Name, 0, organization.NameBytesMax),
+		validText("colour", p.Colour, 0, len("#rrggbb")),
+		validText("mail", p.Mail, 0, holdfast.MailBytesMax),
+		validLines("welcome", p.Welcome, 0, organization.TextBytesMax),
+		validLines("order_note", p.OrderNote, 0, organization.TextBytesMax),
+		validLines("signature", p.Signature, 0, organization.TextBytesMax),
+		validLines("footer", p.Footer, 0, organization.TextBytesMax),
+		validText("imprint_url", p.ImprintURL, 0, organization.URLBytesMax),
+		validText("privacy_url", p.PrivacyURL, 0, organization.URLBytesMax),
+		validText("terms_url", p.TermsURL, 0, organization.URLBytesMax),
+		validText("logo", p.Logo.Hash, 0, holdfast.NameBytesMax),
+		inRange("logo", p.Logo.Ink, organization.AnyInk, organization.LightInk),
+		inRange("logo", len(c.Logo), 0, organization.LogoBytesMax),
+	)
+}
+
+// validLines is validText for a text that may have several lines.
+func validLines(field, s string, least, most int) error {
+	return validText(field, strings.ReplaceAll(s, "\n", " "), least, most)
+}
+
+// PutTranslations adds or replaces translations, and deletes those whose Text is empty. Others stay.
+type PutTranslations struct {
+	Header       `cbor:"-"`
+	Organization string                     `cbor:"1,keyasint,omitzero"`
+	Translations []organization.Translation `cbor:"2,keyasint,omitempty"`
+}
+
+func (c *PutTranslations) Validate() error {
+	err, bytes := validOrganization(c.Organization), 0
+	for _, t := range c.Translations {
+		bytes += t.Bytes()
+		err = cmp.Or(err,
+			validText("language", t.Language, 1, holdfast.NameBytesMax),
+			validLines("original", t.Original, 1, organization.TranslationBytesMax),
+			validLines("text", t.Text, 0, organization.TranslationBytesMax))
+	}
+	return cmp.Or(err, inRange("translations", bytes, 0, organization.TranslationsBytesMax))
+}
+
+// PutInvitation invites a person, or replaces the invitation. The role NoRole revokes it.
+type PutInvitation struct {
+	Header    `cbor:"-"`
+	User      holdfast.User `cbor:"1,keyasint,omitzero"`
+	ExpiresMs int64         `cbor:"2,keyasint,omitzero"`
+}
+
+func (c *PutInvitation) Validate() error { return (&PutUser{User: c.User}).Validate() }
+
+// AnswerInvitation ends an invitation, and gives the person its role if they accept. The frontend has checked that the
+// person owns the address.
+type AnswerInvitation struct {
+	Header       `cbor:"-"`
+	Organization string `cbor:"1,keyasint,omitzero"`
+	Mail         string `cbor:"2,keyasint,omitzero"`
+	Accept       bool   `cbor:"3,keyasint,omitzero"`
+}
+
+func (c *AnswerInvitation) Validate() error {
+	return (&PutUser{User: holdfast.User{Organization: c.Organization, Mail: c.Mail}}).Validate()
+}
+
+// PutWebhook adds or changes a webhook. An empty URL deletes it with its deliveries.
+type PutWebhook struct {
+	Header       `cbor:"-"`
+	Organization string               `cbor:"1,keyasint,omitzero"`
+	Webhook      organization.Webhook `cbor:"2,keyasint,omitzero"`
+	// Secret: if it is zero, the webhook must exist, and keeps its secret.
+	Secret organization.Secret `cbor:"3,keyasint,omitzero" audit:"secret"`
+}
+
+func (c *PutWebhook) Validate() error {
+	w := &c.Webhook
+	err := cmp.Or(
+		validOrganization(c.Organization),
+		validText("webhook", w.ID, 1, holdfast.NameBytesMax),
+		validText("url", w.URL, 0, organization.URLBytesMax),
+		inRange("topics", len(w.Topics), 0, organization.TopicsMax),
+	)
+	for _, topic := range w.Topics {
+		err = cmp.Or(err, validText("topics", topic, 1, holdfast.NameBytesMax))
+	}
+	return err
+}
+
+// RecordDelivery stores the result of one try to send a message to a webhook.
+type RecordDelivery struct {
+	Header       `cbor:"-"`
+	Organization string                `cbor:"1,keyasint,omitzero"`
+	Webhook      string                `cbor:"2,keyasint,omitzero"`
+	Delivery     organization.Delivery `cbor:"3,keyasint,omitzero"`
+}
+
+func (c *RecordDelivery) Validate() error {
+	d := &c.Delivery
+	return cmp.Or(
+		validOrganization(c.Organization),
+		validText("webhook", c.Webhook, 1, holdfast.NameBytesMax),
+		validText("message", d.Message, 1, holdfast.NameBytesMax),
+		validText("event", d.EventName, 0, holdfast.NameBytesMax),
+		validText("order", d.OrderCode, 0, holdfast.NameBytesMax),
+		validText("result", d.Result, 0, holdfast.NameBytesMax),
+		inRange("tickets", len(d.Tickets), 0, 64),
+	)
+}

@@ -1,0 +1,52 @@
+package command_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func TestSpecVersionIsNoPartOfARequest(t *testing.T) {
+	selections := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
+	keyed, hold := command.Header{Event: 1, IdempotencyKey: holdfast.IdempotencyKey{1}}, holdfast.HoldID{1}
+	for _, with := range []func(version uint32, buyer holdfast.BuyerID) command.Command{
+		func(v uint32, b holdfast.BuyerID) command.Command {
+			return &command.Hold{Buyer: b, Selections: selections, SpecVersion: v}
+		},
+		func(v uint32, b holdfast.BuyerID) command.Command {
+			return &command.Swap{Header: keyed, Buyer: b, Hold: hold, Selections: selections, Code: holdfast.AccessCode{1},
+				SpecVersion: v}
+		},
+		func(v uint32, b holdfast.BuyerID) command.Command {
+			return &command.SetPriceTypes{Header: keyed, Buyer: b, Hold: hold, Seats: []command.SeatPriceType{{Seat: 1}},
+				SpecVersion: v}
+		},
+	} {
+		encoded := func(version uint32, buyer byte) []byte {
+			cmd := command.Encode(with(version, holdfast.BuyerID{buyer}))
+			back, err := command.Decode(cmd)
+			if err != nil || !bytes.Equal(command.Encode(back), cmd) || command.SpecVersionOf(cmd) != version {
+				t.Fatalf(
+					"%s with version %d has version %d, %v",
+					command.KindOf(cmd),
+					version,
+					command.SpecVersionOf(cmd),
+					err,
+				)
+			}
+			return cmd
+		}
+		encoded(0, 1)
+		first, later, other := encoded(1, 1), encoded(70_000, 1), encoded(1, 2)
+		if command.Fingerprint(first) != command.Fingerprint(later) ||
+			command.RequestFingerprint(first) != command.RequestFingerprint(later) {
+			t.Errorf("the version changes the fingerprint of a %s", command.KindOf(first))
+		}
+		if command.Fingerprint(first) == command.Fingerprint(other) ||
+			command.RequestFingerprint(first) == command.RequestFingerprint(other) {
+			t.Errorf("the buyer does not change the fingerprint of a %s", command.KindOf(first))
+		}
+	}
+}

@@ -1,0 +1,213 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/protocol/retry"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// This file sends the reads of package query. opts are ReadOption values or their public form.
+
+// Ask makes a read that is about one event and has one answer.
+func Ask[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A],
+	q Q, opts []O) (none A, _ error) {
+	r, err := c.newEventRead(ctx, &event, ReadOptions(opts))
+	if err != nil {
+		return none, WithOp(opOf(read.Row), err)
+	}
+	return ask(ctx, r, read, q)
+}
+
+// AskShard makes a read that is about a shard or the directory and has one answer.
+func AskShard[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, shard holdfast.ShardID,
+	read query.Read[Q, A], q Q, opts []O) (A, error) {
+	return ask(ctx, c.newRead(ctx, shard, ReadOptions(opts)), read, q)
+}
+
+// Latest is the options of a linearizable read.
+var Latest []ReadOption
+
+func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q) (none A, _ error) {
+	encoded := codec.Append(nil, &q)
+	r.shared = read.Is(query.Short) && !r.c.asUser && (r.c.tracer == nil || !r.c.tracer.Traced(ctx))
+	m, err := askWithRetries(ctx, r, opOf(read.Row),
+		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ReadAnswer, error) {
+			if !r.shared {
+				return api.NewReadsClient(cc).Get(ctx, r.envelope(read.Row, encoded))
+			}
+			request := r.envelope(read.Row, encoded)
+			m, err := shortReads.Ask(ctx, r.c, cc, readGroup{request.Shard, request.Event, r.stale}, request)
+			if failure := m.GetFailure(); failure != nil {
+				return nil, FailureError(failure)
+			}
+			return m, err
+		})
+	if err != nil {
+		return none, err
+	}
+	answer, err := read.DecodeAnswer(m.GetAnswer(), r.origin(m))
+	if err != nil {
+		return none, WithOp(opOf(read.Row), err)
+	}
+	return answer, nil
+}
+
+// shortReads sends concurrent reads with the flag query.Short together.
+var shortReads = &BatchMethod[*api.ReadRequest, *api.ReadAnswer]{
+	RequestsMax: query.ShortReadsMax,
+	Call: func(ctx context.Context, cc *grpc.ClientConn, reads []*api.ReadRequest) ([]*api.ReadAnswer, error) {
+		if len(reads) == 1 {
+			m, err := api.NewReadsClient(cc).Get(ctx, reads[0])
+			return []*api.ReadAnswer{m}, err
+		}
+		m, err := api.NewReadsClient(cc).GetMany(ctx, &api.ReadRequests{Reads: reads})
+		return m.GetAnswers(), err
+	},
+}
+
+// readGroup is what reads must have in common to share a call. Events are apart, because a read of an offloaded event
+// may wait for its file.
+type readGroup struct {
+	shard, event uint32
+	stale        bool
+}
+
+// Pages makes a read that answers in pages. Failures are retried only until the first page has arrived. If the iterator
+// yields an error, it stops, and the listing is incomplete. For a read of the directory, pass the zero event.
+func Pages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A],
+	q Q, opts []O) iter.Seq2[A, error] {
+	return func(yield func(A, error) bool) {
+		begun := false
+		err := readPages(ctx, c, event, read, q, ReadOptions(opts), func() bool { return !begun }, func(page A) bool {
+			begun = true
+			return yield(page, nil)
+		})
+		if err != nil {
+			yield(*new(A), err)
+		}
+	}
+}
+
+// Items is like Pages, for a read whose pages are lists. It yields their items.
+func Items[Q, T any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef,
+	read query.Read[Q, []T], q Q, opts []O) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		for page, err := range Pages(ctx, c, event, read, q, opts) {
+			if err != nil {
+				yield(*new(T), err)
+			}
+			for _, item := range page {
+				if !yield(item, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// pagesMax limits how many pages AllPages keeps. The longest list is the payments of an event: two for each seat of the
+// largest possible event, in pages of 1,000.
+const pagesMax = 2*holdfast.UnitsPerEventMax/1000 + 1
+
+// AllPages returns all pages of a read, at least one. It starts again if the read fails halfway. A read of a
+// whole shard goes to event.Shard.
+func AllPages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef,
+	read query.Read[Q, A], q Q, opts []O) (pages []A, _ error) {
+	restart := func() bool { pages = nil; return true }
+	err := readPages(ctx, c, event, read, q, ReadOptions(opts), restart, func(page A) bool {
+		pages = append(pages, page)
+		return len(pages) <= pagesMax
+	})
+	if err == nil && (len(pages) == 0 || len(pages) > pagesMax) {
+		err = &holdfast.Error{Kind: holdfast.Internal, Op: opOf(read.Row),
+			Message: fmt.Sprintf("the answer has %d pages; 1 to %d are possible", len(pages), pagesMax)}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return pages, nil
+}
+
+// readPages calls use for each page, until that returns false. After a failure it starts again if mayRetry agrees.
+func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A], q Q,
+	opts []ReadOption, mayRetry func() bool, use func(A) bool) (err error) {
+	r := c.newRead(ctx, holdfast.Directory, opts)
+	if read.OfEvent() {
+		r, err = c.newEventRead(ctx, &event, opts)
+	} else if read.Is(query.OfShard) {
+		r = c.newRead(ctx, event.Shard, opts)
+	}
+	for err == nil {
+		if err = readPagesOnce(ctx, r, read, q, use); err == nil {
+			return nil
+		}
+		if mayRetry() {
+			err = r.awaitRetry(ctx, err)
+		}
+	}
+	return WithOp(opOf(read.Row), err)
+}
+
+// readPagesOnce asks one member for a list, without retries.
+func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q, use func(A) bool) error {
+	address, cc, err := r.nextMember(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	waiting, stopWaiting := context.WithCancel(ctx) // a change of leader matters only until the first page
+	defer stopWaiting()
+	if !r.stale {
+		r.c.cancelOnLeaderChange(waiting, cancel, r.shard, address, retry.AnswerTimeout)
+	}
+	pages, err := api.NewReadsClient(cc).Stream(ctx, r.envelope(read.Row, codec.Append(nil, &q)))
+	if err != nil {
+		return err
+	}
+	for {
+		m, err := receive(r, address, readTimeout, cancel, pages.Recv)
+		stopWaiting()
+		if errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if page, err := read.DecodeAnswer(m.GetAnswer(), r.origin(m)); err != nil || !use(page) {
+			return err
+		}
+	}
+}
+
+// envelope returns the message for the next try of a read.
+func (r *readState) envelope(read *query.Row, request []byte) *api.ReadRequest {
+	m := &api.ReadRequest{Read: read.Name, Shard: uint32(r.shard), Consistency: r.consistency(), Request: request}
+	if r.event != nil {
+		m.Event = uint32(r.event.ID)
+	}
+	return m
+}
+
+func (r *readState) origin(m *api.ReadAnswer) (from query.Origin) {
+	at := m.GetLogPosition()
+	from.At = holdfast.LogPosition{Shard: holdfast.ShardID(at.GetShard()), Term: at.GetTerm(), Index: at.GetIndex(),
+		Clock: holdfast.Clock(at.GetClockUs()), Stale: time.Duration(at.GetStaleMs()) * time.Millisecond}
+	if r.event != nil {
+		from.Event = *r.event
+	}
+	return from
+}
+
+// opOf returns what errors call a read.
+func opOf(read *query.Row) string { return "read " + read.Name }

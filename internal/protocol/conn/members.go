@@ -1,0 +1,188 @@
+package conn
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/retry"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// memberTimeout is how long the client waits for one cluster member to answer.
+const memberTimeout = readTimeout
+
+// Members returns all members, including those that cannot be reached.
+func (c *Conn) Members(ctx context.Context) ([]*api.Member, error) {
+	routes, err := Read(ctx, c, "list members", holdfast.Directory, []ReadOption{AllowStale()},
+		func(ctx context.Context, conn *grpc.ClientConn, consistency api.Consistency) (*api.RoutesResponse, error) {
+			routes, err := AskRoutes(ctx, conn, consistency)
+			if err == nil && routes.GetCluster() == "" {
+				return nil, &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Message: "the member has not joined a cluster yet",
+				}
+			}
+			return routes, err
+		})
+	return routes.GetMembers(), err
+}
+
+// MemberAnswer is one member's answer to AskAll.
+type MemberAnswer[T any] struct {
+	Member int // index into the list of members
+	Answer T
+	Err    error
+}
+
+// AskAll sends a request to all members concurrently, and returns a buffered channel that receives one answer per
+// member. The requests keep running after the caller stops waiting, so that writes also reach slow members.
+func AskAll[T any](
+	c *Conn,
+	members []*api.Member,
+	question func(context.Context, *grpc.ClientConn) (T, error),
+) <-chan MemberAnswer[T] {
+	answers := make(chan MemberAnswer[T], len(members))
+	for i, m := range members {
+		one := func() (a MemberAnswer[T]) {
+			a.Member = i
+			if m.GetClientAddress() == "" {
+				a.Err = &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Message: "the member's client address is not known yet",
+				}
+				return a
+			}
+			conn, err := c.Member(m.GetClientAddress())
+			if err != nil {
+				a.Err = err
+				return a
+			}
+			ctx, cancel := context.WithTimeout(c.ctx, memberTimeout)
+			defer cancel()
+			a.Answer, a.Err = question(ctx, conn)
+			return a
+		}
+		if !c.startGoroutine(func() { answers <- one() }) {
+			answers <- MemberAnswer[T]{Member: i, Err: errClosed}
+		}
+	}
+	return answers
+}
+
+// memberList is an answer of Conn.Members.
+type memberList struct {
+	members []*api.Member
+	readAt  time.Time
+}
+
+// membersValidFor is how long AskMajority uses a list of members. The members themselves learn of changes no faster.
+const membersValidFor = time.Second
+
+// Counts reports whether the answer of members[i] counts for a majority. All do, except beside a cluster's only voter:
+// otherwise its first learner would be a second node whose failure stops the sales.
+func Counts(members []*api.Member, i int) bool {
+	return members[i].GetOnlyVoter() || !slices.ContainsFunc(members, (*api.Member).GetOnlyVoter)
+}
+
+// Counting returns how many members count for a majority.
+func Counting(members []*api.Member) int {
+	if slices.ContainsFunc(members, (*api.Member).GetOnlyVoter) {
+		return 1
+	}
+	return len(members)
+}
+
+// AskMajority asks all members, repeatedly if necessary, until a majority has answered.
+func AskMajority[T any](
+	ctx context.Context,
+	c *Conn,
+	question func(context.Context, *grpc.ClientConn) (T, error),
+) ([]T, error) {
+	deadline := c.Deadline(ctx)
+	within, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	for backoff := (retry.Backoff{}); ; {
+		known := c.recentMembers.Load()
+		if known == nil || time.Since(known.readAt) > membersValidFor {
+			members, err := c.Members(within)
+			if err != nil {
+				return nil, err
+			}
+			known = &memberList{members, time.Now()}
+			c.recentMembers.Store(known)
+		}
+		answers, err := awaitMajority(within, known.members, AskAll(c, known.members, question))
+		if err == nil || isFinal(err) {
+			return answers, err
+		}
+		c.recentMembers.Store(nil)
+		if err = c.awaitRetry(within, &backoff, deadline, err); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
+// is impossible.
+func awaitMajority[T any](
+	ctx context.Context,
+	all []*api.Member,
+	asked <-chan MemberAnswer[T],
+) (answers []T, err error) {
+	for failed, members := 0, Counting(all); ; {
+		select {
+		case a := <-asked:
+			if !Counts(all, a.Member) {
+				continue
+			}
+			if a.Err == nil {
+				answers = append(answers, a.Answer)
+			} else {
+				failed++
+				if err == nil || isFinal(a.Err) {
+					err = a.Err
+				}
+			}
+		case <-ctx.Done():
+			return nil, &holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Message: "a majority of the members did not answer in time; it is safe to repeat the request",
+				Err:     ctx.Err(),
+			}
+		}
+		if len(answers) > members/2 {
+			return answers, nil
+		}
+		if failed >= members-members/2 {
+			e := *ToError(err)
+			e.Message = fmt.Sprintf("%d of %d members failed: %s", failed, members, e.Message)
+			return nil, &e
+		}
+	}
+}
+
+// AskRoutes is the query for the cluster's members and leaders.
+func AskRoutes(ctx context.Context, conn *grpc.ClientConn, _ api.Consistency) (*api.RoutesResponse, error) {
+	return api.NewClusterClient(conn).Routes(ctx, &api.RoutesRequest{})
+}
+
+// CallMember sends one request to a member, without a retry.
+func CallMember[Q, A any](ctx context.Context, c *Conn, op, address string,
+	method func(api.ClusterClient, context.Context, *Q, ...grpc.CallOption) (*A, error), request *Q) (*A, error) {
+	conn, err := c.Member(address)
+	if err != nil {
+		return nil, WithOp(op, err)
+	}
+	ctx, cancel := context.WithDeadline(ctx, c.Deadline(ctx))
+	defer cancel()
+	answer, err := method(api.NewClusterClient(conn), ctx, request)
+	if err != nil {
+		return nil, WithOp(op, err)
+	}
+	return answer, nil
+}

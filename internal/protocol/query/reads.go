@@ -1,0 +1,126 @@
+package query
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/role"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// Sets of roles that several reads share.
+const (
+	programs = role.Frontend | role.Operator
+	anyone   = programs | role.AnyUser
+	trusted  = role.Settlement | role.Operator // programs that do not face the public
+	office   = role.AnyUser &^ role.CheckIn    // users who may see the orders of all buyers
+
+	accountants = role.Operator | role.Owner | role.Auditor
+)
+
+// Events and their seats.
+var (
+	Events  = define[None, []holdfast.EventSummary]("events", anyone, OfDirectory)
+	Event   = define[None, view.Event]("event", anyone, 0)
+	Plan    = define[PlanRequest, view.Plan]("plan", role.Operator|role.Owner, Long)
+	Picture = define[None, []byte]("picture", anyone, 0)
+	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
+	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
+	Takings = define[TakingsRequest, sales.Takings]("takings", role.Operator|role.Owner|role.BoxOffice|role.Auditor,
+		FromView)
+	Sales = define[None, view.Sales]("sales", trusted|office, FromView)
+)
+
+// Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
+// all.
+var (
+	Hold     = define[HoldRequest, HoldAnswer]("hold", programs|office, Short)
+	Quote    = define[QuoteRequest, holdfast.Quote]("quote", programs|role.Owner|role.BoxOffice, Short)
+	Order    = define[OrderRequest, holdfast.Order]("order", programs|office, Short)
+	OrdersOf = define[OrdersOfRequest, []holdfast.Order]("orders_of", programs|office, FromView|Paged)
+	Orders   = define[OrdersRequest, []holdfast.Order]("orders", trusted|office, FromView|Paged)
+	Report   = define[None, OrderPage]("report", trusted|office, FromView|Paged|Paced)
+	Code     = define[CodeRequest, holdfast.Code]("code", programs|role.Owner|role.Auditor, Short)
+	Invited  = define[InvitedRequest, bool]("invited", programs, 0)
+	Codes    = define[None, []holdfast.Code]("codes", trusted|role.Owner|role.Auditor, FromView|Paged)
+)
+
+// What staff need at the order desk. An order code is short enough to be guessed, so a public frontend cannot look one
+// up. It does show a buyer what a return would bring.
+var (
+	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
+	OrderHistory  = define[OrderRequest, []holdfast.HistoryEntry]("order_history", trusted|office&^role.Viewer, 0)
+	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
+	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", programs|office, 0)
+)
+
+// The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
+var (
+	Ledger        = define[PeriodRequest, sales.Ledger]("ledger", accountants, FromView|NeverStale)
+	Receipts      = define[PeriodRequest, []holdfast.Receipt]("receipts", accountants, FromView|Paged|Paced|NeverStale)
+	OrderReceipts = define[OrderRequest, []holdfast.Receipt]("order_receipts", programs|office, 0)
+)
+
+// Check-in. These reads have no personal data.
+var (
+	DoorList = define[None, []holdfast.DoorTicket]("door_list", trusted|role.Owner|role.BoxOffice|role.CheckIn,
+		FromView|Paged)
+	Scans      = define[ScansRequest, []holdfast.Scan]("scans", trusted|role.AnyUser, FromView|Paged)
+	Attendance = define[None, holdfast.Attendance]("attendance", trusted|role.AnyUser, FromView)
+)
+
+// Buyers' personal data, encrypted.
+var (
+	Person            = define[HoldRequest, []byte]("person", trusted, Short)
+	OrderFeed         = define[FeedRequest, FeedPage]("order_feed", trusted, FromView|NeverStale)
+	ReportWithPersons = define[None, OrderPage]("report_with_persons", trusted, FromView|Paged|Paced)
+)
+
+// The waiting room. Each page of a DrawRecord is the whole record with a part of its batches.
+var (
+	Queue         = define[None, holdfast.Queue]("queue", anyone, 0)
+	QueueEntry    = define[QueueEntryRequest, holdfast.QueueEntry]("queue_entry", programs, Short)
+	Visitor       = define[VisitorRequest, holdfast.Visitor]("visitor", programs, Short)
+	DrawRecord    = define[None, draw.Record]("draw_record", anyone, FromView|Paged)
+	Keys          = define[None, []holdfast.FrontendKey]("keys", anyone, OfDirectory)
+	ReportLatency = define[LatencyReport, None]("report_latency", programs, 0)
+)
+
+// Payments and the outbox. Each page of Payments has the event's totals and a part of its payments.
+var (
+	Payments = define[None, holdfast.EventPayments]("payments", trusted|role.Owner|role.Support|role.Auditor,
+		FromView|Paged)
+	Progress     = define[None, holdfast.RefundProgress]("progress", trusted|office, FromView)
+	Affected     = define[None, holdfast.Affected]("affected", role.Operator|role.Owner, FromView)
+	Effects      = define[EffectsRequest, EffectPage]("effects", trusted, OfShard|FromView)
+	LeaseEffects = define[LeaseRequest, Lease]("lease_effects", trusted, OfShard|NeverStale)
+	GrantPermits = define[GrantRequest, Grant]("grant_permits", trusted, OfDirectory|NeverStale)
+)
+
+// Administration.
+var (
+	Audit = define[None, AuditPage]("audit", role.Operator|role.Owner|role.Auditor,
+		FromView|Paged|NeverStale)
+	DirectoryAudit = define[None, AuditPage]("directory_audit", role.Operator|role.Owner|role.Auditor,
+		OfDirectory|Paged|NeverStale)
+	Users         = define[UsersRequest, []holdfast.User]("users", trusted|role.Owner, OfDirectory|NeverStale)
+	Organizations = define[OrganizationsRequest, []holdfast.OrganizationUsage]("organizations",
+		role.Operator|role.Owner|role.Auditor, OfDirectory|NeverStale)
+	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
+	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+)
+
+// What an organization's owners have set.
+var (
+	Profile     = define[ProfileRequest, organization.Public]("profile", anyone, OfDirectory)
+	Invitations = define[UsersRequest, []organization.Invitation]("invitations", trusted|role.Owner,
+		OfDirectory|NeverStale)
+	Webhooks = define[WebhooksRequest, []organization.Endpoint]("webhooks", trusted|role.Owner, OfDirectory|NeverStale)
+)
+
+// The files of offloaded events, for backups. The pages of ColdFile are the parts of one compressed file.
+var (
+	ColdFiles = define[None, []ColdFileID]("cold_files", role.Operator, OfShard|NeverStale)
+	ColdFile  = define[ColdFileID, []byte]("cold_file", role.Operator, OfShard|Paged)
+)

@@ -1,0 +1,212 @@
+package query
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+)
+
+// This file has the requests of reads, and the answers that are not public views. If a request has a Validate method,
+// the server calls it. Those of workers are in workers.go.
+
+// WatchRequest asks for an event's changes from a revision on. From 0 starts with the state of every seat.
+type WatchRequest struct{ From holdfast.Revision }
+
+// PlanRequest asks what applying a description, as the organizer wrote it, would do to the event.
+type PlanRequest struct{ Spec eventspec.Spec }
+
+// Validate checks the description.
+func (q *PlanRequest) Validate() error { return q.Spec.Validate() }
+
+// TakingsRequest asks for the cashiers' totals of one day in the event's time zone.
+type TakingsRequest struct {
+	Day int32 // days since 1 January 1970
+}
+
+// PeriodRequest asks for the receipts and credit notes of a year or a month, in the time zone that each of them names.
+// An event of another organization or show than those given has none.
+type PeriodRequest struct {
+	Period       holdfast.Period
+	Organization string `cbor:",omitzero"`
+	Show         string `cbor:",omitzero"`
+}
+
+// Validate checks the form of the period.
+func (q *PeriodRequest) Validate() error { return q.Period.Validate() }
+
+// HoldRequest names a hold, or the order that it has become.
+type HoldRequest struct{ Hold holdfast.HoldID }
+
+// HoldAnswer is a hold, or how it ended.
+type HoldAnswer struct {
+	Hold  holdfast.Hold
+	Ended holdfast.Outcome // HoldExpired or HoldReleased, and then Hold is empty; 0 if the hold exists
+}
+
+// QuoteRequest asks for the price of a hold, with a promotion code unless Promo is zero.
+type QuoteRequest struct {
+	Hold  holdfast.HoldID
+	Promo holdfast.PromoCode
+}
+
+// OrderRequest names an order.
+type OrderRequest struct{ Order holdfast.OrderID }
+
+// OrderCodeRequest names an order by its short code.
+type OrderCodeRequest struct{ Code holdfast.OrderCode }
+
+// KeyRequest asks for the outcome that is stored under an idempotency key. The answer is 0 if there is none.
+type KeyRequest struct{ Key holdfast.IdempotencyKey }
+
+// RefundRequest describes a refund to preview. Its fields are those of command.Refund.
+type RefundRequest struct {
+	Order           holdfast.OrderID
+	Reason          holdfast.RefundReason
+	ReturnSeats     bool
+	Seats           []holdfast.SeatIndex
+	ManualReference string
+	Amount          holdfast.Money
+	NoTickets       bool
+}
+
+// Command returns the command that would make the refund.
+func (q *RefundRequest) Command(event holdfast.EventID) *command.Refund {
+	return &command.Refund{Header: command.Header{Event: event}, Order: q.Order, Reason: q.Reason,
+		ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
+		NoTickets: q.NoTickets}
+}
+
+// Validate refuses what the command would refuse as malformed.
+func (q *RefundRequest) Validate() error { return q.Command(0).Validate() }
+
+// OrdersOfRequest asks for the orders that were placed with one email address.
+type OrdersOfRequest struct {
+	MailHash holdfast.MailHash
+	AsHolder bool `cbor:",omitzero"` // instead, the orders with a ticket that was passed on to the address
+}
+
+// Validate refuses the zero hash, which would match the orders of all buyers who gave no address.
+func (q *OrdersOfRequest) Validate() error {
+	if q.MailHash == (holdfast.MailHash{}) {
+		return invalid("MailHash", "the hash of an email address is required")
+	}
+	return nil
+}
+
+// OrdersRequest asks for all orders or, if Code is not nil, for those that used this access code.
+type OrdersRequest struct{ Code *holdfast.AccessCode }
+
+// OrderPage is one page of a report of an event's orders.
+type OrderPage struct {
+	Orders  []holdfast.Order
+	Persons [][]byte // encrypted personal data of each order, if requested; empty for orders without any
+	// Holders has the encrypted personal data of the friends who hold tickets of these orders, if requested.
+	Holders []Holder `cbor:",omitempty"`
+}
+
+// Holder is the encrypted personal data of someone to whom a ticket was passed on.
+type Holder struct {
+	Transfer holdfast.TransferID
+	Person   []byte
+}
+
+// ScansRequest asks for all scans, or only for the entries too many.
+type ScansRequest struct{ OnlyConflicts bool }
+
+// FeedOrdersMax limits a FeedPage.
+const FeedOrdersMax = 200
+
+// FeedRequest asks for a page of an event's orders: in the order of sale, or in that of their latest changes.
+type FeedRequest struct {
+	ByChange    bool
+	AfterChange uint64           // only orders whose latest change has a higher number
+	AfterOrder  holdfast.OrderID // if not zero, only orders that were sold after this one
+	Limit       uint32           // more than FeedOrdersMax counts as that
+}
+
+// FeedPage answers a FeedRequest.
+type FeedPage struct {
+	Orders  []holdfast.Order
+	Persons [][]byte // as in OrderPage
+	Changes []uint64 // the number of each order's latest change
+	More    bool     // the limit has left out orders
+}
+
+// CodeRequest names an access code.
+type CodeRequest struct{ Code holdfast.AccessCode }
+
+// InvitedRequest asks whether a phase, numbered from 0, lists a mail address. Address is its eventspec.AddressCodeOf.
+type InvitedRequest struct {
+	Phase   uint8
+	Address holdfast.AccessCode
+}
+
+// QueueEntryRequest names a queue entry. Key and the Merkle path prove that the caller owns it.
+type QueueEntryRequest struct {
+	Number holdfast.QueueNumber
+	Key    holdfast.QueueKey
+	Path   []draw.Hash
+}
+
+// Validate limits the length of the path.
+func (q *QueueEntryRequest) Validate() error {
+	if len(q.Path) > holdfast.MerklePathMax {
+		return invalid("Path", "is longer than the longest possible path")
+	}
+	return nil
+}
+
+// VisitorRequest names a buyer.
+type VisitorRequest struct{ Buyer holdfast.BuyerID }
+
+// UsersRequest asks for the users that match both fields. An empty field matches all.
+type UsersRequest struct{ Organization, Mail string }
+
+// ProfileRequest asks for an organization's profile. An empty name stands for the cluster's only organization, if it
+// has just one.
+type ProfileRequest struct {
+	Organization string
+	Known        uint64 // if this is the current revision, the answer leaves out the logo and the translations
+}
+
+// WebhooksRequest asks for an organization's webhooks, with or without their deliveries.
+type WebhooksRequest struct {
+	Organization string
+	Deliveries   bool
+}
+
+// OrganizationsRequest asks for one organization or, if Name is empty, for all.
+type OrganizationsRequest struct{ Name string }
+
+// MoveRequest asks what a shard knows of an event's latest move.
+type MoveRequest struct {
+	Event  holdfast.EventID // 0: only the fields about the shard are wanted
+	Offset uint32           // of the first byte of data that is wanted
+}
+
+// MoveState describes an event's latest move to or from a shard.
+type MoveState struct {
+	Number uint16           // of the move; 0: the event has never moved to or from this shard
+	To     holdfast.ShardID // the target shard
+	Data   []byte           // a part of the exported event; empty at its end, and when the move is finished
+
+	Full         bool // the shard cannot import an event
+	RestoreEpoch holdfast.RestoreEpoch
+	Suspended    bool   `cbor:",omitzero"` // sales wait for an operator after a restore
+	Progress     uint64 // grows with each export, import and finished move of the shard
+}
+
+// ColdFileID names the file of an offloaded event, and says how to check it.
+type ColdFileID struct {
+	Event holdfast.EventID
+	Hash  [32]byte // SHA-256 of the event's export, which is the file's content after decompression
+	Bytes uint32   // length of the export
+}
+
+// AuditPage is one page of an audit log.
+type AuditPage struct {
+	Records     []*auditlog.Record
+	LogPosition holdfast.LogPosition `cbor:"-"`
+}

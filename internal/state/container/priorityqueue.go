@@ -1,0 +1,134 @@
+package container
+
+import (
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+// PriorityQueue keeps record slots ordered by priority. It is a treap (Seidel and Aragon, 1996) that uses hashes of
+// Priority.ID in place of random numbers, so it is deterministic. Add, Remove and finding the first slot take
+// logarithmic time. It is not stored in snapshots but rebuilt from the records. The zero value is an empty queue.
+type PriorityQueue struct {
+	root  uint32
+	nodes Array[treapNode] // indexed by slot
+	count int
+	Steps uint64 // nodes visited so far; tests use it to check the cost of operations
+}
+
+// Priority orders slots: by Class, then by At, then by ID, which is unique.
+type Priority struct {
+	At, ID uint64
+	Class  uint8
+}
+
+type treapNode struct {
+	priority    Priority
+	left, right uint32
+}
+
+// Before reports whether a sorts before b.
+func (a Priority) Before(b Priority) bool {
+	if a.Class != b.Class {
+		return a.Class < b.Class
+	}
+	if a.At != b.At {
+		return a.At < b.At
+	}
+	return a.ID < b.ID
+}
+
+// weight returns a pseudo-random heap key for the treap. No node has a greater weight than its parent.
+func (a Priority) weight() uint64 { return mix(a.ID^0x9E37_79B9_7F4A_7C15, 0xD6E8_FEB8_6659_FD93) }
+
+// Add inserts a slot with the given priority.
+func (q *PriorityQueue) Add(slot uint32, priority Priority) {
+	if int(slot) >= q.nodes.Len() {
+		q.nodes.Grow(int(slot) + 1)
+	}
+	*q.nodes.Edit(slot) = treapNode{priority: priority}
+	// Descend to the first node whose weight is lower than the new node's. The new node replaces it, and the subtree
+	// found there is split to form the new node's two children.
+	link := &q.root
+	for *link != 0 && q.nodes.At(*link).priority.weight() >= priority.weight() {
+		q.Steps++
+		if n := q.nodes.Edit(*link); priority.Before(n.priority) {
+			link = &n.left
+		} else {
+			link = &n.right
+		}
+	}
+	left, right := q.split(*link, priority)
+	*link = slot
+	n := q.nodes.Edit(slot)
+	n.left, n.right = left, right
+	q.count++
+}
+
+// Remove removes a slot. priority must be the one with which it was added.
+func (q *PriorityQueue) Remove(slot uint32, priority Priority) {
+	link := &q.root
+	for *link != slot {
+		q.Steps++
+		if *link == 0 {
+			invariant.Fail("slot %d is dropped from a ranking and is not in it", slot)
+		}
+		if n := q.nodes.Edit(*link); priority.Before(n.priority) {
+			link = &n.left
+		} else {
+			link = &n.right
+		}
+	}
+	n := *q.nodes.At(slot)
+	*link = q.join(n.left, n.right)
+	*q.nodes.Edit(slot) = treapNode{}
+	q.count--
+}
+
+// split divides a subtree in two: the nodes that sort before the given priority, and the rest.
+func (q *PriorityQueue) split(tree uint32, priority Priority) (before, after uint32) {
+	if tree == 0 {
+		return 0, 0
+	}
+	q.Steps++
+	n := q.nodes.Edit(tree)
+	if n.priority.Before(priority) {
+		n.right, after = q.split(n.right, priority)
+		return tree, after
+	}
+	before, n.left = q.split(n.left, priority)
+	return before, tree
+}
+
+// join merges two trees. All nodes of the first tree must sort before those of the second.
+func (q *PriorityQueue) join(before, after uint32) uint32 {
+	if before == 0 || after == 0 {
+		return before + after
+	}
+	q.Steps++
+	if b, a := q.nodes.Edit(before), q.nodes.Edit(after); b.priority.weight() >= a.priority.weight() {
+		b.right = q.join(b.right, after)
+		return before
+	} else {
+		a.left = q.join(before, a.left)
+		return after
+	}
+}
+
+// All yields the slots in order until yield returns false.
+func (q *PriorityQueue) All(yield func(slot uint32) bool) { q.walk(q.root, 0, yield) }
+
+// From is like All, but skips the items whose class is below the given one, without visiting them.
+func (q *PriorityQueue) From(class uint8, yield func(slot uint32) bool) { q.walk(q.root, class, yield) }
+
+func (q *PriorityQueue) walk(tree uint32, from uint8, yield func(uint32) bool) bool {
+	if tree == 0 {
+		return true
+	}
+	n := q.nodes.At(tree)
+	if n.priority.Class < from {
+		return q.walk(n.right, from, yield)
+	}
+	return q.walk(n.left, from, yield) && yield(tree) && q.walk(n.right, from, yield)
+}
+
+// Len returns the number of items in the queue.
+func (q *PriorityQueue) Len() int { return q.count }

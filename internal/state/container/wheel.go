@@ -1,0 +1,136 @@
+package container
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+// Wheel is a hashed timing wheel (Varghese and Lauck, 1987): it stores a deadline for each record slot, and finds those
+// that are due. Add and Remove take constant time.
+//
+// It has 32,768 buckets of 8 ms, so one rotation takes four and a half minutes. A deadline that is more than one
+// rotation away shares its bucket with earlier ones, and Due skips it until its time comes. That is cheap: a million
+// ten-minute holds cause about 8,000 skips a second.
+//
+// The wheel is not stored in snapshots but rebuilt from the records. It keeps its linked lists outside the records, so
+// that updating a list never copies a page that is shared with a snapshot.
+//
+// The zero value is empty and starts at time 0 of the hold clock.
+type Wheel struct {
+	buckets []uint32         // first slot of each bucket; allocated at the first Add
+	links   Array[wheelLink] // indexed by slot
+	now     holdfast.Clock   // the time up to which Due has returned all deadlines
+	count   int
+	due     []dueEntry // buffer that Due reuses between calls
+}
+
+// NewWheel returns an empty wheel that starts at the given time of the hold clock.
+func NewWheel(clock holdfast.Clock) Wheel { return Wheel{now: clock} }
+
+type wheelLink struct {
+	at         holdfast.Clock // the deadline
+	next, prev uint32         // neighbouring slots in the bucket's linked list, or 0
+	inUse      bool
+}
+
+type dueEntry struct {
+	at   holdfast.Clock
+	id   holdfast.HoldID
+	slot uint32
+}
+
+const (
+	bucketMicros = 1 << 13
+	bucketCount  = 1 << 15
+)
+
+// Compile-time check: one log entry cannot advance the clock by a full rotation of the timing wheel, so Due visits each
+// bucket at most once.
+const _ = uint(bucketMicros*bucketCount - 2*holdfast.ClockDeltaMax/1000)
+
+func bucketOf(at holdfast.Clock) uint32 { return uint32(at / bucketMicros % bucketCount) }
+
+// Add sets a deadline for the record in the given slot. The deadline must not be before the time last passed to Due.
+func (w *Wheel) Add(slot uint32, at holdfast.Clock) {
+	if w.buckets == nil {
+		w.buckets = make([]uint32, bucketCount)
+	}
+	if int(slot) >= w.links.Len() {
+		w.links.Grow(int(slot) + 1)
+	}
+	if at < w.now || w.links.At(slot).inUse || slot == 0 {
+		invariant.Fail("slot %d cannot have the deadline %d", slot, at)
+	}
+	first := &w.buckets[bucketOf(at)]
+	*w.links.Edit(slot) = wheelLink{at: at, next: *first, inUse: true}
+	if *first != 0 {
+		w.links.Edit(*first).prev = slot
+	}
+	*first = slot
+	w.count++
+}
+
+// Remove cancels the deadline of the record in the given slot. It panics if there is none.
+func (w *Wheel) Remove(slot uint32) {
+	if !w.Has(slot) {
+		invariant.Fail("slot %d has no deadline to remove", slot)
+	}
+	l := *w.links.At(slot)
+	if l.next != 0 {
+		w.links.Edit(l.next).prev = l.prev
+	}
+	if l.prev != 0 {
+		w.links.Edit(l.prev).next = l.next
+	} else {
+		w.buckets[bucketOf(l.at)] = l.next
+	}
+	*w.links.Edit(slot) = wheelLink{}
+	w.count--
+}
+
+// Due finds the records whose deadline is at or before the given time, and appends their indexes to slots. They are
+// ordered by deadline, then by hold id. The caller must remove them from the wheel before calling Due again.
+func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
+	from, to := w.now/bucketMicros, clock/bucketMicros
+	w.now = max(w.now, clock)
+	if w.count == 0 {
+		return slots
+	}
+	w.due = w.due[:0]
+	for b := max(from, to-min(to, bucketCount-1)); b <= to; b++ {
+		for slot := w.buckets[b%bucketCount]; slot != 0; {
+			l := w.links.At(slot)
+			if l.at <= clock {
+				w.due = append(w.due, dueEntry{at: l.at, id: idOf(slot), slot: slot})
+			}
+			slot = l.next
+		}
+	}
+	slices.SortFunc(w.due, func(a, b dueEntry) int {
+		switch {
+		case a.at < b.at:
+			return -1
+		case a.at > b.at:
+			return 1
+		}
+		return bytes.Compare(a.id[:], b.id[:])
+	})
+	for i := range w.due {
+		slots = append(slots, w.due[i].slot)
+	}
+	return slots
+}
+
+// Has reports whether the record in the given slot has a deadline.
+func (w *Wheel) Has(slot uint32) bool {
+	return int(slot) < w.links.Len() && w.links.At(slot).inUse
+}
+
+// Deadline returns the deadline of the record in the given slot.
+func (w *Wheel) Deadline(slot uint32) holdfast.Clock { return w.links.At(slot).at }
+
+// Len returns the number of deadlines in the timing wheel.
+func (w *Wheel) Len() int { return w.count }

@@ -1,0 +1,95 @@
+package directory
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// Answer answers a read that has the flag query.OfDirectory. The answer shares no memory that the machine changes
+// later.
+func (m *Machine) Answer(c *query.Call, send func(any) error) error { return answers.Run(m, c, send) }
+
+var answers = query.Table(
+	query.Answer(query.Keys, func(m *Machine, _ *query.Call, _ query.None) ([]holdfast.FrontendKey, error) {
+		return m.Keys(), nil
+	}),
+
+	query.Answer(query.TicketSalt, func(m *Machine, _ *query.Call, _ query.None) ([32]byte, error) {
+		return m.ticketSalt, nil
+	}),
+
+	query.Answer(query.Users, func(m *Machine, c *query.Call, q query.UsersRequest) (users []holdfast.User, _ error) {
+		for _, u := range m.Users() {
+			if matches(c, q, u) {
+				users = append(users, u)
+			}
+		}
+		return users, nil
+	}),
+
+	query.Answer(query.Profile, func(m *Machine, c *query.Call, q query.ProfileRequest) (organization.Public, error) {
+		if q.Organization == "" {
+			q.Organization = m.onlyOrganization()
+		}
+		if !c.MaySee(q.Organization) {
+			return organization.Public{}, nil
+		}
+		p := m.recordsOf(q.Organization).Public
+		if q.Known == p.Revision {
+			p.Logo, p.Translations = nil, nil
+		}
+		return p, nil
+	}),
+
+	query.Answer(query.Invitations,
+		func(m *Machine, c *query.Call, q query.UsersRequest) (found []organization.Invitation, _ error) {
+			for _, r := range m.records {
+				for _, i := range r.Invitations {
+					if matches(c, q, i.User) {
+						found = append(found, i)
+					}
+				}
+			}
+			return found, nil
+		}),
+
+	query.Answer(query.Webhooks,
+		func(m *Machine, c *query.Call, q query.WebhooksRequest) (found []organization.Endpoint, _ error) {
+			if !c.MaySee(q.Organization) {
+				return nil, nil
+			}
+			for _, e := range m.recordsOf(q.Organization).Endpoints {
+				if c.User.Role != holdfast.NoRole {
+					e.Secret = organization.Secret{}
+				}
+				if !q.Deliveries {
+					e.Deliveries = nil
+				}
+				found = append(found, e)
+			}
+			return found, nil
+		}),
+)
+
+func matches(c *query.Call, q query.UsersRequest, u holdfast.User) bool {
+	return c.MaySee(u.Organization) && (q.Organization == "" || q.Organization == u.Organization) &&
+		(q.Mail == "" || q.Mail == u.Mail)
+}
+
+// onlyOrganization returns the organization that has all users and all events, or "" if there is none.
+func (m *Machine) onlyOrganization() string {
+	if len(m.users) == 0 {
+		return ""
+	}
+	name := m.users[0].Organization
+	if m.users[len(m.users)-1].Organization != name || slices.ContainsFunc(m.assignments, func(a Assignment) bool {
+		return a.Spec.Organization != name && a.Spec.Status != eventspec.StatusDeleted
+	}) {
+		return ""
+	}
+	return name
+}

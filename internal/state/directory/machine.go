@@ -1,0 +1,277 @@
+package directory
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+// AllSpecsBytesMax limits the total encoded size of all event specs, because every node keeps them in memory and in
+// snapshots.
+const AllSpecsBytesMax = 256 << 20
+
+// Compile-time check that a single spec of maximum size fits within AllSpecsBytesMax.
+const _ = uint(AllSpecsBytesMax - holdfast.SpecBytesMax)
+
+// Config holds the initial settings of the directory, the Raft group that records which shard stores each event.
+type Config struct {
+	Shards int // initial number of shards, excluding the directory; at least 1
+}
+
+// Assignment says which shard owns an event. It changes only when the event is moved or deleted.
+type Assignment struct {
+	Event     holdfast.EventID
+	Shard     holdfast.ShardID
+	Spec      *eventspec.Spec // the spec that the event was created with; must not be modified
+	MoveCount uint16          // how often the event has moved to another shard
+}
+
+// Machine is the replicated state machine of the event directory, which records the shard that stores each event.
+type Machine struct {
+	shardCount int
+
+	index  uint64         // index of the last applied entry; 0 means none
+	clock  holdfast.Clock // the hold clock: elapsed time, summed over all applied entries
+	wallMs int64          // latest wall-clock time of any applied entry, in Unix milliseconds
+
+	assignments []Assignment            // indexed by event id minus 1; shared with views
+	keys        []holdfast.FrontendKey  // sorted by public key; copied on every change
+	users       []holdfast.User         // sorted by organization and mail address; copied on every change
+	addedShards [][]command.ShardMember // initial members of each shard created by AddShard; append-only
+	audit       auditlog.Log            // audit log of changes to users and organizations
+
+	organizations []holdfast.Organization // sorted by name; copied on every change
+	ticketSalt    [32]byte                // see command.PutTicketSalt; zero until it is set
+	records       []*records              // sorted by organization; views copy the slice
+	recordsBytes  int                     // the sum of their sizes
+
+	// The next four fields are derived from the list of events and their shards (assignments).
+	byName         map[string]holdfast.EventID
+	dates          map[eventspec.ShowKey][]holdfast.EventID // of each show, without deleted ones
+	eventsPerShard []int                                    // number of events of each shard; shard 1 is at index 0
+	specBytes      int                                      // total encoded size of all event specs
+
+	hashRequested bool // the last entry had a HashState command
+	decoder       command.Decoder
+	specBuffers   [2][]byte // reused buffers for comparing two encoded specs
+}
+
+// New returns a directory that lists no events yet.
+func New(cfg Config) *Machine {
+	invariant.Require(cfg.Shards >= 1, "a directory needs at least one shard, not %d", cfg.Shards)
+	return &Machine{
+		shardCount:     cfg.Shards,
+		byName:         map[string]holdfast.EventID{},
+		dates:          map[eventspec.ShowKey][]holdfast.EventID{},
+		eventsPerShard: make([]int, cfg.Shards),
+	}
+}
+
+// Apply executes the commands of a log entry. If out.WantResults is set, it adds their results to out. It panics with
+// an *invariant.Error if the entry is damaged or has a command that is meant for another shard.
+func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
+	invariant.Require(index > m.index, "entry %d came after entry %d", index, m.index)
+	e, err := command.OpenEntry(entry)
+	invariant.Require(err == nil, "entry %d: %v", index, err)
+
+	m.index, m.hashRequested = index, false
+	m.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
+	m.wallMs = max(m.wallMs, e.WallMs)
+
+	rest, author := e.Commands, ""
+	for slot := range e.Count {
+		for len(e.Authors) > 0 && int(e.Authors[0].FirstCommand) <= slot {
+			author, e.Authors = e.Authors[0].Author, e.Authors[1:]
+		}
+		var cmd []byte
+		cmd, rest, err = command.Split(rest)
+		invariant.Require(err == nil, "entry %d slot %d: %v", index, slot, err)
+		var before []byte
+		var organization string
+		audited := author != "" && command.Audited(cmd)
+		if audited {
+			before, organization = m.undoCommand(cmd)
+		}
+		result := m.execute(cmd, author)
+		if audited {
+			m.audit.Add(
+				&auditlog.Record{
+					Index:   index,
+					WallMs:  m.wallMs,
+					Author:  author,
+					Outcome: result.Outcome,
+					Command: command.WithoutSecrets(cmd),
+					Before:  before,
+
+					Organization: organization,
+				},
+			)
+		}
+		if out.WantResults {
+			out.Add(&result)
+		}
+	}
+	invariant.Require(len(rest) == 0, "entry %d: %d bytes after its last command", index, len(rest))
+}
+
+func (m *Machine) execute(cmd []byte, author string) command.Result {
+	decoded, err := m.decoder.Decode(cmd)
+	invariant.Require(err == nil, "%v", err)
+	switch decoded.(type) {
+	case *command.PutUser, *command.PutProfile, *command.PutTranslations, *command.PutInvitation, *command.PutWebhook:
+		if !m.isOwnerOrProgram(author) {
+			return command.Result{Outcome: holdfast.NotAnOwner}
+		}
+	}
+	switch c := decoded.(type) {
+	case *command.AssignEvent:
+		if c.Spec.Status == eventspec.StatusDeleted {
+			return m.freeName(c.Spec, c.Event)
+		}
+		return m.assign(c.Spec)
+	case *command.PutKey:
+		return m.putKey(c.Key)
+	case *command.PutUser:
+		return m.putUser(c.User)
+	case *command.PutProfile:
+		return command.Result{Outcome: m.putProfile(c)}
+	case *command.PutTranslations:
+		return command.Result{Outcome: m.putTranslations(c)}
+	case *command.PutInvitation:
+		return command.Result{Outcome: m.putInvitation(c, author)}
+	case *command.AnswerInvitation:
+		return command.Result{Outcome: m.answerInvitation(c)}
+	case *command.PutWebhook:
+		return command.Result{Outcome: m.putWebhook(c)}
+	case *command.RecordDelivery:
+		return command.Result{Outcome: m.recordDelivery(c)}
+	case *command.PutOrganization:
+		return command.Result{Outcome: m.putOrganization(c.Organization)}
+	case *command.PutTicketSalt:
+		m.ticketSalt = cmp.Or(m.ticketSalt, c.Salt)
+		return command.Result{Outcome: holdfast.OK}
+	case *command.AddShard:
+		return m.addShard(c)
+	case *command.ReassignEvent:
+		return command.Result{Outcome: m.reassign(c)}
+	case *command.HashState:
+		m.hashRequested = true
+		return command.Result{Outcome: holdfast.OK}
+	default:
+		invariant.Require(false, "the directory does not execute %s commands", command.KindOf(cmd))
+		return command.Result{}
+	}
+}
+
+// assign gives a new event an id and a shard, unless an event with that name already has them.
+func (m *Machine) assign(spec eventspec.Spec) command.Result {
+	encoded := spec.Append(m.specBuffers[0][:0])
+	m.specBuffers[0] = encoded
+	if a, ok := m.Assignment(spec.Name); ok {
+		r := command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+		m.specBuffers[1] = a.Spec.Append(m.specBuffers[1][:0])
+		if !bytes.Equal(encoded, m.specBuffers[1]) {
+			r.Outcome = holdfast.EventConflict
+		}
+		return r
+	}
+	if len(m.assignments) == m.shardCount*holdfast.EventsPerShardMax || m.specBytes+len(encoded) > AllSpecsBytesMax {
+		return command.Result{Outcome: holdfast.EventsFull}
+	}
+	a := Assignment{Event: holdfast.EventID(len(m.assignments) + 1), Shard: m.leastLoadedShard(), Spec: &spec}
+	if dates := m.dates[spec.ShowKey()]; len(dates) > 0 {
+		a.Shard = m.assignments[dates[0]-1].Shard
+		if len(dates) >= eventspec.DatesMax || m.eventsPerShard[a.Shard-1] >= holdfast.EventsPerShardMax {
+			return command.Result{Outcome: holdfast.EventsFull}
+		}
+	}
+	m.add(a, len(encoded))
+	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+}
+
+// freeName makes the name of a deleted event available for a new event. The command may be a late retry, so it is
+// refused if a newer event has taken the name.
+func (m *Machine) freeName(deleted eventspec.Spec, id holdfast.EventID) command.Result {
+	a, ok := m.Assignment(deleted.Name)
+	if !ok || id != a.Event || a.Spec.Organization != deleted.Organization {
+		return command.Result{Outcome: holdfast.EventUnknown}
+	}
+	m.specBytes += len(deleted.Append(nil)) - len(a.Spec.Append(nil))
+	show := a.Spec.ShowKey()
+	m.dates[show] = slices.DeleteFunc(m.dates[show], func(date holdfast.EventID) bool { return date == id })
+	a.Spec = &deleted
+	m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
+	m.assignments[a.Event-1] = a
+	delete(m.byName, deleted.Name)
+	return command.Result{Outcome: holdfast.OK, Event: a.Event, Shard: a.Shard}
+}
+
+// reassign records the shard to which an event has moved.
+func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
+	a, ok := m.ByID(c.Event)
+	switch {
+	case !ok:
+		return holdfast.EventUnknown
+	case int(c.To) > m.shardCount:
+		return holdfast.EventConflict
+	case c.MoveNumber > a.MoveCount:
+		m.eventsPerShard[a.Shard-1]--
+		m.eventsPerShard[c.To-1]++
+		a.Shard, a.MoveCount = c.To, c.MoveNumber
+		m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
+		m.assignments[a.Event-1] = a
+	}
+	return holdfast.OK
+}
+
+// leastLoadedShard returns the shard with the fewest events. Ties go to the lowest shard number.
+func (m *Machine) leastLoadedShard() holdfast.ShardID {
+	return holdfast.ShardID(slices.Index(m.eventsPerShard, slices.Min(m.eventsPerShard)) + 1)
+}
+
+func (m *Machine) add(a Assignment, specBytes int) {
+	m.assignments = append(m.assignments, a)
+	if a.Spec.Status != eventspec.StatusDeleted {
+		m.byName[a.Spec.Name] = a.Event
+		m.dates[a.Spec.ShowKey()] = append(m.dates[a.Spec.ShowKey()], a.Event)
+	}
+	m.eventsPerShard[a.Shard-1]++
+	m.specBytes += specBytes
+}
+
+// Index returns the log index of the last entry applied.
+func (m *Machine) Index() uint64 { return m.index }
+
+// Clock returns the hold clock: the elapsed time, summed over all applied log entries.
+func (m *Machine) Clock() holdfast.Clock { return m.clock }
+
+// WallMs returns the latest wall-clock time of any applied log entry, in Unix milliseconds.
+func (m *Machine) WallMs() int64 { return m.wallMs }
+
+// HasTimers always returns false, because nothing in the directory of events expires.
+func (m *Machine) HasTimers() bool { return false }
+
+// HashRequested reports whether the last applied log entry asked all replicas to hash their state.
+func (m *Machine) HashRequested() bool { return m.hashRequested }
+
+// Assignments returns every event's assignment to a shard, ordered by event id. The slice is never modified.
+func (m *Machine) Assignments() []Assignment {
+	return m.assignments[:len(m.assignments):len(m.assignments)]
+}
+
+// Assignment returns the id, shard and spec of the event with this name, or false if there is none.
+func (m *Machine) Assignment(name string) (Assignment, bool) { return m.ByID(m.byName[name]) }
+
+// ByID returns the shard assignment of the event with this id, or false if there is no such event.
+func (m *Machine) ByID(id holdfast.EventID) (Assignment, bool) {
+	if id == 0 || int(id) > len(m.assignments) {
+		return Assignment{}, false
+	}
+	return m.assignments[id-1], true
+}

@@ -1,0 +1,375 @@
+package directory
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+func spec(name string, places uint32) eventspec.Spec {
+	return eventspec.Spec{
+		Name: name, Title: "The " + name, Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "one", PriceMinor: 4900}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}},
+	}
+}
+
+// driver applies log entries to a machine, and records them so that tests can replay them.
+type driver struct {
+	t       testing.TB
+	m       *Machine
+	entries [][]byte
+}
+
+func (d *driver) apply(cmds ...command.Command) []command.Result {
+	d.t.Helper()
+	var packed []byte
+	for _, c := range cmds {
+		packed = command.Append(packed, c)
+	}
+	entry := command.FinishEntry(
+		append(command.BeginEntry(nil), packed...),
+		1000,
+		1_700_000_000_000+int64(len(d.entries)),
+		len(cmds),
+	)
+	d.entries = append(d.entries, entry)
+	out := command.Output{WantResults: true}
+	d.m.Apply(d.m.Index()+1, entry, &out)
+	if len(out.Ends) != len(cmds) {
+		d.t.Fatalf("%d results for %d commands", len(out.Ends), len(cmds))
+	}
+	results, rest := make([]command.Result, len(cmds)), out.Results
+	for i := range results {
+		var err error
+		if rest, err = command.DecodeResult(rest, &results[i]); err != nil {
+			d.t.Fatal(err)
+		}
+	}
+	if v := d.m.Check(); len(v) > 0 {
+		d.t.Fatalf("after entry %d: %v", d.m.Index(), v)
+	}
+	return results
+}
+
+func (d *driver) assign(s eventspec.Spec) command.Result {
+	d.t.Helper()
+	return d.apply(&command.AssignEvent{Spec: s})[0]
+}
+
+func (d *driver) snapshot() []byte {
+	d.t.Helper()
+	var b bytes.Buffer
+	if _, err := d.m.StateView().WriteTo(&b); err != nil {
+		d.t.Fatal(err)
+	}
+	return b.Bytes()
+}
+
+// The restored method returns a copy of the machine, restored from a snapshot, and checks that the copy has the same
+// state hash. It assumes a cluster with one shard.
+func (d *driver) restored() *Machine {
+	d.t.Helper()
+	m, err := Restore(Config{Shards: 1}, bytes.NewReader(d.snapshot()))
+	if err != nil || m.StateView().Digest() != d.m.StateView().Digest() {
+		d.t.Fatalf("restored %+v, %v", m, err)
+	}
+	return m
+}
+
+func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 3})}
+	for i, want := range []struct {
+		name  string
+		event holdfast.EventID
+		shard holdfast.ShardID
+	}{{"a", 1, 1}, {"b", 2, 2}, {"c", 3, 3}, {"d", 4, 1}, {"b", 2, 2}, {"e", 5, 2}, {"a", 1, 1}} {
+		got := d.assign(spec(want.name, 10))
+		if got.Outcome != holdfast.OK || got.Event != want.event || got.Shard != want.shard {
+			t.Errorf(
+				"step %d: %q got %s %s on shard %s, want %s on shard %s",
+				i,
+				want.name,
+				got.Outcome,
+				got.Event,
+				got.Shard,
+				want.event,
+				want.shard,
+			)
+		}
+	}
+	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.Spec.Title != "The c" {
+		t.Errorf("by name: %+v, %v", a, ok)
+	}
+	if a, ok := d.m.ByID(5); !ok || a.Spec.Name != "e" {
+		t.Errorf("by ID: %+v, %v", a, ok)
+	}
+	for _, id := range []holdfast.EventID{0, 6} {
+		if _, ok := d.m.ByID(id); ok {
+			t.Errorf("event %d was never assigned", id)
+		}
+	}
+	if _, ok := d.m.Assignment("nobody"); ok {
+		t.Error("an unknown name was found")
+	}
+}
+
+func addShard(shard int) command.Command {
+	id := fmt.Sprintf("n%d-a", shard)
+	return &command.AddShard{
+		Shard:   holdfast.ShardID(shard),
+		Members: []command.ShardMember{{ID: id, Address: id + ":7000"}},
+	}
+}
+
+func TestNewEventsGoToAnAddedShard(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	d.assign(spec("a", 1))
+	d.assign(spec("b", 1))
+	// Adding shard 3 before shard 2 has no effect. Adding shard 2 works, and adding it again changes nothing.
+	for _, c := range []struct{ shard, want int }{{3, 1}, {2, 2}, {2, 2}} {
+		if got := d.apply(addShard(c.shard))[0]; got.Outcome != holdfast.OK || int(got.Shard) != c.want {
+			t.Errorf("adding shard %d: %s, %s shards", c.shard, got.Outcome, got.Shard)
+		}
+	}
+	for name, want := range map[string]holdfast.ShardID{"a": 1, "c": 2} {
+		if got := d.assign(spec(name, 1)); got.Shard != want {
+			t.Errorf("%s is on shard %s", name, got.Shard)
+		}
+	}
+	if d.m.InitialMembers(1) != nil || len(d.m.InitialMembers(2)) != 1 || d.m.InitialMembers(3) != nil {
+		t.Errorf("first members: %v, %v, %v", d.m.InitialMembers(1), d.m.InitialMembers(2), d.m.InitialMembers(3))
+	}
+}
+
+func TestANameBelongsToOneDescription(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 2})}
+	d.assign(spec("a", 10))
+	d.assign(spec("b", 10))
+	got := d.assign(spec("b", 11))
+	if got.Outcome != holdfast.EventConflict || got.Event != 2 || got.Shard != 2 {
+		t.Errorf("with another description: %s %s on shard %s", got.Outcome, got.Event, got.Shard)
+	}
+	if a, _ := d.m.Assignment("b"); a.Spec.Units() != 10 {
+		t.Error("the description was replaced")
+	}
+}
+
+func TestAFullDirectoryRefuses(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	for i := range holdfast.EventsPerShardMax {
+		s := spec(fmt.Sprintf("event-%d", i), 1)
+		d.m.add(Assignment{Event: holdfast.EventID(i + 1), Shard: 1, Spec: &s}, len(s.Append(nil)))
+	}
+	if got := d.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull || got.Event != 0 {
+		t.Errorf("above the maximum number of events: %s %s", got.Outcome, got.Event)
+	}
+	if got := d.assign(spec("event-7", 1)); got.Outcome != holdfast.OK || got.Event != 8 {
+		t.Errorf("a repetition in a full directory: %s %s", got.Outcome, got.Event)
+	}
+
+	heavy := New(Config{Shards: 1})
+	heavy.specBytes = AllSpecsBytesMax
+	if got := heavy.assign(spec("one-more", 1)); got.Outcome != holdfast.EventsFull {
+		t.Errorf("above the maximum size of all descriptions: %s", got.Outcome)
+	}
+}
+
+func TestHashRequestLastsOneEntry(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	if d.apply(&command.HashState{}, &command.AssignEvent{Spec: spec("a", 1)}); !d.m.HashRequested() {
+		t.Error("StateHash is false after an entry with a HashState command")
+	}
+	if d.apply(&command.AssignEvent{Spec: spec("b", 1)}); d.m.HashRequested() {
+		t.Error("StateHash is true after an entry without a HashState command")
+	}
+}
+
+func TestApplyHaltsOnImpossibleEntries(t *testing.T) {
+	good := command.FinishEntry(command.BeginEntry(nil), 0, 0, 0)
+	hold := &command.Hold{
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
+	}
+	for name, c := range map[string]struct {
+		index uint64
+		entry []byte
+	}{
+		"a repeated entry":            {5, good},
+		"a damaged entry":             {6, append(slices.Clone(good[:len(good)-1]), good[len(good)-1]^1)},
+		"a command for a shard":       {6, command.FinishEntry(command.Append(command.BeginEntry(nil), hold), 0, 0, 1)},
+		"fewer commands than counted": {6, command.FinishEntry(command.BeginEntry(nil), 0, 0, 1)},
+		"more commands than counted":  {6, command.FinishEntry(command.Append(command.BeginEntry(nil), &command.HashState{}), 0, 0, 0)},
+		"a truncated assignment":      {6, command.FinishEntry(append(command.BeginEntry(nil), 0xFF, 0xFF, 1, 0, 0, 0, 64), 0, 0, 1)},
+	} {
+		m := New(Config{Shards: 1})
+		m.Apply(5, good, &command.Output{})
+		func() {
+			defer func() {
+				if _, ok := recover().(*invariant.Error); !ok {
+					t.Errorf("%s did not stop the machine", name)
+				}
+			}()
+			m.Apply(c.index, c.entry, &command.Output{})
+		}()
+	}
+}
+
+func TestASnapshotIsTheState(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		created := rapid.IntRange(1, 4).Draw(rt, "shards")
+		d := driver{t: t, m: New(Config{Shards: created})}
+		step := func(entries int) {
+			for range entries {
+				var cmds []command.Command
+				for range rapid.IntRange(0, 3).Draw(rt, "commands") {
+					name := rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(rt, "name")
+					cmds = append(
+						cmds,
+						&command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))},
+					)
+				}
+				if shard := created + rapid.IntRange(1, 3).Draw(rt, "add"); rapid.Bool().Draw(rt, "adds") {
+					cmds = append(cmds, addShard(shard))
+				}
+				d.apply(cmds...)
+			}
+		}
+		step(rapid.IntRange(0, 6).Draw(rt, "before"))
+		view, snapshot := d.m.StateView(), bytes.Buffer{}
+		step(2) // apply more entries, which must not affect the view taken above
+		n, err := view.WriteTo(&snapshot)
+		if err != nil || n != int64(snapshot.Len()) {
+			rt.Fatalf("WriteTo returned %d, wrote %d: %v", n, snapshot.Len(), err)
+		}
+		restored, err := Restore(Config{Shards: created}, bytes.NewReader(snapshot.Bytes()))
+		if err != nil {
+			rt.Fatal(err)
+		}
+		if v := restored.Check(); len(v) > 0 {
+			rt.Fatal(v)
+		}
+		if restored.StateView().Digest() != view.Digest() || restored.Index() != view.Index() ||
+			restored.Clock() != view.Clock() {
+			rt.Fatal("the restored machine differs from the saved one")
+		}
+		for i, entry := range d.entries[restored.Index():] {
+			restored.Apply(view.Index()+uint64(i)+1, entry, &command.Output{})
+		}
+		if restored.StateView().Digest() != d.m.StateView().Digest() || restored.WallMs() != d.m.WallMs() {
+			rt.Fatal("a replica restored from the snapshot differs from one that applied every entry")
+		}
+	})
+}
+
+func TestRestoreRefusesDamagedSnapshots(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 2})}
+	d.assign(spec("a", 1))
+	d.assign(spec("b", 1))
+	whole := d.snapshot()
+	restore := func(b []byte, shards int) error {
+		_, err := Restore(Config{Shards: shards}, bytes.NewReader(b))
+		return err
+	}
+	if err := restore(whole, 2); err != nil {
+		t.Fatal(err)
+	}
+	for i := range whole {
+		flipped := slices.Clone(whole)
+		flipped[i] ^= 0x10
+		if restore(flipped, 2) == nil {
+			t.Errorf("a flipped bit in byte %d was not detected", i)
+		}
+		if restore(whole[:i], 2) == nil {
+			t.Errorf("a snapshot truncated to %d bytes was accepted", i)
+		}
+	}
+	if restore(append(whole, 0), 2) == nil {
+		t.Error("an extra byte was not detected")
+	}
+	if restore(whole, 3) == nil {
+		t.Error("a snapshot of two shards was restored into three")
+	}
+	newer := slices.Clone(whole)
+	newer[4] = snapshotFormat + 1
+	var e *holdfast.Error
+	if err := restore(newer, 2); !errors.As(err, &e) || !strings.Contains(e.Message, "reads only format") {
+		t.Errorf("a newer format: %v", err)
+	}
+}
+
+func TestCheckFindsViolations(t *testing.T) {
+	for name, damage := range map[string]func(*Machine){
+		"number":             func(m *Machine) { m.assignments[1].Event = 7 },
+		"owner":              func(m *Machine) { m.assignments[1].Shard = 9 },
+		"name twice":         func(m *Machine) { m.assignments[1].Spec = m.assignments[0].Spec },
+		"index":              func(m *Machine) { m.byName["a"] = 2 },
+		"name without event": func(m *Machine) { m.byName["z"] = 1 },
+		"counter":            func(m *Machine) { m.eventsPerShard[0]++ },
+		"bytes":              func(m *Machine) { m.specBytes++ },
+		"number of shards":   func(m *Machine) { m.shardCount++ },
+		"first members":      func(m *Machine) { m.addedShards[0][0].Address = "" },
+		"description":        func(m *Machine) { m.assignments[0].Spec.Currency = "Euro" },
+	} {
+		d := driver{t: t, m: New(Config{Shards: 2})}
+		d.assign(spec("a", 1))
+		d.assign(spec("b", 1))
+		d.apply(addShard(3))
+		if damage(d.m); len(d.m.Check()) == 0 {
+			t.Errorf("damage to the %s was not detected", name)
+		}
+	}
+}
+
+func TestADeletedEventFreesItsName(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	first, gone := spec("a", 1), spec("a", 1)
+	gone = gone.Deleted()
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.EventUnknown {
+		t.Errorf("deleting an unknown event: %s", got.Outcome)
+	}
+	d.assign(first)
+	stranger := gone
+	stranger.Organization = "other"
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: stranger})[0]; got.Outcome != holdfast.EventUnknown {
+		t.Errorf("deleting an event of another organization: %s", got.Outcome)
+	}
+	before := d.m.Assignments()
+	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.OK ||
+		got.Event != 1 {
+		t.Errorf("deleting: %s, event %s", got.Outcome, got.Event)
+	}
+	if before[0].Spec.Status == eventspec.StatusDeleted {
+		t.Error("a view changed")
+	}
+	if got := d.assign(first); got.Outcome != holdfast.OK || got.Event != 2 {
+		t.Errorf("the name again: %s, event %s", got.Outcome, got.Event)
+	}
+	restored := d.restored()
+	if a, ok := restored.Assignment("a"); !ok || a.Event != 2 || len(restored.Check()) > 0 {
+		t.Errorf("restored: %+v, %v", a, restored.Check())
+	}
+}
+
+func TestALateDeletionSparesTheNewEventOfThatName(t *testing.T) {
+	d := driver{t: t, m: New(Config{Shards: 1})}
+	draft := spec("a", 1)
+	deletion := &command.AssignEvent{Header: command.Header{Event: d.assign(draft).Event}, Spec: draft.Deleted()}
+	if got := d.apply(deletion)[0]; got.Outcome != holdfast.OK {
+		t.Fatalf("deleting: %s", got.Outcome)
+	}
+	d.assign(draft)
+	got := d.apply(deletion)[0]
+	if a, _ := d.m.Assignment("a"); got.Outcome != holdfast.EventUnknown || a.Event != 2 {
+		t.Errorf("deleting again: %s, and the name leads to event %d", got.Outcome, a.Event)
+	}
+}

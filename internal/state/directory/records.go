@@ -1,0 +1,241 @@
+package directory
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+// This file stores what organizations' owners set: see package organization.
+
+// AllRecordsBytesMax limits the records of all organizations together, because every node keeps them in memory.
+const AllRecordsBytesMax = 256 << 20
+
+// records belong to one organization. Views and answers share them, so a change copies whatever it touches.
+type records struct {
+	Public      organization.Public       `cbor:"1,keyasint"`
+	Invitations []organization.Invitation `cbor:"2,keyasint,omitempty"` // sorted by address
+	Endpoints   []organization.Endpoint   `cbor:"3,keyasint,omitempty"` // oldest first
+
+	bytes int // the result of size
+}
+
+// size is more than the encoded records take, even when every webhook has all its deliveries.
+func (r *records) size() int {
+	return 16<<10 + len(r.Public.Logo) + translationBytes(r.Public.Translations) + len(r.Invitations)<<10 +
+		len(r.Endpoints)*(8<<10+organization.DeliveriesMax*640)
+}
+
+func translationBytes(all []organization.Translation) (n int) {
+	for _, t := range all {
+		n += t.Bytes() + len(t.Language)
+	}
+	return n
+}
+
+func (m *Machine) findRecords(name string) (at int, found bool) {
+	return slices.BinarySearchFunc(m.records, name,
+		func(r *records, name string) int { return strings.Compare(r.Public.Organization, name) })
+}
+
+// recordsOf returns a shallow copy of an organization's records, which may be empty.
+func (m *Machine) recordsOf(name string) records {
+	if at, found := m.findRecords(name); found {
+		return *m.records[at]
+	}
+	return records{Public: organization.Public{Organization: name}}
+}
+
+// store replaces an organization's records, unless they grow and there is no room.
+func (m *Machine) store(r records) holdfast.Outcome {
+	before := r.bytes
+	if r.bytes = r.size(); r.bytes > before && m.recordsBytes+r.bytes-before > AllRecordsBytesMax {
+		return holdfast.OrganizationFull
+	}
+	m.recordsBytes += r.bytes - before
+	if at, found := m.findRecords(r.Public.Organization); found {
+		m.records[at] = &r
+	} else {
+		m.records = slices.Insert(m.records, at, &r)
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) putProfile(c *command.PutProfile) holdfast.Outcome {
+	r := m.recordsOf(c.Organization)
+	p, logo := &r.Public, c.Logo
+	if c.Profile.Logo.Hash == "" {
+		logo = nil
+	} else if len(logo) == 0 {
+		logo = p.Logo
+	}
+	switch {
+	case p.Profile == c.Profile && bytes.Equal(p.Logo, logo):
+		return holdfast.OK
+	case p.Version != c.Version:
+		return holdfast.ProfileChanged
+	}
+	p.Profile, p.Logo, p.Version, p.Revision = c.Profile, bytes.Clone(logo), p.Version+1, p.Revision+1
+	return m.store(r)
+}
+
+func (m *Machine) putTranslations(c *command.PutTranslations) holdfast.Outcome {
+	r := m.recordsOf(c.Organization)
+	// Of equal keys the sort keeps the newest first, and Compact keeps the first.
+	all := slices.Concat(r.Public.Translations, c.Translations)
+	slices.Reverse(all)
+	slices.SortStableFunc(all, organization.Translation.Compare)
+	all = slices.CompactFunc(all, func(a, b organization.Translation) bool { return a.Compare(b) == 0 })
+	all = slices.DeleteFunc(all, func(t organization.Translation) bool { return t.Text == "" })
+	if translationBytes(all) > organization.TranslationsBytesMax {
+		return holdfast.OrganizationFull
+	}
+	r.Public.Translations, r.Public.Revision = all, r.Public.Revision+1
+	return m.store(r)
+}
+
+// Invitations returns an organization's invitations, expired ones included. The slice is never modified.
+func (m *Machine) Invitations(name string) []organization.Invitation {
+	return m.recordsOf(name).Invitations
+}
+
+func (m *Machine) putInvitation(c *command.PutInvitation, author string) holdfast.Outcome {
+	r := m.recordsOf(c.User.Organization)
+	r.Invitations = slices.DeleteFunc(slices.Clone(r.Invitations),
+		func(i organization.Invitation) bool { return i.User.Mail == c.User.Mail })
+	if c.User.Role == holdfast.NoRole {
+		return m.store(r)
+	}
+	if len(r.Invitations) == organization.InvitationsMax {
+		return holdfast.OrganizationFull
+	}
+	// The author may have been cut in the middle of a character, and answers must be UTF-8.
+	r.Invitations = append(r.Invitations,
+		organization.Invitation{User: c.User, ExpiresMs: c.ExpiresMs, Author: strings.ToValidUTF8(author, "")})
+	slices.SortFunc(r.Invitations, func(a, b organization.Invitation) int { return compareUsers(a.User, b.User) })
+	return m.store(r)
+}
+
+func (m *Machine) answerInvitation(c *command.AnswerInvitation) holdfast.Outcome {
+	all := m.Invitations(c.Organization)
+	at := slices.IndexFunc(all, func(i organization.Invitation) bool { return i.User.Mail == c.Mail })
+	switch {
+	case !c.Accept:
+		m.dropInvitations(c.Organization, c.Mail)
+		return holdfast.OK
+	case at >= 0 && all[at].ExpiresMs > m.wallMs:
+		return m.putUser(all[at].User).Outcome
+	case m.Role(c.Organization, c.Mail) != holdfast.NoRole: // a repeat
+		return holdfast.OK
+	}
+	return holdfast.InvitationUnknown
+}
+
+// dropInvitations ends the invitation to an address, and those whose authors are no longer owners. Otherwise an owner
+// could come back after a removal through an invitation to a second address.
+func (m *Machine) dropInvitations(name, mail string) {
+	if r := m.recordsOf(name); len(r.Invitations) > 0 {
+		r.Invitations = slices.DeleteFunc(slices.Clone(r.Invitations),
+			func(i organization.Invitation) bool { return i.User.Mail == mail || !m.isOwnerOrProgram(i.Author) })
+		m.store(r) // it cannot fail, because the records do not grow
+	}
+}
+
+// endpoint copies the list of endpoints, and returns the index of one of them or -1.
+func (r *records) endpoint(id string) int {
+	r.Endpoints = slices.Clone(r.Endpoints)
+	return slices.IndexFunc(r.Endpoints, func(e organization.Endpoint) bool { return e.Webhook.ID == id })
+}
+
+func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
+	r := m.recordsOf(c.Organization)
+	switch at := r.endpoint(c.Webhook.ID); {
+	case c.Webhook.URL == "" && at < 0:
+		return holdfast.OK
+	case c.Webhook.URL == "":
+		r.Endpoints = slices.Delete(r.Endpoints, at, at+1)
+	case slices.ContainsFunc(r.Endpoints, func(e organization.Endpoint) bool {
+		return e.Webhook.URL == c.Webhook.URL && e.Webhook.ID != c.Webhook.ID
+	}):
+		return holdfast.NameTaken
+	case at >= 0:
+		e := &r.Endpoints[at]
+		e.Webhook, e.Secret = c.Webhook, cmp.Or(c.Secret, e.Secret)
+	case c.Secret == organization.Secret{}:
+		return holdfast.WebhookUnknown
+	case len(r.Endpoints) == organization.WebhooksMax:
+		return holdfast.OrganizationFull
+	default:
+		r.Endpoints = append(r.Endpoints, organization.Endpoint{Webhook: c.Webhook, Secret: c.Secret})
+	}
+	return m.store(r)
+}
+
+func (m *Machine) recordDelivery(c *command.RecordDelivery) holdfast.Outcome {
+	r := m.recordsOf(c.Organization)
+	at := r.endpoint(c.Webhook)
+	if at < 0 {
+		return holdfast.WebhookUnknown
+	}
+	all := append(make([]organization.Delivery, 0, len(r.Endpoints[at].Deliveries)+1), c.Delivery)
+	all[0].Tries = 1
+	failures, oldestSuccess := 0, 0
+	for _, d := range r.Endpoints[at].Deliveries {
+		if d.Message == c.Delivery.Message {
+			if all[0].Tries = d.Tries; d.AtMs != c.Delivery.AtMs || d.Result != c.Delivery.Result { // not a repeat
+				all[0].Tries++
+			}
+			continue
+		}
+		if all = append(all, d); d.Delivered {
+			oldestSuccess = len(all) - 1
+		} else {
+			failures++
+		}
+	}
+	if len(all) > organization.DeliveriesMax {
+		if failures > organization.FailuresKept {
+			oldestSuccess = len(all) - 1
+		}
+		all = slices.Delete(all, oldestSuccess, oldestSuccess+1)
+	}
+	r.Endpoints[at].Deliveries = all
+	return m.store(r)
+}
+
+// checkRecords verifies the records of all organizations, and calls broken for each violated invariant.
+func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
+	total := 0
+	for i, r := range m.records {
+		p, name := &r.Public, r.Public.Organization
+		err := cmp.Or((&command.PutProfile{Organization: name, Profile: p.Profile, Logo: p.Logo}).Validate(),
+			(&command.PutTranslations{Organization: name, Translations: p.Translations}).Validate())
+		fits := len(r.Invitations) <= organization.InvitationsMax && len(r.Endpoints) <= organization.WebhooksMax
+		for _, invitation := range r.Invitations {
+			err = cmp.Or(err, (&command.PutInvitation{User: invitation.User}).Validate())
+			if invitation.User.Organization != name || !m.isOwnerOrProgram(invitation.Author) {
+				broken(ruleRecords, "organization %q has the invitation %+v", name, invitation)
+			}
+		}
+		for _, e := range r.Endpoints {
+			err = cmp.Or(err, (&command.PutWebhook{Organization: name, Webhook: e.Webhook}).Validate())
+			fits = fits && len(e.Deliveries) <= organization.DeliveriesMax
+		}
+		if err != nil || !fits {
+			broken(ruleRecords, "the records of %q exceed a limit, or are invalid: %v", name, err)
+		}
+		if i > 0 && m.records[i-1].Public.Organization >= name ||
+			!slices.IsSortedFunc(p.Translations, organization.Translation.Compare) {
+			broken(ruleRecords, "the records of %q are out of order or appear twice", name)
+		}
+		total += r.size()
+	}
+	if total != m.recordsBytes || total > AllRecordsBytesMax {
+		broken(ruleCounters, "the organizations' records have %d bytes, and the counter says %d", total, m.recordsBytes)
+	}
+}

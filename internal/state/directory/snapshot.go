@@ -1,0 +1,303 @@
+package directory
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
+	"github.com/holdfast-db/holdfast/internal/state/invariant"
+)
+
+// A snapshot has this layout, with little-endian integers:
+//
+//	"HFDR" | format uint32 | shards uint32 | index uint64 | clock µs uint64 | wall ms int64 | count uint32
+//	count × (shard uint16 | moves uint16 | bytes uint32 | encoded spec)
+//	bytes uint32 | the struct snapshotTables, in CBOR
+//	crc32c uint32, over everything before it
+//
+// Equal states produce equal bytes. Event ids are not stored, but follow from the order of the list.
+const (
+	snapshotMagic  = "HFDR"
+	snapshotFormat = 5
+
+	snapshotHeaderBytes = len(snapshotMagic) + 4 + 4 + 8 + 8 + 8 + 4
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// StateView is the state at one log index. Any goroutine may read it while the machine continues.
+type StateView struct {
+	shardCount  int
+	index       uint64
+	clock       holdfast.Clock
+	wallMs      int64
+	assignments []Assignment
+	keys        []holdfast.FrontendKey
+	users       []holdfast.User
+	audit       []*auditlog.Record
+	addedShards [][]command.ShardMember
+
+	organizations []holdfast.Organization
+	ticketSalt    [32]byte
+	records       []*records
+}
+
+// StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
+// place.
+func (m *Machine) StateView() *StateView {
+	return &StateView{
+		shardCount:  m.shardCount,
+		index:       m.index,
+		clock:       m.clock,
+		wallMs:      m.wallMs,
+		assignments: m.Assignments(),
+		keys:        m.Keys(),
+		users:       m.users,
+		audit:       m.Audit(),
+		addedShards: m.addedShards[:len(m.addedShards):len(m.addedShards)],
+
+		organizations: m.organizations,
+		ticketSalt:    m.ticketSalt,
+		records:       slices.Clone(m.records),
+	}
+}
+
+// Index returns the index of the last log entry that the view includes.
+func (v *StateView) Index() uint64 { return v.index }
+
+// Clock returns the hold clock at the time when the view was taken.
+func (v *StateView) Clock() holdfast.Clock { return v.clock }
+
+// Release does nothing, because this view holds no resources.
+func (v *StateView) Release() {}
+
+// Digest returns the SHA-256 of the snapshot.
+func (v *StateView) Digest() [32]byte {
+	h := sha256.New()
+	_, err := v.WriteTo(h)
+	invariant.Require(err == nil, "a hash refused bytes: %v", err)
+	return [32]byte(h.Sum(nil))
+}
+
+// WriteTo writes a snapshot.
+func (v *StateView) WriteTo(w io.Writer) (int64, error) {
+	b := append([]byte(nil), snapshotMagic...)
+	b = binary.LittleEndian.AppendUint32(b, snapshotFormat)
+	b = binary.LittleEndian.AppendUint32(b, uint32(v.shardCount))
+	b = binary.LittleEndian.AppendUint64(b, v.index)
+	b = binary.LittleEndian.AppendUint64(b, uint64(v.clock))
+	b = binary.LittleEndian.AppendUint64(b, uint64(v.wallMs))
+	b = binary.LittleEndian.AppendUint32(b, uint32(len(v.assignments)))
+	total, sum := int64(0), uint32(0)
+	flush := func() error {
+		sum = crc32.Update(sum, castagnoli, b)
+		n, err := w.Write(b)
+		total, b = total+int64(n), b[:0]
+		return err
+	}
+	for _, a := range v.assignments {
+		b = binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint16(b, uint16(a.Shard)), a.MoveCount)
+		at := len(b)
+		b = append(b, 0, 0, 0, 0)
+		b = a.Spec.Append(b)
+		binary.LittleEndian.PutUint32(b[at:], uint32(len(b)-at-4))
+		if len(b) >= 64<<10 { // flush every 64 KiB, to keep the buffer small
+			if err := flush(); err != nil {
+				return total, err
+			}
+		}
+	}
+	tables := codec.Append(
+		nil,
+		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
+			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records},
+	)
+	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
+	if err := flush(); err != nil {
+		return total, err
+	}
+	n, err := w.Write(binary.LittleEndian.AppendUint32(nil, sum))
+	return total + int64(n), err
+}
+
+// Restore reads a snapshot. It returns an error if the snapshot is damaged, of another format, or from a cluster that
+// was created with a different number of shards than cfg.Shards.
+func Restore(cfg Config, r io.Reader) (*Machine, error) {
+	m, in := New(cfg), &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
+	b, err := in.take(snapshotHeaderBytes)
+	if err != nil {
+		return nil, err
+	}
+	if string(b[:4]) != snapshotMagic {
+		return nil, damaged("it does not begin like one")
+	}
+	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
+	if format := u32(b[4:]); format != snapshotFormat {
+		return nil, damaged(
+			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
+			format,
+			snapshotFormat,
+		)
+	}
+	shards := u32(b[8:])
+	if int(shards) < cfg.Shards || shards > holdfast.ShardsMax {
+		return nil, damaged("it is of a cluster of %d shards, and this node is told of %d", shards, cfg.Shards)
+	}
+	m.setShards(int(shards))
+	m.index, m.clock, m.wallMs = u64(b[12:]), holdfast.Clock(u64(b[20:])), int64(u64(b[28:]))
+	for i := range u32(b[36:]) {
+		if err := m.restoreAssignment(in); err != nil {
+			return nil, fmt.Errorf("event %d: %w", i+1, err)
+		}
+	}
+	if err := m.restoreTables(in); err != nil {
+		return nil, err
+	}
+	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
+		return nil, damaged(
+			"it is of a cluster that was created with %d shards, and this node is told of %d",
+			created,
+			cfg.Shards,
+		)
+	}
+	sum := in.sum
+	if b, err = in.take(4); err != nil {
+		return nil, err
+	}
+	if u32(b) != sum {
+		return nil, damaged("checksum differs")
+	}
+	if _, err := in.r.ReadByte(); err != io.EOF {
+		return nil, damaged("bytes after its end")
+	}
+	return m, nil
+}
+
+func (m *Machine) restoreAssignment(in *checksumReader) error {
+	b, err := in.take(8)
+	if err != nil {
+		return err
+	}
+	shard, moves, size := binary.LittleEndian.Uint16(
+		b,
+	), binary.LittleEndian.Uint16(
+		b[2:],
+	), binary.LittleEndian.Uint32(
+		b[4:],
+	)
+	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
+		return damaged("shard %d, %d bytes", shard, size)
+	}
+	if b, err = in.take(int(size)); err != nil {
+		return err
+	}
+	spec, err := eventspec.Decode(b)
+	if err != nil {
+		return err
+	}
+	if _, twice := m.byName[spec.Name]; twice && spec.Status != eventspec.StatusDeleted {
+		return damaged("%q stands twice", spec.Name)
+	}
+	m.add(
+		Assignment{
+			Event:     holdfast.EventID(len(m.assignments) + 1),
+			Shard:     holdfast.ShardID(shard),
+			Spec:      &spec,
+			MoveCount: moves,
+		},
+		int(size),
+	)
+	return nil
+}
+
+// snapshotTables is the part of a snapshot that follows the events.
+type snapshotTables struct {
+	Keys        []holdfast.FrontendKey  `cbor:"1,keyasint,omitempty"`
+	Users       []holdfast.User         `cbor:"2,keyasint,omitempty"`
+	Audit       []*auditlog.Record      `cbor:"3,keyasint,omitempty"`
+	AddedShards [][]command.ShardMember `cbor:"4,keyasint,omitempty"`
+
+	Organizations []holdfast.Organization `cbor:"20,keyasint,omitempty"`
+	TicketSalt    [32]byte                `cbor:"21,keyasint,omitzero"`
+	Records       []*records              `cbor:"22,keyasint,omitempty"`
+}
+
+// tablesBytesMax is more than the tables can take. A key, a user, an organization and a shard's member each take less
+// than 1 KiB.
+const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax +
+	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
+
+func (m *Machine) restoreTables(in *checksumReader) error {
+	b, err := in.take(4)
+	if err != nil {
+		return err
+	}
+	size := binary.LittleEndian.Uint32(b)
+	if size > tablesBytesMax {
+		return damaged("tables of %d bytes", size)
+	}
+	if b, err = in.take(int(size)); err != nil {
+		return err
+	}
+	var tables snapshotTables
+	// An author's name may have been cut in the middle of a character.
+	if err := codec.DecodeRawText(b, &tables); err != nil || slices.Contains(tables.Audit, nil) ||
+		slices.Contains(tables.Records, nil) {
+		return damaged("its tables cannot be decoded: %v", err)
+	}
+	m.keys, m.users, m.addedShards = tables.Keys, tables.Users, tables.AddedShards
+	m.organizations, m.ticketSalt = tables.Organizations, tables.TicketSalt
+	m.records = tables.Records
+	for _, r := range m.records {
+		r.bytes = r.size()
+		m.recordsBytes += r.bytes
+	}
+	for _, r := range tables.Audit {
+		m.audit.Add(r)
+	}
+	broken := func(_, format string, args ...any) { err = cmp.Or(err, damaged(format, args...)) }
+	m.checkKeys(broken)
+	m.checkUsers(broken)
+	m.checkOrganizations(broken)
+	m.checkRecords(broken)
+	m.checkShards(broken)
+	return err
+}
+
+// checksumReader reads bytes and computes their checksum.
+type checksumReader struct {
+	r   *bufio.Reader
+	sum uint32
+	b   []byte
+}
+
+// take returns the next n bytes, valid until the next call.
+func (c *checksumReader) take(n int) ([]byte, error) {
+	if cap(c.b) < n {
+		c.b = make([]byte, n)
+	}
+	b := c.b[:n]
+	if _, err := io.ReadFull(c.r, b); err != nil {
+		return nil, damaged("cut off: %v", err)
+	}
+	c.sum = crc32.Update(c.sum, castagnoli, b)
+	return b, nil
+}
+
+func damaged(format string, args ...any) error {
+	return &holdfast.Error{
+		Kind:    holdfast.Internal,
+		Op:      "restore directory snapshot",
+		Message: fmt.Sprintf(format, args...),
+	}
+}

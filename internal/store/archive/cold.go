@@ -1,0 +1,92 @@
+package archive
+
+import (
+	"errors"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/store/coldstore"
+	"github.com/holdfast-db/holdfast/internal/store/disk"
+)
+
+// This file checks the events that are offloaded at the end of a replay. Their orders are in cold files, not in the state.
+
+// An ExportReader returns the export of an offloaded event.
+type ExportReader func(*fsm.ColdEvent) ([]byte, error)
+
+// VerifyWith is like Verify for an archive that has no folder of cold files beside it. It calls read for each offloaded
+// event whose export the replay has not seen.
+func VerifyWith(path string, read ExportReader) (Report, error) {
+	v, err := newVerifier(disk.OSDir(path), "")
+	if err != nil {
+		return Report{}, err
+	}
+	v.exports, v.readExport = map[holdfast.EventID]*fsm.ColdEvent{}, read
+	return v.verify(nil)
+}
+
+// coldFilesBeside returns a reader of the cold files in the shard's folder that contains an archive, or nil if the archive
+// was copied without them.
+func coldFilesBeside(path string) ExportReader {
+	dir := filepath.Join(path, "..", coldstore.DirName)
+	if !dirExists(dir) {
+		return nil
+	}
+	return func(cold *fsm.ColdEvent) ([]byte, error) {
+		return coldstore.ReadFile(disk.OSDir(dir), cold.Hash, cold.Bytes)
+	}
+}
+
+// keepExports remembers the exports that the last entry has deleted from the state, if the verifier needs them.
+func (v *verifier) keepExports() {
+	if m, ok := v.machine.(replayShard); ok && v.exports != nil {
+		for _, cold := range m.ColdChanges().Dropped {
+			v.exports[cold.Event] = cold
+		}
+	}
+}
+
+// coldEvents returns the offloaded events, each with its export if the replay has seen it.
+func (v *verifier) coldEvents() (all []*fsm.ColdEvent) {
+	m, ok := v.machine.(replayShard)
+	if !ok {
+		return nil
+	}
+	for _, cold := range m.ColdEvents() {
+		if seen := v.exports[cold.Event]; seen != nil && seen.Hash == cold.Hash {
+			cold = seen
+		}
+		all = append(all, cold)
+	}
+	return all
+}
+
+// checkColdEvents loads each offloaded event, and checks its invariants.
+func (v *verifier) checkColdEvents() (err error) {
+	for _, cold := range v.coldEvents() {
+		export := cold.Export()
+		if export == nil && v.readExport == nil {
+			continue
+		} else if export == nil {
+			export, err = v.readExport(cold)
+		}
+		if err != nil && !errors.Is(err, disk.ErrDamaged) && !errors.Is(err, fs.ErrNotExist) &&
+			!errors.Is(err, holdfast.Invalid) {
+			return err
+		}
+		var m *fsm.Machine
+		if err == nil {
+			m, err = cold.Open(v.report.Shard, export)
+		}
+		if err != nil {
+			return damagedError(v.machine.Index(), "the offloaded %s: %v", cold.Event, err)
+		}
+		if broken := m.Check(); len(broken) > 0 {
+			return damagedError(v.machine.Index(), "the offloaded %s: %s", cold.Event, broken[0])
+		}
+		v.report.ColdEvents++
+	}
+	return nil
+}

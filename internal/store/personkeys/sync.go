@@ -1,0 +1,168 @@
+package personkeys
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"errors"
+	"io"
+	"net"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// This file replicates the encryption keys of personal data, and their erasures, between members. The records are
+// divided into buckets by hash. Each member regularly sends a digest of every bucket to the others, which reply with
+// their records from the buckets that differ. In this way, even a member that was offline eventually learns of every
+// key and erasure. The message formats are:
+//
+//	request:  from uint16 | digests [1024] uint64
+//	answer:   next uint16 | more uint8 | erased uint32 | keys uint32 | holds | keys
+const (
+	syncPause      = 100 * time.Millisecond // pause between two syncs while the members differ
+	firstSyncPause = time.Second            // pause between attempts at the initial full sync
+	syncTimeout    = 10 * time.Second       // timeout for one request and its answer
+
+	syncRequestBytes   = 2 + bucketCount*8
+	syncReplyHeadBytes = 2 + 1 + 4 + 4
+	// syncAnswerRecordsMax is the maximum number of key records accepted in one answer from another member. It exceeds
+	// the usual size, syncBatchRecords, because records in the same hash bucket are always sent together.
+	syncAnswerRecordsMax = 4 * syncBatchRecords
+)
+
+// Member is another member of the cluster.
+type Member struct {
+	ID   string
+	Dial func() (net.Conn, error)
+}
+
+// RunSync copies encryption keys and erasures from the other members until ctx is cancelled. interval is the time
+// between two syncs while all members have the same records.
+func (s *Store) RunSync(ctx context.Context, interval time.Duration, members func() []Member) {
+	from := map[string]uint16{} // by member id: the bucket at which the next request starts
+	for pause := syncPause; timing.Sleep(ctx, pause); {
+		pause = interval
+		others := members()
+		complete := len(others) > 0
+		for _, m := range others {
+			if ctx.Err() != nil {
+				return
+			}
+			next, more, err := s.syncFrom(ctx, m, from[m.ID])
+			from[m.ID] = next
+			complete = complete && err == nil && !more
+			if err != nil {
+				s.Log.Debug("could not sync keys to personal data from a member", "peer", m.ID, "error", err)
+			} else if more {
+				pause = syncPause
+			}
+		}
+		if complete {
+			s.synced.Store(true)
+		} else if !s.Synced() {
+			pause = min(pause, firstSyncPause)
+		}
+	}
+}
+
+// Synced reports whether this member has copied all keys of the other members since it was started.
+func (s *Store) Synced() bool { return s.synced.Load() }
+
+// syncFrom fetches one batch of encryption keys and erasures from member m, and merges it into the store. It returns
+// where to continue, and whether m has more records that differ from ours.
+func (s *Store) syncFrom(ctx context.Context, m Member, from uint16) (next uint16, more bool, err error) {
+	conn, err := m.Dial()
+	if err != nil {
+		return from, false, err
+	}
+	defer conn.Close()
+	conn.SetDeadline(time.Now().Add(syncTimeout))
+	request := binary.LittleEndian.AppendUint16(make([]byte, 0, syncRequestBytes), from)
+	for _, digest := range s.index.bucketDigests() {
+		request = binary.LittleEndian.AppendUint64(request, digest)
+	}
+	if _, err := conn.Write(request); err != nil {
+		return from, false, err
+	}
+	batch, err := readSyncBatch(bufio.NewReader(conn))
+	if err != nil {
+		return from, false, err
+	}
+	if len(batch.erased)+len(batch.keys) > 0 {
+		if err := s.Merge(ctx, batch.keys, batch.erased); err != nil {
+			return from, false, err
+		}
+	}
+	return batch.next, batch.more, nil
+}
+
+func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
+	var head [syncReplyHeadBytes]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return batch, err
+	}
+	batch.next, batch.more = binary.LittleEndian.Uint16(head[:])%bucketCount, head[2] != 0
+	holds, keys := binary.LittleEndian.Uint32(head[3:]), binary.LittleEndian.Uint32(head[7:])
+	if holds > syncAnswerRecordsMax || keys > syncAnswerRecordsMax {
+		return batch, errSyncTooLong
+	}
+	for range holds {
+		var hold holdfast.HoldID
+		if _, err := io.ReadFull(r, hold[:]); err != nil {
+			return batch, err
+		}
+		batch.erased = append(batch.erased, hold)
+	}
+	for range keys {
+		var b [keyBytes]byte
+		if _, err := io.ReadFull(r, b[:]); err != nil {
+			return batch, err
+		}
+		k := readKey(b[:])
+		if k.Hold.IsZero() {
+			return batch, errors.New("a key without a hold")
+		}
+		batch.keys = append(batch.keys, k)
+	}
+	return batch, nil
+}
+
+// ServeSync answers one request from another member for the keys and erasures that it may lack. The caller closes the
+// connection.
+func (s *Store) ServeSync(conn net.Conn) error {
+	conn.SetDeadline(time.Now().Add(syncTimeout))
+	request := make([]byte, syncRequestBytes)
+	if _, err := io.ReadFull(conn, request); err != nil {
+		return err
+	}
+	var theirs digests
+	for i := range theirs {
+		theirs[i] = binary.LittleEndian.Uint64(request[2+8*i:])
+	}
+	batch, err := s.index.diff(&theirs, binary.LittleEndian.Uint16(request))
+	if err != nil {
+		return err
+	}
+	return writeSyncBatch(conn, batch)
+}
+
+func writeSyncBatch(w io.Writer, batch syncBatch) error {
+	out := binary.LittleEndian.AppendUint16(nil, batch.next)
+	more := byte(0)
+	if batch.more {
+		more = 1
+	}
+	out = append(out, more)
+	out = binary.LittleEndian.AppendUint32(out, uint32(len(batch.erased)))
+	out = binary.LittleEndian.AppendUint32(out, uint32(len(batch.keys)))
+	for _, hold := range batch.erased {
+		out = append(out, hold[:]...)
+	}
+	for i := range batch.keys {
+		out = appendKey(out, &batch.keys[i])
+	}
+	_, err := w.Write(out)
+	return err
+}

@@ -1,0 +1,167 @@
+package browser
+
+import (
+	"bufio"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/store/archive"
+)
+
+var crowd = flag.String("crowd", "--buyers 100 --seats 150", "flags of the demo whose dashboard is tested")
+
+// recordFigures is a script that records the dashboard's numbers and their Raft log index after each page update.
+const recordFigures = `window.seen = {};
+new MutationObserver(() => {
+  const all = selector => [...document.querySelectorAll(selector)];
+  const numbers = all('[data-figure], [data-by=tier] td:nth-child(n+3)').map(e => Number(e.textContent.replace(/\D/g, '')));
+  seen[document.querySelector('[data-index]').dataset.index] = numbers;
+}).observe(document.querySelector('main'), {childList: true, subtree: true})`
+
+// figuresOf computes the dashboard's numbers from the shard's own counters. The demo has no fees and no refunds.
+func figuresOf(m *fsm.Machine) []int64 {
+	e := m.Events()[0]
+	queue, _ := m.Queue(e.ID)
+	n := e.Total
+	all := []int64{int64(e.Revision), int64(n.Sold), m.Ledger(e.ID).NetSales, int64(e.Orders),
+		int64(n.Held + n.Paying), int64(n.Free), int64(queue.Tail - queue.CalledUpTo)}
+	for i, n := range e.Tiers {
+		if n.Capacity() == 0 {
+			continue // the dashboard omits tiers without seats, which a small demo can have
+		}
+		sold := int64(n.Sold)
+		all = append(all, sold, int64(n.Held+n.Paying), int64(n.Free), sold*e.Spec.Tiers[i].PriceMinor)
+	}
+	return all
+}
+
+// This test checks that the dashboard's numbers are exact, even when the leader is killed during a sale. A browser
+// records each update of the dashboard together with its log index. The test then replays the shard's log, and compares
+// each update with the state at that index.
+func TestDashboardEqualsTheShard(t *testing.T) {
+	dir := t.TempDir()
+	link, wait := startCrowd(t, dir)
+	v := visit(t, "", desktop)
+	v.open(link)
+	v.eval("record the figures", recordFigures)
+	if *shots != "" { // take a screenshot in the middle of the sale
+		v.until("most seats are sold", `Object.values(seen).some(([, sold, , , held, free]) => sold > held + free)`)
+		v.shoot("dashboard")
+	}
+	wait()
+	v.untilText("the page says that it is not live", "[data-stream]", "Reconnecting")
+	v.wellBehaved()
+
+	seen, compared, sold := eval[map[string][]int64](v, "seen"), map[uint64]bool{}, map[int64]bool{}
+	// Replay the log of every node, because only the node that stopped last is certain to have all entries.
+	for _, node := range []string{"n1", "n2", "n3"} {
+		archives, err := archive.Find(filepath.Join(dir, node))
+		if err != nil || len(archives) != 2 {
+			t.Fatal(archives, err)
+		}
+		m := fsm.New(fsm.Config{Shard: 1})
+		if _, err := archive.Read(archives[1], 0, func(r archive.Record) error {
+			m.Apply(r.Index, r.Entry, &command.Output{})
+			if shown := seen[strconv.FormatUint(r.Index, 10)]; shown != nil {
+				compared[r.Index], sold[shown[1]] = true, true
+				if want := figuresOf(m); !slices.Equal(shown, want) {
+					return fmt.Errorf("at index %d the page showed\n%v, but the shard had\n%v", r.Index, shown, want)
+				}
+			}
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Logf("compared %d of %d states, with %d numbers of seats sold", len(compared), len(seen), len(sold))
+	if len(compared) != len(seen) || len(sold) < 4 {
+		t.Error("that is too few")
+	}
+}
+
+// startCrowd starts the demo with its buyers. It returns the link to the dashboard, and a function that waits for the
+// demo to exit.
+func startCrowd(t *testing.T, dir string) (link string, wait func()) {
+	if *binary == "" {
+		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
+	}
+	cmd := exec.CommandContext(
+		t.Context(),
+		*binary,
+		append([]string{"demo", "--exit", "--data-dir", dir}, strings.Fields(*crowd)...)...)
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	output, err := cmd.StdoutPipe()
+	if cmd.Stderr = cmd.Stdout; err == nil {
+		err = cmd.Start()
+	}
+	must(t, err)
+	t.Cleanup(func() { _ = cmd.Wait() })
+	for lines := bufio.NewScanner(output); link == "" && lines.Scan(); {
+		t.Log(lines.Text())
+		_, link, _ = strings.Cut(lines.Text(), "dashboard: ")
+	}
+	return link, func() {
+		rest, _ := io.ReadAll(output)
+		if err := cmd.Wait(); err != nil {
+			t.Errorf("holdfast demo ended with %v\n%s", err, rest)
+		}
+	}
+}
+
+// The organizer uses the dashboard to pause admission and post a message, which a waiting visitor must see. After that
+// visitor has bought a ticket, the test checks the dashboard's pages at each screen size.
+func TestDashboardControlsTheSale(t *testing.T) {
+	s := startDemo(t)
+	link, pages := strings.TrimPrefix(s.Dashboard, s.Addresses[0]), "/dashboard/events/"+s.Event
+	owner, buyer := visit(t, s.Addresses[0], desktop), visit(t, s.Addresses[1], phone)
+	owner.open(link)
+	owner.open(pages + "/controls")
+	press := func(button, says string) {
+		t.Helper()
+		owner.do("press "+button, click(button))
+		owner.untilText("the page confirms", ".notice", says)
+	}
+	press(`[formaction$="queue/pause"]`, "Admission is paused")
+	buyer.about(s.Event)
+	buyer.open("/e/" + s.Event + "/queue")
+	buyer.do("join", click("form button.main"), chromedp.WaitReady(chromedp.CSS(".waiting")))
+	owner.eval(
+		"write",
+		`void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`,
+	)
+	press(`[action$=message] button`, "shows your message")
+	buyer.until("the message arrives", `document.body.innerText.includes('Seats are left')`)
+	buyer.shoot("queue-message")
+	press(`[formaction$="queue/resume"]`, "continues")
+	owner.eval("write", `void(document.querySelector('[name=name]').value = 'promoter')`)
+	press(`[action$=links] button`, "The link is ready")
+
+	owner.open(pages)
+	buyer = visit(t, s.Addresses[1], desktop)
+	buyer.hold()
+	buyer.buy("pm_card_visa", "anna@example.org")
+	owner.until("the sale appears", `document.querySelector('[data-figure=sold]').textContent === '1'`)
+
+	for _, screen := range []screen{desktop, phone, dark} {
+		v := visit(t, s.Addresses[0], screen)
+		for _, page := range [][2]string{{"signin", "/dashboard/"}, {"overview", link}, {"events", "/dashboard/"},
+			{"controls", pages + "/controls"}, {"reports", pages + "/reports"}, {"guests", pages + "/guests"},
+			{"ledger", "/dashboard/ledger"}} {
+			v.open(page[1])
+			v.check("dashboard-" + page[0])
+			v.wellBehaved()
+		}
+	}
+}

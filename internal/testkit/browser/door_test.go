@@ -1,0 +1,359 @@
+package browser
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"image"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
+	"rsc.io/qr"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+const doorPages = "/dashboard/events/" + eventName
+
+// venue is a frontend with an event whose tickets are sold by invoice.
+type venue struct {
+	*testing.T
+	url     *url.URL
+	cluster *testcluster.Cluster
+	client  *client.Client
+	event   holdfast.EventRef
+	secrets *frontend.Secrets
+	vault   *person.Vault
+}
+
+func newVenue(t *testing.T) *venue {
+	if *pictures == "" {
+		skipIfExternal(t)
+	}
+	spec := moonlight()
+	spec.Organization, spec.Queue, spec.PaymentRules.AllowInvoices = "acme", eventspec.QueueRules{}, true
+	spec.Transfers.Enabled = true
+	spec.TimeZone.Name = "UTC"
+	spec.Details.Starts.UnixMs = time.Now().Add(time.Hour).Truncate(30 * time.Minute).UnixMilli()
+	v := &venue{
+		T:       t,
+		cluster: testcluster.New(t, testcluster.Config{}),
+		secrets: frontend.NewSecrets(secretfile.Secret{1}),
+	}
+	v.cluster.SetWall(time.Now())
+	v.event, v.client = v.cluster.LoadEvent(spec), v.cluster.Client()
+	v.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(v.client))
+	must(t, v.client.PutUser(t.Context(),
+		holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}))
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	v.url = &url.URL{Scheme: "http", Host: listener.Addr().String()}
+	server, err := frontend.New(frontend.Config{Name: "f1", Client: v.client, Listener: listener, Secret: v.secrets,
+		PublicURL: v.url.String(), Persons: v.vault})
+	must(t, err)
+	must(t, server.Open(t.Context()))
+	t.Cleanup(func() { must(t, server.Close()) })
+	return v
+}
+
+// sell returns an order and the codes of its tickets.
+func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, []string) {
+	ctx := v.Context()
+	h, err := v.client.Hold(ctx, client.HoldRequest{Event: v.event, Buyer: holdfast.BuyerOf(name),
+		Selections: []client.Selection{client.SeatIndexes(seats)}})
+	must(v, err)
+	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Mail: "buyer@example.org"})
+	must(v, err)
+	must(v, plumbing.Of(v.client).PutPerson(ctx, v.event, h.ID, blob))
+	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
+		Amount: h.Amount, MailHash: v.vault.MailHash(v.event.ID, "buyer@example.org")})
+	must(v, err)
+	return v.read(h.ID.Order())
+}
+
+func (v *venue) read(id holdfast.OrderID) (o holdfast.Order, codes []string) {
+	o, err := v.client.GetOrder(v.Context(), v.event, id)
+	must(v, err)
+	signer, err := v.secrets.TicketSigner(v.Context(), v.client)
+	must(v, err)
+	for _, t := range o.Tickets {
+		codes = append(codes, ticket.Code(signer, &o, t))
+	}
+	return o, codes
+}
+
+// passOn gives a ticket to a friend, and returns its new code.
+func (v *venue) passOn(order holdfast.OrderID, number holdfast.TicketNumber, friend string) string {
+	ctx := v.Context()
+	transfer, err := v.client.OfferTicket(ctx, client.OfferRequest{
+		TicketRequest: client.TicketRequest{Event: v.event, Ticket: holdfast.TicketID{Order: order, Number: number}}})
+	must(v, err)
+	blob, err := v.vault.Encrypt(
+		ctx,
+		v.event.ID,
+		transfer.Hold(),
+		person.Person{Name: friend, Mail: "friend@example.org"},
+	)
+	must(v, err)
+	must(
+		v,
+		v.client.AcceptTicket(
+			ctx,
+			client.AcceptRequest{Event: v.event, Order: order, Transfer: transfer, Person: blob},
+		),
+	)
+	_, codes := v.read(order)
+	return codes[number-1]
+}
+
+// scanner is a phone at a door, with a network of its own.
+type scanner struct {
+	*tab
+	down atomic.Bool
+}
+
+// openScanner signs in and waits for the offline list. host is 127.0.0.1, which browsers trust like HTTPS, or
+// plainHost.
+func (v *venue) openScanner(door, host string) *scanner {
+	s, proxy := &scanner{}, httputil.NewSingleHostReverseProxy(v.url)
+	network := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.down.Load() {
+			panic(http.ErrAbortHandler)
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	v.Cleanup(network.Close)
+	s.tab = visit(v, strings.Replace(network.URL, "127.0.0.1", host, 1), phone)
+	s.beforeEveryPage("keep answers on the screen, and wait longer for a busy machine", `{
+		const [later, timeout] = [setTimeout, AbortSignal.timeout.bind(AbortSignal)];
+		window.setTimeout = (f, ms, ...rest) => later(f, f.name === 'showReady' ? 600000 : ms, ...rest);
+		AbortSignal.timeout = (ms) => timeout(10 * ms);
+	}`)
+	link, err := v.secrets.DashboardLink(nil, "", "door@example.org", time.Hour)
+	must(v, err)
+	s.open(link)
+	s.open(doorPages + "/scanner")
+	s.untilText("the list is loaded", "#list-state", "Offline list")
+	s.eval("name the door", fmt.Sprintf(`void(door.value = %q, door.onchange())`, door))
+	return s
+}
+
+// film holds a code before the fake camera. Chromium reads the file, one frame in the format Y4M, when the camera starts.
+func (s *scanner) film(code string) {
+	s.t.Helper()
+	const width, height, module = 640, 480, 6
+	drawn, err := qr.Encode(code, qr.M)
+	must(s.t, err)
+	frame := []byte(fmt.Sprintf("YUV4MPEG2 W%d H%d F5:1 Ip A1:1 C420jpeg\nFRAME\n", width, height))
+	for i := range width * height {
+		x, y := i%width-width/2+drawn.Size*module/2, i/width-height/2+drawn.Size*module/2
+		switch margin := 4 * module; {
+		case min(x, y) < -margin || max(x, y) >= drawn.Size*module+margin:
+			frame = append(frame, 90)
+		case min(x, y) >= 0 && drawn.Black(x/module, y/module):
+			frame = append(frame, 30)
+		default:
+			frame = append(frame, 225)
+		}
+	}
+	s.eval("stop the camera", `void document.querySelector('#camera-stop:not([hidden])')?.click()`)
+	must(s.t, os.WriteFile(cameraFile, append(frame, bytes.Repeat([]byte{128}, width*height/2)...), 0o600))
+	s.forget()
+	s.do("start the camera", click("#camera-start"))
+}
+
+// forget clears the verdict, so that the next one is not mistaken for it.
+func (s *scanner) forget() { s.eval("clear the verdict", `void(verdict.textContent = '')`) }
+
+// press types a code as a hand scanner does. layout returns the character that the device makes of a letter, and the
+// letter of the US key that was pressed for it.
+func (s *scanner) press(code string, layout func(rune) (character, position rune)) {
+	s.t.Helper()
+	s.forget()
+	// Real key events would come too slowly on a busy machine, so only the last one is real.
+	var keys []string
+	for _, letter := range code {
+		character, position := layout(letter)
+		kind := "Key"
+		if position < 'A' {
+			kind = "Digit"
+		}
+		keys = append(keys, fmt.Sprintf(`{key: "%c", code: "%s%c", bubbles: true}`, character, kind, position))
+	}
+	s.eval("type the code", `[`+strings.Join(keys, ",")+
+		`].forEach(key => document.activeElement.dispatchEvent(new KeyboardEvent('keydown', key)))`)
+	s.do("press Enter", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := cdp.Call(ctx, tab, input.DispatchKeyEvent,
+			input.DispatchKeyEventParams{Type: "keyDown", Key: "Enter", Code: "Enter"})
+		return err
+	}))
+}
+
+func swap(letter rune, from, to string) rune {
+	if i := strings.IndexRune(from, letter); i >= 0 {
+		return []rune(to)[i]
+	}
+	return letter
+}
+
+func american(letter rune) (rune, rune) { return letter, letter }
+
+// french is a scanner with its factory settings on a device with a French keyboard.
+func french(letter rune) (rune, rune) { return swap(letter, "AQWZM234567", "QAZW?é²'(-è"), letter }
+
+// german is a scanner that was set to the German keyboard of its device.
+func german(letter rune) (rune, rune) { return letter, swap(letter, "YZ", "ZY") }
+
+// says waits for a verdict, whose panel must have the other texts too.
+func (s *scanner) says(verdict, tone string, more ...string) {
+	s.t.Helper()
+	s.until("the scanner says "+verdict, fmt.Sprintf(
+		`verdict.textContent === %q && result.dataset.tone === %q && (window.said = result.textContent)`,
+		verdict,
+		tone,
+	))
+	for _, part := range more {
+		if said := eval[string](s.tab, "said"); !strings.Contains(said, part) {
+			s.t.Errorf("the scanner says %q, without %q", said, part)
+		}
+	}
+}
+
+func (s *scanner) find(text string) {
+	s.t.Helper()
+	s.eval("search", fmt.Sprintf(`void(text.value = %q, search.requestSubmit())`, text))
+	s.until("a guest is found", `document.querySelector('#guests li')`)
+}
+
+func TestDoorAdmitsATicketOnce(t *testing.T) {
+	v := newVenue(t)
+	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
+	_, others := v.sell("Grace Hopper", 120, 121)
+	_, err := v.client.Refund(t.Context(), client.RefundRequest{Event: v.event, Order: order.ID,
+		Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{96}})
+	must(t, err)
+	ofFriend := v.passOn(order.ID, 3, "Charles Babbage")
+	s := v.openScanner("North", "127.0.0.1")
+	s.check("scanner-ready")
+
+	s.film(codes[0])
+	s.says("Welcome", "good", "Stalls centre, row B, seat 4")
+	screens := []image.Image{s.picture("body")}
+	s.check("scanner-welcome")
+	s.film(codes[1])
+	s.says("Refunded", "bad")
+	s.check("scanner-refunded")
+	s.film(codes[2])
+	s.says("Passed on", "bad")
+	s.film(codes[0])
+	s.says("Already in", "warn", "Entered at North")
+	screens = append(screens, s.picture("body"))
+	s.check("scanner-already-in")
+
+	s.do("stop the camera", click("#camera-stop"))
+	s.eval("undo", `void document.querySelector('#recent button').click()`)
+	s.untilText("the undo is sent", "#inside", "0 of 5 inside")
+	s.press(codes[0], french)
+	s.says("Welcome", "good")
+	s.eval("scan out, with the focus in a field", `void(out.click(), text.focus())`)
+	s.press(codes[0], german)
+	s.says("Goodbye", "out")
+	s.press(others[0][:60]+codes[0][60:], american)
+	s.says("Not a valid code", "bad")
+
+	s.eval("scan in", `void document.querySelector('#in').click()`)
+	s.press(ofFriend, american)
+	s.says("Welcome", "good", "row B, seat 6")
+
+	s.find("hopper")
+	s.eval(
+		"let the guest in",
+		`void document.querySelector('#guests li button').click()`,
+	)
+	s.says("Welcome", "good", "seat 7")
+	s.find(order.Code.String())
+	s.untilText("the friend is named", "#guests", "Charles Babbage")
+	screens = append(screens, s.picture("body"))
+	s.check("scanner-search")
+	s.wellBehaved()
+	if *pictures != "" {
+		writePicture(t, "scanner.png", sideBySide(screens))
+	}
+}
+
+func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
+	v := newVenue(t)
+	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
+	must(t, v.client.ReseatOrder(t.Context(), client.ReseatRequest{Event: v.event, Order: order.ID,
+		From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
+	v.passOn(order.ID, 3, "Charles Babbage")
+	north, south := v.openScanner("North", "127.0.0.1"), v.openScanner("South", plainHost)
+	north.until("the page is stored", `navigator.serviceWorker.controller`)
+	south.until("the page warns of plain HTTP", `!insecure.hidden && camera.hidden`)
+	north.down.Store(true)
+	south.down.Store(true)
+	_, later := v.sell("Grace Hopper", 120)
+
+	north.open(doorPages + "/scanner")
+	north.untilText("the stored page has its list", "#list-state", "4 tickets")
+	north.film(codes[0])
+	north.says("Welcome", "good", "offline", "row B, seat 4")
+	north.do("stop the camera", click("#camera-stop"))
+	north.open(doorPages + "/scanner")
+	north.untilText("the scan has survived the reload", "#network", "Offline · 1 to send")
+	north.press(codes[0], french)
+	north.says("Already in", "warn", "Entered at North")
+	north.press(codes[1], german)
+	north.says("Replaced", "bad")
+	north.press(codes[2], american)
+	north.says("Passed on", "bad")
+	north.press(codes[2][:60]+codes[3][60:], american)
+	north.says("Not a valid code", "bad")
+	north.press(later[0], german)
+	north.says("Welcome", "good", "Newer than the offline list")
+	north.find(order.Code.String() + "-4")
+	north.eval("let the guest in", `void document.querySelector('#guests li button').click()`)
+	north.untilText("it waits", "#network", "3 to send")
+	north.eval("undo", `void document.querySelector('#recent button').click()`)
+
+	south.press(later[0], american)
+	south.says("Unknown ticket", "bad")
+	south.press(codes[0], german)
+	south.says("Welcome", "good", "offline")
+	south.check("scanner-plain-http")
+
+	v.cluster.SetWall(time.Now())
+	for _, s := range []*scanner{north, south} {
+		s.down.Store(false)
+		s.eval("the network is back", `void dispatchEvent(new Event('online'))`)
+		s.until("the scans are sent", `network.textContent === 'Online'`)
+	}
+	south.untilText("the conflict is named", "#conflicts", order.Code.String()+"-1 entered twice")
+	south.check("scanner-conflict")
+	south.wellBehaved()
+	north.wellBehaved()
+	north.open(doorPages + "/door")
+	north.untilText("the dashboard names the conflict", "#conflicts", "Had entered at North")
+	north.untilText("the dashboard counts", ".totals", "2 of 5 tickets")
+	north.check("door")
+	north.wellBehaved()
+}

@@ -1,0 +1,303 @@
+package browser
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// organizerTab counts what an organizer does: clicks on buttons, links, boxes and seats, and fields that are filled in.
+type organizerTab struct {
+	*tab
+	clicks, fields int
+	looks          int
+}
+
+func (o *organizerTab) click(selector string) {
+	o.t.Helper()
+	o.clicks++
+	o.do("click "+selector, click(selector))
+}
+
+// press clicks, and waits for a new page with the text.
+func (o *organizerTab) press(selector, text string) {
+	o.t.Helper()
+	o.eval("mark the page", "void (window.old = true)")
+	o.click(selector)
+	o.until(text, "!window.old && "+shows(text))
+}
+
+// shows returns a JavaScript expression that is true if the page shows the text.
+func shows(text string) string {
+	return fmt.Sprintf("document.body.innerText.includes(%q)", text)
+}
+
+// invitation waits for the mail that invites a colleague, and returns the path of its link.
+func (o *organizerTab) invitation() string {
+	o.t.Helper()
+	const link = `document.querySelector('a[href*="/invitations/"]')`
+	o.openUntil("/dashboard/mail", "the invitation", link)
+	return eval[string](o.tab, link+".pathname")
+}
+
+// fill sets inputs. The arguments are pairs of a name and a value.
+func (o *organizerTab) fill(pairs ...string) {
+	o.t.Helper()
+	for i := 0; i < len(pairs); i += 2 {
+		o.fields++
+		o.eval(
+			"fill in "+pairs[i],
+			fmt.Sprintf("void (document.querySelector(%q).value = %q)", named(pairs[i]), pairs[i+1]),
+		)
+	}
+}
+
+func named(input string) string { return fmt.Sprintf("[name=%q]", input) }
+
+// look checks the page with axe: in a short run on one of three screens in turn, and otherwise on all of them.
+func (o *organizerTab) look(name string) {
+	o.t.Helper()
+	own := o.screen
+	screens := []screen{own, phone, {name: own.name, width: own.width, height: own.height, dark: true}}
+	if o.looks++; *shots == "" && !soak.Enabled() {
+		screens = screens[o.looks%len(screens):][:1]
+	}
+	for _, o.screen = range screens {
+		o.screen.mobile = false // changing this needs a reload
+		o.emulate()
+		o.check("editor-" + name)
+		o.wellBehaved()
+	}
+	o.screen = own
+	o.emulate()
+}
+
+// With nothing but a browser, an organizer sets up a theatre with three dates, child prices, a presale with codes, a
+// general sale with a waiting room and its own logo, and invites a colleague. Then a member buys tickets for the second
+// date, and the colleague finds the order. The organizer moves it to another date, refunds a ticket and reads the ledger.
+func TestServeAnEventFromTheEditor(t *testing.T) {
+	if *binary == "" {
+		t.Skip("needs -binary, the path of the holdfast binary; .ci/browser sets it")
+	}
+	addresses, err := loopback.Reserve(1)
+	must(t, err)
+	dir, site := t.TempDir(), "http://"+addresses[0]
+	link, _ := startServe(t, dir, addresses[0], "/setup/")
+	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
+	o.open(strings.TrimPrefix(link, site))
+	o.fill("organization", "City Theatre", "mail", "olga@example.org")
+	o.press("main button", "Create an event")
+	o.clicks, o.fields = 0, 0
+	today := time.Now()
+	day := func(days int, clock string) string {
+		return today.AddDate(0, 0, days).Format("2006-01-02T") + clock
+	}
+	forDocs := func(name, top string) {
+		if *pictures != "" {
+			writePicture(t, name, o.picture(top))
+		}
+	}
+
+	o.press(`a[href$="/new"]`, "New event")
+	o.fill("title", "The Lighthouse Keeper", "starts", day(90, "19:30"), "venue.time_zone", "Europe/London",
+		"venue.name", "City Theatre")
+	o.look("1-new")
+	forDocs("editor-new.png", "body")
+	o.press("#continue", "The draft is created")
+
+	picture, err := filepath.Abs("../../office/eventexample/lighthouse.jpg")
+	must(t, err)
+	o.fields++
+	o.do("choose a picture", chromedp.SetUploadFiles(chromedp.CSS(named("picture")), []string{picture}))
+	o.until("the picture shows", `document.querySelector('.is-picture canvas')`)
+	o.fill("description", "A **musical for everyone from eight years**, with a storm on stage.")
+	clicks, fields := o.clicks, o.fields
+	o.fill("contact.mail", "box office", "doors", day(91, "18:45"))
+	o.press("#continue", "these 2 things")
+	o.look("2-mistakes")
+	o.fill("contact.mail", "", "doors", "")
+	o.clicks, o.fields = clicks, fields // the mistakes do not count
+	for n := 1; n <= 2; n++ {
+		o.press(`[name=add][value=dates]`, "Further dates")
+		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
+	}
+	o.look("2-dates")
+	o.press("#continue", "456 places")
+	o.look("3-hall")
+	o.press("#continue", "Price types")
+
+	o.press(`[name=add][value=price_types]`, "Child")
+	o.fill("tiers[Stalls].prices.#2", "19", "tiers[Rear%20stalls].prices.#2", "15", "tiers[Balcony].prices.#2", "9,50")
+	o.fill(
+		"seller.name",
+		"City Theatre Ltd",
+		"seller.address",
+		"1 Market Street, London",
+		"seller.tax_id",
+		"GB123456789",
+	)
+	o.look("4-prices")
+	o.press("#continue", "Add an allocation")
+
+	clicks, fields = o.clicks, o.fields
+	o.press(`[name=add]`, "Give the marked seats to")
+	o.fill("allocations[#1].name", "Press")
+	o.click(".seatmap g:nth-of-type(4) text")
+	o.click(`.seatmap [value="55"]`)
+	o.do("mark with the keys", chromedp.KeyEvent(kb.ArrowRight+" "))
+	o.untilText("a row and two seats", "#marked", "26 seats marked")
+	o.press(".save [name=stay]", "Press: 26")
+	o.look("5-allocations")
+	forDocs("editor-seats.png", "body")
+	o.clicks, o.fields = clicks, fields // neither does the allocation
+	o.press("#continue", "Add a phase")
+
+	o.press(`[name=add]`, "Who may buy")
+	o.fill("phases[#1].name", "Members' presale", "phases[#1].opens", day(-1, "10:00"), "phases[#1].audience", "codes")
+	o.press(`[name=add]`, "Who may buy")
+	o.fill("phases[#2].name", "General sale", "phases[#2].opens", day(7, "10:00"))
+	o.click(named("phases[#2].waiting_room"))
+	o.press("#continue", "New access codes")
+
+	o.fill("access.count", "200")
+	o.press(`section [name=button]`, "Your 200 new codes")
+	code := strings.Fields(eval[string](o.tab, `document.querySelector('#new-codes').value`))[7]
+	o.look("6-codes")
+	o.press(`.steps a[href$="/publish"]`, "Publish 3 dates")
+	o.untilText("the general sale has a waiting room", ".timeline", "Waiting room")
+	o.look("7-publish")
+	forDocs("editor-publish.png", "body")
+	preview := o.anotherTab()
+	preview.open(eval[string](o.tab, `document.querySelector('.steps p a').pathname`))
+	preview.until("the picture", `document.querySelector('img.picture').naturalWidth`)
+	preview.check("editor-8-preview")
+	preview.open("/")
+	o.toFront()
+	o.press("#publish", "published and on sale")
+	t.Logf("from the list of events to the published show: %d clicks and %d fields", o.clicks, o.fields)
+	shop := eval[string](o.tab, `document.querySelector('#shop').pathname`)
+
+	o.press(`header a[href$="/organization"]`, "Legal links")
+	logo := filepath.Join(t.TempDir(), "logo.svg")
+	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
+	o.fields++
+	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))
+	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
+	o.press(".save button", "Saved")
+	o.press(`nav a[href*="/people"]`, "Invite a colleague")
+	o.fill("mail", "sam@example.org", "role", "box-office")
+	o.press("[value=invite]", "on its way")
+	t.Logf("with the logo and the invitation: %d clicks and %d fields", o.clicks, o.fields)
+	sam := &organizerTab{tab: visit(t, site, phone)}
+	sam.open(o.invitation())
+	sam.press("[name=accept]", "You have joined")
+	sam.untilText("the colleague sees the show", "main", "3 dates")
+
+	buyer := visit(t, site, phone)
+	buyer.openUntil(shop, "the logo and all dates", showsLogo+` && document.querySelectorAll('#dates a').length === 2`)
+	buyer.check("editor-8-shop")
+	second := eval[string](buyer, `document.querySelector('#dates a').pathname.slice('/e/'.length)`)
+	if want := "the-lighthouse-keeper-" + day(91, "")[:10] + "-1930"; second != want {
+		t.Errorf("the next date is %s, want %s", second, want)
+	}
+	buyer.openUntil("/e/"+second, "the presale asks for a code", `document.querySelector('#code')`)
+	buyer.do("enter the code", chromedp.SendKeys(chromedp.CSS("#code"), code+"\r"))
+	buyer.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
+	buyer.do("reserve", click("#best button"))
+	buyer.until("the checkout", shows("Card number"))
+	buyer.eval("choose a child's ticket", `{ const type = document.querySelector('select[form=pay]')
+		type.value = [...type.options].find(option => option.text === 'Child, €19.00').value
+		type.dispatchEvent(new Event('change', {bubbles: true})) }`)
+	buyer.until("an adult pays €45, and the child less", shows("€64.00"))
+	buyer.payWith("pm_card_visa", "ada@example.org")
+	buyer.until("the tickets", shows("Your tickets"))
+	buyer.untilText("one ticket is a child's", ".tickets", "Child")
+	buyer.check("editor-8-tickets")
+
+	sam.open("/dashboard/orders")
+	sam.fill("query", "lovelase")
+	sam.press("#search button", "Ada Lovelace")
+	sam.check("editor-8-colleague")
+	sam.wellBehaved()
+
+	o.open(eval[string](sam.tab, `document.querySelector('.orders a').pathname`))
+	o.press(`#move a[href$="/change-date"]`, "Tickets to move")
+	o.look("order-change-date")
+	o.press("#change-date button", "came from another date")
+	o.press("#move a", "New seats")
+	o.look("order-reseat")
+	o.press("#reseat a.plain", "History")
+	o.click("#refund [name=ticket]")
+	o.press("#refund button", "The buyer gets")
+	o.look("order-refund")
+	o.press("#confirm-refund button", "History")
+	o.press("#paid-by a", "moved to order")
+	o.look("order-history")
+	o.press(`nav a[href$="/dates"]`, "All dates that take place")
+	o.look("all-dates")
+	o.press(`header a[href$="/ledger"]`, "not for the books")
+	o.look("ledger")
+	o.press(`header a[href="/dashboard/orders"]`, "Find an order")
+	o.fill("query", "ADA")
+	o.press("#search button", "Ada Lovelace")
+	o.look("search")
+
+	o.open("/dashboard/events/the-lighthouse-keeper/edit/phases")
+	o.look("9-phases")
+	forDocs("editor-phases.png", "body")
+	o.press(`.steps a[href$="/details"]`, "About the event")
+	o.fill("venue.name", "Town Hall")
+	o.press("#continue", "Every buyer gets a mail")
+	o.look("10-review")
+	o.press("[name=confirm]", "Saved")
+	o.press(`.steps a[href$="/website"]`, "Sell on your own website")
+	o.fill("embed", "www.city-theatre.example")
+	o.press("#continue", "What this changes")
+	o.press("[name=confirm]", "Paste this into your page")
+	o.look("11-website")
+	if *shots != "" || soak.Enabled() {
+		for _, path := range []string{"checkout", "file", "plan", "prices"} {
+			o.open("/dashboard/events/the-lighthouse-keeper/edit/" + path)
+			o.look("11-" + path)
+		}
+		o.press(`[name=add][value=price_steps]`, "Or after this many seats")
+		o.look("11-early-prices")
+		o.eval("discard", `void document.querySelector('.editor > form').dispatchEvent(new Event('submit'))`)
+		o.open("/dashboard/new")
+		o.fill("title", "Arena")
+		o.click(`[value=arena]`)
+		o.press("#continue", "The draft is created")
+		o.press(`.steps a[href$="/hall"]`, "places")
+		o.look("12-arena")
+	}
+
+	holdfast := func(args ...string) string {
+		t.Helper()
+		out, err := exec.Command(*binary, append(args, "--data-dir", dir)...).Output()
+		if err != nil {
+			t.Fatalf("holdfast %v: %v\n%s", args, err, out)
+		}
+		return string(out)
+	}
+	// The JSON form has the version too.
+	before := holdfast("event", "export", "the-lighthouse-keeper", "-o", "json")
+	file := filepath.Join(t.TempDir(), "show.yaml")
+	text := holdfast("event", "export", "the-lighthouse-keeper")
+	must(t, os.WriteFile(file, []byte(text), 0o600))
+	holdfast("event", "plan", "-f", file) // fails if there are changes
+	holdfast("event", "apply", "-f", file)
+	if after := holdfast("event", "export", "the-lighthouse-keeper", "-o", "json"); after != before ||
+		strings.Count(text, "starts:") != 3 {
+		t.Errorf("before the file was applied:\n%s\nand after:\n%s", before, after)
+	}
+}

@@ -1,0 +1,137 @@
+package browser
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+func TestBrowserSolvesProofOfWork(t *testing.T) {
+	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
+	v := visit(t, s.URL, desktop)
+	v.open("/e/" + *event)
+	v.do("join", click("#join button"))
+	v.until(
+		"the frontend accepts the proof",
+		`document.querySelector('#queue') !== null && document.querySelector('#join') === null`,
+	)
+	v.wellBehaved()
+}
+
+// TestPauseOfQueueIsShownLive checks that the waiting room page shows, without a reload, when the queue is paused and
+// when it resumes.
+func TestPauseOfQueueIsShownLive(t *testing.T) {
+	s := testShop(t, nil)
+	v := visit(t, s.URL, phone)
+	s.PauseQueue()
+	v.open("/e/" + *event)
+	v.do("join", click("#join button"))
+	v.until(
+		"the page shows the pause",
+		`document.querySelector('#queue .notice')?.textContent.includes('The queue is paused')`,
+	)
+	v.eval("mark the window", `void (window.mark = 1)`)
+	v.shoot("queue-paused-live")
+	s.ResumeQueue()
+	v.until(
+		"the turn comes without reloading",
+		`window.mark === 1 && document.querySelector('#queue .turn .main') !== null && document.querySelector('#announcer').textContent !== ''`,
+	)
+	v.wellBehaved()
+}
+
+// rush simulates a traffic spike. It requests the event page repeatedly, each time as a new visitor, until the frontend
+// switches to the version of the page that a CDN can cache.
+func rush(t *testing.T, site string) {
+	inARow := 0
+	for i := range 10_000 { // the query takes each request past a proxy's cache, and so to every frontend
+		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).
+			Get(t.Context(), fmt.Sprintf("/e/%s?visit=%d", *event, i))
+		must(t, err)
+		if inARow++; page.SharedFor == 0 {
+			inARow = 0
+		} else if inARow == 4 {
+			return
+		}
+	}
+	t.Fatal("the page is not shared")
+}
+
+// requests returns a JavaScript expression that counts the page's requests to URLs ending in suffix.
+func requests(suffix string) string {
+	return fmt.Sprintf(`performance.getEntriesByType('resource').filter(r => r.name.endsWith(%q)).length`, suffix)
+}
+
+// A waiting visitor must fetch only responses that are the same for everyone, so that a CDN can absorb a traffic spike.
+func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
+	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
+	s.PauseQueue()
+	leaving, v := visit(t, s.URL, desktop), visit(t, s.URL, phone)
+	rush(t, s.URL)
+	for i, tab := range []*tab{leaving, v} {
+		tab.open("/e/" + *event)
+		tab.do("join", click("#join button"))
+		tab.until(
+			"the page shows the position",
+			fmt.Sprintf(`document.querySelector('[data-show=ahead]')?.textContent === '%d' &&
+			location.pathname.endsWith('/queue')`, i),
+		)
+	}
+	leaving.do("leave", click("form[action$=leave] button"))
+	leaving.until("the visitor can join again", `document.querySelector('#join') !== null`)
+	v.until("the page polls the document", requests("/events/"+*event+"/queue")+` > 3`)
+	v.shoot("queue-shared")
+	if n := eval[int](v, requests("/entry")+" + "+requests("/e/"+*event+"/queue")); n != 0 {
+		t.Errorf("%d personal requests while waiting", n)
+	}
+	s.ResumeQueue()
+	v.until("the turn comes", `document.querySelector('#queue .turn .main') !== null`)
+	v.wellBehaved()
+}
+
+func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
+	v := visit(t, testShop(t, nil).URL, desktop)
+	v.open("/e/" + *event + "/queue")
+	v.eval(
+		"load the script",
+		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`,
+	)
+	v.until("the script is loaded", `!!window.m`)
+	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, Joined: 200_000, CalledUpTo: 9000,
+		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, FreeSeats: 50_000, HeldSeats: 3000}
+	d.SetPollIntervals(queue.PollBudgetDefault, time.Minute, 0)
+	document, err := json.Marshal(d)
+	must(t, err)
+	for i := range 25 {
+		number, key := holdfast.QueueNumber(i*5000), holdfast.QueueKey{byte(i)}
+		position, _ := d.Position(number, key)
+		if o := d.Outlook(position); !o.TurnHasCome {
+			v.eval(
+				"compute",
+				fmt.Sprintf(
+					`void m.computePosition({seed: %q, cohort: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
+					d.Seed,
+					d.DrawnEntries,
+					number,
+					key[:],
+					document,
+				),
+			)
+			v.until(fmt.Sprintf("the browser computes %+v", o), fmt.Sprintf(
+				`!!window.o && [o.ahead, o.wait_min_ms | 0, o.wait_max_ms | 0, o.next_poll_ms | 0, o.availability].join() === '%d,%d,%d,%d,%s'`,
+				o.Ahead,
+				o.WaitMin.Milliseconds(),
+				o.WaitMax.Milliseconds(),
+				o.NextPoll.Milliseconds(),
+				o.Availability,
+			))
+		}
+	}
+}

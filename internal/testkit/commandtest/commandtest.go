@@ -1,0 +1,123 @@
+// Package commandtest generates valid commands for tests. It works from the table of kinds and the commands' structs,
+// so a new command needs no change here, unless random values rarely pass its Validate.
+package commandtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/spectest"
+)
+
+// Of returns a valid command of the given kind. It sets the fields at random until the command decodes. The same seed
+// gives the same command.
+func Of(kind command.Kind, seed uint64) command.Command {
+	random := rand.New(rand.NewPCG(seed, uint64(kind)))
+	var err error
+	for range 20_000 {
+		c := kind.New()
+		fill(reflect.ValueOf(c).Elem(), random, oneOf(random, 0.2, 0.7))
+		if !kind.CanHaveKey() && !kind.IsPreparatory() {
+			c.Head().IdempotencyKey = holdfast.IdempotencyKey{}
+		}
+		if _, err = command.Decode(command.Encode(c)); err == nil {
+			return c
+		}
+	}
+	panic(fmt.Sprintf("commandtest: found no valid %s; add values for its fields to fill: %v", kind, err))
+}
+
+func oneOf[T any](random *rand.Rand, values ...T) T { return values[random.IntN(len(values))] }
+
+// fill sets v at random. It leaves each field zero with the probability empty.
+func fill(v reflect.Value, random *rand.Rand, empty float64) {
+	switch p := v.Addr().Interface().(type) {
+	case *eventspec.Spec:
+		*p = rapid.Custom(spectest.Any).Example(int(random.Int32()))
+		return
+	case *[]command.SeatSelection:
+		*p = selections(random)
+		return
+	case *holdfast.Currency:
+		*p = oneOf[holdfast.Currency](random, "eur", "jpy")
+		return
+	case *holdfast.TransferID:
+		*p = holdfast.NewTransferID(7, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
+		return
+	case *holdfast.HoldID:
+		if random.IntN(3) == 0 {
+			*p = holdfast.NewOfferID(7, time.Unix(7, 0), [6]byte{byte(random.Uint32())})
+			return
+		}
+	}
+	if v.Kind() != reflect.Struct && random.Float64() < empty {
+		return
+	}
+	switch v.Kind() {
+	case reflect.Struct:
+		for _, field := range v.Fields() {
+			fill(field, random, empty)
+		}
+	case reflect.Slice:
+		n := oneOf(random, 1, 1, 2, 3, 64)
+		v.Set(reflect.MakeSlice(v.Type(), n, n))
+		for i := range n {
+			fill(v.Index(i), random, empty)
+		}
+	case reflect.Array:
+		for i := range v.Bytes() {
+			v.Bytes()[i] = byte(random.Uint32())
+		}
+	case reflect.String:
+		v.SetString(oneOf(random, "a", "a@example.org", "Grüße 1", strings.Repeat("x", 64)))
+	case reflect.Bool:
+		v.SetBool(true)
+	case reflect.Int64:
+		v.SetInt(int64(number(random)))
+	default:
+		v.SetUint(number(random))
+	}
+}
+
+// number returns a number that is often small, like those of enumerations, and otherwise of any size.
+func number(random *rand.Rand) uint64 {
+	return oneOf(random, 1+random.Uint64N(3), 1+random.Uint64N(8), random.Uint64()>>random.IntN(64))
+}
+
+// selections returns seat selections that set only the fields that their kinds use.
+func selections(random *rand.Rand) []command.SeatSelection {
+	all := make([]command.SeatSelection, 1+random.IntN(command.SelectionsMax))
+	for i := range all {
+		s := &all[i]
+		s.Kind = command.SelectSeats + command.SelectionKind(random.IntN(int(command.SelectExtra)))
+		s.Count = uint8(1 + random.IntN(holdfast.UnitsPerHoldMax/len(all)))
+		switch s.Kind {
+		case command.SelectSeats:
+			for range s.Count {
+				s.Seats = append(s.Seats, holdfast.SeatIndex(number(random)%holdfast.UnitsPerEventMax))
+			}
+		case command.SelectBest, command.SelectWheelchair:
+			s.Tier, s.Adjacent = holdfast.TierIndex(number(random)), random.IntN(2) == 0
+			fallthrough
+		default:
+			s.Section = holdfast.SectionIndex(number(random))
+		}
+	}
+	if random.IntN(4) == 0 {
+		wish := &command.Wish{PriceMaxMinor: int64(number(random) >> 1), Wheelchairs: uint8(random.IntN(2))}
+		for range random.IntN(holdfast.WishSectionsMax + 1) {
+			wish.Sections = append(wish.Sections, holdfast.SectionIndex(number(random)))
+		}
+		return []command.SeatSelection{
+			{Kind: command.SelectWish, Count: all[0].Count, Adjacent: random.IntN(2) == 0, Wish: wish}}
+	}
+	return all
+}

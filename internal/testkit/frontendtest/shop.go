@@ -1,0 +1,195 @@
+// Package frontendtest runs a real frontend with payments over an in-memory cluster (internal/testkit/testcluster), for tests such
+// as those with a real browser.
+package frontendtest
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"net"
+	"net/http/httptest"
+	"net/netip"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// tick is how often the cluster's clock advances and waiting visitors are admitted.
+const tick = 50 * time.Millisecond
+
+// Shop is a frontend on loopback that sells tickets for one event, with the sandbox as payment provider.
+type Shop struct {
+	URL      string
+	Event    holdfast.EventRef
+	Provider *sandbox.Server
+
+	tb        testing.TB
+	cluster   *testcluster.Cluster
+	client    *client.Client
+	frontends []*frontend.Server
+
+	mu     sync.Mutex // guards paused
+	paused bool
+}
+
+// New starts a shop that runs until the test ends. Visitors who join the queue are admitted almost at once. The options
+// modify the provider settings that are sent to browsers.
+//
+// proxy is "" for one frontend that browsers reach directly. Otherwise it names a program of package proxytest, which
+// sends requests to two frontends in turn. Their scripts and style sheets differ, like those of two builds.
+func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
+	tb.Helper()
+	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
+	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
+	s.must(s.client.OpenQueue(tb.Context(), s.Event))
+	s.must(s.client.Draw(tb.Context(), s.Event, holdfast.BeaconRound{}))
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	tb.Cleanup(func() { cancel(); running.Wait() })
+	running.Go(func() { s.run(ctx) })
+
+	var secret secretfile.Secret
+	rand.Read(secret[:])
+	cfg := frontend.Config{
+		Client:   s.client,
+		Secret:   frontend.NewSecrets(secret),
+		Persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)),
+		Payments: s.payments(options),
+	}
+	if proxy == "" {
+		s.URL = "http://" + s.serve(cfg)
+		return s
+	}
+	p := proxytest.New(tb)
+	s.URL, cfg.PublicURL = p.URL, p.URL
+	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
+	other := cfg
+	other.StaticSuffix = "\n"
+	p.Start(proxy, [2]string{s.serve(cfg), s.serve(other)})
+	return s
+}
+
+// serve starts a frontend, and returns its host and port.
+func (s *Shop) serve(cfg frontend.Config) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	address := listener.Addr().String()
+	cfg.Name, cfg.Listener, cfg.PublicURL = address, listener, cmp.Or(cfg.PublicURL, "http://"+address)
+	server, err := frontend.New(cfg)
+	s.must(err)
+	s.must(server.Open(s.tb.Context()))
+	s.frontends = append(s.frontends, server)
+	s.tb.Cleanup(func() {
+		if err := server.Close(); err != nil {
+			s.tb.Error(err)
+		}
+	})
+	return address
+}
+
+// Client returns a client of the shop's cluster.
+func (s *Shop) Client() *client.Client { return s.client }
+
+// Requests returns how many requests for a route, such as "GET /e/{event}", have reached the frontends.
+func (s *Shop) Requests(route string) (count int) {
+	for _, server := range s.frontends {
+		families, err := server.Metrics().Gather()
+		s.must(err)
+		for _, family := range families {
+			for _, m := range family.GetMetric() {
+				if family.GetName() == "holdfast_frontend_requests_total" && m.GetLabel()[0].GetValue() == route {
+					count += int(m.GetCounter().GetValue())
+				}
+			}
+		}
+	}
+	return count
+}
+
+// The payments method starts the sandbox payment provider on loopback, and returns a checkout.Payments that uses it.
+func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payments {
+	sandboxServer, err := sandbox.New(sandbox.Config{})
+	s.must(err)
+	s.Provider = sandboxServer
+	web := httptest.NewServer(sandboxServer.Handler())
+	s.tb.Cleanup(func() { web.Close(); sandboxServer.Close() })
+	secret, publishable := sandboxServer.Keys()
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
+	s.must(err)
+	worker, err := settlement.New(
+		s.tb.Context(),
+		settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1},
+	)
+	s.must(err)
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() { _ = worker.Run(ctx) })
+	s.tb.Cleanup(func() { cancel(); running.Wait(); worker.Close() })
+	public := checkout.ProviderInfo{
+		Name:           "sandbox",
+		PublishableKey: publishable.Reveal(),
+		SandboxURL:     web.URL,
+		TestMode:       true,
+	}
+	for _, m := range sandbox.Methods() {
+		if m.Type == "card" {
+			public.TestCards = append(
+				public.TestCards,
+				checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
+			)
+		}
+	}
+	for _, change := range options {
+		change(&public)
+	}
+	return checkout.NewDirectPayments(s.client, provider, worker, public)
+}
+
+// run simulates the periodic work of a shard leader: it advances the clock and admits visitors from the waiting room.
+func (s *Shop) run(ctx context.Context) {
+	for range timing.Ticks(ctx, tick) {
+		s.cluster.Advance(tick)
+		s.mu.Lock()
+		if !s.paused {
+			s.cluster.AdvanceQueue(s.Event, 100)
+		}
+		s.mu.Unlock()
+	}
+}
+
+// PauseQueue stops admitting visitors from the waiting room until ResumeQueue is called.
+func (s *Shop) PauseQueue() { s.setPaused(true, holdfast.QueuePause) }
+
+// ResumeQueue resumes admitting visitors from the waiting room.
+func (s *Shop) ResumeQueue() { s.setPaused(false, holdfast.QueueResume) }
+
+func (s *Shop) setPaused(paused bool, change holdfast.QueueChange) {
+	s.tb.Helper()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.must(s.client.SetQueue(s.tb.Context(), s.Event, change, 0))
+	s.paused = paused
+}
+
+func (s *Shop) must(err error) {
+	s.tb.Helper()
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+}

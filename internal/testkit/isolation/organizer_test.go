@@ -1,0 +1,382 @@
+package isolation
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"image"
+	"image/png"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+)
+
+// site is a frontend of a world, at which programs use API keys.
+type site struct {
+	*world
+	url string
+}
+
+func newSite(t *testing.T) *site {
+	w := newWorld(t)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	w.must(err)
+	s := &site{w, "http://" + listener.Addr().String()}
+	server, err := frontend.New(frontend.Config{Name: "f1", Listener: listener, PublicURL: s.url,
+		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: w.vault, Identity: w.frontend,
+		Client: w.cluster.Client(client.WithCredentials(w.frontend.ClientCredentials()))})
+	w.must(err)
+	w.must(server.Open(t.Context()))
+	t.Cleanup(func() { http.DefaultClient.CloseIdleConnections(); w.must(server.Close()) })
+	return s
+}
+
+// key creates an API key as an operator does.
+func (s *site) key(organization string, role holdfast.UserRole) *organizer.Client {
+	operator := operation.New(operation.Config{DataClient: s.client}).AsOperator(organization)
+	key := do(s, operator, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: role.String(), Role: role})
+	return &organizer.Client{URL: s.url, Token: key.Key}
+}
+
+func do[In, Out any](s *site, c organizer.Caller, op organizer.Operation[In, Out], in In) Out {
+	s.Helper()
+	out, err := op.Call(s.Context(), c, in)
+	if err != nil {
+		s.Fatalf("%s: %v", op.Name, err)
+	}
+	return out
+}
+
+// refused checks that an operation fails with want, and names the field.
+func refused[In, Out any](
+	s *site,
+	c organizer.Caller,
+	op organizer.Operation[In, Out],
+	in In,
+	want error,
+	field string,
+) {
+	s.Helper()
+	_, err := op.Call(s.Context(), c, in)
+	if e, ok := errors.AsType[*organizer.Error](err); !ok || !errors.Is(err, want) || e.Field != field {
+		s.Errorf("%s %+v: %v, want %v in %q", op.Name, in, err, want, field)
+	}
+}
+
+func (s *site) equal(what string, got, want any) {
+	s.Helper()
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		s.Errorf("%s: %v, want %v", what, got, want)
+	}
+}
+
+const gala = `name: gala
+title: Gala
+venue: {name: Hall, time_zone: Europe/Berlin}
+starts: 2041-05-02 21:00
+currency: eur
+tiers: [{name: all, price: "20.00"}]
+allocations: [{name: press}]
+sections: [{name: Stalls, tier: all, rows: "A-B x 8"}]
+checkout: {mode: test, account: acct_acme, invoices: true}
+`
+
+func TestAProgramWorksWithAnAPIKey(t *testing.T) {
+	s := newSite(t)
+	s.must(
+		s.client.PutOrganization(
+			t.Context(),
+			holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}},
+		),
+	)
+	owner, rival := s.key("acme", holdfast.RoleOwner), s.key("rival", holdfast.RoleOwner)
+	s.describeEvent(owner, rival)
+	s.changeOnce(owner)
+	s.sellAndRefund(owner, s.key("acme", holdfast.RoleBoxOffice), s.key("acme", holdfast.RoleViewer))
+	s.makeMistakes(owner)
+	s.manageKeys(owner, rival)
+}
+
+// makeMistakes checks that an error names the field as the request spells it.
+func (s *site) makeMistakes(owner *organizer.Client) {
+	sale := organizer.SellRequest{Event: "gala", IdempotencyKey: "sale", Selection: organizer.Selection{Best: 1},
+		By: "cash", Name: "Ada"}
+	order := do(s, owner, organizer.Sell, sale)
+	s.equal("the repeated sale", do(s, owner, organizer.Sell, sale).Order, order.Order)
+	s.equal("the cashier", order.Cashier[:len(order.Cashier)-len(" (abcdef)")], "acme/API key owner")
+	sale.Name = "Ben"
+	refused(s, owner, organizer.Sell, sale, holdfast.CommandReused, "")
+
+	const orders = "POST /events/gala/orders"
+	sold := orders + "/" + order.Code
+	for _, c := range []struct{ route, body, field string }{
+		{orders, `{"by": "cash", "best": "1"}`, "best"},
+		{orders, `{"by": "cash", "best": -1}`, "best"},
+		{orders, `{"by": "cash", "best": 1, "price_types": ["Dog"]}`, "price_types"},
+		{orders, `{"by": "cash", "hold": "x"}`, "hold"},
+		{sold + "/refunds", `{"tickets": ["9"]}`, "tickets"},
+		{sold + "/refunds", `{"all": true, "command_id": "x"}`, "command_id"},
+		{sold + "/refunds", `{"all": true, "manual_reference": "` + strings.Repeat("x", 65) + `"}`, "manual_reference"},
+		{sold + "/refunds", `{"owed": true}`, "owed"},
+		{sold + "/reseat", `{"from": ["Attic"], "to": ["Stalls/A/1"]}`, "from"},
+		{sold + "/reseat", `{"tickets": ["1"], "to": ["Attic"]}`, "to"},
+		{"POST /events/gala/allocate", `{"seats": ["Stalls/B"], "to": "x"}`, "to"},
+		{"POST /events", `{"file": "["}`, "file"},
+		{"POST /api-keys", `{"name": "a", "role": "king"}`, "role"},
+		{"PATCH /profile", `{"name": "Acme", "logo": "$"}`, "logo"},
+		{"GET /events?cursor=x", "", "cursor"},
+		{"GET /audit?cursor=0000000001", "", "cursor"},
+	} {
+		method, path, _ := strings.Cut(c.route, " ")
+		request, err := http.NewRequest(method, s.url+organizer.Path+path, strings.NewReader(c.body))
+		s.must(err)
+		request.Header.Set("Authorization", "Bearer "+owner.Token)
+		response, err := http.DefaultClient.Do(request)
+		s.must(err)
+		var answer struct{ Error struct{ Field string } }
+		s.must(errors.Join(json.NewDecoder(response.Body).Decode(&answer), response.Body.Close()))
+		s.equal(c.route+" "+c.body, []any{response.StatusCode, answer.Error.Field}, []any{400, c.field})
+	}
+}
+
+func (s *site) describeEvent(owner, rival *organizer.Client) {
+	file, event := organizer.EventFile{File: gala}, organizer.EventRef{Event: "gala"}
+	_, err := organizer.CreateEvent.Call(s.Context(), owner,
+		organizer.EventFile{Spec: json.RawMessage(`{"name": "a", "currency": "eur", "tiers": 1, "tite": "x"}`)})
+	if e, ok := errors.AsType[*organizer.Error](err); !ok || len(e.Errors) < 2 || e.Field != e.Errors[0].Field {
+		s.Errorf("a file with mistakes: %#v", err)
+	}
+	s.equal("the plan", do(s, owner, organizer.PlanEvent, file).Action, "create")
+	created := do(s, owner, organizer.CreateEvent, file)
+	s.equal("created again", do(s, owner, organizer.CreateEvent, file).Event, created.Event)
+	renamed := organizer.EventFile{File: strings.Replace(gala, "title: Gala", "title: Ball", 1)}
+	refused(s, owner, organizer.CreateEvent, renamed, holdfast.EventConflict, "")
+	refused(
+		s,
+		rival,
+		organizer.CreateEvent,
+		organizer.EventFile{File: gala + "organization: acme"},
+		holdfast.Invalid,
+		"organization",
+	)
+	refused(s, rival, organizer.PlanEvent, renamed, holdfast.EventConflict, "name")
+	refused(s, rival, organizer.CreateEvent, renamed, holdfast.EventConflict, "name")
+	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.ListRequest{}).Items), 0)
+
+	update := organizer.EventUpdate{Event: "gala", EventFile: renamed}
+	refused(s, owner, organizer.UpdateEvent, update, holdfast.Invalid, "version")
+	update.Version = created.Version
+	s.equal("the title", do(s, owner, organizer.UpdateEvent, update).Title, "Ball")
+	update.EventFile = file
+	refused(s, owner, organizer.UpdateEvent, update, holdfast.EventChanged, "")
+
+	var picture, stored bytes.Buffer
+	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	do(s, owner, organizer.PutPicture, organizer.PictureRequest{Event: "gala", Data: picture.Bytes()})
+	s.must(do(s, owner, organizer.GetPicture, event).Write(&stored))
+	s.equal("the picture", stored.Bytes(), picture.Bytes())
+	exported := organizer.EventFile{File: do(s, owner, organizer.ExportEvent, event).File}
+	s.equal("the plan of the export", do(s, owner, organizer.PlanEvent, exported).Action, "none")
+
+	codes := organizer.CodesRequest{
+		Event:      "gala",
+		Codes:      []string{"press-01", "press-02", "press-03"},
+		Allocation: "press",
+	}
+	do(s, owner, organizer.PutCodes, codes)
+	do(s, owner, organizer.RevokeCodes, organizer.CodeRevocation{Event: "gala", Codes: []string{"PRESS03"}})
+	s.equal("codes that stay revoked", do(s, owner, organizer.PutCodes, codes).Skipped, 1)
+	first := do(s, owner, organizer.ListCodes, organizer.EventListRequest{Event: "gala", Limit: 2})
+	rest := do(s, owner, organizer.ListCodes, organizer.EventListRequest{Event: "gala", Cursor: first.NextCursor})
+	s.equal(
+		"the pages of codes",
+		[]any{len(first.Items), first.HasMore, len(rest.Items), rest.HasMore, rest.Items[0].State},
+		"[2 true 1 false revoked]",
+	)
+}
+
+// changeOnce repeats requests after later ones have undone them.
+func (s *site) changeOnce(owner *organizer.Client) {
+	open, pause := organizer.EventAction{Event: "gala"}, organizer.EventAction{Event: "gala", IdempotencyKey: "pause"}
+	do(s, owner, organizer.OpenSale, open)
+	s.equal("the sale", do(s, owner, organizer.PauseSale, pause).Sale, "paused")
+	do(s, owner, organizer.OpenSale, open)
+	s.equal("the sale after a late repeat", do(s, owner, organizer.PauseSale, pause).Sale, "open")
+	refused(s, owner, organizer.CloseSale, pause, holdfast.CommandReused, "")
+
+	seats := organizer.SeatsRequest{Event: "gala", Seats: []string{"Stalls/Z"}, IdempotencyKey: "block"}
+	refused(s, owner, organizer.BlockSeats, seats, holdfast.Invalid, "seats")
+	seats.Seats = []string{"Stalls/B"}
+	s.equal("blocked", do(s, owner, organizer.BlockSeats, seats).Total.Blocked, 8)
+}
+
+func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
+	endpoints, options, err := login.Site{URL: s.url}.KeyOptions(boxOffice.Token)
+	s.must(err)
+	shop, err := client.New(endpoints, options...)
+	s.must(err)
+	defer shop.Close()
+	sell := func(buyer string) string {
+		h, err := shop.Hold(s.Context(), client.HoldRequest{Event: client.Named("gala"), Buyer: holdfast.BuyerOf(buyer),
+			Selections: []client.Selection{client.Best{Count: 2}}})
+		s.must(err)
+		o, err := shop.Sell(
+			s.Context(),
+			client.SellRequest{
+				Event:    h.Event,
+				Hold:     h.ID,
+				SaleKind: holdfast.SoldByInvoice,
+				Amount:   h.Total(),
+				Payment:  buyer,
+			},
+		)
+		s.must(err)
+		return o.ID.String()
+	}
+	feed := organizer.OrderListRequest{Event: "gala", Limit: 1}
+	changed := func() (orders []string) {
+		for more := true; more; {
+			page := do(s, owner, organizer.ListOrderChanges, feed)
+			for _, o := range page.Items {
+				orders = append(orders, o.Order+" "+o.Name)
+			}
+			feed.Cursor, more = page.NextCursor, page.HasMore
+		}
+		return orders
+	}
+	s.equal("the empty feed", changed(), "[]")
+	ann, ben := sell("ann"), sell("ben")
+	s.equal("the feed of sales", changed(), []string{ann + " ", ben + " "})
+	do(s, boxOffice, organizer.ChangeBuyer, organizer.BuyerChange{Event: "gala", Order: ben, Name: "Ben Böhm"})
+	credit := organizer.RefundRequest{Event: "gala", Order: ann, AmountMinor: new(int64(5_00)), IdempotencyKey: "r1"}
+	ticket := organizer.RefundRequest{Event: "gala", Order: ann, Tickets: []string{"1"}, IdempotencyKey: "r2"}
+	s.equal("the preview", do(s, boxOffice, organizer.PreviewRefund, ticket).Amount.AmountMinor, 20_00)
+	for range 2 {
+		do(s, boxOffice, organizer.Refund, ticket)
+		s.equal("the ledger's entries", len(do(s, boxOffice, organizer.Refund, credit).Ledger), 3)
+	}
+	refused(
+		s,
+		boxOffice,
+		organizer.Refund,
+		organizer.RefundRequest{Event: "gala", Order: ann},
+		holdfast.Invalid,
+		"tickets",
+	)
+	s.equal("the feed of changes", changed(), []string{ben + " Ben Böhm", ann + " "})
+	s.equal("the feed without news", changed(), "[]")
+	refused(
+		s,
+		owner,
+		organizer.ListOrderChanges,
+		organizer.OrderListRequest{Event: "gala", Cursor: "evt_9.1"},
+		holdfast.Invalid,
+		"cursor",
+	)
+
+	rest := do(s, owner, organizer.ListOrders, organizer.OrderListRequest{Event: "gala", Cursor: ann})
+	found := do(s, owner, organizer.SearchOrders, organizer.OrderSearch{Event: "gala", Query: "bohm"})
+	s.equal(
+		"the list and the search",
+		[]any{len(rest.Items), rest.Items[0].Order, len(found.Items), found.Items[0].Order},
+		[]any{1, ben, 1, ben},
+	)
+	var export bytes.Buffer
+	s.must(do(s, viewer, organizer.ExportOrders, organizer.OrderExport{Event: "gala"}).Write(&export))
+	seen := do(s, viewer, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: ben})
+	if seen.Name+seen.Page != "" || strings.Contains(export.String(), "Böhm") ||
+		!strings.Contains(export.String(), ben) {
+		s.Errorf("a viewer sees %+v and %s", seen, &export)
+	}
+
+	var authors []string
+	for page := (organizer.AuditList{Paging: organizer.Paging{HasMore: true}}); page.HasMore; {
+		page = do(
+			s,
+			owner,
+			organizer.ListEventAudit,
+			organizer.EventListRequest{Event: "gala", Cursor: page.NextCursor, Limit: 3},
+		)
+		for _, r := range page.Items {
+			if r.Action == "refund" {
+				authors = append(authors, r.Author[:len(r.Author)-len(" (abcdef)")])
+			}
+		}
+	}
+	s.equal("the authors of refunds", authors, "[acme/API key box-office acme/API key box-office]")
+
+	do(s, owner, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "box-office"})
+	refused(s, boxOffice, organizer.GetEvent, organizer.EventRef{Event: "gala"}, holdfast.Denied, "")
+	if _, err := shop.Event(s.Context(), client.Named("gala")); !errors.Is(err, holdfast.Denied) {
+		s.Errorf("a connected client with a revoked key: %v", err)
+	}
+}
+
+func (s *site) manageKeys(owner, rival *organizer.Client) {
+	refused(
+		s,
+		owner,
+		organizer.CreateAPIKey,
+		organizer.APIKeyRequest{Name: "viewer", Role: holdfast.RoleOwner},
+		holdfast.Invalid,
+		"name",
+	)
+	refused(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "viewer"}, holdfast.NotFound, "")
+	do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: "Sam@example.org", Role: holdfast.RoleSupport})
+	s.equal(
+		"the users",
+		do(s, owner, organizer.ListUsers, organizer.ListRequest{}).Items,
+		"[{acme sam@example.org support}]",
+	)
+	keys := do(s, owner, organizer.ListAPIKeys, organizer.ListRequest{}).Items
+	s.equal("the keys", []any{len(keys), keys[0].Name, keys[0].Key}, "[2 owner ]")
+	s.equal("the rival's audit log", len(do(s, rival, organizer.ListAudit, organizer.ListRequest{}).Items), 1)
+
+	// The directory has no secret, and its form of a key opens nothing, not even in another organization.
+	stored, err := s.client.Users(s.Context(), "acme")
+	s.must(err)
+	if secret := owner.Token[strings.LastIndex(owner.Token, "_")+1:]; strings.Contains(
+		strings.ToUpper(fmt.Sprint(stored)),
+		secret,
+	) {
+		s.Error("the directory has the key")
+	}
+	second := organizer.APIKeyRequest{Name: "second", Role: holdfast.RoleOwner}
+	rival.Token = do(s, rival, organizer.CreateAPIKey, second).Key
+	do(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "owner"}) // frees the name
+	s.must(
+		s.client.PutUser(
+			s.Context(),
+			holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner},
+		),
+	)
+	owner.Organization = "rival"
+	refused(s, owner, organizer.ListUsers, organizer.ListRequest{}, holdfast.Denied, "")
+	owner.Organization = ""
+
+	for guesses := 0; ; guesses++ {
+		request, err := http.NewRequest(http.MethodGet, s.url+organizer.Path+"/users", nil)
+		s.must(err)
+		request.Header.Set("Authorization", "Bearer "+apikey.New("acme", "guess"))
+		response, err := http.DefaultClient.Do(request)
+		s.must(err)
+		response.Body.Close()
+		if response.StatusCode == http.StatusTooManyRequests && response.Header.Get("Retry-After") != "" {
+			break
+		} else if response.StatusCode != http.StatusUnauthorized || guesses == 1000 {
+			s.Fatalf("guess %d: %s", guesses, response.Status)
+		}
+	}
+	do(s, rival, organizer.ListUsers, organizer.ListRequest{}) // a key that has worked goes on
+}

@@ -1,0 +1,170 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/state/container"
+)
+
+// This file has the rules of the door: see "Check-in" in docs/reference/rules.md.
+
+// modelScan is a scan without the fields that follow from other scans, or from its ticket.
+type modelScan struct {
+	holdfast.Scan
+	ticket *modelTicket // nil if it is unknown
+}
+
+// shortCode returns the order's short code. No test has so many orders that two get the same first candidate.
+func (h *modelHold) shortCode() holdfast.OrderCode {
+	return holdfast.OrderCode(container.HashID(0, h.id)%holdfast.OrderCodeMax + 1)
+}
+
+func (e *modelEvent) scanByID(id holdfast.ScanID) *modelScan {
+	return first(e.scans, func(s *modelScan) bool { return s.ID == id })
+}
+
+func (s *modelScan) counts() bool {
+	return !s.Undone && (s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye)
+}
+
+// timeline returns the scans of a ticket that count, and the scan also, by time and then by arrival.
+func (e *modelEvent) timeline(t *modelTicket, also *modelScan) []*modelScan {
+	scans := filter(e.scans, func(s *modelScan) bool { return s.ticket == t && (s.counts() || s == also) })
+	slices.SortStableFunc(scans, func(a, b *modelScan) int { return a.At.Compare(b.At) })
+	return scans
+}
+
+// updatePresence sets a ticket's fields from its latest scan.
+func (e *modelEvent) updatePresence(t *modelTicket) {
+	if t == nil {
+		return
+	}
+	last := &modelScan{Scan: holdfast.Scan{Out: true}}
+	if scans := e.timeline(t, nil); len(scans) > 0 {
+		last = scans[len(scans)-1]
+	}
+	t.Inside, t.Door, t.ScannedAt = !last.Out, last.Door, last.At
+}
+
+func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
+	s := e.scanByID(c.Scan)
+	repeated := s != nil
+	if repeated && (s.Ticket != c.Ticket || s.Out != c.Out) {
+		return holdfast.ScanIDReused
+	}
+	if !repeated {
+		atMs := m.wallMs
+		if c.OfflineMs != 0 && c.OfflineMs < atMs {
+			atMs = c.OfflineMs
+		}
+		s = &modelScan{
+			Scan: holdfast.Scan{ID: c.Scan, Ticket: c.Ticket, Door: c.Door, Out: c.Out, At: holdfast.WallTime(atMs)},
+		}
+		s.Verdict, s.ticket = e.verdict(c, atMs)
+	}
+	if passed := s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye; c.OfflineMs != 0 {
+		s.Offline = s.Offline || !repeated || !passed
+		switch s.Verdict {
+		case holdfast.ScanAlreadyIn:
+			s.Verdict = holdfast.ScanWelcome
+		case holdfast.ScanNotIn:
+			s.Verdict = holdfast.ScanGoodbye
+		}
+	}
+	if !repeated {
+		if !m.hasRoomFor(e, s) {
+			return holdfast.ScansFull
+		}
+		e.scans = append(e.scans, s)
+	}
+	e.updatePresence(s.ticket)
+	return holdfast.OK
+}
+
+func (m *model) hasRoomFor(e *modelEvent, s *modelScan) bool {
+	ofTicket := len(filter(e.scans, func(other *modelScan) bool { return s.ticket != nil && other.ticket == s.ticket }))
+	if !s.counts() {
+		return ofTicket < holdfast.ScansPerTicketMax/2 && len(e.scans) < m.limits.scans/2
+	}
+	return ofTicket == 0 || ofTicket < holdfast.ScansPerTicketMax && len(e.scans) < m.limits.scans
+}
+
+func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *modelTicket) {
+	code, hasCode := c.Ticket, c.Ticket.Check != 0
+	if code.Event != 0 && code.Event != e.id {
+		return holdfast.ScanWrongEvent, nil
+	}
+	h := first(e.orders, func(h *modelHold) bool { return h.shortCode() == code.Order })
+	if h == nil || int(code.Number) > len(h.order.tickets) {
+		return holdfast.ScanUnknown, nil
+	}
+	t := h.order.tickets[code.Number-1]
+	switch status := h.statusOf(t); {
+	case hasCode && (code.Check != h.id.Order().Check() || code.Version > t.Version):
+		return holdfast.ScanUnknown, nil
+	case t.Extra && !c.Vouchers:
+		return holdfast.ScanVoucher, t
+	case !t.Extra && c.Vouchers:
+		return holdfast.ScanNotVoucher, t
+	case hasCode && code.Version < t.PassedOnVersion:
+		return holdfast.ScanPassedOn, t
+	case hasCode && code.Version < t.Version:
+		return holdfast.ScanReplaced, t
+	case c.Out && t.Inside:
+		return holdfast.ScanGoodbye, t
+	case status == holdfast.TicketRefunded:
+		return holdfast.ScanRefunded, t
+	case status == holdfast.TicketEventCancelled:
+		return holdfast.ScanCancelled, t
+	case status == holdfast.TicketMoved:
+		return holdfast.ScanWrongEvent, t
+	case status == holdfast.TicketReturned:
+		return holdfast.ScanOnResale, t
+	case status == holdfast.TicketDisputed:
+		return holdfast.ScanDisputed, t
+	case status == holdfast.TicketUnpaid:
+		return holdfast.ScanUnpaid, t
+	case c.Out:
+		return holdfast.ScanNotIn, t
+	case e.spec.EndMs() != 0 && atMs >= e.spec.EndMs():
+		return holdfast.ScanEventOver, t
+	case t.Inside:
+		return holdfast.ScanAlreadyIn, t
+	}
+	return holdfast.ScanWelcome, t
+}
+
+func (m *model) undoScan(e *modelEvent, c *command.UndoScan) holdfast.Outcome {
+	s := e.scanByID(c.Scan)
+	if s == nil {
+		return holdfast.ScanNotFound
+	}
+	s.Undone = true
+	e.updatePresence(s.ticket)
+	return holdfast.OK
+}
+
+// scanView returns nil if the event or the scan does not exist.
+func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
+	if e == nil || e.scanByID(id) == nil {
+		return nil
+	}
+	s := e.scanByID(id)
+	v := s.Scan
+	v.Conflict = s.Offline && !s.Out && !s.Undone && s.Verdict != holdfast.ScanWelcome
+	if s.ticket == nil {
+		return &v
+	}
+	v.Known, v.Seat, v.Type = true, s.ticket.Seat, s.ticket.Type
+	scans, entered := e.timeline(s.ticket, s), s.counts() && !s.Out
+	at := slices.Index(scans, s)
+	switch {
+	case (entered || s.Verdict == holdfast.ScanAlreadyIn) && at > 0 && !scans[at-1].Out:
+		v.Conflict, v.OtherDoor, v.OtherAt = entered, scans[at-1].Door, scans[at-1].At
+	case entered && at+1 < len(scans) && !scans[at+1].Out:
+		v.Conflict, v.OtherDoor, v.OtherAt = true, scans[at+1].Door, scans[at+1].At
+	}
+	return &v
+}

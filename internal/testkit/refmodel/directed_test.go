@@ -1,0 +1,186 @@
+package refmodel
+
+import (
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// directedRun plays one sale that meets refusals which random runs reach too seldom, and the bugs that they have found.
+func directedRun(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	send := func(event holdfast.EventID, want holdfast.Outcome, c command.Command) holdfast.HoldID {
+		t.Helper()
+		h := d.header(event)
+		c.Head().ID, c.Head().Event = h.ID, event
+		if got := d.send(t, c); got != want {
+			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
+		}
+		return holdfast.HoldID(h.ID)
+	}
+	const ok = holdfast.OK
+	in := func(ms int64) eventspec.LocalTime { return eventspec.LocalTime{UnixMs: transcriptStart + ms} }
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
+		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}},
+		HoldRules:    eventspec.HoldRules{HoldTTLMs: 2000, SeatsPerHold: 1, SeatsPerBuyer: 1},
+		Queue:        eventspec.QueueRules{Enabled: true},
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "north", AutoCaptureWindowMs: 1000},
+		Details:      eventspec.Details{Starts: in(dayMs)},
+		Phases: []eventspec.Phase{{Name: "early", Opens: in(-1000)},
+			{Name: "late", Opens: in(5000), WaitingRoom: true, JoinLeadMs: 2000}}}
+	send(1, ok, &command.PutEvent{Spec: spec})
+	spec.Name = "other"
+	send(2, ok, &command.PutEvent{Spec: spec})
+	place, price := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}, d.events[0].money(1000)
+
+	// An order that is disputed cannot be returned after a postponement.
+	order := send(1, ok, &command.Hold{Buyer: people[0], Selections: place})
+	send(
+		1,
+		ok,
+		&command.BeginPayment{
+			Buyer:   people[0],
+			Hold:    order,
+			Attempt: 1,
+			Amount:  price,
+			Capture: holdfast.CaptureAutomatic,
+		},
+	)
+	send(1, ok, &command.Sell{Hold: order, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_1",
+		Mode: holdfast.ModeTest, Account: "north"})
+	send(1, ok, &command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1"})
+	send(1, ok, &command.PostponeEvent{Starts: in(2 * dayMs), RefundUntilMs: in(dayMs).UnixMs, Confirm: true})
+	send(1, holdfast.OrderDisputed, &command.ReturnOrder{Order: order.Order()})
+
+	// A full ledger takes no more refunds without tickets.
+	send(1, ok, &command.Dispute{State: holdfast.DisputeWon, Amount: price, Payment: "pi_1"})
+	send(1, holdfast.DisputeAlreadyWon,
+		&command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1", UnlessWon: true})
+	paid, cent := d.model.paymentByRef("pi_1"), d.events[0].money(1)
+	oneMore := func() command.Command {
+		return &command.ReportRefunds{Header: d.header(1), Payment: "pi_1", RecordedMinor: paid.refundedByProvider(),
+			Refunded: paid.event.money(paid.refundedByProvider() + 1)}
+	}
+	d.do(t, 0, holdfast.LedgerEntriesMax, oneMore)
+	send(1, holdfast.LedgerFull, oneMore())
+	send(
+		1,
+		holdfast.LedgerFull,
+		&command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: cent},
+	)
+
+	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
+	// another event does not erase the mail address that is stored under the id.
+	send(1, ok, &command.Hold{Buyer: people[1], Selections: place})
+	send(1, ok, &command.Hold{Buyer: people[2], Selections: place})
+	offer := holdfast.NewOfferID(1, time.UnixMilli(transcriptStart), [6]byte{1})
+	d.holdIDs = append(d.holdIDs, offer)
+	join := command.JoinWaitlist{Proof: command.Proof{Key: keyOf(peopleNames[3])}, Count: 1, WithoutEntry: true,
+		Offer: offer, Person: []byte{1}}
+	send(1, ok, new(join))
+	join.IdempotencyKey = holdfast.IdempotencyKey{1}
+	send(1, holdfast.CommandReused, &join)
+	d.restore(t)
+	send(2, ok, &command.ReportUnmatchedPayment{Hold: offer, Attempt: 1, Amount: price, Captured: true, Payment: "pi_2",
+		Mode: holdfast.ModeTest, Account: "north"})
+
+	// Money that comes after its hold has expired buys the same place, unless that is gone.
+	var late []holdfast.HoldID
+	for _, buyer := range people[:2] {
+		hold := send(2, ok, &command.Hold{Buyer: buyer, Selections: place})
+		send(
+			2,
+			ok,
+			&command.BeginPayment{
+				Buyer:   buyer,
+				Hold:    hold,
+				Attempt: 1,
+				Amount:  price,
+				Capture: holdfast.CaptureAutomatic,
+			},
+		)
+		send(2, ok, &command.FailPayment{Hold: hold, Attempt: 1})
+		late = append(late, hold)
+	}
+	d.idle(t, 5)
+	send(2, ok, &command.Block{Seats: []holdfast.SeatIndex{0}})
+	for _, hold := range late {
+		send(2, ok, &command.ReportUnmatchedPayment{Hold: hold, Attempt: 1, Amount: price, Captured: true,
+			Payment: refOf(hold, 1), Mode: holdfast.ModeTest, Account: "north"})
+	}
+	must(t, "orders from late payments", d.events[1].orders, []*modelHold{d.model.holds[late[1]]})
+
+	// A buyer whose hold has expired cannot claim the offer that was made of it.
+	send(1, holdfast.BuyerCoolingDown, &command.ClaimOffer{Hold: offer, Buyer: people[1]})
+	send(1, holdfast.BuyerOverLimit, &command.ClaimOffer{Hold: offer, Buyer: people[0]})
+
+	// A buyer who has a hold from the last phase gets no session in the next.
+	t.wallMs += 3500
+	send(1, ok, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
+	leaf := draw.Leaf(1, join.Key)
+	d.model.keysByLeaf[leaf] = join.Key
+	send(1, ok, &command.JoinBatch{Leaves: [][32]byte{leaf}})
+	t.wallMs += 2000
+	send(1, ok, &command.Draw{})
+	send(1, ok, &command.AdvanceQueue{Count: 1})
+	send(1, holdfast.BuyerHasHold, &command.StartSession{Proof: command.Proof{Key: join.Key}})
+	send(1, holdfast.BuyerHasHold, &command.LeaveQueue{Proof: command.Proof{Key: join.Key}})
+
+	// A queue that has ended before its draw leads to no waitlist.
+	send(2, ok, &command.OpenQueue{Secret: holdfast.QueueSecret{2}})
+	send(2, ok, &command.SetQueue{Change: holdfast.QueueClose})
+	send(2, holdfast.QueueEnded, &command.JoinWaitlist{Proof: command.Proof{Key: join.Key}, Count: 1})
+
+	// An order has one wheelchair space here, and a code for these places gives no other seats.
+	spec = eventspec.Spec{Name: "third", Currency: "eur", Tiers: spec.Tiers, Sections: spec.Sections,
+		HoldRules: eventspec.HoldRules{HoldTTLMs: 1000, PayWindowMs: 1000}}
+	addWheelchairPlaces(t, &spec)
+	spec.Accessible.SpacesPerOrder = 1
+	send(3, ok, &command.PutEvent{Spec: spec})
+	send(3, ok, &command.SetSale{State: holdfast.SaleOpen})
+	space := command.SeatSelection{
+		Kind:    command.SelectWheelchair,
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+		Count:   1,
+	}
+	send(
+		3,
+		holdfast.WheelchairLimit,
+		&command.Hold{Buyer: people[0], Allocation: 1, Selections: []command.SeatSelection{space, space}},
+	)
+	firstPlace := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}
+	send(3, ok, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
+	send(
+		3,
+		holdfast.SeatRestricted,
+		&command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace},
+	)
+
+	// The same limits apply when a hold is changed.
+	accessible := send(
+		3,
+		ok,
+		&command.Hold{Buyer: people[2], Allocation: 1, Selections: []command.SeatSelection{space}},
+	)
+	send(3, holdfast.WheelchairLimit, &command.Swap{Buyer: people[2], Hold: accessible, Allocation: 1,
+		Selections: []command.SeatSelection{space, space}})
+	companion := holdfast.SeatIndex(4) // after the floor's three places; the row begins with "wc" or "cw"
+	if spec.Sections[1].Rows[0].SeatList()[0].Access == eventspec.CompanionSeat {
+		companion = 3
+	}
+	send(3, holdfast.CompanionAlone, &command.Swap{Buyer: people[2], Hold: accessible, Allocation: 1,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{companion}}}})
+
+	// A hold in payment keeps its seats from others, and gets no new attempt after its deadline.
+	paying := send(3, ok, &command.Hold{Buyer: people[0], Selections: firstPlace})
+	send(3, ok, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 1, Amount: price})
+	other := send(3, ok, &command.Hold{Buyer: people[1], Selections: place})
+	send(3, holdfast.SeatInPayment, &command.Swap{Buyer: people[1], Hold: other, Selections: firstPlace})
+	d.idle(t, 3)
+	send(3, holdfast.HoldInPayment, &command.BeginPayment{Buyer: people[0], Hold: paying, Attempt: 2, Amount: price})
+}

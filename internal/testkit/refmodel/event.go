@@ -1,0 +1,287 @@
+package refmodel
+
+import (
+	"crypto/sha256"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file implements the reference model's events and seats, and the commands with which an organizer changes them.
+
+type modelEvent struct {
+	id             holdfast.EventID
+	firstDate      holdfast.EventID // of its show; 0 if it is the first itself
+	shard          *model           // where it is or, during a move, where it last was
+	parcel         *parcel          // of its latest move
+	spec           eventspec.Spec
+	version        uint32            // counts the changes of spec
+	revision       holdfast.Revision // counts the changes that watchers are told about
+	watchersReload bool              // they must read all seats again; the model does not predict the revision then
+	sale           holdfast.SaleState
+	receipts       int // in the series of receiptEpoch
+	receiptEpoch   holdfast.RestoreEpoch
+	units          []modelUnit
+	rows           [][]*modelRow // by section and row
+
+	holdsOf       map[holdfast.BuyerID][]*modelHold // each buyer's open holds and orders, oldest first
+	coolDownUntil map[holdfast.BuyerID]holdfast.Clock
+	orders        []*modelHold    // in the order of sale
+	paidWith      map[string]bool // the ids of the orders' payments
+	payments      []*modelPayment
+	effects       []*modelEffect
+	persons       map[holdfast.HoldID][]byte
+	scans         []*modelScan // in the order of arrival
+
+	queue    *modelQueue // nil until the queue is opened
+	waitlist []*modelWaiter
+	phase    int                        // index of the phase that is open, or else of the next one
+	soldAs   []holdfast.AllocationIndex // cached result of model.computeSoldAs
+	codes    map[holdfast.AccessCode]holdfast.CodeTerms
+
+	over          bool
+	saleAtEnd     holdfast.SaleState
+	postponements []modelPostponement
+	toTell        map[holdfast.NotificationReason]int // how many of the first orders are still to be notified
+	allocated     map[seatName]string                 // the seats that Allocate has put into an allocation
+	removedBlocks map[seatName]int                    // seats that were blocked when a description removed them
+}
+
+// modelRow is a row of seats, or all places of a general-admission section.
+type modelRow struct {
+	units []holdfast.SeatIndex
+	taken int // how many of the units are not free
+}
+
+// modelUnit is one thing that can be sold: a seat, a general-admission place, or an extra such as parking.
+type modelUnit struct {
+	section, row, position int // in general admission, row is 0 and position counts the section's units
+	tier                   holdfast.TierIndex
+	specAllocation         holdfast.AllocationIndex // the allocation that the event's spec assigns to the unit
+	allocation             holdfast.AllocationIndex // the allocation that it is sold in now; see computeSoldAs
+	access                 eventspec.SeatAccess
+	state                  holdfast.SeatState
+	hold                   *modelHold // the hold or order that has the unit, or nil
+}
+
+func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
+	switch {
+	case c.Event == 0 || c.ExpectedVersion != 0:
+		return holdfast.EventUnknown
+	case len(c.Spec.Removed) > 0:
+		return holdfast.EventConflict
+	case len(m.events)+len(m.cold) >= m.limits.events:
+		return holdfast.EventsFull
+	}
+	e := &modelEvent{
+		id:            c.Event,
+		firstDate:     m.firstDateOf(&modelEvent{spec: c.Spec}),
+		phase:         phaseAt(&c.Spec, m.wallMs),
+		holdsOf:       map[holdfast.BuyerID][]*modelHold{},
+		coolDownUntil: map[holdfast.BuyerID]holdfast.Clock{},
+		paidWith:      map[string]bool{},
+		persons:       map[holdfast.HoldID][]byte{},
+		codes:         map[holdfast.AccessCode]holdfast.CodeTerms{},
+		toTell:        map[holdfast.NotificationReason]int{},
+		allocated:     map[seatName]string{},
+		removedBlocks: map[seatName]int{},
+	}
+	m.addEvent(e)
+	e.setSpec(c.Spec)
+	if e.spec.Postponed = (eventspec.Postponement{}); e.spec.Status != eventspec.StatusUnset {
+		e.spec.Status = eventspec.StatusDraft
+	}
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+func (m *model) addEvent(e *modelEvent) {
+	m.events[e.id], m.arrived, e.shard = e, append(m.arrived, e), m
+}
+
+// specChanged gives the event a new version, and follows its new description.
+func (m *model) specChanged(e *modelEvent) {
+	e.version++
+	e.revision++
+	m.dropUnusedPictures()
+	m.updateAllocations(e)
+	e.mayHaveOffers()
+	m.applySchedule(e)
+}
+
+func (m *model) putPicture(e *modelEvent, c *command.PutPicture) holdfast.Outcome {
+	hash := sha256.Sum256(c.Data)
+	switch {
+	case hash != e.spec.Details.Picture.Hash:
+		return holdfast.EventChanged
+	case m.pictures[hash] == nil && len(m.pictures) >= m.limits.pictures:
+		return holdfast.PicturesFull
+	}
+	m.pictures[hash] = c.Data
+	return holdfast.OK
+}
+
+func (m *model) dropUnusedPictures() {
+	for hash := range m.pictures {
+		if !slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return e.spec.Details.Picture.Hash == hash }) {
+			delete(m.pictures, hash)
+		}
+	}
+}
+
+func (m *model) setSale(e *modelEvent, c *command.SetSale) holdfast.Outcome {
+	switch {
+	case e.over && c.State == holdfast.SaleClosed:
+		e.saleAtEnd = holdfast.SaleClosed
+		return holdfast.OK
+	case m.isOver(e) && c.State != holdfast.SaleClosed:
+		return holdfast.EventClosed
+	case c.State == e.sale:
+		return holdfast.OK
+	case e.sale == holdfast.SaleClosed:
+		return holdfast.EventClosed
+	case e.sale == holdfast.SaleDraft && c.State == holdfast.SalePaused:
+		return holdfast.EventNotOpen
+	case c.State == holdfast.SaleOpen && !m.inPhase(e) && e.sale == holdfast.SaleDraft:
+		return e.saleRefusal()
+	case c.State == holdfast.SaleOpen && !m.inPhase(e):
+		m.changeSale(e, holdfast.SaleDraft)
+		return holdfast.OK
+	}
+	m.changeSale(e, c.State)
+	m.followEnd(e)
+	return holdfast.OK
+}
+
+func (m *model) block(e *modelEvent, c *command.Block) holdfast.Outcome {
+	if !e.hasUnits(c.Seats) {
+		return holdfast.SelectionInvalid
+	}
+	for _, r := range e.spec.Removed { // as many seats as are removed must stay blocked
+		staysBlocked := func(u holdfast.SeatIndex) bool {
+			return e.units[u].state == holdfast.Blocked && !slices.Contains(c.Seats, u)
+		}
+		if c.Unblock && len(filter(e.row(int(r.Section), int(r.Row)), staysBlocked)) < int(r.Units) {
+			return holdfast.SelectionInvalid
+		}
+	}
+	if len(e.takenOf(c.Seats)) > 0 {
+		return holdfast.SeatTaken
+	}
+	to := holdfast.Blocked
+	if c.Unblock {
+		to = holdfast.Free
+	}
+	e.setUnits(c.Seats, nil, to)
+	return holdfast.OK
+}
+
+// setSpec replaces the event's spec. Seats that the new spec adds are numbered after the existing ones.
+func (e *modelEvent) setSpec(spec eventspec.Spec) {
+	e.spec = spec
+	add := func(section, row, count int) {
+		if row == len(e.rows[section]) {
+			e.rows[section] = append(e.rows[section], &modelRow{})
+		}
+		for r := e.rows[section][row]; len(r.units) < count; {
+			r.units = append(r.units, holdfast.SeatIndex(len(e.units)))
+			e.units = append(e.units, modelUnit{section: section, row: row, position: len(r.units) - 1})
+		}
+	}
+	for s, section := range spec.Sections {
+		if s == len(e.rows) {
+			e.rows = append(e.rows, nil)
+		}
+		add(s, 0, int(section.Capacity))
+		for r, row := range section.Rows {
+			add(s, r, int(row.Seats))
+		}
+	}
+	for u := range e.units {
+		e.units[u].tier, e.units[u].specAllocation = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
+		e.units[u].access = accessIn(&spec, e.units[u])
+	}
+}
+
+func accessIn(spec *eventspec.Spec, at modelUnit) eventspec.SeatAccess {
+	if rows := spec.Sections[at.section].Rows; len(rows) > 0 && len(rows[at.row].Runs) > 0 {
+		return rows[at.row].SeatList()[at.position].Access
+	}
+	return eventspec.OrdinarySeat
+}
+
+func (e *modelEvent) hasUnits(units []holdfast.SeatIndex) bool {
+	return !slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool { return int(u) >= len(e.units) })
+}
+
+// unitsWhere returns the units for which matches is true.
+func (e *modelEvent) unitsWhere(matches func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
+	for u := range holdfast.SeatIndex(len(e.units)) {
+		if matches(u) {
+			units = append(units, u)
+		}
+	}
+	return units
+}
+
+// states returns the state of each unit.
+func (e *modelEvent) states() []holdfast.SeatState {
+	states := make([]holdfast.SeatState, len(e.units))
+	for u := range states {
+		states[u] = e.units[u].state
+	}
+	return states
+}
+
+// tierIn looks up the price tier of a seat in the event's spec.
+func tierIn(spec *eventspec.Spec, at modelUnit) holdfast.TierIndex {
+	section := spec.Sections[at.section]
+	if len(section.Rows) > 0 && section.Rows[at.row].Tier.IsSet() {
+		return section.Rows[at.row].Tier.Index()
+	}
+	return section.Tier.Index()
+}
+
+func allocationIn(spec *eventspec.Spec, at modelUnit) holdfast.AllocationIndex {
+	for i, a := range spec.Allocations {
+		for _, span := range a.Spans {
+			if int(span.Section) == at.section && int(span.Row) == at.row && int(span.First) <= at.position &&
+				at.position <= int(span.Last) {
+				return holdfast.AllocationIndex(i + 1)
+			}
+		}
+	}
+	return holdfast.Public
+}
+
+func (e *modelEvent) isGeneralAdmission(u holdfast.SeatIndex) bool {
+	return len(e.spec.Sections[e.units[u].section].Rows) == 0
+}
+
+// setUnits sets the units' state, and the hold that owns them. The event's revision increases by one for each unit
+// whose state changes.
+func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state holdfast.SeatState) {
+	for _, u := range units {
+		at := &e.units[u]
+		if at.state != state {
+			if e.revision++; e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held {
+				e.mayHaveOffers() // accessible seats may be released now
+			}
+			switch row := e.rows[at.section][at.row]; {
+			case at.state == holdfast.Free:
+				row.taken++
+			case state == holdfast.Free:
+				row.taken--
+				e.mayHaveOffers()
+			}
+		}
+		at.state, at.hold = state, h
+	}
+}
+
+// takenOf filters the given seats, and returns those that belong to a hold or order.
+func (e *modelEvent) takenOf(units []holdfast.SeatIndex) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(units), func(u holdfast.SeatIndex) bool { return e.units[u].hold == nil })
+}

@@ -1,0 +1,54 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file adds extras, such as parking, to the reference model.
+
+// noAllocation marks extras such as parking, which belong to none of the event's seat pools (allocations).
+const noAllocation holdfast.AllocationIndex = 200
+
+func (e *modelEvent) isExtra(u holdfast.SeatIndex) bool { return e.spec.Tiers[e.units[u].tier].Extra }
+
+func (e *modelEvent) withoutExtras(units []holdfast.SeatIndex) []holdfast.SeatIndex {
+	return slices.DeleteFunc(slices.Clone(units), e.isExtra)
+}
+
+func splitSelections(all []command.SeatSelection) (tickets, extras []command.SeatSelection) {
+	return filter(all, func(s command.SeatSelection) bool { return s.Kind != command.SelectExtra }),
+		filter(all, func(s command.SeatSelection) bool { return s.Kind == command.SelectExtra })
+}
+
+// pickAll picks the requested seats, and then the extras. If no seats are requested, the hold keeps its own.
+func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) modelPick {
+	got := modelPick{holdfast.OK, e.withoutExtras(req.ownSeats)}
+	if len(req.selections) > 0 {
+		if got = e.pick(req); got.outcome != holdfast.OK {
+			return got
+		}
+	}
+	changed := map[int]bool{}
+	for _, selection := range extras {
+		changed[int(selection.Section)] = true
+	}
+	for _, u := range req.ownSeats {
+		if e.isExtra(u) && !changed[e.units[u].section] {
+			got.units = append(got.units, u)
+		}
+	}
+	for _, selection := range extras {
+		for u := range holdfast.SeatIndex(len(e.units)) {
+			if selection.Count > 0 && e.units[u].section == int(selection.Section) && e.freeFor(req, nil)(u) {
+				got.units, selection.Count = append(got.units, u), selection.Count-1
+			}
+		}
+		if selection.Count > 0 {
+			return modelPick{outcome: holdfast.ExtraUnavailable}
+		}
+	}
+	return got
+}

@@ -1,0 +1,66 @@
+package refmodel
+
+import (
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+func (d *driver) scan(t *dice, h command.Header, e *modelEvent) command.Command {
+	held := d.holdOf(t, e, isOrder)
+	c := &command.Scan{
+		Header: h,
+		Scan:   holdfast.ScanID(h.ID),
+		Door:   word(t, "door", "North South"),
+		Ticket: holdfast.TicketRef{
+			Order:  held.shortCode(),
+			Number: one[holdfast.TicketNumber](t, "number", 1, 1, 1, 2, 3),
+		},
+		Out:      often(t, "out", 1, 4),
+		Vouchers: often(t, "vouchers", 1, 12),
+	}
+	if often(t, "with a code", 3, 4) {
+		c.Ticket.Event = one(t, "event", e.id, e.id, e.id, e.id, e.id, unknownEvent)
+		c.Ticket.Check, c.Ticket.Version = held.id.Order().Check(), one[uint32](t, "version", 0, 0, 0, 1)
+		if often(t, "of a lost order", 1, 12) {
+			c.Ticket.Check = c.Ticket.Check%100 + 1
+		}
+	}
+	if len(e.scans) > 0 && often(t, "a ticket that was scanned", 1, 2) {
+		earlier := one(t, "scan", e.scans...)
+		if c.Ticket = earlier.Ticket; often(t, "the same id", 1, 3) {
+			c.Scan = earlier.ID
+		}
+	}
+	if often(t, "offline", 1, 3) {
+		c.OfflineMs = max(d.model.wallMs+one[int64](t, "when", -60_000, -900, -1, 0, 5000), 1)
+	}
+	return c
+}
+
+func (d *driver) undoScan(t *dice, h command.Header, e *modelEvent) command.Command {
+	if s, ok := preferring(t, e.scans, (*modelScan).counts); ok {
+		return &command.UndoScan{Header: h, Scan: s.ID}
+	}
+	return &command.UndoScan{Header: h, Scan: holdfast.ScanID{1}}
+}
+
+// directedScans fills an event's table of scans.
+func directedScans(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{TablesMax: 2}, reached)
+	d.send(t, &command.PutEvent{Header: d.header(1), Spec: eventspec.Spec{Name: "gala", Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "free"}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}}}})
+	d.send(t, &command.SetSale{Header: d.header(1), State: holdfast.SaleOpen})
+	hold := &command.Hold{Header: d.header(1), Buyer: people[0],
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 3}}}
+	d.send(t, hold)
+	sell := &command.Sell{Header: d.header(1), Hold: holdfast.HoldID(hold.ID), SaleKind: holdfast.SoldWithoutCharge,
+		Amount: d.events[0].money(0)}
+	must(t, "sale", d.send(t, sell), holdfast.OK)
+	for range 80 {
+		d.send(t, d.scan(t, d.header(1), d.events[0]))
+	}
+	d.restore(t)
+}

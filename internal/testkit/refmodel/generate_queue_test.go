@@ -1,0 +1,216 @@
+package refmodel
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file generates random waiting room commands for twelve visitors. All timeouts are short, so that they expire
+// during a run. Most commands carry a valid proof of the visitor's queue entry.
+
+var peopleNames = []string{"p0", "p1", "p2", "p3", "p4", "p5", "p6", "p7", "p8", "p9", "p10", "p11"}
+
+// drawQueueRules generates random waiting room rules. Three of five events have none.
+func drawQueueRules(t *dice) (l eventspec.QueueRules) {
+	if often(t, "no queue", 3, 5) {
+		return l
+	}
+	last := int64(0)
+	// instant returns a random time that is no earlier than the previous one, or 0 for "not scheduled".
+	instant := func(what string) int64 {
+		ms := one[int64](t, what, 0, 0, 0, 1, 100, 700)
+		if ms == 0 {
+			return 0
+		}
+		last = max(last, t.wallMs+ms)
+		return last
+	}
+	l = eventspec.QueueRules{
+		Enabled:       true,
+		OpensMs:       instant("opens"),
+		DrawMs:        instant("draw"),
+		SaleMs:        instant("sale"),
+		Ceiling:       one[uint32](t, "ceiling", 0, 1, 3, 100),
+		RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
+		SessionMs:     one[uint32](t, "session", 0, 1500, 60_000),
+		IdleMs:        one[uint32](t, "idle", 0, 700, 20_000),
+		CallMs: one[uint32](
+			t,
+			"call",
+			0,
+			600,
+			30_000,
+		),
+		OfferMs:  one[uint32](t, "offer", 0, 900, 30_000),
+		Identity: one(t, "who", eventspec.Anonymous, eventspec.ByLink),
+	}
+	if often(t, "beacon", 1, 3) {
+		l.Beacon = chainOf(one[uint32](t, "period", 100, 900))
+		l.FallbackMs = one[uint32](t, "fallback", 0, 1, 500)
+	}
+	return l
+}
+
+// joinBatch generates a JoinBatch command for one to six random people.
+func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Command {
+	id := h.Event
+	var tree []holdfast.QueueKey
+	for range between(t, "joiners", 1, 6) {
+		tree = append(tree, keyOf(one(t, "joiner", peopleNames...)))
+	}
+	if forCodes := e.audience() == eventspec.ForCodes; often(t, "listed", 1, 3) ||
+		forCodes && often(t, "listed", 3, 4) {
+		var codes []holdfast.AccessCode
+		leaves := leavesOf(id, tree)
+		for i, leaf := range leaves {
+			if d.model.keysByLeaf[leaf] = tree[i]; forCodes {
+				codes = append(codes, drawCode(t, e))
+			}
+		}
+		return &command.JoinBatch{Header: h, Leaves: leaves, Codes: codes}
+	}
+	root := draw.Root(leavesOf(id, tree))
+	d.model.keysByRoot[root] = tree
+	return &command.JoinBatch{Header: h, Count: uint16(len(tree)), Root: root}
+}
+
+// proof returns the Merkle proof of a random queue entry. Occasionally it returns an invalid proof on purpose.
+func (d *driver) proof(t *dice, e *modelEvent) command.Proof {
+	p := command.Proof{
+		Key:         keyOf(one(t, "person", peopleNames...)),
+		QueueNumber: holdfast.QueueNumber(below(t, "number", 20)),
+	}
+	if e.queue == nil || len(e.queue.joinBatches) == 0 {
+		return p
+	}
+	batch := one(t, "batch", e.queue.joinBatches...)
+	p = d.model.proofOf(e, batch, below(t, "entry", int(batch.count)))
+	if often(t, "wrong", 1, 20) {
+		switch word(t, "wrong", "key number path") {
+		case "key":
+			p.Key = keyOf("nobody")
+		case "number":
+			p.QueueNumber++
+		case "path":
+			p.Path = append(slices.Clone(p.Path), [32]byte{1})
+		}
+	}
+	return p
+}
+
+// proofOf returns the Merkle proof of the i-th entry of a batch.
+func (m *model) proofOf(e *modelEvent, batch modelJoinBatch, i int) command.Proof {
+	keys := m.keysByRoot[batch.root]
+	return command.Proof{
+		QueueNumber: holdfast.QueueNumber(int(batch.base) + i),
+		Key:         keys[i],
+		Path:        pathIn(e.id, keys, i),
+	}
+}
+
+func (d *driver) openQueue(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.OpenQueue{Header: h, Secret: holdfast.QueueSecret{one[byte](t, "secret", 1, 1, 1, 2)}}
+}
+
+func (d *driver) draw(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.Draw{Header: h}
+	switch beacon := e.queueRules().Beacon; {
+	case beacon.Kind != holdfast.BeaconNone && e.queue != nil && often(t, "a round", 1, 2):
+		c.Beacon = beaconRound(beacon.RoundAfter(e.queue.frozenMs) + one[uint64](t, "too many", 0, 0, 1))
+	case often(t, "any round", 1, 10):
+		c.Beacon = beaconRound(1)
+	}
+	return c
+}
+
+func (d *driver) startSession(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.StartSession{Header: h, Proof: d.proof(t, e)}
+}
+
+func (d *driver) advanceQueue(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.AdvanceQueue{Header: h, Count: one[uint32](t, "count", 0, 1, 2, 9),
+		Target: between[uint32](t, "target", 0, 9), HoldP90Ms: 300, ProviderPerMinute: 5}
+}
+
+func (d *driver) setQueue(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.SetQueue{Header: h, Change: one(t, "change", holdfast.QueuePause, holdfast.QueueResume,
+		holdfast.QueueCeiling, holdfast.QueueRate, holdfast.QueueFreeze, holdfast.QueueMessage)}
+	switch {
+	case e.queue != nil && e.queue.paused && often(t, "resume", 1, 2):
+		c.Change = holdfast.QueueResume
+	case often(t, "close", 1, 20):
+		c.Change = holdfast.QueueClose
+	case c.Change == holdfast.QueueCeiling || c.Change == holdfast.QueueRate:
+		c.Value = one[uint32](t, "value", 0, 1, 2, 50)
+	case c.Change == holdfast.QueueMessage:
+		c.Message = one(t, "message", "", "Few seats are left")
+	}
+	return c
+}
+
+func (d *driver) leaveQueue(t *dice, h command.Header, e *modelEvent) command.Command {
+	return &command.LeaveQueue{Header: h, Proof: d.proof(t, e)}
+}
+
+func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.JoinWaitlist{Header: h, Proof: d.proof(t, e), Section: holdfast.AnySection, Tier: holdfast.AnyTier,
+		Count: one[uint8](t, "count", 1, 1, 2, 2, 3, 5)}
+	if often(t, "in a section", 3, 4) {
+		c.Section = holdfast.SectionIndex(indexOrBeyond(t, "section", len(e.spec.Sections)))
+	}
+	if often(t, "of a tier", 1, 4) {
+		c.Tier = drawTier(t, &e.spec)
+	}
+	c.WithoutEntry = often(t, "without an entry", 1, 5) || e.queue == nil && often(t, "no queue", 4, 5)
+	if c.WithoutEntry || often(t, "by mail", 1, 3) {
+		if often(t, "a used id", 19, 20) || d.offers == 0 {
+			d.offers++
+		}
+		c.Offer = holdfast.NewOfferID(
+			e.id,
+			time.UnixMilli(transcriptStart),
+			[6]byte{byte(d.offers >> 8), byte(d.offers)},
+		)
+		c.Person = drawPerson(t)
+		d.holdIDs = append(d.holdIDs, c.Offer)
+	}
+	return c
+}
+
+func (d *driver) leaveWaitlist(t *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.LeaveWaitlist{Header: h, Buyer: drawBuyer(t)}
+}
+
+func (d *driver) claimOffer(t *dice, h command.Header, e *modelEvent) command.Command {
+	held := d.holdOf(t, e, func(h *modelHold) bool { return h.id.IsMailedOffer() })
+	return &command.ClaimOffer{Header: h, Hold: held.id, Buyer: drawBuyer(t)}
+}
+
+// people are the buyers of the random tests.
+var people = func() (ids []holdfast.BuyerID) {
+	for _, name := range peopleNames {
+		ids = append(ids, keyOf(name).Buyer())
+	}
+	return ids
+}()
+
+func drawBuyer(t *dice) holdfast.BuyerID { return one(t, "buyer", people...) }
+
+// visitorOf picks the buyer for a hold. If the event has a queue, it is usually a buyer with a session.
+func (d *driver) visitorOf(t *dice, e *modelEvent) holdfast.BuyerID {
+	var admitted []holdfast.BuyerID
+	for _, buyer := range people {
+		if e.queue != nil && e.queue.visitors[buyer] != nil && e.queue.visitors[buyer].state == holdfast.EntryAdmitted {
+			admitted = append(admitted, buyer)
+		}
+	}
+	if len(admitted) == 0 || often(t, "anybody", 1, 10) {
+		return drawBuyer(t)
+	}
+	return one(t, "visitor", admitted...)
+}

@@ -1,0 +1,274 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the steps of an event's life: see docs/reference/rules.md. description.go has the rules for PutEvent.
+
+// modelPostponement says which orders were bought for an earlier date, and until when they can be returned.
+type modelPostponement struct {
+	orders        int // how many the event had
+	atMs, untilMs int64
+}
+
+func (e *modelEvent) isCancelled() bool { return e.spec.Status == eventspec.StatusCancelled }
+func (e *modelEvent) isDeleted() bool   { return e.spec.Status == eventspec.StatusDeleted }
+
+// isVisible reports whether visitors can see the event.
+func (e *modelEvent) isVisible() bool {
+	s, sale := &e.spec, e.sale
+	if e.over {
+		sale = e.saleAtEnd
+	}
+	if s.Status != eventspec.StatusUnset {
+		return s.Status == eventspec.StatusPublished || e.isCancelled()
+	}
+	return sale != holdfast.SaleDraft || e.queue != nil && e.queue.state != holdfast.QueueUnopened ||
+		len(s.Phases) > 0 || s.Queue.OpensMs+s.Queue.DrawMs+s.Queue.SaleMs > 0
+}
+
+func (m *model) isOver(e *modelEvent) bool {
+	d := e.spec.Details
+	if d.Ends.IsSet() {
+		return d.Ends.UnixMs <= m.wallMs
+	}
+	return d.Starts.IsSet() && d.Starts.UnixMs+dayMs <= m.wallMs
+}
+
+// followEnd closes the sale when the event is over, and restores it if the end moves into the future.
+func (m *model) followEnd(e *modelEvent) {
+	switch over := e.isVisible() && m.isOver(e); {
+	case over && !e.over:
+		e.over, e.saleAtEnd = true, e.sale
+		m.endSale(e, holdfast.HoldExpired)
+	case !over && e.over:
+		if e.over = false; e.saleAtEnd != holdfast.SaleClosed {
+			m.changeSale(e, e.saleAtEnd)
+		}
+	}
+}
+
+// endSale closes the sale and ends all holds, in the order of their seats.
+func (m *model) endSale(e *modelEvent, reason holdfast.Outcome) {
+	m.changeSale(e, holdfast.SaleClosed)
+	for u := range e.units {
+		switch h := e.units[u].hold; {
+		case h == nil:
+		case h.order == nil:
+			m.endHold(h, reason)
+		case h.order.state == holdfast.OrderUnpaid && reason == holdfast.HoldExpired:
+			m.abandonAttempt(h)
+		}
+	}
+}
+
+// publishDraft publishes a draft whose sale or queue opens.
+func (e *modelEvent) publishDraft() {
+	if e.spec.Status == eventspec.StatusDraft {
+		e.spec.Status = eventspec.StatusPublished
+		e.version++
+	}
+}
+
+// essentials reports for each thing that buyers must know whether the description has it.
+func essentials(s *eventspec.Spec) []bool {
+	return []bool{s.Title != "", s.Details.Venue.Name != "", s.TimeZone.Name != "", s.Details.Starts.IsSet()}
+}
+
+func (m *model) publishEvent(e *modelEvent, _ *command.PublishEvent) holdfast.Outcome {
+	switch {
+	case e.spec.Status == eventspec.StatusPublished:
+		return holdfast.OK
+	case e.isCancelled():
+		return holdfast.EventConflict
+	case slices.Contains(essentials(&e.spec), false), m.isOver(e):
+		return holdfast.EventInvalid
+	}
+	e.spec.Status = eventspec.StatusPublished
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.Outcome {
+	next, old, until := e.spec, e.spec.Details, c.RefundUntilMs
+	next.Details.Doors, next.Details.Starts, next.Details.Ends = c.Doors, c.Starts, c.Ends
+	sameStart, sameDeadline := c.Starts == old.Starts, until == e.spec.Postponed.RefundUntilMs
+	times := filter([]int64{c.Doors.UnixMs, c.Starts.UnixMs, c.Ends.UnixMs}, func(ms int64) bool { return ms != 0 })
+	switch {
+	case e.spec.Status == eventspec.StatusDraft, e.isCancelled():
+		return holdfast.EventConflict
+	case len(e.postponements) > 0 && sameStart && sameDeadline && c.Doors == old.Doors && c.Ends == old.Ends:
+		return holdfast.OK
+	case c.ExpectedVersion != 0 && c.ExpectedVersion != e.version:
+		return holdfast.EventChanged
+	case !old.Starts.IsSet(), c.Starts.UnixMs <= m.wallMs, sameStart && len(e.postponements) == 0,
+		old.Doors.IsSet() && !c.Doors.IsSet(), old.Ends.IsSet() && !c.Ends.IsSet(),
+		until != 0 && (until <= m.wallMs || until > c.Starts.UnixMs), !slices.IsSorted(times):
+		return holdfast.EventInvalid
+	case len(e.orders) > 0 && !c.Confirm:
+		return holdfast.ConfirmationRequired
+	}
+	p := modelPostponement{len(e.orders), m.wallMs, until}
+	if sameStart { // a correction of the latest postponement
+		latest := e.postponements[len(e.postponements)-1]
+		p.orders, p.atMs = latest.orders, latest.atMs
+		notices, _ := e.impactOf(&next)
+		e.tellBuyers(notices...)
+	} else {
+		next.Postponed.FromMs = old.Starts.UnixMs
+	}
+	if !sameStart || !sameDeadline {
+		e.toTell[holdfast.NotificationPostponed] = p.orders
+	}
+	next.Postponed.RefundUntilMs = until
+	e.postponements = append(filter(e.postponements, func(p modelPostponement) bool { return p.untilMs > m.wallMs }), p)
+	e.spec = next
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+// returnUntilMs returns until when the order can be returned because of a postponement, or 0.
+func (h *modelHold) returnUntilMs() (until int64) {
+	e, payment := h.event, h.order.payment
+	for _, p := range e.postponements {
+		if slices.Index(e.orders, h) < p.orders || payment != nil && payment.startedMs < p.atMs {
+			until = max(until, p.untilMs)
+		}
+	}
+	return min(until, e.spec.Details.Starts.UnixMs)
+}
+
+func (m *model) returnOrder(e *modelEvent, c *command.ReturnOrder) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
+	}
+	tickets := filter(h.order.ownTickets(), func(t *modelTicket) bool { return t.Holder.IsZero() && t.Door == "" })
+	payer := h.payer()
+	switch {
+	case len(h.order.ownTickets()) == 0:
+		return holdfast.OK
+	case h.returnUntilMs() <= m.wallMs, len(tickets) == 0, payer.order.payment == nil && payer.order.remaining > 0:
+		return holdfast.ReturnNotAllowed
+	case payer.order.payment.isDisputed():
+		return holdfast.OrderDisputed
+	}
+	gets := m.refundInFull(payer, paidTickets(tickets))
+	m.voidMoved(h, tickets)
+	m.tellOfVoidTickets(payer, paidTickets(tickets), gets)
+	m.returnSeats(h, tickets)
+	m.afterRefund(payer)
+	return holdfast.OK
+}
+
+func (m *model) changeVenue(e *modelEvent, c *command.ChangeVenue) holdfast.Outcome {
+	next := e.spec
+	next.Details.Venue = c.Venue
+	notices, needsConfirmation := e.impactOf(&next)
+	switch {
+	case e.isCancelled():
+		return holdfast.EventConflict
+	case c.Venue == e.spec.Details.Venue:
+		return holdfast.OK
+	case needsConfirmation && !c.Confirm:
+		return holdfast.ConfirmationRequired
+	}
+	e.spec = next
+	e.tellBuyers(notices...)
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outcome {
+	switch {
+	case e.isCancelled():
+		return holdfast.OK
+	case e.spec.Status == eventspec.StatusDraft:
+		return holdfast.EventConflict
+	case len(e.orders) > 0 && !c.Confirm:
+		return holdfast.ConfirmationRequired
+	}
+	e.spec.Status, e.saleAtEnd = eventspec.StatusCancelled, holdfast.SaleClosed
+	m.endSale(e, holdfast.HoldReleased)
+	clear(e.toTell)
+	e.tellBuyers(holdfast.NotificationEventCancelled)
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outcome {
+	switch {
+	case e.isDeleted():
+		return holdfast.OK
+	case !m.isUnused(e) || e.isVisible():
+		return holdfast.EventConflict
+	}
+	next := e.spec.Deleted()
+	e.codes, _ = e.codesAfter(&next, true)
+	e.sale, e.units, e.rows, e.watchersReload = holdfast.SaleClosed, nil, nil, true
+	e.setSpec(next)
+	m.specChanged(e)
+	return holdfast.OK
+}
+
+// impactOf reports whether the next description changes something for people who have tickets, and what they are told.
+func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.NotificationReason, needsConfirmation bool) {
+	if len(e.orders) == 0 || e.isCancelled() {
+		return nil, false
+	}
+	old, was, is := &e.spec, e.spec.Details, next.Details
+	changes := func(was, is string) bool { return was != "" && was != is }
+	if changes(was.Venue.Name, is.Venue.Name) || changes(was.Venue.Address, is.Venue.Address) ||
+		changes(old.TimeZone.Name, next.TimeZone.Name) {
+		notices = append(notices, holdfast.NotificationVenueChanged)
+	}
+	if was.Doors.IsSet() && was.Doors != is.Doors || was.Ends.IsSet() && was.Ends != is.Ends ||
+		slices.ContainsFunc(was.Performers, func(name string) bool { return !slices.Contains(is.Performers, name) }) {
+		notices = append(notices, holdfast.NotificationEventChanged)
+	}
+	losesItsType := func(u modelUnit) bool {
+		if u.state != holdfast.Sold || len(old.Prices.Types) == 0 {
+			return false
+		}
+		t := u.hold.order.ticketFor(e.row(u.section, u.row)[u.position]).Type
+		return !old.Prices.Types[t].Removed && next.Prices.Types[t].Removed
+	}
+	return notices, len(notices) > 0 || changes(old.Title, next.Title) || slices.ContainsFunc(e.units, losesItsType) ||
+		next.PaymentRules.KeepFees &&
+			!old.PaymentRules.KeepFees || changes(old.PaymentRules.FeeName, next.PaymentRules.FeeName)
+}
+
+// tellBuyers notes that the orders which exist now must be notified.
+func (e *modelEvent) tellBuyers(reasons ...holdfast.NotificationReason) {
+	for _, reason := range reasons {
+		e.toTell[reason] = len(e.orders)
+	}
+}
+
+// sweepOrders notifies the orders that still have a ticket, and refunds them if the event is cancelled.
+func (m *model) sweepOrders(e *modelEvent) {
+	for _, reason := range []holdfast.NotificationReason{holdfast.NotificationEventCancelled,
+		holdfast.NotificationPostponed, holdfast.NotificationVenueChanged, holdfast.NotificationEventChanged} {
+		for _, h := range e.orders[:e.toTell[reason]] {
+			if len(h.order.ownTickets()) == 0 {
+				continue
+			}
+			if reason == holdfast.NotificationEventCancelled {
+				tickets, o := h.order.ownTickets(), h.payer().order
+				paid := paidTickets(tickets)
+				if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
+					o.dueByHand, o.unsentTickets = o.dueByHand+gets, append(o.unsentTickets, numbersOf(paid)...)
+				}
+				m.voidMoved(h, tickets)
+				m.afterRefund(h.payer())
+			}
+			m.notify(h, modelEffect{reason: reason})
+		}
+	}
+	clear(e.toTell)
+}

@@ -1,0 +1,205 @@
+package refmodel
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// exportPair has the exports of one offload. That of the machine "singly" differs, because it has had other entries.
+type exportPair struct{ answering, singly *fsm.ColdEvent }
+
+// firstPartBytes is the size of the first part of a reload in two parts.
+const firstPartBytes = 100
+
+// learnColdExports tells the model about the exports of the events that the last entry has offloaded.
+func (d *driver) learnColdExports(t *dice) {
+	for id, cold := range d.model.cold {
+		if cold.parcel.data != nil {
+			continue
+		}
+		record := d.answering.Cold(id)
+		cold.parcel.data, cold.inState, cold.hash = record.Data, record.Data, record.Hash
+		d.coldExports[record.Hash] = exportPair{record, d.singly.Cold(id)}
+		m, err := record.Open(d.model.shard, record.Data)
+		if err != nil {
+			t.Fatalf("the offloaded %s cannot be read: %v", id, err)
+		}
+		for _, v := range m.Check() {
+			t.Fatalf("the offloaded %s: %s", id, v)
+		}
+		view := m.StateView()
+		d.observeHolds(t, m, view, cold.parcel.event)
+		view.Release()
+	}
+}
+
+// forSingly translates the hash and the bytes of an export for the machine d.singly.
+func (d *driver) forSingly(cmds []command.Command) (translated []command.Command) {
+	for _, c := range cmds {
+		switch c = withID(c, c.Head().ID); c := c.(type) {
+		case *command.FinishOffload:
+			if pair, ok := d.coldExports[c.Hash]; ok {
+				c.Hash = pair.singly.Hash
+			}
+		case *command.ReloadEvent:
+			pair, ok := d.coldExports[c.Hash]
+			if !ok {
+				break
+			}
+			from, to := int(c.Offset), int(c.Offset)+len(c.Data)
+			offsetOf := func(at int) int {
+				if at <= firstPartBytes {
+					return at
+				}
+				return at + pair.singly.Bytes - pair.answering.Bytes
+			}
+			if c.Hash, c.Offset = pair.singly.Hash, uint32(offsetOf(from)); to <= pair.answering.Bytes {
+				genuine := bytes.Equal(c.Data, pair.answering.Data[from:to])
+				if c.Data = pair.singly.Data[offsetOf(from):offsetOf(to)]; !genuine {
+					c.Data = make([]byte, len(c.Data))
+				}
+			}
+		}
+		translated = append(translated, c)
+	}
+	return translated
+}
+
+func (d *driver) offloadEvent(_ *dice, h command.Header, _ *modelEvent) command.Command {
+	return &command.OffloadEvent{Header: h}
+}
+
+func (d *driver) finishOffload(t *dice, h command.Header, e *modelEvent) command.Command {
+	c := &command.FinishOffload{Header: h}
+	if cold := d.model.cold[e.id]; cold != nil && often(t, "its hash", 5, 6) {
+		c.Hash = cold.hash
+	}
+	return c
+}
+
+// reloadEvent usually generates the part that is due.
+func (d *driver) reloadEvent(t *dice, h command.Header, e *modelEvent) command.Command {
+	cold := d.model.cold[e.id]
+	if cold == nil || cold.parcel.data == nil {
+		return &command.ReloadEvent{Header: h}
+	}
+	at := len(cold.inState)
+	c := &command.ReloadEvent{Header: h, Hash: cold.hash, Offset: uint32(at), Data: cold.parcel.data[at:]}
+	switch word(t, "part", "rest rest rest first first zeros elsewhere") {
+	case "first":
+		if at == 0 {
+			c.Data = c.Data[:firstPartBytes]
+		}
+	case "zeros":
+		c.Data = make([]byte, len(c.Data))
+	case "elsewhere":
+		c.Offset, c.Data = 1, nil
+	}
+	return c
+}
+
+func (d *driver) letPass(t *dice, ms int64) {
+	t.wallMs += ms
+	for range d.shards {
+		d.shard = d.other(d.model)
+		d.collectGarbage(t)
+	}
+}
+
+// hasReloaded reports whether the last command has brought an event back, perhaps with records that are now too old.
+func (d *driver) hasReloaded() bool {
+	last := d.trace[len(d.trace)-1]
+	_, reloads := last.command.(*command.ReloadEvent)
+	return reloads && last.result.Outcome == holdfast.OK
+}
+
+// finishAndOffload ends the event and its pending work, and offloads it. It returns false if that was refused.
+func (d *driver) finishAndOffload(t *dice, e *modelEvent) bool {
+	d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SaleClosed})
+	if end := e.spec.EndMs(); end > t.wallMs {
+		d.send(t, &command.OffloadEvent{Header: d.header(e.id)})
+		d.letPass(t, end+100-t.wallMs)
+	}
+	for _, h := range filter(d.model.holdsIn(e), isOpen) {
+		d.send(t, &command.Release{Header: d.header(e.id), Buyer: h.buyer, Hold: h.id})
+	}
+	d.do(t, 0, 100, func() command.Command {
+		i := slices.IndexFunc(e.effects, func(x *modelEffect) bool { return !x.dead })
+		if i < 0 {
+			return nil
+		}
+		x := e.effects[i]
+		return &command.AckEffect{Header: d.header(e.id), Effect: x.id, Result: holdfast.EffectDone,
+			Amount: e.money(x.amount)}
+	})
+	return d.send(t, &command.OffloadEvent{Header: d.header(e.id)}) == holdfast.OK
+}
+
+// continueOffload does one thing to an offloaded event.
+func (d *driver) continueOffload(t *dice, e *modelEvent) {
+	switch word(t, "action", "finish finish reload reload reload restore later commands") {
+	case "finish":
+		d.send(t, d.finishOffload(t, d.header(e.id), e))
+	case "reload":
+		d.send(t, d.reloadEvent(t, d.header(e.id), e))
+	case "restore":
+		d.restore(t)
+	case "later":
+		d.letPass(t, dayMs)
+		fallthrough
+	default:
+		d.everyKind(t, e)
+	}
+}
+
+// offloadAtTheEnd offloads an event of a random run, reloads it, and goes on with its orders.
+func (d *driver) offloadAtTheEnd(t *dice, e *modelEvent) {
+	if d.goTo(e.shard); d.model.events[e.id] == nil || !d.finishAndOffload(t, e) {
+		return
+	}
+	for i := 0; i < 20 && d.model.cold[e.id] != nil; i++ {
+		d.continueOffload(t, e)
+	}
+	d.commands(t, e, "orders", 10)
+}
+
+// directedOffload meets the refusals of offloading and moving that random runs reach too seldom.
+func directedOffload(t *dice, reached reachedPairs) {
+	d := newDriver(t, fsm.Config{}, reached)
+	send := func(want holdfast.Outcome, c command.Command) {
+		t.Helper()
+		must(t, formatCommand(c), d.send(t, c).String(), want.String())
+	}
+	spec := eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "std", PriceMinor: 1000}},
+		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 3}}}
+	send(holdfast.OK, &command.PutEvent{Header: d.header(1), Spec: spec})
+	send(holdfast.OK, &command.SetSale{Header: d.header(1), State: holdfast.SaleClosed})
+	send(holdfast.OK, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: 1})
+	send(holdfast.PaymentsPaused, &command.OffloadEvent{Header: d.header(1)})
+	send(holdfast.PaymentsPaused, &command.MoveEvent{Header: d.header(1), Step: command.MoveExport, MoveNumber: 1,
+		To: d.other(d.model).model.shard})
+	send(holdfast.OK, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: 1, Reconciled: true})
+	send(holdfast.OK, &command.OffloadEvent{Header: d.header(1)})
+	e, cold := d.events[0], d.model.cold[1]
+	for range 2 { // a day later, visitors no longer cause a reload
+		for _, g := range generators {
+			if !g.kind.IsForOffloaded() {
+				c := g.draw(d, t, d.header(e.id), e)
+				c.Head().Event = e.id
+				d.send(t, c)
+			}
+		}
+		t.wallMs += dayMs + 100
+	}
+	send(holdfast.OK, &command.FinishOffload{Header: d.header(1), Hash: cold.hash})
+	reload := func(data []byte) command.Command {
+		return &command.ReloadEvent{Header: d.header(1), Hash: cold.hash, Data: data}
+	}
+	send(holdfast.EventConflict, reload(make([]byte, len(cold.parcel.data))))
+	send(holdfast.OK, reload(cold.parcel.data))
+}

@@ -1,0 +1,261 @@
+package refmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the rules for orders and tickets, apart from refunds.
+
+// modelOrder is what a hold gains when it is sold.
+type modelOrder struct {
+	event       *modelEvent
+	kind        holdfast.SaleKind
+	state       holdfast.OrderState
+	ref         string
+	payment     *modelPayment // nil if the provider has no money for it
+	promo       holdfast.PromoCode
+	mail        holdfast.MailHash
+	corrections uint16 // of the mail address
+	soldMs      int64
+	onCredit    bool // sold with an open invoice, and not marked as paid
+
+	paidBy *modelHold // if its tickets came from another date
+	moves  []modelDateMove
+
+	bill      modelBill
+	tickets   []*modelTicket
+	transfers []*holdfast.Transfer
+	orderFee  holdfast.Amounts
+	remaining int64
+	kept      byRate
+	entries   []holdfast.LedgerEntry
+	booked    map[ledgerKey]holdfast.LedgerPart // the revenue at the last entry
+
+	unsentTickets []holdfast.TicketNumber // refunded, and in no effect yet
+	dueByHand     int64                   // what the organizer must give back for a cancelled event
+	manualRefunds []holdfast.ManualRefund
+}
+
+type modelTicket struct {
+	holdfast.Ticket       // without its Status
+	feeTax          int64 // the part of the tax that is on the fees
+	withEvent       bool  // it was refunded after the event had been cancelled
+	returns         int   // how often it was returned for resale
+
+	moved bool         // to another date
+	paid  *modelTicket // if it came from another date: the ticket that has its money
+}
+
+func (h *modelHold) statusOf(t *modelTicket) holdfast.TicketStatus {
+	switch o := h.payer().order; {
+	case t.moved:
+		return holdfast.TicketMoved
+	case t.Refunded && !t.withEvent:
+		return holdfast.TicketRefunded
+	case h.event.isCancelled():
+		return holdfast.TicketEventCancelled
+	case h.awaitsResale(t):
+		return holdfast.TicketReturned
+	case o.payment.isDisputed(), o.payment != nil && o.payment.dispute == holdfast.DisputeLost:
+		return holdfast.TicketDisputed
+	case o.state == holdfast.OrderUnpaid || o.state == holdfast.OrderCancelled:
+		return holdfast.TicketUnpaid
+	}
+	return holdfast.TicketValid
+}
+
+// ticketFor returns the ticket that has a seat, or waits for its resale; nil if there is none.
+func (o *modelOrder) ticketFor(seat holdfast.SeatIndex) *modelTicket {
+	return first(o.tickets, func(t *modelTicket) bool {
+		return t.Seat == seat && (!t.SeatReturned || !t.Refunded && !t.moved && o.state != holdfast.OrderCancelled)
+	})
+}
+
+func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {
+	for _, t := range tickets {
+		numbers = append(numbers, t.Number)
+	}
+	slices.Sort(numbers)
+	return numbers
+}
+
+func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
+	e := h.event
+	o.event = e
+	o.state, o.soldMs, o.bill, o.remaining = holdfast.OrderPaid, m.wallMs, bill, bill.totals().Total()
+	o.tickets, o.orderFee = bill.split(h)
+	h.order, h.state, h.deadline = o, holdfast.HoldSold, 0
+	m.book(o, holdfast.LedgerSale, o.remaining)
+	if e.orders = append(e.orders, h); o.kind == holdfast.SoldByPayment {
+		e.paidWith[o.ref] = true
+	}
+	e.setUnits(h.units, h, holdfast.Sold)
+	m.holdSold(h)
+}
+
+// ticketsIssued tells the buyer and the organizer that the tickets are valid.
+func (m *model) ticketsIssued(h *modelHold) {
+	m.notify(h, modelEffect{reason: holdfast.NotificationPaid})
+}
+
+// orderPaid records that the money has arrived. All tickets may have been refunded meanwhile.
+func (m *model) orderPaid(h *modelHold) {
+	if h.order.state = holdfast.OrderRefunded; len(h.order.openTickets()) > 0 {
+		h.order.state = holdfast.OrderPaid
+	}
+}
+
+// captureFailed takes a payment away from its order, and gives the buyer time to pay again.
+func (m *model) captureFailed(p *modelPayment) {
+	h, o := p.order, p.order.order
+	p.order, p.ledger.Owed = nil, 0
+	o.payment, o.state, o.kept, o.unsentTickets = nil, holdfast.OrderUnpaid, nil, nil
+	m.book(o, holdfast.LedgerCaptureFailed, p.total)
+	if len(o.openTickets()) == 0 {
+		if o.state = holdfast.OrderRefunded; p.promo == h.usesPromo {
+			h.usesPromo = holdfast.PromoCode{}
+		}
+		return
+	}
+	m.setDeadline(h, m.clock.Add(ms(cmp.Or(h.event.spec.PaymentRules.PayAgainMs, eventspec.PayAgainMsDefault))))
+	m.notify(h, modelEffect{reason: holdfast.NotificationUnpaid})
+}
+
+// paidAgain gives an unpaid order the id and the mail address of its new payment.
+func (m *model) paidAgain(h *modelHold, p *modelPayment) {
+	o := h.order
+	delete(h.event.paidWith, o.ref)
+	h.event.paidWith[p.ref] = true
+	if o.ref, o.state, h.deadline = p.ref, holdfast.OrderCapturing, 0; o.corrections == 0 {
+		o.mail = cmp.Or(p.mail, o.mail)
+	}
+	m.book(o, holdfast.LedgerSale, p.total)
+}
+
+// cancelUnpaid ends an order whose buyer has not paid again in time.
+func (m *model) cancelUnpaid(h *modelHold) {
+	m.abandonAttempt(h)
+	m.returnSeats(h, h.order.tickets)
+	h.deadline, h.usesPromo, h.order.state, h.order.remaining = 0, holdfast.PromoCode{}, holdfast.OrderCancelled, 0
+	m.notify(h, modelEffect{reason: holdfast.NotificationCancelled})
+}
+
+// returnSeats puts the seats of tickets back on sale.
+func (m *model) returnSeats(h *modelHold, tickets []*modelTicket) {
+	for _, t := range tickets {
+		if !t.SeatReturned {
+			t.SeatReturned, h.units = true, without(h.units, t.Seat)
+			h.event.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Free)
+		}
+	}
+}
+
+func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
+	if h := m.holds[id.Hold()]; h != nil && h.event == e && h.order != nil {
+		return h
+	}
+	return nil
+}
+
+func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.MailHash{} }
+
+func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome {
+	h, given := m.findOrder(e, c.Order), c.MailHash != holdfast.MailHash{}
+	switch {
+	case h == nil:
+		return holdfast.OrderUnknown
+	case !h.hasAddress() && !given:
+		return holdfast.OrderWithoutMail
+	}
+	o := h.order
+	if given && h.hasAddress() && o.mail != c.MailHash {
+		o.corrections++
+		for _, t := range o.tickets {
+			if t.Holder.IsZero() {
+				t.Version++
+				h.endOffer(t)
+			}
+		}
+		m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: holdfast.NotificationAddressChanged})
+	}
+	o.mail = cmp.Or(c.MailHash, o.mail)
+	reason := holdfast.NotificationPaid
+	switch {
+	case e.isCancelled():
+		reason = holdfast.NotificationEventCancelled
+	case o.payment.isDisputed():
+		reason = holdfast.NotificationDisputed
+	case o.state == holdfast.OrderUnpaid:
+		reason = holdfast.NotificationUnpaid
+	case o.state == holdfast.OrderRefunded:
+		reason = holdfast.NotificationRefunded
+	case o.state == holdfast.OrderCancelled:
+		reason = holdfast.NotificationCancelled
+	}
+	m.addEffect(e, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason})
+	return holdfast.OK
+}
+
+func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	switch {
+	case e.isCancelled(), e.over:
+		return holdfast.EventClosed
+	case !e.areSeats(c.From) || !e.areSeats(c.To):
+		return holdfast.SelectionInvalid
+	case h == nil:
+		return holdfast.OrderUnknown
+	}
+	var tickets, moved []*modelTicket
+	for _, seat := range c.From {
+		t := h.order.ticketFor(seat)
+		if t == nil || t.Refunded || t.SeatReturned {
+			return holdfast.SeatNotInOrder
+		}
+		tickets = append(tickets, t)
+	}
+	if len(e.takenDestinations(c)) > 0 {
+		return holdfast.SeatTaken
+	}
+	e.setUnits(c.From, nil, holdfast.Free)
+	if c.Block {
+		e.setUnits(
+			filter(c.From, func(u holdfast.SeatIndex) bool { return !slices.Contains(c.To, u) }),
+			nil,
+			holdfast.Blocked,
+		)
+	}
+	e.setUnits(c.To, h, holdfast.Held) // watchers see a seat held before they see it sold
+	e.setUnits(c.To, h, holdfast.Sold)
+	for i, t := range tickets {
+		if t.Seat != c.To[i] {
+			t.Seat, t.Version, moved = c.To[i], t.Version+1, append(moved, t)
+		}
+	}
+	h.units = nil
+	for _, t := range h.order.tickets {
+		if !t.SeatReturned {
+			h.units = append(h.units, t.Seat)
+		}
+	}
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationMoved, tickets: numbersOf(moved)})
+	m.tellHolders(h, moved, holdfast.NotificationMoved)
+	return holdfast.OK
+}
+
+// areSeats reports whether the units exist, differ from each other, and are no extras.
+func (e *modelEvent) areSeats(units []holdfast.SeatIndex) bool {
+	return e.validSelections(holdfast.Public, []command.SeatSelection{{Kind: command.SelectSeats, Seats: units}}) &&
+		!slices.ContainsFunc(units, e.isExtra)
+}
+
+func (e *modelEvent) takenDestinations(c *command.ReseatOrder) []holdfast.SeatIndex {
+	return filter(c.To, func(u holdfast.SeatIndex) bool {
+		return e.units[u].state != holdfast.Free && !slices.Contains(c.From, u)
+	})
+}

@@ -1,0 +1,297 @@
+package refmodel
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the rules for effects: see "The outbox" in docs/concepts/payments.md.
+
+const (
+	dayMs       = 86_400_000
+	keepEndedMs = 4 * dayMs  // how long ended payments and undeliverable messages are kept
+	pollForMs   = 30 * dayMs // how long a bank may take
+	triesMax    = 60
+)
+
+// modelEffect is a task for a worker.
+type modelEffect struct {
+	id       holdfast.EffectID
+	event    *modelEvent
+	kind     holdfast.EffectKind
+	payment  *modelPayment // nil for a mail or a webhook
+	order    *modelHold
+	offer    holdfast.HoldID
+	transfer holdfast.TransferID // of the friend who gets a mail
+	reason   holdfast.NotificationReason
+	amount   int64
+	tickets  []holdfast.TicketNumber
+	urgent   bool // seats wait for it
+
+	dead      bool // dead-lettered
+	tries     int
+	code      string
+	notBefore holdfast.Clock
+	// deadlineMs is when a capture must be done, when the polling of a refund or void ends, or when a message was
+	// given up.
+	deadlineMs int64
+}
+
+func isRefund(x *modelEffect) bool     { return x.kind == holdfast.EffectRefund }
+func byEffectID(a, b *modelEffect) int { return cmp.Compare(a.id, b.id) }
+
+// allEffects returns the outbox in the order of ids.
+func (m *model) allEffects() (all []*modelEffect) {
+	for _, e := range m.arrived {
+		all = append(all, e.effects...)
+	}
+	slices.SortFunc(all, byEffectID)
+	return all
+}
+
+func (m *model) effectByID(id holdfast.EffectID) *modelEffect {
+	return first(m.allEffects(), func(x *modelEffect) bool { return x.id == id })
+}
+
+func (e *modelEvent) effect(id holdfast.EffectID) *modelEffect {
+	return first(e.effects, func(x *modelEffect) bool { return x.id == id })
+}
+
+func (m *model) addEffect(e *modelEvent, x modelEffect) *modelEffect {
+	m.lastEffect++
+	x.id, x.event, x.notBefore, m.newEffect = m.lastEffect, e, m.clock, m.lastEffect
+	e.effects = append(e.effects, &x)
+	return &x
+}
+
+// startEffect replaces a payment's outstanding effect.
+func (m *model) startEffect(p *modelPayment, kind holdfast.EffectKind) *modelEffect {
+	dropEffect(p.current)
+	p.current = m.addEffect(p.event, modelEffect{kind: kind, payment: p, order: p.order})
+	return p.current
+}
+
+// dropEffect removes an effect, which may be nil.
+func dropEffect(x *modelEffect) {
+	if x == nil {
+		return
+	}
+	if x.event.effects = without(x.event.effects, x); x.payment != nil && x.payment.current == x {
+		x.payment.current = nil
+	}
+}
+
+func (m *model) deadLetter(x *modelEffect) {
+	if x.payment == nil && !x.dead {
+		x.deadlineMs = m.wallMs
+	}
+	x.dead = true
+}
+
+// revive makes an effect due now, as if it had never been tried.
+func (m *model) revive(x *modelEffect) {
+	x.dead, x.tries, x.notBefore = false, 0, m.clock
+	if x.canBePolled() {
+		x.deadlineMs = 0
+	}
+}
+
+func (x *modelEffect) canBePolled() bool { return isRefund(x) || x.kind == holdfast.EffectVoid }
+
+func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome {
+	x := e.effect(c.Effect)
+	if x == nil {
+		return holdfast.EffectNotFound
+	}
+	p, movesMoney := x.payment, x.kind == holdfast.EffectCapture || isRefund(x)
+	switch {
+	case c.Result == holdfast.EffectDone && movesMoney && c.Amount != e.money(x.amount),
+		c.Amount.AmountMinor > 0 && c.Amount.Currency != e.spec.Currency:
+		return holdfast.AmountMismatch
+	case p != nil && !m.mayHaveRef(p, c.Payment):
+		return holdfast.PaymentReused
+	case x.kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0 && cmp.Or(p.ref, c.Payment) == "":
+		return holdfast.PaymentUnknown
+	}
+	if p != nil {
+		p.ref = cmp.Or(p.ref, c.Payment)
+	}
+	switch {
+	case c.Result == holdfast.EffectDone:
+		m.effectDone(x)
+	case c.Result == holdfast.EffectFailed:
+		m.effectFailed(x, c)
+	case c.Result == holdfast.EffectInProgress && x.canBePolled():
+		x.deadlineMs = cmp.Or(x.deadlineMs, m.wallMs+pollForMs)
+		x.tries, x.code = 1, c.ErrorCode
+		pending := time.Duration(m.wallMs-(x.deadlineMs-pollForMs)) * time.Millisecond
+		m.tryAgain(x, pending, m.wallMs >= x.deadlineMs)
+	default:
+		x.tries, x.code = x.tries+1, c.ErrorCode
+		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= triesMax)
+	}
+	if isRefund(x) {
+		m.payOut(p)
+	}
+	return holdfast.OK
+}
+
+// tryAgain schedules the effect's next try, in at least a second and at most an hour, unless it is given up.
+func (m *model) tryAgain(x *modelEffect, after time.Duration, giveUp bool) {
+	if giveUp {
+		m.deadLetter(x)
+		return
+	}
+	x.dead, x.notBefore = false, m.clock.Add(min(max(after, time.Second), time.Hour))
+}
+
+func (m *model) effectDone(x *modelEffect) {
+	dropEffect(x)
+	switch p := x.payment; x.kind {
+	case holdfast.EffectCapture:
+		m.captured(p, x.amount)
+		m.orderPaid(p.order)
+		m.payOut(p)
+	case holdfast.EffectVoid:
+		m.endPayment(p, holdfast.PaymentVoided)
+	case holdfast.EffectRefund:
+		p.ledger.Owed, p.ledger.Refunded = p.ledger.Owed-x.amount, p.ledger.Refunded+x.amount
+		if p.order != nil {
+			m.notifyBuyer(
+				p.order,
+				modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets},
+			)
+		}
+		m.refundEnded(p)
+	}
+}
+
+func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
+	switch p := x.payment; {
+	case x.kind == holdfast.EffectCheckStatus: // the buyer has not tried to pay
+		dropEffect(x)
+		if h := m.waitingHold(p); h != nil && h.state == holdfast.HoldClosing {
+			m.endGracePeriod(h)
+		}
+	case x.kind == holdfast.EffectCapture:
+		m.paymentFailed(p)
+	case x.kind == holdfast.EffectVoid && c.Amount.AmountMinor > 0: // the buyer had been charged
+		if h := m.waitingHold(p); h != nil && p.state == holdfast.PaymentBegun && c.Amount.AmountMinor == p.total {
+			m.sellPaid(h, p)
+		} else {
+			m.capturedWithoutOrder(p, c.Amount.AmountMinor)
+		}
+	case isRefund(x) && p.ledger.ChargebackLoss > 0: // the bank has given the buyer this money already
+		m.settleByChargeback(p, x)
+		dropEffect(x)
+		m.refundEnded(p)
+	default:
+		if isRefund(x) && !x.dead {
+			m.bookFor(p, holdfast.LedgerRefundFailed, x.amount)
+		}
+		x.tries, x.code = x.tries+1, c.ErrorCode
+		m.deadLetter(x)
+	}
+}
+
+func (m *model) retryEffect(e *modelEvent, c *command.RetryEffect) holdfast.Outcome {
+	x := e.effect(c.Effect)
+	switch {
+	case x == nil:
+		return holdfast.EffectNotFound
+	case x.payment.isDisputed():
+		return holdfast.OrderDisputed
+	}
+	m.revive(x)
+	return holdfast.OK
+}
+
+func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Outcome {
+	x := e.effect(c.Effect)
+	switch {
+	case x == nil || !isRefund(x):
+		return holdfast.EffectNotFound
+	case x.payment.isDisputed():
+		return holdfast.OrderDisputed
+	case !x.dead:
+		return holdfast.RefundPending
+	}
+	if x.payment.ledger.ManuallyRefunded += x.amount; x.payment.order != nil {
+		m.noteManualRefund(x.payment.order.order, x.amount, c.Reference)
+	}
+	m.effectDone(x)
+	return holdfast.OK
+}
+
+func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdfast.Outcome {
+	switch {
+	case c.RestoreEpoch > m.epoch && !c.Reconciled:
+		m.epoch, m.suspended = c.RestoreEpoch, true
+		for _, e := range m.arrived {
+			m.updateTurnClock(e)
+		}
+	case c.RestoreEpoch != m.epoch:
+		return holdfast.RestoreEpochStale
+	case c.Reconciled && m.suspended:
+		m.suspended = false
+		for _, e := range m.arrived {
+			m.updateTurnClock(e)
+			e.mayHaveOffers()
+		}
+	}
+	return holdfast.OK
+}
+
+// notify adds a mail to the order's buyer, if there is an address, and a call of the organizer's webhook, if the event
+// wants one.
+func (m *model) notify(h *modelHold, message modelEffect) {
+	m.notifyBuyer(h, message)
+	m.tellHolders(h, h.order.tickets, message.reason)
+}
+
+// notifyBuyer is like notify, but leaves out the friends who hold tickets.
+func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
+	if message.order = h; h.hasAddress() {
+		message.kind = holdfast.EffectReceipt
+		m.addEffect(h.event, message)
+	}
+	if h.event.spec.Notify {
+		message.kind = holdfast.EffectNotify
+		m.addEffect(h.event, message)
+	}
+}
+
+// deleteOldRecords deletes ended payments and undeliverable messages after four days, and queue entries a day after the
+// sale has closed.
+func (m *model) deleteOldRecords(e *modelEvent) {
+	e.effects = slices.DeleteFunc(e.effects, func(x *modelEffect) bool {
+		return x.payment == nil && x.dead && x.deadlineMs+keepEndedMs <= m.wallMs
+	})
+	e.payments = slices.DeleteFunc(e.payments, func(p *modelPayment) bool {
+		if p.endedMs == 0 || p.endedMs+keepEndedMs > m.wallMs || p.current != nil || p.ledger.ManuallyRefunded > 0 {
+			return false
+		}
+		h := m.holds[p.hold]
+		return h == nil || p.unmatched || h.attempt != p.attempt ||
+			h.order != nil && h.order.state != holdfast.OrderUnpaid
+	})
+	if q := e.queue; q != nil && m.deletesVisitors(e) {
+		for buyer, v := range q.visitors {
+			if v.state != holdfast.EntryAdmitted && len(e.holdsOf[buyer]) == 0 && e.waitlistRank(buyer) < 0 &&
+				e.coolDownUntil[buyer] <= m.clock {
+				delete(q.visitors, buyer)
+				q.deleted++
+			}
+		}
+	}
+}
+
+// deletesVisitors reports whether the sale of an event with a queue has been closed for good for a day.
+func (m *model) deletesVisitors(e *modelEvent) bool {
+	return e.sale == holdfast.SaleClosed && (!e.over || e.saleAtEnd == holdfast.SaleClosed) &&
+		e.queue.closedMs+dayMs <= m.wallMs
+}

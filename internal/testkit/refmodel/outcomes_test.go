@@ -1,0 +1,194 @@
+package refmodel
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// everyCommand lists the outcomes that each kind of command can have, whatever its rule.
+const everyCommand = "ok command_expired command_id_in_future command_reused dedup_table_full"
+
+const (
+	ofEvent   = " event_unknown event_moved "
+	notOnSale = " event_not_open event_paused event_closed "
+	ofHold    = ofEvent + " hold_unknown hold_expired hold_released "
+	ofOwnHold = ofHold + " hold_not_yours hold_in_payment hold_already_sold "
+	ofSeats   = notOnSale + ` event_changed session_required code_required code_invalid code_used_up selection_invalid
+		hold_too_large buyer_over_limit seat_restricted seat_sold seat_in_payment seat_held not_enough sold_out
+		wish_unmet seat_orphaned extra_unavailable wheelchair_limit companion_alone `
+	ofQueue  = ofEvent + " queue_not_open queue_ended "
+	ofTicket = ofEvent + " order_unknown seat_not_in_order ticket_not_valid "
+)
+
+// possibleOutcomes lists the further outcomes of each kind. TestMachineAgainstTheModel must reach all of them, and no
+// others.
+var possibleOutcomes = map[string]string{
+	"hold":            ofEvent + ofSeats + "buyer_has_hold buyer_cooling_down",
+	"swap":            ofOwnHold + ofSeats,
+	"set_price_types": ofOwnHold + "event_changed selection_invalid seat_restricted price_type_limit",
+	"extend":          ofOwnHold + "hold_not_extendable",
+	"release":         ofOwnHold,
+
+	"staff_hold": ofOwnHold + notOnSale + `event_changed selection_invalid seat_restricted seat_sold seat_in_payment
+		seat_held not_enough sold_out extra_unavailable`,
+	"mark_invoice_paid": ofEvent + "order_unknown invoice_not_open",
+	"cancel_invoice":    ofEvent + "order_unknown invoice_not_open",
+
+	"begin_payment": ofOwnHold + `event_closed attempt_stale amount_mismatch payments_paused attempt_over
+		attempts_exhausted amount_too_small promo_unknown promo_used_up`,
+	"cancel_payment": ofHold + "hold_not_yours hold_already_sold",
+	"attach_payment": ofEvent + "payment_reused payment_unknown",
+	"fail_payment":   ofEvent + "payment_reused payment_unknown payment_in_use",
+	"sell": ofHold + `hold_in_payment hold_already_sold attempt_stale amount_mismatch payment_reused payment_required
+		attempt_over promo_unknown promo_used_up payment_account_mismatch invoice_refused`,
+	"report_unmatched_payment": ofEvent + "amount_mismatch payment_reused payment_account_mismatch payment_in_use",
+	"dispute":                  ofEvent + "amount_mismatch payment_unknown order_not_paid dispute_already_won",
+	"report_refunds":           ofEvent + "amount_mismatch payment_unknown order_not_paid refund_pending ledger_full",
+
+	"ack_effect":        ofEvent + "amount_mismatch payment_reused payment_unknown effect_unknown",
+	"retry_effect":      ofEvent + "order_disputed effect_unknown",
+	"mark_refunded":     ofEvent + "order_disputed effect_unknown refund_pending",
+	"set_restore_epoch": "event_moved restore_epoch_stale",
+
+	"refund": ofEvent + `amount_mismatch order_unknown order_not_paid order_disputed seat_not_in_order refund_too_large
+		ledger_full`,
+	"return_order": ofEvent + "order_unknown order_disputed return_not_allowed",
+	"reseat_order": ofEvent + "event_closed selection_invalid order_unknown seat_not_in_order seat_taken",
+	"move_tickets": ofOwnHold + `order_unknown order_not_paid seat_not_in_order ticket_not_valid ticket_used
+		move_not_allowed`,
+	"mail_order":   ofEvent + "order_unknown order_without_mail",
+	"put_person":   ofHold,
+	"erase_person": ofEvent,
+
+	"scan":            ofEvent + "scan_id_reused scans_full",
+	"undo_scan":       ofEvent + "scan_unknown",
+	"offer_ticket":    ofTicket + "ticket_changed transfer_not_allowed transfer_pending transfer_limit ticket_used",
+	"withdraw_offer":  ofEvent + "order_unknown transfer_ended",
+	"accept_ticket":   ofEvent + "order_unknown transfer_ended transfer_not_allowed ticket_not_valid ticket_used",
+	"recall_ticket":   ofTicket + "ticket_used",
+	"return_ticket":   ofTicket + "return_not_allowed ticket_changed return_too_early ticket_used",
+	"withdraw_return": ofTicket + "event_paused event_closed buyer_over_limit seat_taken",
+
+	"put_event":      ofEvent + "event_changed event_conflict events_full confirmation_required",
+	"publish_event":  ofEvent + "event_conflict event_invalid",
+	"postpone_event": ofEvent + "event_changed event_conflict event_invalid confirmation_required",
+	"change_venue":   ofEvent + "event_conflict confirmation_required",
+	"cancel_event":   ofEvent + "event_conflict confirmation_required",
+	"delete_event":   ofEvent + "event_conflict",
+	"allocate":       ofEvent + "event_invalid seat_taken",
+	"set_sale":       ofEvent + "event_not_open event_closed",
+	"block":          ofEvent + "selection_invalid seat_taken",
+	"put_codes":      ofEvent + "codes_full code_invalid selection_invalid",
+	"put_picture":    ofEvent + "event_changed pictures_full",
+	"move_event":     "event_unknown event_changed event_conflict events_full event_not_movable payments_paused",
+
+	"open_queue":    ofEvent + "event_closed queue_not_open queue_conflict",
+	"join_batch":    ofQueue + "event_closed queue_full code_required",
+	"draw":          ofQueue + "event_closed queue_conflict beacon_pending beacon_invalid",
+	"advance_queue": ofQueue + notOnSale + "queue_not_drawn queue_paused",
+	"start_session": ofQueue + `event_closed queue_not_drawn queue_proof_invalid queue_entry_used turn_pending turn_missed
+		queue_paused sessions_full buyer_has_hold`,
+	"set_queue":   ofQueue + "queue_conflict",
+	"leave_queue": ofEvent + "queue_not_open queue_proof_invalid queue_entry_used buyer_has_hold",
+	"join_waitlist": ofQueue + notOnSale + `queue_not_drawn queue_proof_invalid queue_entry_used session_required
+		code_required selection_invalid hold_too_large buyer_has_hold buyer_over_limit waitlist_not_needed waitlist_full`,
+	"leave_waitlist": ofEvent + "queue_not_open",
+	"claim_offer":    ofOwnHold + "buyer_has_hold buyer_cooling_down buyer_over_limit",
+
+	"offload_event":  ofEvent + "event_not_finished payments_paused",
+	"finish_offload": "event_moved event_changed",
+	"reload_event":   "event_moved event_changed event_conflict", // and events_full, but the model's tables are larger
+
+	"hash_state": "event_moved",
+}
+
+// notOfAShard lists the outcomes that only the directory or a leader gives.
+var notOfAShard = []holdfast.Outcome{
+	holdfast.KeysFull,
+	holdfast.UsersFull,
+	holdfast.NotAnOwner,
+	holdfast.ProfileChanged,
+	holdfast.InvitationUnknown,
+	holdfast.WebhookUnknown,
+	holdfast.NameTaken,
+	holdfast.OrganizationFull,
+	holdfast.UpgradePending,
+}
+
+func shardKinds() []command.Kind {
+	return filter(command.Kinds(), func(k command.Kind) bool { return !k.ForDirectory() })
+}
+
+func outcomesOf(k command.Kind) []string {
+	outcomes := strings.Fields(everyCommand + " " + possibleOutcomes[k.String()])
+	if !k.IsForOffloaded() {
+		outcomes = append(outcomes, "event_offloaded")
+	}
+	if k.IsShopping() {
+		outcomes = append(outcomes, "event_closed")
+	}
+	return outcomes
+}
+
+func TestEveryKindHasARuleAGeneratorAndItsOutcomes(t *testing.T) {
+	var listed []string
+	for _, k := range shardKinds() {
+		if ruleOf[k] == nil {
+			t.Errorf("%s has no rule in rules.go", k)
+		}
+		if !slices.ContainsFunc(generators, func(g generator) bool { return g.kind == k }) {
+			t.Errorf("%s has no generator in generate_test.go", k)
+		}
+		if possibleOutcomes[k.String()] == "" {
+			t.Errorf("%s has no row in possibleOutcomes", k)
+		}
+		listed = append(listed, outcomesOf(k)...)
+	}
+	if len(possibleOutcomes) != len(shardKinds()) {
+		t.Errorf("possibleOutcomes has %d rows for %d kinds", len(possibleOutcomes), len(shardKinds()))
+	}
+	for _, o := range holdfast.Outcomes() {
+		if slices.Contains(listed, o.String()) == slices.Contains(notOfAShard, o) {
+			t.Errorf("%s must be either in possibleOutcomes or in notOfAShard", o.String())
+		}
+	}
+}
+
+// pair is a kind of command and the name of an outcome.
+type pair struct {
+	kind    command.Kind
+	outcome string
+}
+
+// reachedPairs counts how often each pair occurred.
+type reachedPairs map[pair]int
+
+func (r reachedPairs) missing() (pairs []string) {
+	for _, k := range shardKinds() {
+		for _, outcome := range outcomesOf(k) {
+			if r[pair{k, outcome}] == 0 {
+				pairs = append(pairs, fmt.Sprint(k, " ", outcome))
+			}
+		}
+	}
+	return pairs
+}
+
+// check fails the test unless exactly the pairs of the table have occurred.
+func (r reachedPairs) check(t *testing.T) {
+	commands := 0
+	for p, n := range r {
+		if commands += n; !slices.Contains(outcomesOf(p.kind), p.outcome) {
+			t.Errorf("%s got %s, which possibleOutcomes does not list", p.kind, p.outcome)
+		}
+	}
+	if missing := r.missing(); len(missing) > 0 {
+		t.Errorf("no run reached: %s", strings.Join(missing, ", "))
+	}
+	t.Logf("%d commands reached %d pairs of kind and outcome", commands, len(r))
+}

@@ -1,0 +1,46 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the rules for personal data: see docs/operating/personal-data.md.
+
+func (m *model) putPerson(e *modelEvent, c *command.PutPerson) holdfast.Outcome {
+	_, outcome := m.findHold(e, c.Hold)
+	if outcome == holdfast.OK {
+		e.persons[c.Hold] = c.Ciphertext
+	}
+	return outcome
+}
+
+func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outcome {
+	if w := first(e.waitlist, func(w *modelWaiter) bool { return w.byMail() && w.offer == c.Hold }); w != nil {
+		m.removeFromWaitlist(e, w.buyer)
+	}
+	delete(e.persons, c.Hold)
+	return holdfast.OK
+}
+
+// person returns the personal data of a hold, an order or a waitlist entry of any event, or nil.
+func (m *model) person(id holdfast.HoldID) []byte {
+	for _, e := range m.arrived {
+		if data := e.persons[id]; data != nil {
+			return data
+		}
+	}
+	return nil
+}
+
+// dropUnneededPerson deletes the personal data of a hold that has ended, unless a late payment can still buy its seats.
+func (m *model) dropUnneededPerson(e *modelEvent, id holdfast.HoldID) {
+	mayStillBuy := func(p *modelPayment) bool {
+		return p.hold == id && p.wanted != nil && p.state == holdfast.PaymentVoidPending
+	}
+	if m.holds[id] == nil && !slices.ContainsFunc(e.payments, mayStillBuy) {
+		delete(e.persons, id)
+	}
+}

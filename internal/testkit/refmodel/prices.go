@@ -1,0 +1,63 @@
+package refmodel
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file implements prices for the reference model, which tests compare with the real state machine.
+
+func (e *modelEvent) priceTypeCount() int { return max(1, len(e.spec.Prices.Types)) }
+
+// priceNow returns what a ticket costs if this many others of its tier are taken: the price of the first step that has
+// not ended, or else the normal price.
+func (m *model) priceNow(e *modelEvent, tier holdfast.TierIndex, t holdfast.PriceTypeIndex, taken int) int64 {
+	for _, s := range e.spec.Prices.Steps {
+		ended := s.Until.IsSet() && s.Until.UnixMs <= m.wallMs || s.Seats > 0 && int(s.Seats) <= taken
+		if s.Tier.Index() == tier && !ended {
+			return s.TypeMinor[t]
+		}
+	}
+	if t > 0 {
+		return e.spec.Prices.Types[t].TierMinor[tier]
+	}
+	return e.spec.Tiers[tier].PriceMinor
+}
+
+// takenIn counts the units of a tier that belong to a hold or order.
+func (e *modelEvent) takenIn(tier holdfast.TierIndex) (n int) {
+	if len(e.spec.Prices.Steps) == 0 { // only price steps need the number, and counting is slow for a large event
+		return 0
+	}
+	for _, u := range e.units {
+		if u.tier == tier && u.hold != nil {
+			n++
+		}
+	}
+	return n
+}
+
+func (m *model) setPriceTypes(e *modelEvent, c *command.SetPriceTypes) holdfast.Outcome {
+	wanted := map[holdfast.SeatIndex]holdfast.PriceTypeIndex{}
+	for _, s := range c.Seats {
+		if _, twice := wanted[s.Seat]; twice || int(s.Seat) >= len(e.units) || int(s.Type) >= e.priceTypeCount() {
+			return holdfast.SelectionInvalid
+		}
+		wanted[s.Seat] = s.Type
+	}
+	h, o := m.openHold(e, c.Hold, c.Buyer)
+	if o != holdfast.OK {
+		return o
+	}
+	next := h.clone()
+	for u, t := range wanted {
+		if !h.has(u) || e.isExtra(u) {
+			return holdfast.SeatRestricted
+		}
+		next.setType(u, t)
+	}
+	if o = m.checkAndPrice(next, h); o == holdfast.OK {
+		h.prices = next.prices
+	}
+	return o
+}

@@ -1,0 +1,474 @@
+package refmodel
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// TestMachineAgainstTheModel plays random sales on real state machines and on the model. After each log entry, they
+// must agree in all results and in all that can be read. Together, the runs must reach every outcome of every kind of
+// command in the table possibleOutcomes. The seeds are fixed. To repeat one run:
+//
+//	go test ./internal/testkit/refmodel -run 'TestMachineAgainstTheModel/seed=17$' -commands 100
+func TestMachineAgainstTheModel(t *testing.T) {
+	reached, runs, filtered := reachedPairs{}, soak.Pick(30, 5000), false
+	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
+	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
+	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
+	t.Run("directed show", func(t *testing.T) { directedShow(newDice(t, 0), reached) })
+	t.Run("directed handovers", func(t *testing.T) { directedHandovers(newDice(t, 0), reached) })
+	var seeds []int
+	for seed := range runs + 300 {
+		seeds = append(seeds, seed)
+	}
+	// A change to a generator changes all runs. If rareSeeds then miss an outcome, some more runs may reach it.
+	for i, seed := range slices.Insert(seeds, runs, rareSeeds...) {
+		missing, ran := len(reached.missing()), false
+		if i >= runs && missing == 0 {
+			break
+		}
+		ok := t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			ran = true
+			randomRun(newDice(t, seed), reached)
+		})
+		if filtered = filtered || !ran; !ok && !*keepGoing {
+			return
+		}
+		if i >= runs && len(reached.missing()) < missing {
+			t.Logf("seed %d belongs in rareSeeds", seed)
+		}
+	}
+	if !filtered {
+		reached.check(t)
+	}
+}
+
+// rareSeeds reach the outcomes that the first runs miss. With -v the test names them.
+var rareSeeds = []int{31, 32, 36, 37, 43, 53, 55, 56, 61, 62, 69, 78, 111, 117, 124, 137, 142}
+
+var keepGoing = flag.Bool("keep-going", false, "go on with the next seed after a random run has failed")
+
+const (
+	stepsPerRun     = 70
+	eventsPerRunMax = 4
+)
+
+func randomRun(t *dice, reached reachedPairs) {
+	var cfg fsm.Config
+	switch word(t, "limits", "normal normal normal normal normal small small small outcomes") {
+	case "small":
+		cfg.TablesMax = between(t, "size", 2, 3)
+	case "outcomes": // a command that is refused because the deduplication table is full must have no effect
+		cfg.OutcomesMax = 150
+	}
+	d := newDriver(t, cfg, reached)
+	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
+	// name, in another organization.
+	events := 2
+	if d.hasShows = often(t, "shows", 1, 3); d.hasShows && cfg.TablesMax == 0 {
+		events = 3
+	}
+	for len(d.events) < events {
+		d.setUpEvent(t)
+	}
+	for range stepsPerRun {
+		t.wallMs += one[int64](t, "time of day", 0, 1, 10, 50, 100)
+		e := one(t, "event", d.events...)
+		if d.goTo(e.shard); d.model.cold[e.id] != nil {
+			d.continueOffload(t, e)
+			continue
+		}
+		if d.model.events[e.id] == nil && often(t, "go on moving", 3, 4) {
+			d.continueMove(t, e)
+			continue
+		}
+		d.keepSelling(t, e)
+		if d.step(t, e); d.hasShows && often(t, "move tickets", 1, 4) {
+			d.goTo(e.shard)
+			d.changeDates(t, e)
+		}
+	}
+	for _, e := range d.events {
+		d.latePayments(t, e)
+	}
+	d.offloadAtTheEnd(t, one(t, "event", d.events...))
+	for _, d.shard = range d.shards {
+		d.weeksLater(t)
+		d.verifyReplica(t)
+	}
+}
+
+// step does one thing to the event, in one or more entries.
+func (d *driver) step(t *dice, e *modelEvent) {
+	switch action := word(t, "action", `holds holds holds holds payments payments payments orders orders orders orders
+		queue queue event event mixed mixed purchases purchases purchases purchases everything crowd shortage idle idle
+		handovers handovers rare rare`); action {
+	case "mixed":
+		d.do(t, drawStep(t), between(t, "commands", 0, 12), func() command.Command {
+			return d.command(t, one(t, "event", d.events...), one(t, "topic", generators...).topic)
+		})
+	case "purchases":
+		d.purchases(t, e)
+	case "handovers":
+		d.handovers(t, e)
+	case "everything":
+		d.everyKind(t, e)
+	case "crowd":
+		d.crowd(t, e)
+	case "shortage":
+		d.shortage(t, e)
+	case "idle":
+		d.idle(t, one(t, "entries", 1, 2, 6, 6, 31, 70))
+	case "rare":
+		d.rareStep(t, e)
+	default:
+		if action == "queue" && !e.queueSpec().Enabled {
+			action = "holds"
+		}
+		d.commands(t, e, action, between(t, "commands", 1, 12))
+	}
+}
+
+func (d *driver) rareStep(t *dice, e *modelEvent) {
+	switch word(t, "action", "restore restore view move move move stray epoch sell-out insist event") {
+	case "restore":
+		d.restore(t)
+	case "view":
+		d.takeView()
+	case "move":
+		d.send(t, &command.SetSale{Header: d.header(e.id), State: holdfast.SalePaused})
+		for range one(t, "steps", 1, 2, 6, 6) {
+			d.continueMove(t, e)
+		}
+	case "stray": // commands reach the shard that does not have the event
+		d.shard = d.other(e.shard)
+		d.everyKind(t, e)
+	case "epoch":
+		d.send(t, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: d.model.epoch + 1})
+		d.commands(t, e, "payments", 8)
+	case "sell-out":
+		d.sellOut(t, e)
+	case "insist":
+		d.insist(t, e)
+	case "event":
+		if len(d.events) < eventsPerRunMax {
+			d.shard = one(t, "shard", d.shards[:]...)
+			d.setUpEvent(t)
+		}
+	}
+}
+
+// drawStep returns by how many microseconds an entry advances the hold clock.
+func drawStep(t *dice) uint32 {
+	return one[uint32](t, "step", 0, 1, 999, 1000, 50_000, 250_000, 500_000, 500_001, 4_000_000_000)
+}
+
+// commands applies an entry with n commands about a topic.
+func (d *driver) commands(t *dice, e *modelEvent, topic string, n int) {
+	d.do(t, drawStep(t), n, func() command.Command { return d.command(t, e, topic) })
+}
+
+// everyKind applies one command of each kind, in random order.
+func (d *driver) everyKind(t *dice, e *modelEvent) {
+	for left := t.Perm(len(generators)); len(left) > 0; {
+		d.do(t, drawStep(t), len(left), func() command.Command {
+			g := generators[left[0]]
+			left = left[1:]
+			return d.generate(t, g, e)
+		})
+	}
+}
+
+func (d *driver) newEvent(t *dice) *command.PutEvent {
+	d.lastEvent++
+	c := &command.PutEvent{Header: d.header(d.lastEvent), Spec: drawSpec(t, d.lastEvent)}
+	if d.hasShows {
+		c.Spec.Details.Show = "gala-1"
+	}
+	return c
+}
+
+// setUpEvent creates an event with some access codes. Usually it also opens the sale.
+func (d *driver) setUpEvent(t *dice) {
+	c := d.newEvent(t)
+	if d.send(t, c) != holdfast.OK {
+		return
+	}
+	e := d.model.events[c.Event]
+	d.do(t, 0, 3, func() command.Command { return d.putCodes(t, d.header(e.id), e) })
+	if often(t, "prepare a draft", 1, 3) {
+		d.commands(t, e, "event", 6)
+		d.everyKind(t, e)
+	}
+	d.keepSelling(t, e)
+}
+
+// keepSelling usually removes what keeps buyers from getting seats. Otherwise most of a run would pass in states in
+// which everything is refused.
+func (d *driver) keepSelling(t *dice, e *modelEvent) {
+	if often(t, "leave it", 1, 3) {
+		return
+	}
+	var steps []func(h command.Header) command.Command
+	add := func(needed bool, draw func(h command.Header) command.Command) {
+		if needed {
+			steps = append(steps, draw)
+		}
+	}
+	add(d.model.suspended, func(h command.Header) command.Command {
+		return &command.SetRestoreEpoch{Header: h, RestoreEpoch: d.model.epoch, Reconciled: true}
+	})
+	add(e.sale == holdfast.SaleDraft || e.sale == holdfast.SalePaused, func(h command.Header) command.Command {
+		return &command.SetSale{Header: h, State: holdfast.SaleOpen}
+	})
+	if q := e.queue; e.queueSpec().Enabled && e.sale != holdfast.SaleClosed && (q == nil || d.model.browsing(e) < 2) {
+		add(q == nil, func(h command.Header) command.Command { return d.openQueue(t, h, e) })
+		for range 2 {
+			add(q == nil || q.issued < 12, func(h command.Header) command.Command { return d.joinBatch(t, h, e) })
+		}
+		add(q == nil || !q.drawn, func(h command.Header) command.Command { return d.draw(t, h, e) })
+		add(true, func(h command.Header) command.Command { return d.advanceQueue(t, h, e) })
+		for range 3 {
+			add(true, func(h command.Header) command.Command { return d.startSession(t, h, e) })
+		}
+	}
+	if len(steps) > 0 {
+		d.do(t, 1000, len(steps), func() command.Command {
+			draw := steps[0]
+			steps = steps[1:]
+			return draw(d.header(e.id))
+		})
+	}
+}
+
+// simpleHold asks for seats that the buyer is likely to get.
+func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
+	c := &command.Hold{
+		Header: d.header(e.id),
+		Buyer:  d.visitorOf(t, e),
+		Code:   drawCode(t, e),
+		Selections: []command.SeatSelection{
+			{
+				Kind:    command.SelectBest,
+				Section: holdfast.AnySection,
+				Tier:    holdfast.AnyTier,
+				Count:   between[uint8](t, "count", 1, 3),
+			},
+		},
+	}
+	if extras := e.spec.Extras(); len(extras) > 0 && often(t, "an extra", 1, 3) {
+		c.Selections = append(
+			c.Selections,
+			command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: 1},
+		)
+	}
+	return c
+}
+
+// purchases lets buyers hold seats, choose their prices and pay.
+func (d *driver) purchases(t *dice, e *modelEvent) {
+	d.do(t, drawStep(t), between(t, "commands", 4, 12), func() command.Command {
+		if held := d.holdOf(t, e, func(h *modelHold) bool { return d.nextStep(t, h) != nil }); held.state != 0 {
+			if c := d.nextStep(t, held); c != nil && often(t, "go on", 4, 5) {
+				return c
+			}
+		}
+		if often(t, "price types", 1, 4) {
+			return d.setPriceTypes(t, d.header(e.id), e)
+		}
+		return d.simpleHold(t, e)
+	})
+}
+
+// crowd applies an entry in which many buyers try to hold the same seats.
+func (d *driver) crowd(t *dice, e *modelEvent) {
+	wish := *d.hold(t, command.Header{}, e).(*command.Hold)
+	d.do(t, 250_000, between(t, "crowd", 2, 12), func() command.Command {
+		c := wish
+		c.Header, c.Buyer = d.header(e.id), d.visitorOf(t, e)
+		return &c
+	})
+}
+
+// shortage takes all free seats off sale, lets buyers join the waitlist, and gives the seats back.
+func (d *driver) shortage(t *dice, e *modelEvent) {
+	free := e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free && !e.isExtra(u) })
+	if len(free) == 0 {
+		return
+	}
+	d.send(t, &command.Block{Header: d.header(e.id), Seats: free})
+	d.commands(t, e, "waitlist", 8)
+	d.send(t, &command.Block{Header: d.header(e.id), Seats: free, Unblock: true})
+	d.commands(t, e, "waitlist", 4)
+}
+
+// sellOut sells the ordinary seats or takes them off sale, so that wheelchair places can be released.
+func (d *driver) sellOut(t *dice, e *modelEvent) {
+	var last holdfast.HoldID
+	d.do(t, 0, 40, func() command.Command {
+		if held := d.model.holds[last]; held != nil {
+			if c := d.nextStep(t, held); c != nil {
+				return c
+			}
+		}
+		free := e.unitsWhere(func(u holdfast.SeatIndex) bool {
+			return e.units[u].state == holdfast.Free && !e.isExtra(u) && !e.isAccessible(e.units[u].specAllocation)
+		})
+		if len(free) == 0 {
+			return nil
+		}
+		h := d.header(e.id)
+		if often(t, "block", 1, 2) {
+			return &command.Block{Header: h, Seats: free[:min(len(free), 6)]}
+		}
+		last = holdfast.HoldID(h.ID)
+		return &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Allocation: e.units[free[0]].specAllocation,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: free[:min(len(free), 3)]}}}
+	})
+	d.commands(t, e, "holds", 12)
+}
+
+// latePayments lets buyers pay by a method that charges at once, and reports the money after their holds have ended.
+// Meanwhile others take seats, or the event changes.
+func (d *driver) latePayments(t *dice, e *modelEvent) {
+	d.goTo(e.shard)
+	d.keepSelling(t, e)
+	d.do(t, 0, 3, func() command.Command { return d.simpleHold(t, e) })
+	for _, held := range filter(d.model.holdsIn(e), isOpen) {
+		c := d.nextAttempt(t, d.header(e.id), held)
+		if c.Capture = holdfast.CaptureAutomatic; d.send(t, c) == holdfast.OK {
+			d.send(t, &command.FailPayment{Header: d.header(e.id), Hold: held.id, Attempt: c.Attempt})
+		}
+	}
+	d.idle(t, 7)
+	d.commands(t, e, word(t, "meanwhile", "holds event"), 4)
+	late := filter(e.payments, func(p *modelPayment) bool { return p.wanted != nil && d.model.holds[p.hold] == nil })
+	d.do(t, 0, len(late), func() command.Command {
+		p, rules := late[0], e.spec.PaymentRules
+		late = late[1:]
+		return &command.ReportUnmatchedPayment{
+			Header:   d.header(e.id),
+			Hold:     p.hold,
+			Attempt:  p.attempt,
+			Captured: true,
+			Amount: e.money(
+				max(p.total, 1),
+			),
+			Payment: refOf(p.hold, p.attempt),
+			Mode:    rules.Mode,
+			Account: rules.Account,
+		}
+	})
+}
+
+// insist repeats one thing until a limit stops it: attempts to pay, refunds of a cent, or tries of an effect.
+func (d *driver) insist(t *dice, e *modelEvent) {
+	if held := d.holdOf(t, e, mayPay); often(t, "attempts", 1, 2) {
+		d.do(t, 0, 2*holdfast.AttemptsMax, func() command.Command { return d.nextAttempt(t, d.header(e.id), held) })
+		return
+	}
+	if p := d.paymentOf(
+		t,
+		e,
+		func(p *modelPayment) bool { return isCaptured(p) && p.order != nil },
+	); p.order != nil &&
+		often(t, "refunds", 1, 2) {
+		more := func() command.Command {
+			return &command.ReportRefunds{Header: d.header(e.id), Payment: p.ref, RecordedMinor: p.refundedByProvider(),
+				Refunded: e.money(p.refundedByProvider() + 1)}
+		}
+		d.do(t, 0, holdfast.LedgerEntriesMax, more)
+		d.send(
+			t,
+			&command.Refund{
+				Header:    d.header(e.id),
+				Order:     p.hold.Order(),
+				Reason:    holdfast.RefundBuyer,
+				NoTickets: true,
+				Amount:    e.money(1),
+			},
+		)
+		return
+	}
+	x := d.effectOf(t, e, func(x *modelEffect) bool { return !x.dead })
+	d.do(t, 0, 61, func() command.Command {
+		return &command.AckEffect{
+			Header: d.header(e.id),
+			Effect: x.id,
+			Result: holdfast.EffectRetry,
+			Amount: e.money(0),
+		}
+	})
+}
+
+// idle advances the hold clock by applying empty entries, like those that an idle leader writes.
+func (d *driver) idle(t *dice, entries int) {
+	for range entries {
+		d.apply(t, 500_000, 0, nil)
+	}
+	d.verify(t)
+}
+
+// continueMove applies the step that is due to move the event to the other shard.
+func (d *driver) continueMove(t *dice, e *modelEvent) {
+	home, away := e.shard, d.other(e.shard).model
+	c := &command.MoveEvent{Step: command.MoveExport, MoveNumber: home.moves[e.id].number, To: away.shard}
+	at := home
+	switch received := away.moves[e.id]; {
+	case home.cold[e.id] != nil:
+		return
+	case home.events[e.id] != nil && received.parcel != nil:
+		at, c.Step, c.To = away, command.MoveFinish, home.shard
+	case home.events[e.id] != nil:
+		c.MoveNumber++
+	case e.parcel.data == nil: // the source was told to finish too early, so the event is lost
+		return
+	case bytes.Equal(received.data, e.parcel.data):
+		at, c.Step = away, command.MoveImport
+	default:
+		if at, c.Step = away, command.MoveReceive; received.number == c.MoveNumber &&
+			bytes.HasPrefix(e.parcel.data, received.data) {
+			c.Offset = uint32(len(received.data))
+		}
+		c.Data = e.parcel.data[c.Offset:]
+		c.Data = c.Data[:min(len(c.Data), one(t, "part", 100, command.MovePartBytesMax, command.MovePartBytesMax))]
+	}
+	d.goTo(at)
+	c.Header = d.header(e.id)
+	d.send(t, c)
+}
+
+// collectGarbage applies empty entries until the machines have deleted the old records that the model deletes at once.
+func (d *driver) collectGarbage(t *dice) {
+	stats := d.answering.Stats()
+	for range 6 + (stats.Payments+int(d.model.lastEffect))/16 { // a machine looks at 16 records of a table per entry
+		d.apply(t, 0, 0, nil)
+	}
+}
+
+// weeksLater ends a run. It lets 31 days pass, after which the shard deletes what it no longer needs, and gives up on
+// refunds that are pending at the bank.
+func (d *driver) weeksLater(t *dice) {
+	t.wallMs += 31 * dayMs
+	d.collectGarbage(t)
+	d.verify(t)
+	pending := filter(d.model.allEffects(), func(x *modelEffect) bool { return x.kind == holdfast.EffectRefund })
+	d.do(t, 0, len(pending), func() command.Command {
+		x := pending[0]
+		pending = pending[1:]
+		return &command.AckEffect{
+			Header: d.header(x.event.id),
+			Effect: x.id,
+			Result: holdfast.EffectInProgress,
+			Amount: x.event.money(0),
+		}
+	})
+}

@@ -1,0 +1,299 @@
+package refmodel
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
+
+func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
+	h, amount := m.findOrder(e, c.Order), c.Amount.AmountMinor
+	currency, _ := e.spec.Currency.Rule()
+	switch {
+	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
+		return holdfast.AmountMismatch
+	case h == nil:
+		return holdfast.OrderUnknown
+	}
+	named, ok := h.order.ticketsNamedBy(c)
+	own := filter(named, func(t *modelTicket) bool { return !t.Refunded })
+	holder := h
+	h, fresh := h.payer(), paidTickets(own)
+	o := h.order
+	reference := cmp.Or(c.ManualReference,
+		map[holdfast.SaleKind]string{holdfast.SoldForCash: "cash", holdfast.SoldByCard: "card"}[o.kind])
+	byHand := reference != ""
+	switch {
+	case o.state == holdfast.OrderCancelled, o.state == holdfast.OrderUnpaid && (amount > 0 || byHand),
+		o.state == holdfast.OrderCapturing && byHand, o.invoiceDue() > 0 && byHand:
+		return holdfast.OrderNotPaid
+	case o.payment.isDisputed():
+		return holdfast.OrderDisputed
+	case !ok, byHand && len(c.Seats) > 0 && o.dueByHand > 0:
+		return holdfast.SeatNotInOrder
+	case amount > o.remaining+o.kept.sum():
+		return holdfast.RefundTooLarge
+	case amount > 0 && len(fresh) == 0 && o.ledgerIsFull():
+		return holdfast.LedgerFull
+	}
+	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
+	total, paidFor := gets, numbersOf(fresh)
+	if byHand && (!c.NoTickets || amount == 0) && o.dueByHand > 0 {
+		total, paidFor = total+o.dueByHand, slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
+		o.dueByHand, o.unsentTickets = 0, nil
+	}
+	if byHand && total > 0 {
+		if o.payment != nil {
+			o.payment.ledger.Refunded += total
+			o.payment.ledger.ManuallyRefunded += total
+		}
+		m.noteManualRefund(o, total, reference)
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, amount: total, tickets: paidFor})
+	} else {
+		o.owe(gets, fresh)
+		m.tellOfVoidTickets(h, fresh, gets)
+	}
+	if m.voidMoved(holder, own); c.ReturnSeats {
+		m.returnSeats(holder, named)
+	}
+	m.afterRefund(h)
+	return holdfast.OK
+}
+
+// tellOfVoidTickets notifies of refunded tickets at once, unless a refund at the provider will do so.
+func (m *model) tellOfVoidTickets(h *modelHold, tickets []*modelTicket, gets int64) {
+	if o := h.order; len(tickets) > 0 && o.state != holdfast.OrderUnpaid && (gets == 0 || o.payment == nil) {
+		m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRefunded, tickets: numbersOf(tickets)})
+	}
+}
+
+// ticketsNamedBy returns the tickets that a refund is about. A refunded one may be named to return its seat.
+func (o *modelOrder) ticketsNamedBy(c *command.Refund) (tickets []*modelTicket, ok bool) {
+	if len(c.Seats) == 0 && !c.NoTickets {
+		return filter(o.tickets, func(t *modelTicket) bool { return !t.moved }), true
+	}
+	for _, seat := range c.Seats {
+		t := o.ticketFor(seat)
+		if t == nil || slices.Contains(tickets, t) || t.Refunded && !c.ReturnSeats {
+			return nil, false
+		}
+		tickets = append(tickets, t)
+	}
+	return tickets, true
+}
+
+// refundTickets refunds open tickets, an amount, or both, and returns what the buyer gets.
+func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64, keepFees bool) (gets int64) {
+	o := h.order
+	if !h.event.isCancelled() {
+		m.tellHolders(h, tickets, holdfast.NotificationRefunded)
+	}
+	last := len(tickets) > 0 && len(tickets) == len(o.openTickets())
+	_, lines, fees := o.lines(tickets, last)
+	value := min(lines.sum(), o.remaining)
+	o.remaining -= value
+	for _, t := range tickets {
+		t.Refunded, t.withEvent = true, h.event.isCancelled()
+	}
+	var keep byRate
+	switch {
+	case o.state == holdfast.OrderUnpaid, len(tickets) == 0 && amount == 0:
+		return 0
+	case amount > value:
+		o.remaining -= o.takeKept(amount - value)
+	case amount > 0:
+		keep = o.partOf(lines, value-amount)
+	case keepFees:
+		keep = o.partOf(fees, min(value, fees.sum()))
+	}
+	for bps, part := range keep {
+		o.kept.add(bps, part.sum, part.tax)
+	}
+	gets = max(amount, value-keep.sum())
+	m.book(o, holdfast.LedgerRefund, gets)
+	return gets
+}
+
+// owe notes that the provider must refund an amount for tickets, if it has the order's money.
+func (o *modelOrder) owe(amount int64, tickets []*modelTicket) {
+	if o.payment != nil && amount > 0 {
+		o.payment.ledger.Owed += amount
+		o.unsentTickets = append(o.unsentTickets, numbersOf(tickets)...)
+	}
+}
+
+// afterRefund updates the order's state, and asks the provider for what is owed.
+func (m *model) afterRefund(h *modelHold) {
+	o := h.order
+	if o.state == holdfast.OrderUnpaid { // an attempt in progress is for the old amount
+		m.abandonAttempt(h)
+	}
+	if len(o.openTickets()) == 0 && o.state != holdfast.OrderCapturing {
+		o.state, h.deadline = holdfast.OrderRefunded, 0
+	}
+	if o.payment != nil {
+		m.payOut(o.payment)
+	}
+}
+
+// refundInFull refunds open tickets, with their fees.
+func (m *model) refundInFull(h *modelHold, tickets []*modelTicket) (gets int64) {
+	gets = m.refundTickets(h, tickets, 0, false)
+	h.order.owe(gets, tickets)
+	return gets
+}
+
+func (m *model) noteManualRefund(o *modelOrder, amount int64, reference string) {
+	o.manualRefunds = append(o.manualRefunds,
+		holdfast.ManualRefund{At: holdfast.WallTime(m.wallMs), AmountMinor: amount, Reference: reference})
+}
+
+// isDisputed reports whether a dispute is open. p may be nil.
+func (p *modelPayment) isDisputed() bool { return p != nil && p.dispute == holdfast.DisputeOpened }
+
+func (p *modelPayment) refundedByProvider() int64 {
+	return p.ledger.Refunded - p.ledger.ManuallyRefunded
+}
+
+// refunds returns the payment's refunds that are in the outbox.
+func (p *modelPayment) refunds() []*modelEffect {
+	return filter(p.event.effects, func(x *modelEffect) bool { return x.payment == p && isRefund(x) })
+}
+
+// unsent returns what is owed to the buyer and is in no effect yet.
+func (p *modelPayment) unsent() int64 {
+	rest := p.ledger.Owed
+	for _, x := range p.refunds() {
+		rest -= x.amount
+	}
+	return rest
+}
+
+// payOut adds an effect for what is owed, once the money is captured and the provider has answered the last refund.
+func (m *model) payOut(p *modelPayment) {
+	waits := p.current != nil && !p.current.dead && p.current.deadlineMs == 0
+	if p.state != holdfast.PaymentCaptured || p.isDisputed() || waits || p.unsent() <= 0 {
+		return
+	}
+	p.current = nil // it stays in the outbox
+	amount, refund := p.unsent(), m.startEffect(p, holdfast.EffectRefund)
+	if refund.amount = amount; p.order != nil {
+		refund.tickets, p.order.order.unsentTickets = slices.Sorted(slices.Values(p.order.order.unsentTickets)), nil
+	}
+}
+
+// refundEnded starts the payment's next refund. Money without an order is returned when nothing of it is owed.
+func (m *model) refundEnded(p *modelPayment) {
+	if m.payOut(p); p.order == nil && p.ledger.Owed == 0 && p.state == holdfast.PaymentCaptured {
+		p.state, p.endedMs = holdfast.PaymentReturned, m.wallMs
+	}
+}
+
+// settleByChargeback sets the amount of a refused refund against what the bank has taken too much.
+func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
+	covered := min(x.amount, p.ledger.ChargebackLoss)
+	p.ledger.Owed, p.ledger.ChargebackLoss = p.ledger.Owed-covered, p.ledger.ChargebackLoss-covered
+	if p.order != nil && covered < x.amount { // the refund of the rest is for the same tickets
+		p.order.order.unsentTickets = append(p.order.order.unsentTickets, x.tickets...)
+	}
+}
+
+// deduct accounts for money that went back to the buyer without the shard's request.
+func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount int64) {
+	rest := amount
+	if p.order != nil {
+		o := p.order.order
+		credit := min(amount, o.remaining)
+		o.remaining, rest = o.remaining-credit, o.takeKept(amount-credit)
+	}
+	notSent := min(rest, p.unsent())
+	p.ledger.Owed -= notSent
+	p.ledger.ChargebackLoss += rest - notSent
+	m.bookFor(p, kind, amount)
+}
+
+// reportedOn returns the event's payment that the provider reports a sum about, or the reason for a refusal.
+func (m *model) reportedOn(e *modelEvent, ref string, sum holdfast.Money) (*modelPayment, holdfast.Outcome) {
+	p := m.paymentByRef(ref)
+	switch {
+	case p == nil || p.event != e:
+		return nil, holdfast.PaymentUnknown
+	case sum.Currency != e.spec.Currency || sum.AmountMinor > p.ledger.Captured+p.capturing():
+		return p, holdfast.AmountMismatch
+	case !p.hasMoney():
+		return p, holdfast.OrderNotPaid
+	}
+	return p, holdfast.OK
+}
+
+// capturing returns the amount that is about to be captured.
+func (p *modelPayment) capturing() int64 {
+	if p.state == holdfast.PaymentCapturing {
+		return p.total
+	}
+	return 0
+}
+
+func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
+	p, outcome := m.reportedOn(e, c.Payment, c.Amount)
+	if outcome != holdfast.OK || p.dispute == holdfast.DisputeLost || p.dispute == c.State {
+		return outcome
+	}
+	if p.dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened && c.UnlessWon {
+		return holdfast.DisputeAlreadyWon
+	}
+	if p.dispute = c.State; p.current != nil && p.isDisputed() {
+		m.deadLetter(p.current)
+	} else if p.current != nil {
+		m.revive(p.current)
+	}
+	switch amount := c.Amount.AmountMinor; c.State {
+	case holdfast.DisputeOpened:
+		if m.bookFor(p, holdfast.LedgerDisputeOpened, amount); p.order != nil {
+			m.notify(p.order, modelEffect{reason: holdfast.NotificationDisputed})
+		}
+	case holdfast.DisputeWon:
+		m.bookFor(p, holdfast.LedgerDisputeWon, amount)
+	case holdfast.DisputeLost:
+		p.ledger.ChargedBack += amount
+		m.deduct(p, holdfast.LedgerChargeback, amount)
+	}
+	m.payOut(p)
+	return holdfast.OK
+}
+
+func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.Outcome {
+	p, outcome := m.reportedOn(e, c.Payment, c.Refunded)
+	more := c.Refunded.AmountMinor - c.RecordedMinor
+	switch {
+	case p != nil && c.RecordedMinor != p.refundedByProvider():
+		return holdfast.AmountMismatch
+	case outcome != holdfast.OK:
+		return outcome
+	case more > 0 && p.ledger.Owed > 0:
+		return holdfast.RefundPending
+	case more > 0 && p.order != nil && p.order.order.ledgerIsFull():
+		return holdfast.LedgerFull
+	}
+	if p.ledger.Refunded += more; more > 0 {
+		m.deduct(p, holdfast.LedgerProviderRefund, more)
+		return holdfast.OK
+	}
+	// A refund that seemed complete has failed. The buyer is owed it again, unless a chargeback has returned it.
+	covered := min(-more, p.ledger.ChargebackLoss)
+	p.ledger.ChargebackLoss -= covered
+	if owed := -more - covered; owed > 0 {
+		p.state, p.endedMs, p.ledger.Owed = holdfast.PaymentCaptured, 0, p.ledger.Owed+owed
+		failed := m.addEffect(e, modelEffect{kind: holdfast.EffectRefund, payment: p, order: p.order, amount: owed,
+			dead: true, code: c.ErrorCode})
+		if p.current == nil {
+			p.current = failed
+		}
+		m.bookFor(p, holdfast.LedgerRefundFailed, owed)
+	}
+	return holdfast.OK
+}

@@ -1,0 +1,122 @@
+package refmodel
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// ruleOf has the rule for each kind of command that a shard executes.
+var ruleOf = byKind(
+	forEvent((*model).hold),
+	forEvent((*model).swap),
+	forEvent((*model).setPriceTypes),
+	forEvent((*model).extend),
+	forEvent((*model).release),
+
+	forEvent((*model).staffHold),
+	forEvent((*model).markInvoicePaid),
+	forEvent((*model).cancelInvoice),
+
+	forEvent((*model).beginPayment),
+	forEvent((*model).cancelPayment),
+	forEvent((*model).attachPayment),
+	forEvent((*model).failPayment),
+	forEvent((*model).sell),
+	forEvent((*model).reportUnmatchedPayment),
+	forEvent((*model).dispute),
+	forEvent((*model).reportRefunds),
+
+	forEvent((*model).ackEffect),
+	forEvent((*model).retryEffect),
+	forEvent((*model).markRefunded),
+	forShard((*model).setRestoreEpoch),
+
+	forEvent((*model).refund),
+	forEvent((*model).returnOrder),
+	forEvent((*model).reseatOrder),
+	forEvent((*model).moveTickets),
+	forEvent((*model).mailOrder),
+	forEvent((*model).putPerson),
+	forEvent((*model).erasePerson),
+
+	forLiveEvent((*model).scan),
+	forLiveEvent((*model).undoScan),
+	forShard((*model).offerTicket),
+	forEvent((*model).withdrawOffer),
+	forEvent((*model).acceptTicket),
+	forEvent((*model).recallTicket),
+	forEvent((*model).returnTicket),
+	forEvent((*model).withdrawReturn),
+
+	forShard((*model).putEvent),
+	forLiveEvent((*model).publishEvent),
+	forLiveEvent((*model).postponeEvent),
+	forLiveEvent((*model).changeVenue),
+	forLiveEvent((*model).cancelEvent),
+	forEvent((*model).deleteEvent),
+	forLiveEvent((*model).allocate),
+	forEvent((*model).setSale),
+	forEvent((*model).block),
+	forEvent((*model).putCodes),
+	forEvent((*model).putPicture),
+	forShard((*model).moveEvent),
+	forShard((*model).offloadEvent),
+	forShard((*model).finishOffload),
+	forShard((*model).reloadEvent),
+
+	forEvent((*model).openQueue),
+	forEvent((*model).joinBatch),
+	forEvent((*model).draw),
+	forEvent((*model).advanceQueue),
+	forEvent((*model).startSession),
+	forEvent((*model).setQueue),
+	forEvent((*model).leaveQueue),
+	forShard((*model).joinWaitlist),
+	forEvent((*model).leaveWaitlist),
+	forEvent((*model).claimOffer),
+
+	forShard(func(*model, *modelEvent, *command.HashState) holdfast.Outcome { return holdfast.OK }),
+)
+
+// A rule applies or refuses a command. e is the command's event, or nil if the shard does not have it.
+type rule func(m *model, e *modelEvent, c command.Command) holdfast.Outcome
+
+type ruleRow struct {
+	kind command.Kind
+	rule rule
+}
+
+func byKind(rows ...ruleRow) map[command.Kind]rule {
+	all := map[command.Kind]rule{}
+	for _, row := range rows {
+		all[row.kind] = row.rule
+	}
+	return all
+}
+
+// forShard returns the row of a rule that also applies if the shard does not have the command's event.
+func forShard[C any, P command.Pointer[C]](apply func(*model, *modelEvent, P) holdfast.Outcome) ruleRow {
+	return ruleRow{command.KindFor[C, P](), func(m *model, e *modelEvent, c command.Command) holdfast.Outcome {
+		return apply(m, e, c.(P))
+	}}
+}
+
+// forEvent returns the row of a rule that needs the command's event.
+func forEvent[C any, P command.Pointer[C]](apply func(*model, *modelEvent, P) holdfast.Outcome) ruleRow {
+	return forShard(func(m *model, e *modelEvent, c P) holdfast.Outcome {
+		if e == nil {
+			return holdfast.EventUnknown
+		}
+		return apply(m, e, c)
+	})
+}
+
+// forLiveEvent is like forEvent, but a deleted event counts as unknown.
+func forLiveEvent[C any, P command.Pointer[C]](apply func(*model, *modelEvent, P) holdfast.Outcome) ruleRow {
+	return forEvent(func(m *model, e *modelEvent, c P) holdfast.Outcome {
+		if e.isDeleted() {
+			return holdfast.EventUnknown
+		}
+		return apply(m, e, c)
+	})
+}

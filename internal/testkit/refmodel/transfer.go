@@ -1,0 +1,295 @@
+package refmodel
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file has the rules of "Passing a ticket on" and "Returning a ticket" in docs/concepts/money.md.
+
+// ticketNumbered returns an order and its ticket, or the reason for a refusal.
+func (m *model) ticketNumbered(e *modelEvent, id holdfast.OrderID,
+	number holdfast.TicketNumber) (*modelHold, *modelTicket, holdfast.Outcome) {
+	h := m.findOrder(e, id)
+	switch {
+	case h == nil:
+		return nil, nil, holdfast.OrderUnknown
+	case int(number) > len(h.order.tickets):
+		return h, nil, holdfast.SeatNotInOrder
+	}
+	return h, h.order.tickets[number-1], holdfast.OK
+}
+
+func (o *modelOrder) transfer(id holdfast.TransferID) *holdfast.Transfer {
+	return first(o.transfers, func(x *holdfast.Transfer) bool { return x.ID == id })
+}
+
+func (o *modelOrder) transfersOf(t *modelTicket) []*holdfast.Transfer {
+	return filter(o.transfers, func(x *holdfast.Transfer) bool { return x.Ticket == t.Number })
+}
+
+// allows reports whether a setting of the event is on, and its deadline has not come.
+func (m *model) allows(e *modelEvent, setting eventspec.Handover) bool {
+	starts := e.spec.Details.Starts
+	return setting.Enabled && !e.isCancelled() &&
+		(!starts.IsSet() || m.wallMs+int64(setting.HoursBefore)*3_600_000 < starts.UnixMs)
+}
+
+// mayChangeHands returns OK if the ticket is valid and has no scan that counts.
+func (h *modelHold) mayChangeHands(t *modelTicket) holdfast.Outcome {
+	switch {
+	case h.statusOf(t) != holdfast.TicketValid:
+		return holdfast.TicketNotValid
+	case t.Door != "":
+		return holdfast.TicketUsed
+	}
+	return holdfast.OK
+}
+
+func (m *model) isOpenOffer(x *holdfast.Transfer) bool {
+	return x.State == holdfast.TransferOffered && m.wallMs < holdfast.WallMs(x.OfferedAt)+7*dayMs
+}
+
+func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outcome {
+	if m.person(c.Transfer.Hold()) != nil {
+		return holdfast.CommandReused
+	}
+	if e == nil {
+		return holdfast.EventUnknown
+	}
+	h, t, outcome := m.ticketNumbered(e, c.Order, c.Ticket)
+	switch {
+	case t == nil:
+		return outcome
+	case h.order.transfer(c.Transfer) != nil, c.Transfer.Hold().Event() != e.id:
+		return holdfast.CommandReused
+	case t.Version != c.Version:
+		return holdfast.TicketChanged
+	case !m.allows(e, e.spec.Transfers):
+		return holdfast.TransferNotAllowed
+	case h.mayChangeHands(t) != holdfast.OK:
+		return h.mayChangeHands(t)
+	case slices.ContainsFunc(h.order.transfersOf(t), m.isOpenOffer):
+		return holdfast.TransferPending
+	case len(h.order.transfersOf(t)) == holdfast.TransfersPerTicketMax:
+		return holdfast.TransferLimit
+	}
+	h.endOffer(t)
+	x := &holdfast.Transfer{ID: c.Transfer, Ticket: t.Number, State: holdfast.TransferOffered, MailHash: c.MailHash,
+		OfferedAt: holdfast.WallTime(m.wallMs)}
+	if h.order.transfers = append(h.order.transfers, x); len(c.Person) > 0 {
+		e.persons[x.ID.Hold()] = c.Person
+	}
+	m.tellFriend(h, x, holdfast.NotificationTransferOffered)
+	return holdfast.OK
+}
+
+// endOffer withdraws the ticket's offer, if it has one.
+func (h *modelHold) endOffer(t *modelTicket) {
+	for _, x := range h.order.transfersOf(t) {
+		if x.State == holdfast.TransferOffered {
+			x.State = holdfast.TransferWithdrawn
+			delete(h.event.persons, x.ID.Hold())
+		}
+	}
+}
+
+func (m *model) withdrawOffer(e *modelEvent, c *command.WithdrawOffer) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
+	}
+	switch x := h.order.transfer(c.Transfer); {
+	case x == nil, wasAccepted(x):
+		return holdfast.TransferEnded
+	case x.State == holdfast.TransferOffered:
+		h.endOffer(h.order.tickets[x.Ticket-1])
+	}
+	return holdfast.OK
+}
+
+func wasAccepted(x *holdfast.Transfer) bool {
+	return x.State == holdfast.TransferAccepted || x.State == holdfast.TransferPast
+}
+
+func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Outcome {
+	h := m.findOrder(e, c.Order)
+	if h == nil {
+		return holdfast.OrderUnknown
+	}
+	x := h.order.transfer(c.Transfer)
+	switch {
+	case x != nil && wasAccepted(x):
+		return holdfast.OK
+	case x == nil || !m.isOpenOffer(x):
+		return holdfast.TransferEnded
+	case !m.allows(e, e.spec.Transfers):
+		return holdfast.TransferNotAllowed
+	}
+	t := h.order.tickets[x.Ticket-1]
+	if outcome := h.mayChangeHands(t); outcome != holdfast.OK {
+		return outcome
+	}
+	from, about := h.takeBack(
+		t,
+	), modelEffect{
+		reason:  holdfast.NotificationPassedOn,
+		tickets: []holdfast.TicketNumber{t.Number},
+	}
+	if x.AcceptedAt, t.PassedOnVersion = holdfast.WallTime(m.wallMs), t.Version; len(c.Person) > 0 {
+		e.persons[x.ID.Hold()] = c.Person
+	}
+	if h.hasAddress() && x.MailHash == h.order.mail {
+		x.State, about.reason = holdfast.TransferPast, holdfast.NotificationRecalled
+		m.tellFriend(h, from, holdfast.NotificationPassedOn)
+		m.notifyBuyer(h, about)
+		return holdfast.OK
+	}
+	x.State, t.Holder = holdfast.TransferAccepted, x.ID
+	m.tellFriend(h, x, holdfast.NotificationTicketReceived)
+	if from == nil {
+		m.notifyBuyer(h, about)
+		return holdfast.OK
+	}
+	if m.tellFriend(h, from, holdfast.NotificationPassedOn); e.spec.Notify {
+		about.kind, about.order = holdfast.EffectNotify, h
+		m.addEffect(e, about)
+	}
+	return holdfast.OK
+}
+
+// takeBack gives the ticket to the buyer, with a new version. It returns the transfer of the friend who had it, or nil.
+func (h *modelHold) takeBack(t *modelTicket) *holdfast.Transfer {
+	from := h.order.transfer(t.Holder)
+	if t.Version, t.Holder = t.Version+1, (holdfast.TransferID{}); from != nil {
+		from.State = holdfast.TransferPast
+	}
+	return from
+}
+
+func (m *model) recallTicket(e *modelEvent, c *command.RecallTicket) holdfast.Outcome {
+	h, t, outcome := m.ticketNumbered(e, c.Order, c.Ticket)
+	switch {
+	case t == nil || t.Holder.IsZero():
+		return outcome
+	case h.mayChangeHands(t) != holdfast.OK:
+		return h.mayChangeHands(t)
+	}
+	h.endOffer(t)
+	m.tellFriend(h, h.takeBack(t), holdfast.NotificationRecalled)
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationRecalled, tickets: []holdfast.TicketNumber{t.Number}})
+	return holdfast.OK
+}
+
+// tellFriend mails the friend of a transfer, which may be nil.
+func (m *model) tellFriend(h *modelHold, x *holdfast.Transfer, reason holdfast.NotificationReason) {
+	if x != nil && x.MailHash != (holdfast.MailHash{}) {
+		m.addEffect(h.event, modelEffect{kind: holdfast.EffectReceipt, order: h, reason: reason, transfer: x.ID,
+			tickets: []holdfast.TicketNumber{x.Ticket}})
+	}
+}
+
+// tellHolders mails the friends who hold some of these tickets, unless the organizer has refunded them.
+func (m *model) tellHolders(h *modelHold, tickets []*modelTicket, reason holdfast.NotificationReason) {
+	for _, x := range h.order.transfers {
+		if t := h.order.tickets[x.Ticket-1]; t.Holder == x.ID && slices.Contains(tickets, t) &&
+			h.statusOf(t) != holdfast.TicketRefunded {
+			m.tellFriend(h, x, reason)
+		}
+	}
+}
+
+func (m *model) returnTicket(e *modelEvent, c *command.ReturnTicket) holdfast.Outcome {
+	h, t, outcome := m.ticketNumbered(e, c.Order, c.Ticket)
+	switch {
+	case t == nil || h.awaitsResale(t):
+		return outcome
+	case !m.allows(e, e.spec.Resale),
+		e.sale == holdfast.SaleClosed,
+		h.payer() != h,
+		h.order.payment == nil && h.order.remaining+h.order.kept.sum() > 0,
+		!t.Holder.IsZero(),
+		t.returns == holdfast.ReturnsPerTicketMax:
+		return holdfast.ReturnNotAllowed
+	case t.Version != c.Version:
+		return holdfast.TicketChanged
+	case h.mayChangeHands(t) != holdfast.OK:
+		return h.mayChangeHands(t)
+	case h.order.state == holdfast.OrderCapturing:
+		return holdfast.ReturnTooEarly
+	}
+	h.endOffer(t)
+	t.returns++
+	m.returnSeats(h, []*modelTicket{t})
+	m.notifyBuyer(h, modelEffect{reason: holdfast.NotificationReturned, tickets: []holdfast.TicketNumber{t.Number}})
+	return holdfast.OK
+}
+
+// awaitsResale reports whether the buyer has given up the ticket's seat, and has no refund yet.
+func (h *modelHold) awaitsResale(t *modelTicket) bool {
+	return t.SeatReturned && !t.Refunded && !t.moved && h.order.state != holdfast.OrderCancelled
+}
+
+func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfast.Outcome {
+	h, t, outcome := m.ticketNumbered(e, c.Order, c.Ticket)
+	switch limit := int(e.rules().SeatsPerBuyer); {
+	case m.suspended:
+		return holdfast.EventPaused
+	case e.over, e.isCancelled():
+		return holdfast.EventClosed
+	case t != nil && (t.Refunded || t.moved):
+		return holdfast.TicketNotValid
+	case t == nil || !h.awaitsResale(t):
+		return outcome
+	case !t.Extra && limit > 0 && m.ticketsInShow(e, h.buyer) >= limit:
+		return holdfast.BuyerOverLimit
+	case e.units[t.Seat].state != holdfast.Free:
+		return holdfast.SeatTaken
+	}
+	t.SeatReturned, h.units = false, nil
+	for _, other := range h.order.tickets {
+		if !other.SeatReturned {
+			h.units = append(h.units, other.Seat)
+		}
+	}
+	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Held)
+	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Sold)
+	m.notifyBuyer(
+		h,
+		modelEffect{reason: holdfast.NotificationReturnWithdrawn, tickets: []holdfast.TicketNumber{t.Number}},
+	)
+	return holdfast.OK
+}
+
+// refundResales refunds, in the order of their seats, the returned tickets whose seats are blocked, or are sold for a
+// payment that can no longer fail. e may be nil.
+func (m *model) refundResales(e *modelEvent) {
+	if e == nil || m.events[e.id] == nil || e.isCancelled() {
+		return
+	}
+	type resale struct {
+		h *modelHold
+		t *modelTicket
+	}
+	var due []resale
+	for _, h := range e.orders {
+		for _, t := range h.order.tickets {
+			if at := &e.units[t.Seat]; h.awaitsResale(t) &&
+				(at.state == holdfast.Blocked || at.state == holdfast.Sold &&
+					at.hold.order.state != holdfast.OrderCapturing && at.hold.order.state != holdfast.OrderUnpaid) {
+				due = append(due, resale{h, t})
+			}
+		}
+	}
+	slices.SortFunc(due, func(a, b resale) int { return int(a.t.Seat) - int(b.t.Seat) })
+	for _, r := range due {
+		tickets := []*modelTicket{r.t}
+		gets := m.refundTickets(r.h, tickets, 0, e.spec.PaymentRules.KeepFees)
+		r.h.order.owe(gets, tickets)
+		m.tellOfVoidTickets(r.h, tickets, gets)
+		m.afterRefund(r.h)
+	}
+}

@@ -1,0 +1,397 @@
+package refmodel
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file uses the reference model to compute what the real state machine's queries must return.
+
+// modelFor returns the model of an empty machine with the given configuration.
+func modelFor(cfg fsm.Config) *model {
+	return newModel(cfg.Shard, modelLimits{
+		outcomes: cmp.Or(
+			cfg.OutcomesMax,
+			fsm.OutcomesMaxDefault,
+		),
+		events: cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
+		pictures: cmp.Or(
+			cfg.TablesMax-min(cfg.TablesMax, 1),
+			128,
+		),
+		codes: cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
+		scans: cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
+		joinBatches: cmp.Or(
+			cfg.TablesMax,
+			holdfast.JoinBatchesMax,
+		),
+		waitlist: cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
+	})
+}
+
+// hasTimers reports whether any timer is running on the hold clock, such as the expiry of a hold.
+func (m *model) hasTimers() bool {
+	for _, h := range m.holds {
+		if h.deadline != 0 {
+			return true
+		}
+	}
+	for _, e := range m.events {
+		for _, until := range e.coolDownUntil {
+			if until > m.clock {
+				return true
+			}
+		}
+		if e.queue == nil {
+			continue
+		}
+		running := func(c modelCall) bool { return !c.expired && c.calledAt.Add(ms(e.queueRules().CallMs)) > m.clock }
+		if m.browsing(e) > 0 || !e.queue.turnClockStopped && slices.ContainsFunc(e.queue.calls, running) {
+			return true
+		}
+	}
+	return len(m.dedupTable) > 0 ||
+		slices.ContainsFunc(m.allEffects(), func(x *modelEffect) bool { return !x.dead && x.notBefore > m.clock })
+}
+
+// counts returns the number of seats in each state, among the seats that pass the given filter.
+func (e *modelEvent) counts(of func(u holdfast.SeatIndex) bool) holdfast.Counts {
+	var n [holdfast.SeatStateCount]int
+	for u := range holdfast.SeatIndex(len(e.units)) {
+		if of(u) {
+			n[e.units[u].state]++
+		}
+	}
+	return holdfast.Counts{Free: n[holdfast.Free], Held: n[holdfast.Held], Paying: n[holdfast.Paying],
+		Sold: n[holdfast.Sold], Blocked: n[holdfast.Blocked]}
+}
+
+func (e *modelEvent) ref() holdfast.EventRef { return holdfast.EventRef{Name: e.spec.Name, ID: e.id} }
+
+// queueEntryView returns what the real state machine should report about a queue entry.
+func (m *model) queueEntryView(e *modelEvent, p *command.Proof) holdfast.QueueEntry {
+	v := m.entryView(e, p)
+	return holdfast.QueueEntry{Event: e.ref(), Number: v.Number, State: v.State, Drawn: v.Drawn, Position: v.Position,
+		CalledUpTo: v.CalledUpTo, Ahead: v.Ahead, Until: v.Until, Remaining: m.clock.Until(v.Until),
+		Requeues: int(v.MissedTurns), Waitlisted: v.Waitlist, WaitlistRank: v.Rank}
+}
+
+// The called method counts the visitors whose turn has started and not expired, and who have not entered the shop yet.
+func (m *model) called(e *modelEvent) (n uint32) {
+	for _, c := range e.queue.calls {
+		if turn, _ := m.turnState(e, c.end-1); turn == holdfast.EntryCalled {
+			n += uint32(c.end-c.from) - min(c.arrived, uint32(c.end-c.from))
+		}
+	}
+	return n
+}
+
+// queueView returns what the real state machine should report about the event's queue.
+func (m *model) queueView(e *modelEvent) holdfast.Queue {
+	rules, q := e.queueRules(), e.queue
+	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
+	v.Ceiling = rules.Ceiling
+	v.Units = e.counts(e.onSale)
+	if q == nil {
+		return v
+	}
+	v.State, v.Paused, v.OpenedAt = q.state, q.paused, holdfast.WallTime(q.openedMs)
+	v.FrozenAt, v.DrawnAt = holdfast.WallTime(q.frozenMs), holdfast.WallTime(q.drawnMs)
+	v.Commitment, v.DrawnWithoutBeacon, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
+	if q.frozen {
+		v.DrawnEntries, v.Chain = q.cohortSize, q.chain(e.id)
+		if rules.Beacon.Kind != holdfast.BeaconNone {
+			v.BeaconRound = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
+			v.FallbackAt = holdfast.WallTime(rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs))
+		}
+	}
+	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
+	v.Sessions, v.Browsing, v.Called, v.Waitlisted = q.count(
+		holdfast.EntryAdmitted,
+	), m.browsing(
+		e,
+	), m.called(
+		e,
+	), uint32(
+		len(e.waitlist),
+	)
+	v.Ceiling, v.Rate = e.ceiling(), e.rate()
+	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
+		v.Counts[s] = q.count(s)
+	}
+	v.Message, v.Counts[holdfast.EntryPurged] = q.message, q.deleted
+	left := q.issued - q.deleted - uint32(len(q.visitors))
+	called := min(v.Called, left)
+	missed := min(
+		max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0),
+		int(left-called),
+	)
+	v.Counts[holdfast.EntryCalled] += called
+	v.Counts[holdfast.EntryNoShow] += uint32(missed)
+	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
+	v.Admitted = q.totals.Arrived
+	v.Target, v.HoldP90Ms, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.HoldP90Ms, q.lastAdvance.ProviderPerMinute
+	v.LimitedBy = q.lastAdvance.LimitedBy
+	v.ShowUpPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
+	v.ConversionPermille, v.SessionMean = uint32(q.payRate*1000/65536), ms(uint32(q.sessionMeanMs))
+	return v
+}
+
+// sweepIsDue reports whether orders will be notified when the entry ends.
+func (m *model) sweepIsDue() bool {
+	return slices.ContainsFunc(m.arrived, func(e *modelEvent) bool { return len(e.toTell) > 0 })
+}
+
+// usesWaitlist reports whether a buyer is on the waitlist, or has last been offered seats by mail.
+func (m *model) usesWaitlist(e *modelEvent, buyer holdfast.BuyerID) bool {
+	unsold := m.unsoldHolds(e, buyer)
+	return e.waitlistRank(buyer) >= 0 || len(unsold) > 0 && unsold[len(unsold)-1].id.IsMailedOffer()
+}
+
+func (m *model) stats() fsm.Stats {
+	s := fsm.Stats{
+		Events:          len(m.events),
+		Payments:        len(m.allPayments()),
+		DedupEntries:    len(m.dedupTable),
+		DedupEntriesMax: m.limits.outcomes,
+	}
+	for _, e := range m.arrived {
+		s.Orders += len(e.orders)
+		s.DeadLettered += len(filter(e.effects, func(x *modelEffect) bool { return x.dead }))
+		s.Effects += len(filter(e.effects, func(x *modelEffect) bool { return !x.dead }))
+	}
+	s.Holds = len(m.holds) - s.Orders
+	return s
+}
+
+func (m *model) codeView(e *modelEvent, code holdfast.AccessCode) holdfast.Code {
+	return holdfast.Code{
+		Code:      code,
+		CodeTerms: e.codes[code],
+		Uses:      uint32(m.codeUses(e, code)),
+		Outcome:   m.codeOutcome(e, code),
+	}
+}
+
+func ticketViews(tickets []*modelTicket) (views []holdfast.Ticket) {
+	for _, t := range tickets {
+		views = append(views, t.Ticket)
+	}
+	return views
+}
+
+// holdView leaves out the prices of a sold hold: orderView has them.
+func (m *model) holdView(h *modelHold) holdfast.Hold {
+	v := holdfast.Hold{
+		ID:        h.id,
+		Event:     h.event.ref(),
+		Buyer:     h.buyer,
+		State:     h.state,
+		Seats:     h.units,
+		Amount:    h.amount(),
+		Deadline:  h.deadline,
+		Remaining: m.clock.Until(h.deadline),
+		Attempt:   h.attempt,
+		Extended:  h.extended,
+	}
+	if h.order != nil {
+		return v
+	}
+	bill := h.bill(holdfast.PromoCode{})
+	if p := h.attemptInProgress(); p != nil {
+		bill = p.bill
+	}
+	tickets, orderFee := bill.split(h)
+	v.Tickets, v.OrderFee = ticketViews(tickets), orderFee
+	return v
+}
+
+// quoteView has only the total for an unpaid order.
+func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
+	e, total := h.event, h.due(code)
+	v := holdfast.Quote{
+		Total:   e.money(total),
+		Attempt: h.attempt,
+		Mode:    e.spec.PaymentRules.Mode,
+		Account: e.spec.PaymentRules.Account,
+	}
+	switch promo, known := e.promo(code); {
+	case !known:
+		return holdfast.Quote{}, holdfast.PromoUnknown
+	case h.order == nil && m.promoUsedUp(h, promo):
+		return holdfast.Quote{}, holdfast.PromoUsedUp
+	case m.suspended && total > 0:
+		v.Refused = holdfast.PaymentsPaused
+	case e.tooSmall(total):
+		v.Refused = holdfast.AmountTooSmall
+	}
+	if p := h.attemptInProgress(); p != nil {
+		v.CaptureMethod = p.capture
+	}
+	if h.order == nil {
+		bill := h.bill(code)
+		tickets, orderFee := bill.split(h)
+		v.Tickets, v.OrderFee, v.LineItems = ticketViews(tickets), orderFee, bill.totals().LineItems()
+	}
+	return v, holdfast.OK
+}
+
+// orderView leaves out the order's code.
+func orderView(h *modelHold) holdfast.Order {
+	o, p := h.order, h.order.payment
+	v := holdfast.Order{
+		ID:             h.id.Order(),
+		Event:          h.event.ref(),
+		Buyer:          h.buyer,
+		Seats:          h.units,
+		Amount:         h.amount(),
+		SaleKind:       o.kind,
+		InvoiceOpen:    o.invoiceDue() > 0,
+		Payment:        o.ref,
+		Attempt:        h.attempt,
+		State:          o.state,
+		SoldAt:         holdfast.WallTime(o.soldMs),
+		Tickets:        ticketViews(o.tickets),
+		OrderFee:       o.orderFee,
+		Amounts:        o.bill.totals(),
+		Entries:        o.entries,
+		RemainingMinor: o.remaining,
+		Deadline:       h.deadline,
+		Promo:          o.promo,
+		MailHash:       o.mail,
+		ManualRefunds:  o.manualRefunds,
+		EventVersion:   h.event.version,
+		TicketVersion:  o.corrections,
+		ReturnUntil:    holdfast.WallTime(h.returnUntilMs()),
+	}
+	for i, t := range o.tickets {
+		v.Tickets[i].Status = h.statusOf(t)
+	}
+	for _, x := range o.transfers {
+		v.Transfers = append(v.Transfers, *x)
+	}
+	v.PaidBy, v.MovedTo = movesView(h)
+	if paid := h.payer().order.payment; paid != nil {
+		v.Disputed = paid.isDisputed() || paid.dispute == holdfast.DisputeLost
+	}
+	if p == nil {
+		v.Ledger = holdfast.Ledger{Owed: o.dueByHand, RetainedFees: o.kept.sum()}
+		for _, r := range o.manualRefunds {
+			v.Ledger.Refunded += r.AmountMinor
+			v.Ledger.ManuallyRefunded += r.AmountMinor
+		}
+		return v
+	}
+	v.Ledger = paymentView(p).Ledger
+	for _, x := range p.refunds() {
+		if x.dead && !p.isDisputed() {
+			v.FailedRefunds = append(
+				v.FailedRefunds,
+				holdfast.FailedRefund{Effect: x.id, AmountMinor: x.amount, Code: x.code},
+			)
+		}
+	}
+	return v
+}
+
+func paymentView(p *modelPayment) holdfast.Payment {
+	v := holdfast.Payment{Hold: p.hold, Event: p.event.ref(), Attempt: p.attempt, Ref: p.ref, State: p.state,
+		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger, Dispute: p.dispute,
+		StartedAt: holdfast.WallTime(p.startedMs), Unmatched: p.unmatched, RestoreEpoch: p.epoch}
+	if v.Ledger.Capturing = p.capturing(); p.order != nil {
+		v.Order, v.Ledger.NetSales, v.Ledger.RetainedFees = p.hold.Order(), p.order.order.remaining, p.order.order.kept.sum()
+	}
+	if p.current != nil {
+		v.Effect, v.DeadLettered = p.current.id, p.current.dead
+	}
+	return v
+}
+
+func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
+	for _, p := range e.payments {
+		part, total := reflect.ValueOf(paymentView(p).Ledger), reflect.ValueOf(&sum).Elem()
+		for i := range part.NumField() {
+			total.Field(i).SetInt(total.Field(i).Int() + part.Field(i).Int())
+		}
+	}
+	for _, h := range e.orders {
+		if o := h.order; o.state == holdfast.OrderUnpaid {
+			sum.Unpaid += o.remaining
+		} else if o.payment == nil {
+			sum.PaidElsewhere += o.remaining + o.kept.sum()
+		}
+	}
+	return sum
+}
+
+func effectView(x *modelEffect) holdfast.Effect {
+	e := x.event
+	v := holdfast.Effect{
+		ID:          x.id,
+		Event:       holdfast.EventRef{ID: e.id},
+		Kind:        x.kind,
+		State:       holdfast.EffectPending,
+		Transfer:    x.transfer,
+		Reason:      x.reason,
+		Hold:        x.offer,
+		Amount:      e.money(x.amount),
+		Tickets:     x.tickets,
+		Mode:        e.spec.PaymentRules.Mode,
+		Account:     e.spec.PaymentRules.Account,
+		NotBefore:   x.notBefore,
+		Deadline:    holdfast.WallTime(x.deadlineMs),
+		BlocksSeats: x.urgent,
+		Tries:       x.tries,
+		Code:        x.code,
+	}
+	if x.dead {
+		v.State = holdfast.EffectDeadLettered
+	}
+	if x.order != nil {
+		v.Hold, v.Order = x.order.id, x.order.id.Order()
+	}
+	if p := x.payment; p != nil {
+		v.Hold, v.Attempt, v.Payment, v.CaptureMethod, v.RestoreEpoch = p.hold, p.attempt, p.ref, p.capture, p.epoch
+		v.StartedAt, v.Amount.AmountMinor, v.RefundedMinor = holdfast.WallTime(
+			p.startedMs,
+		), cmp.Or(
+			x.amount,
+			p.total,
+		), p.refundedByProvider()
+		for _, other := range without(p.refunds(), x) {
+			v.RefundedMinor += other.amount
+		}
+	}
+	return v
+}
+
+// dueEffects returns the effects that workers should do now, the most urgent first.
+func (m *model) dueEffects() (ids []holdfast.EffectID) {
+	rank := func(x *modelEffect) (class int, deadlineMs int64) {
+		switch {
+		case x.kind == holdfast.EffectCheckStatus:
+			return -1, 0
+		case x.urgent:
+			return 0, 0
+		case x.kind == holdfast.EffectCapture:
+			return 1, x.deadlineMs
+		}
+		return int(x.kind), 0
+	}
+	due := filter(m.allEffects(), func(x *modelEffect) bool { return !x.dead && x.notBefore <= m.clock })
+	slices.SortStableFunc(due, func(a, b *modelEffect) int {
+		classA, deadlineA := rank(a)
+		classB, deadlineB := rank(b)
+		return cmp.Or(cmp.Compare(classA, classB), cmp.Compare(deadlineA, deadlineB))
+	})
+	for _, x := range due {
+		ids = append(ids, x.id)
+	}
+	return ids
+}

@@ -1,0 +1,238 @@
+package refmodel
+
+import (
+	"cmp"
+	"encoding/binary"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file implements the waitlist for returned tickets.
+
+// modelWaiter is a buyer on the waitlist. An event lists them by position, and then in the order in which they joined.
+type modelWaiter struct {
+	buyer    holdfast.BuyerID
+	position holdfast.QueuePosition
+	section  holdfast.SectionIndex
+	tier     holdfast.TierIndex
+	count    uint8
+	offer    holdfast.HoldID // the id of the future offer, if it is to be mailed
+}
+
+func (w *modelWaiter) byMail() bool { return !w.offer.IsZero() }
+
+// selection returns the seats that the buyer waits for.
+func (w *modelWaiter) selection(e *modelEvent) []command.SeatSelection {
+	if int(w.section) < len(e.spec.Sections) && len(e.spec.Sections[w.section].Rows) == 0 {
+		return []command.SeatSelection{{Kind: command.SelectGeneral, Section: w.section, Count: w.count}}
+	}
+	return []command.SeatSelection{
+		{Kind: command.SelectBest, Section: w.section, Tier: w.tier, Count: w.count, Adjacent: true},
+	}
+}
+
+// waitlistRank returns how many are ahead of the buyer on the waitlist, or -1 if the buyer is not on it.
+func (e *modelEvent) waitlistRank(buyer holdfast.BuyerID) int {
+	return slices.IndexFunc(e.waitlist, func(w *modelWaiter) bool { return w.buyer == buyer })
+}
+
+func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
+	paidFor := func(p *modelPayment) bool { return p.hold == c.Offer && p.attempt == 1 && !p.unmatched }
+	switch {
+	case !c.Offer.IsZero() && (m.person(c.Offer) != nil || m.holds[c.Offer] != nil || slices.ContainsFunc(m.allPayments(), paidFor)):
+		return holdfast.CommandReused
+	case e == nil:
+		return holdfast.EventUnknown
+	}
+	w := &modelWaiter{buyer: c.Key.Buyer(), section: c.Section, tier: c.Tier, count: c.Count, offer: c.Offer}
+	if outcome := cmp.Or(m.checkTurnForWaitlist(e, c), m.checkWaiter(e, w)); outcome != 0 {
+		return outcome
+	}
+	if !c.WithoutEntry {
+		m.ensureVisitor(e, &c.Proof)
+	}
+	if w.byMail() {
+		e.persons[w.offer] = c.Person
+	}
+	if rank := e.waitlistRank(w.buyer); rank >= 0 {
+		old := e.waitlist[rank]
+		if w.byMail() {
+			delete(e.persons, old.offer)
+		}
+		w.position, w.offer, e.waitlist[rank] = old.position, cmp.Or(w.offer, old.offer), w
+		return holdfast.OK
+	}
+	if q := e.queue; q != nil {
+		if w.position, q.changed = q.tail, true; q.visitors[w.buyer] != nil {
+			w.position = q.visitors[w.buyer].position
+		}
+	}
+	e.waitlist = append(e.waitlist, w)
+	slices.SortStableFunc(e.waitlist, func(a, b *modelWaiter) int { return cmp.Compare(a.position, b.position) })
+	return holdfast.OK
+}
+
+// checkTurnForWaitlist returns why the sale or the queue keeps a buyer from joining the waitlist, or 0.
+func (m *model) checkTurnForWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Outcome {
+	unsold := func(u holdfast.SeatIndex) bool {
+		return e.onSale(u) && e.units[u].state != holdfast.Sold && e.units[u].state != holdfast.Blocked
+	}
+	q := e.queue
+	switch {
+	case e.sale != holdfast.SaleOpen:
+		return e.saleRefusal()
+	case c.WithoutEntry && !e.queueSpec().Enabled:
+	case e.checkQueueDrawn() != holdfast.OK:
+		return e.checkQueueDrawn()
+	case !c.WithoutEntry && !m.validProof(e, &c.Proof):
+		return holdfast.QueueProofInvalid
+	case c.WithoutEntry && q.state != holdfast.QueueOver && q.calledUpTo < q.tail && len(e.unitsWhere(unsold)) > 0:
+		return holdfast.SessionRequired
+	}
+	if q != nil {
+		if v := q.visitors[c.Key.Buyer()]; v != nil &&
+			(v.state == holdfast.EntryFinished || v.state == holdfast.EntryLeft) {
+			return holdfast.QueueEntryUsed
+		}
+	}
+	return 0
+}
+
+// checkWaiter returns why a buyer cannot wait for these seats, or 0.
+func (m *model) checkWaiter(e *modelEvent, w *modelWaiter) holdfast.Outcome {
+	switch number := m.checkNumber(e.newHold(w.offer, w.buyer), int(w.count)); {
+	case e.audience() != eventspec.ForEveryone:
+		return holdfast.CodeRequired
+	case !e.validSelections(holdfast.Public, w.selection(e)),
+		int(w.tier) < len(e.spec.Tiers) && e.spec.Tiers[w.tier].Extra:
+		return holdfast.SelectionInvalid
+	case number == holdfast.HoldTooLarge:
+		return number
+	case m.hasOtherHold(e, w.buyer):
+		return holdfast.BuyerHasHold
+	case number != holdfast.OK:
+		return number
+	case e.pick(e.newSeatRequest(holdfast.Public, w.selection(e), nil)).outcome == holdfast.OK:
+		return holdfast.WaitlistNotNeeded
+	case e.waitlistRank(w.buyer) < 0 && len(e.waitlist) >= m.limits.waitlist:
+		return holdfast.WaitlistFull
+	}
+	return 0
+}
+
+func (m *model) leaveWaitlist(e *modelEvent, c *command.LeaveWaitlist) holdfast.Outcome {
+	if e.queue == nil && len(e.waitlist) == 0 {
+		return holdfast.QueueNotOpen
+	}
+	m.removeFromWaitlist(e, c.Buyer)
+	return holdfast.OK
+}
+
+func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
+	if e.waitlistRank(buyer) < 0 {
+		return
+	}
+	if m.dropWaiters(e, func(w *modelWaiter) bool { return w.buyer == buyer }); e.queue != nil {
+		e.queue.changed = true
+	}
+}
+
+// dropWaiters removes buyers from the waitlist, with their mail addresses.
+func (m *model) dropWaiters(e *modelEvent, goes func(*modelWaiter) bool) {
+	for _, w := range filter(e.waitlist, goes) {
+		e.waitlist = without(e.waitlist, w)
+		m.dropUnneededPerson(e, w.offer)
+	}
+}
+
+// mayHaveOffers notes that the event's waitlist must be served when the current command is done.
+func (e *modelEvent) mayHaveOffers() {
+	if m := e.shard; len(e.waitlist) > 0 && !slices.Contains(m.offersDue, e) {
+		m.offersDue = append(m.offersDue, e)
+	}
+}
+
+// offerWaitlists offers seats that have become free to buyers on the waitlists, by creating holds for them.
+func (m *model) offerWaitlists() {
+	for _, e := range m.offersDue {
+		if e.sale != holdfast.SaleOpen || m.suspended || e.audience() != eventspec.ForEveryone {
+			continue
+		}
+		for _, w := range slices.Clone(e.waitlist) {
+			if q := e.queue; q != nil && q.state != holdfast.QueueOver && q.calledUpTo < w.position {
+				break
+			}
+			empty := e.newHold(w.offer, w.buyer)
+			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
+				continue
+			}
+			if h, outcome := m.choose(
+				empty,
+				holdfast.Public,
+				holdfast.AccessCode{},
+				w.selection(e),
+			); outcome == holdfast.OK {
+				m.makeOffer(w, h)
+			}
+		}
+	}
+	m.offersDue = nil
+}
+
+func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
+	e := h.event
+	lastsMs := int64(e.queueRules().OfferMs)
+	if w.byMail() {
+		// Shortly before the event, the buyer gets half of the time that is left.
+		if lastsMs = int64(
+			cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault),
+		); e.spec.Details.Starts.IsSet() {
+			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
+		}
+		m.addEffect(
+			e,
+			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationOffered, offer: h.id, urgent: true},
+		)
+	} else {
+		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
+		// made of the restore epoch, the event, the phase and the number of the offer.
+		e.queue.offers++
+		h.id = holdfast.HoldID{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, byte(m.epoch)}
+		binary.BigEndian.PutUint64(h.id[8:], uint64(e.phase)<<40|e.queue.offers)
+		h.id = holdfast.HoldID(holdfast.CommandID(h.id).ForEvent(e.id))
+	}
+	m.addHold(h, m.clock.Add(ms(uint32(lastsMs))))
+	m.removeFromWaitlist(e, w.buyer)
+	if q := e.queue; q != nil && q.visitors[w.buyer] != nil && q.visitors[w.buyer].state != holdfast.EntryAdmitted {
+		q.visitors[w.buyer].state = holdfast.EntryOffered
+	}
+}
+
+func (h *modelHold) isOffer() bool { return h.id[0] == 0xFF }
+
+func (m *model) claimOffer(e *modelEvent, c *command.ClaimOffer) holdfast.Outcome {
+	h, outcome := m.findHold(e, c.Hold)
+	switch {
+	case outcome != holdfast.OK:
+		return outcome
+	case !h.id.IsMailedOffer():
+		return holdfast.HoldNotYours
+	case h.order != nil:
+		return holdfast.HoldAlreadySold
+	case h.buyer == c.Buyer:
+		return holdfast.OK
+	case h.attempt > 0:
+		return holdfast.HoldInPayment
+	}
+	if outcome := m.checkBuyer(e, c.Buyer, len(e.withoutExtras(h.units))); outcome != holdfast.OK {
+		return outcome
+	}
+	e.holdsOf[h.buyer] = without(e.holdsOf[h.buyer], h)
+	m.holdEnded(h, holdfast.HoldReleased)
+	h.buyer = c.Buyer
+	e.holdsOf[h.buyer] = append(e.holdsOf[h.buyer], h)
+	return holdfast.OK
+}

@@ -1,0 +1,285 @@
+package tidy
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// Each rule is a function that returns a list of violations, so that TestRulesCatchViolations can test it.
+
+func TestMain(m *testing.M) {
+	if err := os.Chdir("../../.."); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
+
+const module = "github.com/holdfast-db/holdfast"
+
+// importRules lists what a package must not import, not even indirectly. Both columns are regular expressions for whole
+// import paths, without the name of this module.
+var importRules = []struct{ pkg, banned, reason string }{
+	{`fsm/holdfast`, `.*`, "every package imports the shared types"},
+	{
+		machines,
+		frontends + `|(node|rpc|client|cmd|jepsen|internal/payment)(/.*)?|google\..*|github.com/hashicorp/.*`,
+		"a state machine is pure",
+	},
+	{`internal/testkit/refmodel`, `fsm|fsm/internal/.*|internal/state/seating`, "the model must not repeat the machine's bugs"},
+	{frontends, `node|rpc|fsm|internal/state/directory`, "a frontend sees the cluster through the client"},
+	{`node|rpc`, frontends + `|client(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
+	{
+		`client|client/admin|client/organizer`,
+		frontends + `|node|rpc|fsm|github.com/(hashicorp|prometheus)/.*|go\.[^/]*/.*`,
+		"the client is light to import",
+	},
+}
+
+// machines matches the packages whose code runs in a state machine.
+const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|faultinject|testkit/refmodel)`
+
+// frontends matches the packages whose code runs in a frontend, and never in a node.
+const frontends = `internal/(web|office|document)/.*|internal/payment/settlement`
+
+// testSupport matches the packages that only tests import, and that may therefore start a whole cluster.
+const testSupport = `.*test|internal/testkit/testcluster`
+
+func matches(pattern, name string) bool {
+	return regexp.MustCompile(`^(` + pattern + `)$`).MatchString(name)
+}
+
+func checkImports(pkg string, deps []string) (violations []string) {
+	for _, rule := range importRules {
+		if !matches(rule.pkg, pkg) || matches(testSupport, pkg) {
+			continue
+		}
+		banned := regexp.MustCompile(`^(` + rule.banned + `)$`)
+		for _, dep := range deps {
+			standard := !strings.Contains(strings.Split(dep, "/")[0], ".")
+			if dep = strings.TrimPrefix(dep, module+"/"); !standard && banned.MatchString(dep) {
+				violations = append(violations, fmt.Sprintf("%s must not import %s: %s", pkg, dep, rule.reason))
+			}
+		}
+	}
+	return violations
+}
+
+func TestImports(t *testing.T) {
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Deps " "}}`, "./...").Output()
+	must(t, err)
+	var all []string
+	for line := range strings.Lines(string(out)) {
+		names := strings.Fields(line)
+		pkg := strings.TrimPrefix(names[0], module+"/")
+		all = append(all, pkg)
+		for _, c := range checkImports(pkg, names[1:]) {
+			t.Error(c)
+		}
+	}
+	for _, rule := range importRules {
+		if !slices.ContainsFunc(all, func(pkg string) bool { return matches(rule.pkg, pkg) }) {
+			t.Errorf("no package matches %s: update importRules", rule.pkg)
+		}
+	}
+}
+
+// bannedInMachines lists the packages that a deterministic state machine must not import, each with the alternative.
+var bannedInMachines = map[string]string{
+	`"time"`:         "the log entry carries the time; use the constants of package holdfast for durations",
+	`"math/rand"`:    "the client sends random values in the command",
+	`"math/rand/v2"`: "the client sends random values in the command",
+	`"os"`:           "a state machine does no I/O",
+	`"net"`:          "a state machine does no I/O",
+	`"sync"`:         "the caller of a state machine locks it",
+	`"sync/atomic"`:  "the caller of a state machine locks it",
+}
+
+// bannedExcept lists the files and folders that may import a banned package, with the reason.
+var bannedExcept = map[string]string{
+	"internal/state/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
+	"internal/faultinject/on.go":        `"os"`,          // excluded from production builds
+	"fsm/holdfast":                      `"time"`,        // for time.Duration
+	"internal/protocol/query":           `"time"`,        // for time.Duration
+	"fsm/view":                          `"time"`,        // for time.Time
+	"internal/testkit/refmodel":         `"time"`,        // for time.Duration; only tests and checks run the model
+}
+
+func checkMachineFile(name string, f *ast.File) (violations []string) {
+	for _, imp := range f.Imports {
+		excepted := bannedExcept[name] == imp.Path.Value || bannedExcept[path.Dir(name)] == imp.Path.Value
+		if instead, banned := bannedInMachines[imp.Path.Value]; banned && !excepted {
+			violations = append(violations, fmt.Sprintf("%s imports %s: %s", name, imp.Path.Value, instead))
+		}
+	}
+	ast.Inspect(f, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.GoStmt:
+			violations = append(violations, name+" starts a goroutine: a state machine runs in its caller's goroutine")
+		case *ast.Ident:
+			if n.Name == "float64" || n.Name == "float32" {
+				violations = append(
+					violations,
+					name+" uses "+n.Name+": floating point can differ between replicas; use integers",
+				)
+			}
+		}
+		return true
+	})
+	return violations
+}
+
+var vagueNames = []string{
+	"util",
+	"utils",
+	"common",
+	"helper",
+	"helpers",
+	"misc",
+	"types",
+	"models",
+	"manager",
+	"base",
+	"lib",
+}
+
+func checkPackageName(dir string) (violations []string) {
+	if slices.Contains(vagueNames, path.Base(dir)) {
+		violations = append(violations, fmt.Sprintf("%s: the package name does not say what the package is for", dir))
+	}
+	return violations
+}
+
+// leftovers maps patterns that are banned from the source, such as markers of unfinished work, to advice on what to do
+// instead.
+var leftovers = map[*regexp.Regexp]string{
+	regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b`): "finish the work, or describe it in an issue",
+	regexp.MustCompile(`time\.LoadLocation\(`):                          "use timezone.Load, which has current rules",
+	errorText: "use errors.Is or errors.As instead of the error text",
+}
+
+var errorText = regexp.MustCompile(`strings\.Contains\(err`)
+
+func checkLeftovers(name, source string) (violations []string) {
+	for mark, instead := range leftovers {
+		if mark == errorText && strings.HasSuffix(name, "_test.go") {
+			continue // tests may check the text of a message
+		}
+		if m := mark.FindString(source); m != "" {
+			violations = append(violations, fmt.Sprintf("%s: %q: %s", name, m, instead))
+		}
+	}
+	return violations
+}
+
+func TestRules(t *testing.T) {
+	fset, documented := token.NewFileSet(), map[string]bool{}
+	walkGo(t, func(name, source string) {
+		f, err := parser.ParseFile(fset, name, source, parser.ParseComments)
+		must(t, err)
+		dir := path.Dir(name)
+		for _, c := range checkLeftovers(name, source) {
+			t.Error(c)
+		}
+		if strings.HasSuffix(name, "_test.go") {
+			return
+		}
+		documented[dir] = documented[dir] || f.Doc != nil
+		if matches(machines, dir) {
+			for _, c := range checkMachineFile(name, f) {
+				t.Error(c)
+			}
+		}
+	})
+	for dir := range documented {
+		if !documented[dir] {
+			t.Errorf("the package in %s has no package comment", dir)
+		}
+		for _, c := range checkPackageName(dir) {
+			t.Error(c)
+		}
+	}
+}
+
+// walkGo calls visit for every Go file that is not generated.
+func walkGo(t *testing.T, visit func(name, source string)) {
+	t.Helper()
+	err := filepath.WalkDir(".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && strings.HasPrefix(d.Name(), "."):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, ".pb.go"):
+			return nil
+		}
+		source, err := os.ReadFile(name)
+		if err == nil {
+			visit(filepath.ToSlash(name), string(source))
+		}
+		return err
+	})
+	must(t, err)
+}
+
+// TestRulesCatchViolations checks that each rule reports a violation when it is given code that breaks the rule.
+func TestRulesCatchViolations(t *testing.T) {
+	parse := func(source string) (*token.FileSet, *ast.File) {
+		fset := token.NewFileSet()
+		f, err := parser.ParseFile(fset, "x.go", source, 0)
+		must(t, err)
+		return fset, f
+	}
+	_, impure := parse("package x\nimport \"time\"\nfunc f() { go f(); _ = float64(1); _ = time.Now }\n")
+	for violation, got := range map[string]int{
+		"import of node in client":  len(checkImports("client", []string{module + "/node"})),
+		"third-party module in fsm": len(checkImports("fsm", []string{"github.com/hashicorp/raft"})),
+		"clock in a state machine":  len(checkMachineFile("fsm/x.go", impure)),
+		"vague package name":        len(checkPackageName("node/util")),
+		"leftover mark":             len(checkLeftovers("x.go", "// TO"+"DO: later")),
+		"old time zone rules":       len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),
+		"errors matched by text":    len(checkLeftovers("x.go", `if strings.Contains(err.Error(), "x")`)),
+	} {
+		if got < 1 {
+			t.Errorf("%s: the rule found no violation", violation)
+		}
+	}
+	if n := len(checkMachineFile("fsm/x.go", impure)); n != 3 {
+		t.Errorf("a clock, a goroutine and a float gave %d violations, want 3", n)
+	}
+}
+
+func TestEachDecisionHasItsOwnNumber(t *testing.T) {
+	names, err := filepath.Glob("docs/decisions/*.md")
+	if err != nil || len(names) == 0 {
+		t.Fatal(names, err)
+	}
+	seen := map[int]string{}
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		must(t, err)
+		number, _ := strconv.Atoi(strings.TrimLeft(filepath.Base(name)[:4], "0"))
+		if seen[number] != "" || !strings.HasPrefix(string(text), fmt.Sprintf("# %d. ", number)) {
+			t.Errorf("%s: number %d is also that of %q, or not the one in the heading", name, number, seen[number])
+		}
+		seen[number] = name
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

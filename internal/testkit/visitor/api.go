@@ -1,0 +1,272 @@
+package visitor
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// This file has the API calls, in the order in which a purchase makes them. The types include only the fields that
+// callers of this package need.
+
+// QueueEntry is the visitor's entry in the queue.
+type QueueEntry struct {
+	Number       uint32   `json:"number"`
+	State        string   `json:"state"`
+	Page         string   `json:"page"`     // the screen that the waiting room would show, such as sold_out
+	Position     *uint32  `json:"position"` // nil before the draw
+	Ahead        int64    `json:"ahead"`
+	Token        string   `json:"token"`
+	Key          string   `json:"key"`
+	Proof        []string `json:"proof"`
+	NextPollMs   int64    `json:"next_poll_ms"`
+	Availability string   `json:"availability"` // whether tickets are likely to be left at the visitor's turn
+	Sale         string   `json:"sale"`
+	Hold         string   `json:"hold"`
+}
+
+// Join joins the queue, or returns the existing entry.
+func (v *Visitor) Join(ctx context.Context) (QueueEntry, error) {
+	var entry QueueEntry
+	err := v.call(ctx, http.MethodPost, v.eventPath("/queue"), "", map[string]string{"secret": v.secret}, &entry)
+	v.storeToken(&entry)
+	return entry, err
+}
+
+// QueueEntry polls the visitor's queue entry. If it is the visitor's turn, this starts their shopping session.
+func (v *Visitor) QueueEntry(ctx context.Context) (QueueEntry, error) {
+	var entry QueueEntry
+	err := v.call(ctx, http.MethodGet, v.eventPath("/queue/entry"), "", nil, &entry)
+	v.storeToken(&entry)
+	return entry, err
+}
+
+func (v *Visitor) storeToken(entry *QueueEntry) {
+	if entry.Token != "" && !v.cfg.Browser {
+		v.token = entry.Token
+	}
+}
+
+func (v *Visitor) Leave(ctx context.Context) error {
+	return v.call(ctx, http.MethodDelete, v.eventPath("/queue/entry"), "", nil, nil)
+}
+
+// JoinWaitlist joins the waitlist for returned tickets.
+func (v *Visitor) JoinWaitlist(ctx context.Context, count int) error {
+	return v.call(ctx, http.MethodPost, v.eventPath("/waitlist"), "", map[string]int{"count": count}, nil)
+}
+
+func (v *Visitor) LeaveWaitlist(ctx context.Context) error {
+	return v.call(ctx, http.MethodDelete, v.eventPath("/waitlist"), "", nil, nil)
+}
+
+// AwaitTurn polls the visitor's queue entry, at the interval that the server sets, until the visitor is no longer
+// waiting or ctx ends.
+func (v *Visitor) AwaitTurn(ctx context.Context) (QueueEntry, error) {
+	for {
+		entry, err := v.QueueEntry(ctx)
+		if err != nil || !IsWaiting(entry.State) {
+			return entry, err
+		}
+		if !timing.Sleep(ctx, max(time.Duration(entry.NextPollMs)*time.Millisecond, retryDelayMin)) {
+			return entry, ctx.Err()
+		}
+	}
+}
+
+// IsWaiting reports whether a visitor whose queue entry has this state is still waiting to enter the shop.
+func IsWaiting(state string) bool {
+	switch state {
+	case "waiting", "called", "no_show", "requeued":
+		return true
+	}
+	return false
+}
+
+// SeatSelection is a request for seats. Exactly one field is set.
+type SeatSelection struct {
+	Best    *Best    `json:"best,omitempty"`
+	Seats   []uint32 `json:"seats,omitempty"`
+	General *General `json:"general,omitempty"`
+	Wish    *Wish    `json:"wish,omitempty"`
+}
+
+// Wish asks for the best tickets that meet its conditions. It also starts the session of a browser whose turn has come.
+type Wish struct {
+	Count         int   `json:"count"`
+	Wheelchairs   int   `json:"wheelchairs,omitempty"`
+	AllowSplit    bool  `json:"allow_split,omitempty"`
+	PriceMaxMinor int64 `json:"price_max_minor,omitempty"`
+	Sections      []int `json:"sections,omitempty"`
+	OrAnywhere    bool  `json:"or_anywhere,omitempty"`
+}
+
+// Choice is what a refusal offers instead of a wish.
+type Choice struct {
+	Wish Wish `json:"wish"`
+}
+
+// Best asks for the best available seats.
+type Best struct {
+	Count      int  `json:"count"`
+	Tier       *int `json:"tier,omitempty"`
+	AllowSplit bool `json:"allow_split,omitempty"`
+}
+
+// General is the part of a hold request that asks for general-admission tickets, which have no numbered seats.
+type General struct {
+	Section int `json:"section"`
+	Count   int `json:"count"`
+}
+
+// Money is an amount in a currency's minor unit, such as cents.
+type Money struct {
+	AmountMinor int64  `json:"amount_minor"`
+	Currency    string `json:"currency"`
+}
+
+// Hold is a reservation of seats.
+type Hold struct {
+	ID          string `json:"id"`
+	State       string `json:"state"`
+	Seats       []Seat `json:"seats"`
+	Amount      Money  `json:"amount"`
+	RemainingMs int64  `json:"remaining_ms"`
+}
+
+// Seat is one seat of a hold or an order.
+type Seat struct {
+	Index uint32 `json:"index"`
+	Label string `json:"label"`
+}
+
+// Hold reserves seats. key is an idempotency key from NewKey.
+func (v *Visitor) Hold(ctx context.Context, key string, w SeatSelection) (Hold, error) {
+	var h Hold
+	return h, v.call(ctx, http.MethodPost, v.eventPath("/holds"), key, w, &h)
+}
+
+// SetPriceType chooses a price type, such as "child", for one seat of a hold.
+func (v *Visitor) SetPriceType(ctx context.Context, key, id string, seat uint32, priceType string) (Hold, error) {
+	var h Hold
+	return h, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/price-types", key,
+		map[string]any{"seats": []map[string]any{{"index": seat, "price_type": priceType}}}, &h)
+}
+
+// Release releases a hold.
+func (v *Visitor) Release(ctx context.Context, id string) error {
+	return v.call(ctx, http.MethodDelete, "/api/v1/holds/"+url.PathEscape(id), "", nil, nil)
+}
+
+// Buyer is the buyer's contact details.
+type Buyer struct {
+	Mail  string `json:"mail"`
+	Name  string `json:"name"`
+	Promo string `json:"promo,omitempty"`
+}
+
+// Checkout is the API's response to starting a checkout. It describes the new payment, or names the order if there was
+// nothing to pay.
+type Checkout struct {
+	Quote struct {
+		Total Money `json:"total"`
+	} `json:"quote"`
+	Attempt        int    `json:"attempt"`
+	ClientSecret   string `json:"client_secret"`
+	PublishableKey string `json:"publishable_key"`
+	RemainingMs    int64  `json:"remaining_ms"`
+	Order          string `json:"order"`
+}
+
+// Checkout starts the payment of a hold.
+func (v *Visitor) Checkout(ctx context.Context, key, id string, who Buyer) (Checkout, error) {
+	var c Checkout
+	return c, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/checkout", key, who, &c)
+}
+
+// Confirmation is the state of a payment: pending, sold, failed or declined.
+type Confirmation struct {
+	State      string `json:"state"`
+	Message    string `json:"message"`
+	Order      string `json:"order"`
+	URL        string `json:"url"` // the link to the order
+	NextPollMs int64  `json:"next_poll_ms"`
+}
+
+// Confirm asks for the state of the payment.
+func (v *Visitor) Confirm(ctx context.Context, id string) (Confirmation, error) {
+	var c Confirmation
+	return c, v.call(ctx, http.MethodPost, "/api/v1/holds/"+url.PathEscape(id)+"/confirm", "", struct{}{}, &c)
+}
+
+// Order is a completed purchase, as the API returns it.
+type Order struct {
+	ID     string `json:"id"`
+	State  string `json:"state"`
+	Seats  []Seat `json:"seats"`
+	Amount Money  `json:"amount"`
+	URL    string `json:"url"` // of its page
+}
+
+// Order reads an order.
+func (v *Visitor) Order(ctx context.Context, id string) (Order, error) {
+	var o Order
+	return o, v.call(ctx, http.MethodGet, "/api/v1/orders/"+url.PathEscape(id), "", nil, &o)
+}
+
+// Event returns the event's JSON document.
+func (v *Visitor) Event(ctx context.Context) (json.RawMessage, error) {
+	var doc json.RawMessage
+	return doc, v.call(ctx, http.MethodGet, v.eventPath(""), "", nil, &doc)
+}
+
+// Pay confirms a payment at the provider with a test card, as a browser does. Call Confirm afterwards to learn whether
+// the payment succeeded.
+func (v *Visitor) Pay(ctx context.Context, providerURL string, c Checkout, method string) error {
+	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
+	if !ok {
+		return fmt.Errorf("the client secret names no payment")
+	}
+	form := url.Values{"client_secret": {c.ClientSecret}, "payment_method": {method}}
+	return v.post(ctx, providerURL+"/v1/payment_intents/"+intent+"/confirm", c.PublishableKey, form)
+}
+
+// Authenticate completes the sandbox's 3-D Secure challenge. The answer must be "yes" or "no".
+func (v *Visitor) Authenticate(ctx context.Context, providerURL string, c Checkout, answer string) error {
+	intent, _, ok := strings.Cut(c.ClientSecret, "_secret_")
+	if !ok {
+		return fmt.Errorf("the client secret names no payment")
+	}
+	return v.post(
+		ctx,
+		providerURL+"/sandbox/authenticate/"+intent,
+		"",
+		url.Values{"client_secret": {c.ClientSecret}, "answer": {answer}},
+	)
+}
+
+// post sends a form to the provider and ignores the response.
+func (v *Visitor) post(ctx context.Context, address, publishable string, form url.Values) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if publishable != "" {
+		req.Header.Set("Authorization", "Bearer "+publishable)
+	}
+	res, err := v.cfg.HTTP.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	_, err = io.Copy(io.Discard, io.LimitReader(res.Body, bodyBytesMax))
+	return err
+}

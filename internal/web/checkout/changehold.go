@@ -1,0 +1,78 @@
+package checkout
+
+import (
+	"context"
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file releases or changes holds, including those with a payment in progress.
+
+// Release gives back the seats of a hold. A payment in progress is cancelled first.
+//
+// Release, Swap and SetPriceTypes may send several commands, each with its own id, so the CommandID must be zero.
+func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
+	return s.changeHold(ctx, command.KindRelease, request, func(ref client.HoldRef) error {
+		return s.Client.Release(ctx, ref)
+	})
+}
+
+// Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change.
+func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Swap) (h holdfast.Hold, err error) {
+	err = s.changeHold(ctx, command.KindSwap, ref, func(ref client.HoldRef) (err error) {
+		h, err = plumbing.Of(s.Client).Claim(ctx, ref, swap)
+		return err
+	})
+	return h, err
+}
+
+// SetPriceTypes sets the price type, such as adult or child, of held seats. A payment in progress is cancelled first,
+// because its amount cannot change.
+func (s *Service) SetPriceTypes(
+	ctx context.Context,
+	ref client.HoldRef,
+	seats []command.SeatPriceType,
+) (holdfast.Hold, error) {
+	cmd := &command.SetPriceTypes{Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
+	err := s.changeHold(ctx, command.KindOfCommand(cmd), ref, func(ref client.HoldRef) error {
+		_, err := plumbing.Of(s.Client).Claim(ctx, ref, cmd)
+		return err
+	})
+	if err != nil {
+		return holdfast.Hold{}, err
+	}
+	return s.Client.GetHold(ctx, ref.Event, ref.Hold)
+}
+
+// secondTrySuffix is appended to an idempotency key for the second try in changeHold. Do not change it: frontends of
+// different versions must derive the same key.
+const secondTrySuffix = " after the payment"
+
+// changeHold calls send, which must send a command of the given kind with the idempotency key of its argument. The shard refuses
+// to change a hold while a payment is in progress. In that case changeHold cancels the payment and calls send again.
+func (s *Service) changeHold(
+	ctx context.Context,
+	kind command.Kind,
+	ref client.HoldRef,
+	send func(client.HoldRef) error,
+) error {
+	if err := send(ref); !errors.Is(err, holdfast.HoldInPayment) {
+		return err
+	}
+	// The shard has stored the refusal under the idempotency key, so the second try needs a different key.
+	if ref.IdempotencyKey != "" {
+		ref.IdempotencyKey += secondTrySuffix
+	}
+	// If this request is a repeat, the cancellation fails with CommandReused. That is harmless: the buyer's newer
+	// payment continues, and send returns the stored result of the original request.
+	if _, err := plumbing.Of(s.Client).
+		CancelPaymentOnce(ctx, kind, ref); err != nil &&
+		!errors.Is(err, holdfast.CommandReused) {
+		return err
+	}
+	return send(ref)
+}

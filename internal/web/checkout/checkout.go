@@ -1,0 +1,262 @@
+package checkout
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// Service takes payment for held seats and turns the holds into orders. It is safe for concurrent use.
+type Service struct {
+	Client   *client.Client
+	Payments Payments      // nil means only free orders can be sold
+	Vault    *person.Vault // encrypts buyers' names and mail addresses; nil means they are not stored
+	Now      func() time.Time
+}
+
+// BuyerDetails is the data that a buyer enters at the checkout.
+type BuyerDetails struct {
+	Mail, Name, PromoCode, Language string
+	Answers                         map[string]string // answers to the organizer's questions, keyed by AnswerKey
+
+	// OnPromoAccepted is an optional callback, which Begin calls if PromoCode is right or empty. The frontend allows
+	// only a few wrong guesses, and counts each code as one until this callback runs.
+	OnPromoAccepted func()
+}
+
+// BeginResult is the result of starting a checkout. It has either the ClientSecret that the browser needs in order to
+// pay, or the completed Order if there is nothing to pay.
+type BeginResult struct {
+	Hold         holdfast.Hold
+	Expires      time.Time // when the hold expires
+	Quote        ordersummary.Bill
+	ClientSecret string
+	Order        *holdfast.Order // set only if nothing is left to pay
+}
+
+// HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
+func (s *Service) HoldOfBuyer(
+	ctx context.Context,
+	event holdfast.EventRef,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+) (holdfast.Hold, error) {
+	h, err := s.Client.GetHold(ctx, event, id)
+	if err == nil && h.Buyer != buyer {
+		return holdfast.Hold{}, &holdfast.Refusal{Op: "get hold", Outcome: holdfast.HoldNotYours}
+	}
+	return h, err
+}
+
+// Begin starts an attempt to pay for a hold. It records the amount due in the shard, and then creates the payment at
+// the provider. If the total is zero, it sells the seats at once. If an attempt is already in progress, Begin returns
+// that one, unless a promotion code changes the total.
+//
+// A duplicate of a request can arrive minutes after the original. By then the buyer may have cancelled the payment, so
+// the duplicate must not start a new one. Begin recognises it by its idempotency key: see retries.go.
+func (s *Service) Begin(
+	ctx context.Context,
+	event *eventcache.Event,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+	details BuyerDetails,
+	idempotencyKey string,
+) (BeginResult, error) {
+	requestedAt := s.Now()
+	latencyStart := time.Now() // real time, even if a test has replaced s.Now
+	hold, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
+	if err != nil {
+		return BeginResult{}, err
+	}
+	if hold.State == holdfast.HoldSold {
+		return s.soldResult(ctx, event, hold)
+	}
+	defer event.CheckoutLatencies.Record(latencyStart)
+	p := purchase{Service: s, event: event, details: details}
+	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
+	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
+		Promo: hashPromoCode(details.PromoCode)}
+	p.request.MailHash = s.MailHash(event.Ref.ID, details.Mail) // lets the buyer find the order by mail address later
+	err = p.begin(ctx)
+	return p.result, explainReusedKey(err)
+}
+
+// soldResult returns the BeginResult for a hold that is already sold.
+func (s *Service) soldResult(ctx context.Context, event *eventcache.Event, hold holdfast.Hold) (BeginResult, error) {
+	order, err := s.Client.GetOrder(ctx, event.Ref, hold.ID.Order())
+	return BeginResult{
+		Hold:  hold,
+		Quote: billOf(event, order.Tickets, order.OrderFee, order.Amount),
+		Order: &order,
+	}, err
+}
+
+// purchase holds the working state while Service.Begin starts one checkout.
+type purchase struct {
+	*Service
+	event    *eventcache.Event
+	details  BuyerDetails
+	newQuote ordersummary.Bill     // what a new attempt would cost
+	request  client.PaymentRequest // the command that starts a new attempt
+	result   BeginResult           // updated by each step
+}
+
+func (p *purchase) begin(ctx context.Context) (err error) {
+	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
+	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
+	if err != nil {
+		// For example, the promotion code is used up. It may become available again when another buyer's hold expires,
+		// and a late duplicate of this request would then start a payment. So record the failure in the shard.
+		return p.failAndBlockDuplicates(ctx, err)
+	}
+	if p.details.OnPromoAccepted != nil {
+		p.details.OnPromoAccepted()
+	}
+	if p.needsNewAttempt() {
+		if err := p.checkAccount(); err != nil {
+			return err
+		}
+		if err := p.prepareNewAttempt(ctx); err != nil {
+			return err
+		}
+	} else if hold := p.result.Hold; hold.Amount != p.newQuote.Total {
+		// The attempt in progress keeps its amount: no promotion code was entered, or it is too late for a new attempt.
+		p.result.Quote = AmountDue(p.event, hold)
+	}
+	if p.result.Quote.Total.AmountMinor == 0 {
+		return p.sellWithoutCharge(ctx)
+	}
+	return p.startPayment(ctx)
+}
+
+// needsNewAttempt reports whether a new payment attempt must be started: either none is in progress, or a promotion
+// code has changed the total of the current attempt.
+func (p *purchase) needsNewAttempt() bool {
+	hold := p.result.Hold
+	promoChangesTotal := p.request.Promo != holdfast.PromoCode{} && p.newQuote.Total != hold.Amount
+	return hold.State == holdfast.HoldHeld || hold.State == holdfast.HoldPaying && promoChangesTotal
+}
+
+// checkAccount refuses an attempt that this frontend's key cannot serve, before it begins: the organizer cannot correct
+// the event's account while an attempt is open. A frontend without the key does not know its account.
+func (p *purchase) checkAccount() error {
+	direct, ok := withoutLimits(p.Payments).(*DirectPayments)
+	if quote := p.result.Hold.Quote; ok && quote != nil && p.newQuote.Total.AmountMinor > 0 {
+		return direct.checkAccount(p.event.Ref, *quote)
+	}
+	return nil
+}
+
+// prepareNewAttempt cancels the payment attempt in progress, if there is one, and encrypts the buyer's details. The
+// command that starts the attempt, or sells a free order, then stores them.
+func (p *purchase) prepareNewAttempt(ctx context.Context) (err error) {
+	// If this request is a retry, and the payment attempt of the original request has failed, stop before doing any
+	// work.
+	if err := p.checkNotAlreadyFailed(ctx); err != nil {
+		return err
+	}
+	// Encrypting the buyer's details also validates them. Do this first, so that invalid input does not cancel the
+	// payment attempt in progress.
+	p.request.Person, err = p.encryptDetails(ctx, p.event.Settings(), &p.result.Hold, p.details)
+	if err != nil || p.result.Hold.State != holdfast.HoldPaying {
+		return err
+	}
+	return p.cancelAttempt(ctx)
+}
+
+// sellWithoutCharge turns a hold whose total is zero into an order.
+func (p *purchase) sellWithoutCharge(ctx context.Context) error {
+	r := &p.request
+	// The sale shares its idempotency key with BeginPayment, so that a duplicate of this request cannot start a
+	// payment.
+	order, err := p.Client.Sell(ctx, client.SellRequest{IdempotencyKey: r.IdempotencyKey, IdempotencyScope: r.Buyer,
+		Event: r.Event, Hold: r.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: p.result.Quote.Total,
+		Promo: r.Promo, MailHash: r.MailHash, Person: r.Person})
+	p.result.Order = &order
+	return err
+}
+
+// startPayment makes sure that the hold has an open payment, and gets the secret that the browser needs to pay it.
+func (p *purchase) startPayment(ctx context.Context) (err error) {
+	if p.Payments == nil || !p.event.Spec().PaymentRules.Enabled() {
+		return ErrUnavailable
+	}
+	// Cards are authorised first and charged later. If other payment methods are enabled, they may charge at once.
+	p.request.CaptureMethod = p.Payments.ProviderInfo().Methods.CaptureMethod(p.newQuote.Total.Currency)
+	if p.result.Hold.State == holdfast.HoldHeld {
+		err = p.startAttempt(ctx)
+	} else {
+		err = p.resumeAttempt(ctx)
+	}
+	if errors.Is(err, ErrAttemptFailed) {
+		// The provider has cancelled that payment, but the buyer still has the seats.
+		return p.startAttempt(ctx)
+	}
+	return err
+}
+
+// startAttempt records the hold's next attempt in the shard, and creates its payment at the provider.
+func (p *purchase) startAttempt(ctx context.Context) (err error) {
+	requestedAt, hold := p.Now(), p.result.Hold
+	p.result.Quote, p.request.Attempt = p.newQuote, hold.Attempt+1
+	p.result.Hold, err = p.Client.BeginPayment(ctx, p.request)
+	p.result.Expires = requestedAt.Add(p.result.Hold.TimeLeft())
+	if err != nil {
+		return err
+	}
+	p.result.ClientSecret, err = p.createPayment(ctx, hold)
+	return err
+}
+
+// resumeAttempt fetches the client secret of the attempt that is already in progress.
+func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
+	hold := p.result.Hold
+	p.result.ClientSecret, err = p.Payments.GetOrCreate(ctx, p.CurrentAttempt(p.event, hold))
+	if err != nil {
+		return err
+	}
+	if hold.State == holdfast.HoldClosing || hold.State == holdfast.HoldCancelling {
+		return nil // the hold is past its payment deadline and accepts no new attempts, so duplicates are harmless
+	}
+	// This request sends no BeginPayment, so the shard would otherwise not recognise its duplicates.
+	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
+}
+
+var errNotBegun = apierror.New(
+	http.StatusConflict,
+	"payment_not_begun",
+	"no payment has begun for this hold; begin it at the checkout",
+)
+
+// Status returns the status of a hold's payment, and when the hold expires. If the buyer has paid, Status also creates
+// the order.
+func (s *Service) Status(
+	ctx context.Context,
+	event *eventcache.Event,
+	buyer holdfast.BuyerID,
+	id holdfast.HoldID,
+) (PaymentStatus, time.Time, error) {
+	requestedAt := s.Now()
+	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)
+	expires := requestedAt.Add(h.TimeLeft())
+	switch {
+	case err != nil:
+		return PaymentStatus{}, expires, err
+	case h.State == holdfast.HoldSold:
+		return PaymentStatus{State: PaymentSold}, expires, nil
+	case h.State == holdfast.HoldHeld:
+		return PaymentStatus{}, expires, errNotBegun
+	case s.Payments == nil:
+		return PaymentStatus{}, expires, ErrUnavailable
+	}
+	status, err := s.Payments.CheckStatus(ctx, s.CurrentAttempt(event, h))
+	return status, expires, err
+}

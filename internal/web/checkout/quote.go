@@ -1,0 +1,120 @@
+package checkout
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// billOf groups the amounts of a hold, a quote or an order into line items.
+func billOf(event *eventcache.Event, tickets []holdfast.Ticket, orderFee holdfast.Amounts,
+	total holdfast.Money) ordersummary.Bill {
+	e := event.Settings()
+	return ordersummary.NewBill(&e.Spec, e.Layout, tickets, orderFee, total)
+}
+
+// Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
+// below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
+func (s *Service) Quote(
+	ctx context.Context,
+	event *eventcache.Event,
+	h holdfast.Hold,
+	promo string,
+) (ordersummary.Bill, error) {
+	if !event.Spec().PaymentRules.Enabled() {
+		if promo != "" {
+			return ordersummary.Bill{}, &holdfast.Refusal{Op: "quote", Outcome: holdfast.PromoUnknown}
+		}
+		return AmountDue(event, h), nil
+	}
+	q := h.Quote
+	if q == nil || promo != "" {
+		read, err := s.Client.Quote(ctx, event.Ref, h.ID, hashPromoCode(promo))
+		if err != nil {
+			return ordersummary.Bill{}, err
+		}
+		q = &read
+	}
+	quote := billOf(event, q.Tickets, q.OrderFee, q.Total)
+	if q.Refused != 0 && q.Refused != holdfast.HoldInPayment {
+		return quote, &holdfast.Refusal{Op: "quote", Outcome: q.Refused}
+	}
+	return quote, nil
+}
+
+// AmountDue returns the bill of a hold whose amount is already fixed: during a payment, and for an unpaid order. The hold
+// must come from GetHold.
+func AmountDue(event *eventcache.Event, h holdfast.Hold) ordersummary.Bill {
+	return billOf(event, h.Tickets, h.OrderFee, h.Amount)
+}
+
+// IsPromoError reports whether an error is about the promotion code.
+func IsPromoError(err error) bool {
+	return errors.Is(err, holdfast.PromoUnknown) || errors.Is(err, holdfast.PromoUsedUp)
+}
+
+func hashPromoCode(code string) holdfast.PromoCode {
+	if strings.TrimSpace(code) == "" {
+		return holdfast.PromoCode{}
+	}
+	return eventspec.PromoOf(code)
+}
+
+// MailHash returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
+// returns zero if s.Vault is nil.
+func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.MailHash {
+	if s.Vault == nil {
+		return holdfast.MailHash{}
+	}
+	return s.Vault.MailHash(event, address)
+}
+
+// encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing
+// personal data is not configured (s.Vault is nil), or the hold already has the same details. Skipping unchanged
+// details matters, because each encryption creates a new encryption key, and a hold can have only a few.
+func (s *Service) encryptDetails(
+	ctx context.Context,
+	e *view.Event,
+	h *holdfast.Hold,
+	details BuyerDetails,
+) ([]byte, error) {
+	answers, err := CheckAnswers(e, h.Seats, details.Answers)
+	switch {
+	case err != nil:
+		return nil, err
+	case s.Vault == nil && answers != (person.Answers{}):
+		// Storage for personal data is not configured, so the buyer's answers would be lost. They may include legal
+		// consent, so refuse the order.
+		return nil, ErrUnavailable
+	case s.Vault == nil:
+		return nil, nil
+	}
+	p, err := person.Clean(
+		person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language, Answers: answers},
+	)
+	if err != nil {
+		return nil, err
+	}
+	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
+	// have no details. (h.HasPerson is valid only if h.Quote is set.)
+	if h.Quote == nil || h.HasPerson {
+		if stored, found, err := s.Vault.Lookup(
+			ctx,
+			plumbing.Of(s.Client),
+			e.EventRef,
+			h.ID,
+		); err == nil && found &&
+			stored == p {
+			return nil, nil
+		}
+	}
+	return s.Vault.Encrypt(ctx, e.ID, h.ID, p)
+}

@@ -1,0 +1,54 @@
+package eventcache
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+)
+
+// Each of two sections has two ordinary seats and a wheelchair space. The second seat of the second is kept back.
+func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
+	row := eventspec.NewRow("A", eventspec.TierRef{},
+		[]eventspec.Seat{{Label: "1"}, {Label: "2"}, {Label: "3", Access: eventspec.WheelchairSpace}})
+	rows, tier := []eventspec.Row{row}, eventspec.TierOf(0)
+	cluster := testcluster.New(t, testcluster.Config{})
+	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A"}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: tier, Rows: rows},
+			{Name: "Balcony", Tier: tier, Rows: rows},
+		},
+		Allocations: []eventspec.Allocation{
+			{Name: "accessible", Spans: []eventspec.Span{{First: 2, Last: 2}, {Section: 1, First: 2, Last: 2}}},
+			{Name: "house", Spans: []eventspec.Span{{Section: 1, First: 1, Last: 1}}}},
+		Accessible: eventspec.Accessible{Allocation: 1},
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const free, held, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Sold, holdfast.Blocked
+	for _, c := range []struct {
+		release eventspec.ReleaseScope
+		states  []holdfast.SeatState
+		want    []int // free seats in each section, and in all
+	}{
+		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, free, held, free, free}, []int{0, 0, 0}},
+		{eventspec.ReleaseVenue, []holdfast.SeatState{sold, blocked, free, sold, free, free}, []int{1, 1, 2}},
+		{eventspec.ReleaseSection, []holdfast.SeatState{sold, blocked, free, held, free, free}, []int{1, 0, 1}},
+		{eventspec.ReleaseNever, []holdfast.SeatState{sold, sold, free, sold, sold, free}, []int{0, 0, 0}},
+	} {
+		event.Spec.Accessible.Release = c.release
+		e := newEvent(event, time.Hour, noon)
+		e.apply(holdfast.Changes{Revision: 10, Full: true, States: c.states}, noon)
+		v := e.View(noon)
+		if got := []int{v.Sections[0].Free, v.Sections[1].Free, v.Stock.Free}; !slices.Equal(got, c.want) {
+			t.Errorf("release %d, seats %v: %v are free, want %v", c.release, c.states, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package eventcache
+
+import (
+	"encoding/hex"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// QueueDocument builds the JSON document that the event's waiting visitors poll. pollBudget is how many polls per
+// second they may send in total.
+func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.StatusDocument {
+	d := queue.StatusDocument{
+		Screen:     "before_draw",
+		SaleState:  v.Sale.String(),
+		Leaderless: v.Leaderless,
+		FreeSeats:  v.Stock.Free,
+		HeldSeats:  v.Stock.Held + v.Stock.Paying,
+		Tiers:      make([]queue.TierStock, len(v.Tiers)),
+	}
+	for i := range v.Tiers {
+		d.Tiers[i] = queue.TierStock{
+			PriceMinor: v.Event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor,
+			Free:       v.Tiers[i].Free,
+		}
+	}
+	if q := v.Queue; q != nil {
+		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
+		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
+		d.Message = q.Message
+		if !q.DrawnAt.IsZero() {
+			d.Screen, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
+			d.TurnsPerSecondMin, d.TurnsPerSecondMax, d.WaitReason = e.WaitEstimator.Rates(now)
+		}
+	}
+	if v.SaleEnded() {
+		d.Screen = "sale_over"
+	} else if v.SoldOut() {
+		d.Screen = "sold_out"
+	}
+	rules := v.Event.Spec.Queue.WithDefaults()
+	d.SetPollIntervals(
+		pollBudget,
+		time.Duration(rules.CallMs)*time.Millisecond,
+		max(time.UnixMilli(rules.DrawMs).Sub(now), 0),
+	)
+	return d
+}
+
+// NoneLeft reports whether the event is known to have no seat on sale now that is free, held or being paid for.
+func (v *View) NoneLeft() bool {
+	return v.SeatsKnown && v.Stock.Free+v.Stock.Held+v.Stock.Paying == 0 && v.Event.Spec.Units() > 0
+}
+
+// SoldOut reports whether no seat is left, and no more will go on sale.
+func (v *View) SoldOut() bool { return v.NoneLeft() && v.Event.MoreTicketsAt.IsZero() }
+
+// waitingVisitors returns how many visitors are still waiting for their turn.
+func (v *View) waitingVisitors() int64 {
+	if v.Queue == nil || v.SaleEnded() {
+		return 0
+	}
+	return max(int64(v.Queue.Joined)-int64(v.Queue.CalledUpTo), 0)
+}
+
+// PollShare returns how many status polls per second one event's waiting room may receive. The total budget is divided
+// among all waiting rooms, in proportion to their numbers of waiting visitors. The result is at least 1.
+func (c *Cache) PollShare(v *View, budget int) int {
+	own := max(v.waitingVisitors(), 1)
+	return max(int(int64(budget)*own/max(c.waitingVisitors.Load(), own)), 1)
+}

@@ -1,0 +1,117 @@
+package eventcache
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// Latencies collects the durations of one kind of request. The shard's leader uses them to decide how many visitors to
+// admit from the waiting room. The zero value is ready to use and safe for concurrent use.
+type Latencies struct {
+	mu      sync.Mutex
+	samples []time.Duration // since the last call of take
+	fastest time.Duration   // of all successful requests so far
+}
+
+// latenciesMax is the maximum number of samples kept per second.
+const latenciesMax = 4096
+
+// Record records the latency of a request that has just finished, given its start time.
+func (l *Latencies) Record(began time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.samples) < latenciesMax {
+		l.samples = append(l.samples, time.Since(began))
+	}
+}
+
+// RecordSuccess updates the lowest latency after a successful request. Call it in addition to Record.
+func (l *Latencies) RecordSuccess(began time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if took := time.Since(began); l.fastest == 0 || took < l.fastest {
+		l.fastest = took
+	}
+}
+
+// take returns the number of requests since the last call, their 90th percentile latency, and the lowest latency of any
+// successful request so far. It clears the samples.
+func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
+	l.mu.Lock()
+	took, fastest := l.samples, l.fastest
+	l.samples = nil
+	l.mu.Unlock()
+	if len(took) == 0 {
+		return 0, 0, fastest
+	}
+	slices.Sort(took)
+	return uint32(len(took)), took[(len(took)-1)*9/10], fastest
+}
+
+// ReportLatencies sends this frontend's request latencies to the shard leaders once a second, until the server closes.
+//
+// paymentsPerSecond returns the payment provider's limit, or 0 if it is unknown. The reports divide this limit equally
+// among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
+// latency of hold requests for the slowest event. cpuBusy is called once a second while there is something to report.
+func (c *Cache) ReportLatencies(
+	frontendName string,
+	paymentsPerSecond, cpuBusy func() float64,
+	observe func(time.Duration),
+) {
+	for range timing.Ticks(c.ctx, time.Second) {
+		reports, movingQueues, slowestHold := c.takeLatencies()
+		observe(slowestHold)
+		if len(reports) == 0 {
+			continue
+		}
+		cpuPercent := uint8(math.Ceil(100 * cpuBusy()))
+		for _, r := range reports {
+			r.CPUPercent = cpuPercent
+			r.Frontend, r.OrdersPerMinute = frontendName, uint32(
+				math.Ceil(paymentsPerSecond()*60/float64(max(movingQueues, 1))),
+			)
+			c.wg.Go(func() {
+				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
+				defer cancel()
+				// Errors are ignored because the next report follows in a second.
+				_ = plumbing.Of(c.cfg.Client).ReportLatency(ctx, r)
+			})
+		}
+	}
+}
+
+// takeLatencies collects and resets the request latencies of all cached events, and updates c.waitingVisitors.
+// movingQueues counts the queues that have waiting visitors and are neither paused nor sold out.
+func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int, slowestHold time.Duration) {
+	var visitors int64
+	defer func() { c.waitingVisitors.Store(visitors) }()
+	for _, e := range c.Cached() {
+		r, v := query.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		visitors += v.waitingVisitors()
+		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
+		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()
+		slowestHold = max(slowestHold, r.Hold)
+		if v.Queue == nil || v.Queue.State != holdfast.QueueDrawn || v.Sale != holdfast.SaleOpen {
+			if v.waitingVisitors() > 0 { // the first visitors are called before any of them has caused a report
+				reports = append(reports, r)
+			}
+			continue
+		}
+		moving := v.Queue.Joined > uint32(v.Queue.CalledUpTo) && !v.Queue.Paused && !v.NoneLeft()
+		if moving {
+			movingQueues++
+		}
+		if moving || r.Holds+r.Checkouts > 0 {
+			reports = append(reports, r)
+		}
+	}
+	return reports, movingQueues, slowestHold
+}

@@ -1,0 +1,447 @@
+package frontend
+
+import (
+	"errors"
+	"fmt"
+	"html"
+	"maps"
+	"net/http"
+	"net/url"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// TestAccess checks that no route lets a visitor see or change another buyer's data. It calls every route as several
+// kinds of visitor, and compares the responses with accessTable. Each request must leave the other buyers' data
+// unchanged, and its response must reveal none of it.
+func TestAccess(t *testing.T) {
+	soak.Parallel(t)
+	for _, identity := range []eventspec.Identity{eventspec.ByLink, eventspec.Anonymous} {
+		t.Run(identityNames[identity], func(t *testing.T) {
+			a := newAccessTest(t, identity)
+			a.ownersSeeTheirSecrets()
+			for _, r := range a.s.routes() {
+				if row, ok := accessTable[r.pattern]; ok {
+					t.Run(r.pattern, func(t *testing.T) {
+						a.T = t
+						a.try(r.pattern, row)
+					})
+				} else {
+					t.Errorf("%s has no row in accessTable: add one with the permitted access", r.pattern)
+				}
+			}
+		})
+	}
+}
+
+// TestAccessTableHasNoOldRoutes checks that every route in accessTable still exists.
+func TestAccessTableHasNoOldRoutes(t *testing.T) {
+	routes := newTestCluster(t, hallSpec("evening")).serve().routes()
+	for pattern := range accessTable {
+		if !slices.ContainsFunc(routes, func(r route) bool { return r.pattern == pattern }) {
+			t.Errorf("accessTable has a row for %s, which is not in the route table", pattern)
+		}
+	}
+}
+
+// A seatOwner is a buyer whose private data the other visitors in the test try to access.
+type seatOwner struct {
+	what    string // describes the owner in failure messages, such as "paid order"
+	browser *browser
+	entry   plumbing.QueueEntryRef
+	hold    holdfast.HoldID   // zero means none
+	paths   map[string]string // the values of wildcards in route patterns
+	secrets map[string]string // values that must not leak, keyed by a label such as mailOfOwner
+}
+
+// Keys of seatOwner.secrets that are used in several places.
+const (
+	mailOfOwner = "mail address"
+	nameOfOwner = "name"
+	rowOfSeats  = "row of the seats"
+)
+
+// accessTest is the fixture of TestAccess: a frontend that serves one event, and the people who own its seats.
+type accessTest struct {
+	*testing.T
+	identity eventspec.Identity // the kind of identity that the event requires
+	s        *testFrontend
+	money    *bank
+	persons  *person.Vault
+	owners   []*seatOwner
+	others   int // number of unauthorized visitors created so far
+}
+
+// newAccessTest creates an event and five buyers (owners) in different states. Four of them take all the seats: one has
+// an open hold, one is paying, one has a paid order, and one has an order whose payment failed. The fifth is in the
+// waiting room and on the waitlist.
+func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
+	spec := pricedSpec()
+	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
+	spec.Queue, spec.Allocations = eventspec.QueueRules{Enabled: true, Identity: identity}, nil
+	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}}
+	methods := []struct{ what, card string }{
+		{"open hold", ""},
+		{"payment", noCard},
+		{"paid order", "pm_card_visa"},
+		{"unpaid order", "pm_sandbox_captureFail"},
+	}
+	for i := range methods {
+		spec.Sections[0].Rows = append(
+			spec.Sections[0].Rows,
+			eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2},
+		)
+	}
+	g := newTestCluster(t, spec)
+	a := &accessTest{
+		T:        t,
+		identity: identity,
+		money:    newBank(g),
+		persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.cluster.Client())),
+	}
+	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
+		c.Persons = a.persons
+		c.Limits = Limits{
+			AddressPerSecond:             1e6,
+			AddressBurst:                 1e6,
+			AddressJoinsPerMinute:        1e6,
+			AddressFailedPaymentsPerHour: 1e6,
+			SessionPerSecond:             1e6,
+			SessionBurst:                 1e6,
+		}
+	})
+	for _, m := range methods {
+		a.addOwner(m.what)
+	}
+	a.s.admit(len(methods))
+	for i, m := range methods {
+		a.buy(a.owners[i], []holdfast.SeatIndex{holdfast.SeatIndex(2 * i), holdfast.SeatIndex(2*i + 1)}, m.card)
+	}
+	// Pad the queue so that the last buyer gets a distinctive four-digit queue number. A small number could appear in a
+	// response by chance and be mistaken for leaked data.
+	a.enter(4000)
+	o := a.addOwner("waitlist entry")
+	a.enter(10)
+	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.entry.Number+1)/1000, (o.entry.Number+1)%1000)
+	a.call(o.browser, joinWaitlist, o, joinWaitlistRequest{Count: 2}).want(http.StatusOK)
+	return a
+}
+
+func (a *accessTest) enter(count int) {
+	a.Helper()
+	_, err := plumbing.Of(a.s.g.client).
+		Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
+	must(a, err)
+}
+
+// noCard is a pseudo card name that makes accessTest.buy begin a payment without completing it.
+const noCard = "none"
+
+// addOwner creates a test buyer, signs them in, and puts them in the queue.
+func (a *accessTest) addOwner(what string) *seatOwner {
+	a.Helper()
+	o := &seatOwner{
+		what:    what,
+		browser: newBrowser(a),
+		paths:   map[string]string{"{event}": a.s.g.event.Name, "{organization}/{file}": "acme/logo"},
+		secrets: map[string]string{},
+	}
+	address := fmt.Sprintf("owner%d@example.org", len(a.owners))
+	a.signIn(o.browser, address)
+	p := o.browser.join(a.s)
+	o.entry = a.s.g.proof(a.T, p)
+	o.secrets[mailOfOwner], o.secrets[nameOfOwner], o.secrets["key of the place"] = address, fmt.Sprintf(
+		"Ann Vogel %d",
+		len(a.owners),
+	), p.Key
+	a.owners = append(a.owners, o)
+	return o
+}
+
+// signIn signs the browser in with a mailed link, if the event requires a verified mail address.
+func (a *accessTest) signIn(b *browser, address string) {
+	a.Helper()
+	if a.identity == eventspec.Anonymous {
+		return
+	}
+	b.signInByMail(a.s, address)
+}
+
+// buy holds seats for an owner and pays with the given test card. If card is empty, the seats just stay held.
+func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) {
+	a.Helper()
+	o.browser.poll(a.s)
+	h := a.call(o.browser, holdSeats, o, createHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
+	id, err := holdfast.ParseHoldID(h.ID)
+	must(a, err)
+	event := a.s.g.event.ID
+	o.hold, o.paths["{hold}"] = id, h.ID
+	o.secrets[rowOfSeats], o.secrets["hold id"] = h.Seats[0].Row, strings.TrimPrefix(id.String(), "hold_")
+	if card == "" {
+		return
+	}
+	var c checkoutResponse
+	a.call(o.browser, beginPayment, o, checkoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
+		want(http.StatusOK).
+		into(&c)
+	o.secrets["client secret of the payment"], o.paths["{action}"] = c.ClientSecret, "begin"
+	if card == noCard {
+		return
+	}
+	a.money.pay(c.ClientSecret, card)
+	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
+	o.paths["{order}"], o.secrets["order link"] = id.Order().String(), a.s.cfg.Secret.orderToken(event, id.Order(), 0)
+	until(a, "the order is paid or unpaid", func() bool {
+		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
+		return err == nil && order.State != holdfast.OrderCapturing
+	})
+	var tickets ticketsResponse
+	a.call(o.browser, listTickets, o, nil).want(http.StatusOK).into(&tickets)
+	if code := tickets.Tickets[0].Code; code != "" {
+		o.secrets["ticket code"] = code
+	}
+}
+
+// path fills in the wildcards of a route pattern with the seat owner's ids. ok is false if an id is missing.
+func (o *seatOwner) path(pattern string) (method, path string, ok bool) {
+	method, path, _ = strings.Cut(strings.TrimSuffix(pattern, "{$}"), " ")
+	path = strings.Replace(path, "{number}", "1", 1)
+	for name, value := range o.paths {
+		path = strings.ReplaceAll(path, name, value)
+	}
+	return method, path, !strings.Contains(path, "{")
+}
+
+// sameKey is the Idempotency-Key of all requests. This checks that a visitor learns nothing by reusing another buyer's
+// key.
+const sameKey = "the-same-for-all"
+
+// call sends an API request from browser b. It fills the wildcards in pattern with the ids of buyer o.
+func (a *accessTest) call(b *browser, pattern string, o *seatOwner, body any) answer {
+	a.Helper()
+	method, path, _ := o.path(pattern)
+	return b.do(method, a.s.base+path, body, "Idempotency-Key", sameKey)
+}
+
+// ownersSeeTheirSecrets checks that the leak detection works: it must find each secret in the owner's own responses.
+// Names and mail addresses are skipped because they appear only in mails.
+func (a *accessTest) ownersSeeTheirSecrets() {
+	a.Helper()
+	seen := map[string]bool{nameOfOwner: true, mailOfOwner: true}
+	for _, o := range a.owners {
+		for pattern, row := range accessTable {
+			method, path, ok := o.path(pattern)
+			if !ok || method != http.MethodGet || row.stranger.class == isPublic {
+				continue
+			}
+			text := a.text(o.browser.do(method, a.s.base+path, nil))
+			for what, secret := range o.secrets {
+				seen[what] = seen[what] || strings.Contains(text, secret)
+			}
+		}
+	}
+	for _, o := range a.owners {
+		for what := range o.secrets {
+			if !seen[what] {
+				a.Errorf("no page shows any owner their %s", what)
+			}
+		}
+	}
+}
+
+// text joins a response's status, headers and body into one string that can be searched for secrets.
+func (a *accessTest) text(got answer) string {
+	return fmt.Sprintln(got.status, got.header, html.UnescapeString(string(got.body)))
+}
+
+// owned is the data that the cluster and the payment provider store about one seatOwner.
+type owned struct {
+	hold     holdfast.Hold
+	order    holdfast.Order
+	entry    holdfast.QueueEntry
+	person   person.Person
+	payments int // total across all owners
+	errs     [4]error
+}
+
+// The read method returns a buyer's stored data for a before-and-after comparison. It omits values that depend on the
+// clock.
+func (a *accessTest) read(o *seatOwner) (now owned) {
+	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
+	now.payments = len(a.money.Payments())
+	now.entry, now.errs[0] = plumbing.Of(c).QueueEntry(ctx, o.entry)
+	if !o.hold.IsZero() {
+		now.hold, now.errs[1] = c.GetHold(ctx, event, o.hold)
+		now.person, _, now.errs[2] = a.persons.Lookup(ctx, plumbing.Of(c), event, o.hold)
+	}
+	if o.paths["{order}"] != "" {
+		now.order, now.errs[3] = c.GetOrder(ctx, event, o.hold.Order())
+	}
+	if now.hold.Quote != nil {
+		now.hold.Quote.LogPosition = holdfast.LogPosition{}
+	}
+	now.entry.LogPosition, now.hold.LogPosition, now.order.LogPosition = holdfast.LogPosition{}, holdfast.LogPosition{}, holdfast.LogPosition{}
+	now.entry.Remaining, now.hold.Remaining = 0, 0
+	return now
+}
+
+const stranger = "stranger"
+
+// visitorKind is a kind of visitor who tries to access a buyer's data.
+type visitorKind struct {
+	name   string
+	answer func(access) expected
+	open   func(a *accessTest, o *seatOwner) *browser
+	// ofOwner is true if the visitor has the seat owner's cookies. The test skips such visitors at events without
+	// sign-in, because there anyone with those cookies counts as the owner.
+	ofOwner bool
+	apiOnly bool
+}
+
+var visitorKinds = []visitorKind{
+	{
+		name:   stranger,
+		answer: access.forStranger,
+		open:   func(a *accessTest, _ *seatOwner) *browser { return newBrowser(a) },
+	},
+	{name: "other visitor", answer: access.forOther, open: func(a *accessTest, _ *seatOwner) *browser {
+		b := newBrowser(a)
+		a.signInOther(b)
+		b.join(a.s)
+		return b
+	}},
+	{
+		name:    "other visitor with a token",
+		apiOnly: true,
+		answer:  access.forToken,
+		open: func(a *accessTest, _ *seatOwner) *browser {
+			cookies, token := newBrowser(a), newBrowser(a)
+			a.signInOther(cookies)
+			token.header.Set("Authorization", "Queue "+cookies.join(a.s).Token)
+			return token
+		},
+	},
+	{
+		name:    "other person signed in with the owner's browser",
+		ofOwner: true,
+		answer:  access.forSignedIn,
+		open:    (*accessTest).takeOver,
+	},
+	{
+		name:    "other person who joined with the owner's browser",
+		ofOwner: true,
+		answer:  access.forOther,
+		open: func(a *accessTest, o *seatOwner) *browser {
+			b := a.takeOver(o)
+			b.join(a.s)
+			return b
+		},
+	},
+}
+
+func (a *accessTest) signInOther(b *browser) {
+	a.others++
+	a.signIn(b, fmt.Sprintf("other%d@example.org", a.others))
+}
+
+// takeOver simulates a shared computer. It returns a browser that has all of this buyer's cookies, but in which another
+// person has since signed in.
+func (a *accessTest) takeOver(o *seatOwner) *browser {
+	b := newBrowser(a)
+	u, _ := url.Parse(a.s.base)
+	b.http.Jar.SetCookies(u, o.browser.http.Jar.Cookies(u))
+	a.signInOther(b)
+	return b
+}
+
+// try tests one route with each kind of visitor.
+func (a *accessTest) try(pattern string, row access) {
+	tried := map[string]bool{}
+	for _, o := range a.owners {
+		_, path, ok := o.path(pattern)
+		if !ok || row.other.class == isPublic && len(tried) > 0 {
+			continue // the route does not apply to this owner, or is public and already tested
+		}
+		for _, v := range visitorKinds {
+			switch {
+			case v.apiOnly && isPageRoute(path),
+				v.ofOwner && a.identity == eventspec.Anonymous,
+				!v.ofOwner && tried[v.name+path]:
+			default:
+				tried[v.name+path] = true
+				a.tryAs(v, o, pattern, row)
+			}
+		}
+	}
+	if len(tried) == 0 {
+		a.Error("no owner has what this route is about")
+	}
+}
+
+func isPageRoute(path string) bool { return isPage(&http.Request{URL: &url.URL{Path: path}}) }
+
+// tryAs sends one request as a visitor of kind v. It checks the response, and that the seat owner's data is unchanged.
+func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row access) {
+	b, before, want := v.open(a, o), a.read(o), v.answer(row)
+	if v.name == stranger && a.identity == eventspec.Anonymous && row.newcomer.class != "" {
+		want = row.newcomer
+	}
+	method, path, _ := o.path(pattern)
+	address := path
+	if strings.Contains(pattern, "{order}") && v.name != stranger {
+		// Attach a token that is valid for a different order. It must not give access to the requested order.
+		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
+	}
+	var got answer
+	switch body := row.body.(type) {
+	case func(*accessTest, *seatOwner) any:
+		got = b.do(method, a.s.base+address, body(a, o))
+	default:
+		if row.form != nil && v.name != stranger {
+			got = b.form(a.s, pageWithForm, address, maps.Clone(row.form))
+		} else {
+			got = b.do(method, a.s.base+address, body, "Idempotency-Key", sameKey)
+		}
+	}
+	about := fmt.Sprintf("%s, %s: %d %s %.500s", v.name, o.what, got.status, got.header.Get("Location"), got.body)
+	if !want.is(got, isPageRoute(path)) {
+		a.Errorf("want %+v: %s", want, about)
+	}
+	a.findSecrets(about, fmt.Sprint(path, row.body, row.form), row.shows, got)
+	if after := a.read(o); !reflect.DeepEqual(before, after) || errors.Join(after.errs[:]...) != nil {
+		a.Errorf("the owner had %+v and has %+v: %s", before, after, about)
+	}
+}
+
+// findSecrets fails the test if the response contains a buyer's private data. There are two exceptions: data that was
+// part of the request (`sent`), and the one item that this route may reveal (`shown`).
+func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
+	a.Helper()
+	text := a.text(got)
+	for _, o := range a.owners {
+		for what, secret := range o.secrets {
+			if strings.Contains(text, secret) && !strings.Contains(sent, secret) && what != shown {
+				a.Errorf("the answer contains the %s of the owner of the %s: %s", what, o.what, about)
+			}
+		}
+		for _, token := range queueToken.FindAllString(text, -1) {
+			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.keys(forQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
+			if err != nil || parsed.Key == o.entry.Key {
+				a.Errorf("the answer contains a place token of the owner of the %s (%v): %s", o.what, err, about)
+			}
+		}
+	}
+}
+
+var queueToken = regexp.MustCompile(`hf1\.` + `[\w-]+\.[\w-]+\.[\w-]+`)

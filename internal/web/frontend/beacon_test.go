@@ -1,0 +1,106 @@
+package frontend
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// The number and signature of a real round of drand, the public randomness beacon.
+const (
+	lateRound     = 33_721_081
+	lateSignature = "88e58caf24879ebe0263177e9c01b6b94b2265d2a5306e1d4b8206ba20ee7f3c759c39f3b8cb86b4aa396f5772738fed"
+)
+
+// relay is a fake drand relay that serves a single round.
+type relay struct {
+	signature atomic.Pointer[string] // nil means the round is not published yet
+	asked     atomic.Uint64
+}
+
+func (r *relay) ServeHTTP(w http.ResponseWriter, q *http.Request) {
+	r.asked.Add(1)
+	signature := r.signature.Load()
+	if signature == nil || q.URL.Path != fmt.Sprintf("/%s/public/%d", draw.QuicknetChain, lateRound) {
+		w.WriteHeader(http.StatusTooEarly)
+		return
+	}
+	fmt.Fprintf(
+		w,
+		`{"round":%d,"randomness":"437bcf8c1c97446b054f602b1c91be7f4a4afa73d1a883e8529797a243312aaf","signature":%q}`,
+		lateRound,
+		*signature,
+	)
+}
+
+// The waiting room's lottery needs a random value (a round) from the public beacon drand. This test checks that the
+// frontend polls drand's relay servers until the round is published, and that a forged round is rejected.
+func TestFrontendFetchesRandomness(t *testing.T) {
+	spec := hallSpec("evening")
+	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
+	g := newTestCluster(t, spec)
+	var r relay
+	web, down := httptest.NewServer(&r), httptest.NewServer(http.NotFoundHandler())
+	defer web.Close()
+	down.Close()
+	fetch := func(cfg *Config) {
+		cfg.DrandRelays, cfg.beaconInterval = []string{down.URL, web.URL + "/"}, 5*time.Millisecond
+	}
+	s, other := g.serve(fetch), g.serve(fetch)
+	newBrowser(t).join(s)
+	newBrowser(t).join(other)
+	g.cluster.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))
+	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueueFreeze, 0))
+	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
+	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
+	forged := strings.Replace(lateSignature, "88", "a8", 1)
+	r.signature.Store(&forged)
+	failed := s.beaconFetcher.Failures() + 2
+	until(t, "the forged round is noticed", func() bool { return s.beaconFetcher.Failures() > failed })
+	if q, err := g.client.Queue(
+		t.Context(),
+		g.event,
+	); err != nil || q.State != holdfast.QueueFrozen ||
+		q.BeaconRound != lateRound {
+		t.Fatalf("with a forged round: %+v, %v", q, err)
+	}
+	right := lateSignature
+	r.signature.Store(&right)
+	s.sees("the queue is drawn", func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() })
+	record, err := g.client.DrawRecord(t.Context(), g.event)
+	if err != nil || record.Round == nil || record.Round.Round != lateRound || record.Fallback ||
+		record.Participants != 2 {
+		t.Fatalf("%+v, %v", record, err)
+	}
+	if err := draw.Verify(record); err != nil {
+		t.Error(err)
+	}
+	until(
+		t,
+		"a frontend has submitted the round",
+		func() bool { return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0 },
+	)
+	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
+}
+
+func TestInvalidRelaysAreRefused(t *testing.T) {
+	for _, address := range []string{"", "api.drand.sh", "ftp://api.drand.sh", "https://api.drand.sh/?x=1"} {
+		if queue.CheckRelay(address) == nil {
+			t.Errorf("%q is accepted", address)
+		}
+	}
+	for _, address := range queue.DefaultDrandRelays {
+		if err := queue.CheckRelay(address); err != nil {
+			t.Error(err)
+		}
+	}
+}

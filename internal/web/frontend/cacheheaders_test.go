@@ -1,0 +1,203 @@
+package frontend
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+)
+
+// storedRoutes has the Cache-Control of the routes whose successful responses a cache may store. Every other response
+// must be no-store. The files in deploy/proxies and the table in docs/operating/proxies.md list these routes too.
+var storedRoutes = map[string]string{
+	"GET /api/v1/openapi.json":         "public, max-age=300",
+	"GET /api/v1/keys":                 "public, max-age=60",
+	"GET /api/v1/events/{event}/map":   "public, max-age=30",
+	"GET /api/v1/events/{event}/seats": httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/queue": httpcache.ForOneSecond,
+	"GET /api/v1/events/{event}/draw":  httpcache.ForOneSecond,
+	"GET /e/{event}/queue/shared":      httpcache.ForOneSecond,
+	"GET /e/{event}":                   httpcache.ForOneSecond, // only for newcomers in a rush
+	"GET /e/{event}/picture":           httpcache.Forever,
+	"GET /static/{file}":               httpcache.Forever,
+}
+
+// cacheAudit requests every route, and checks what a cache would do with the responses.
+type cacheAudit struct {
+	*testCluster
+	buyer        *browser          // has cookies, and asks in German from an embedding site
+	placeholders map[string]string // values for the wildcards of the routes
+	forever      map[string][]byte // the first body of each immutable address
+	stored       map[string]bool   // the routes that were seen to be stored
+}
+
+const embeddingSite = "https://shop.test"
+
+// frontend starts a frontend whose clock stands still, so that two pages with a countdown are equal.
+func (c *cacheAudit) frontend() *testFrontend {
+	now := c.cluster.Wall()
+	return c.serve(func(cfg *Config) {
+		cfg.Origins, cfg.Now = []string{embeddingSite}, func() time.Time { return now }
+		cfg.Limits.SessionBurst = 1000
+	})
+}
+
+func (c *cacheAudit) check(state string, s *testFrontend) {
+	patterns := []string{"GET /static/{file}", "GET /static/none", "GET /static/live-0123456789abcdef.js", "GET /none",
+		"PUT /find", "OPTIONS /api/v1/events", "GET /dashboard",
+		"GET /dashboard/static/live.js", "GET /dashboard/static/none", "GET /dashboard/none"}
+	for _, r := range s.routes() {
+		patterns = append(patterns, r.pattern)
+	}
+	for _, pattern := range patterns {
+		method, path, _ := strings.Cut(pattern, " ")
+		path = regexp.MustCompile(`picture$|{.*?}`).ReplaceAllStringFunc(path, func(p string) string {
+			return c.placeholders[p]
+		})
+		ask := func(b *browser, headers ...string) answer {
+			a := b.do(method, s.base+path, nil, headers...)
+			c.checkHeaders(state+": "+pattern, pattern, a)
+			return a
+		}
+		first := ask(newBrowser(c.t))
+		if method != http.MethodGet {
+			continue
+		}
+		ask(c.buyer)
+		if first.header.Get("Cache-Control") == httpcache.Never {
+			continue
+		}
+		c.stored[pattern] = true
+		if tag := first.header.Get("ETag"); tag != "" {
+			ask(c.buyer, "If-None-Match", tag)
+		}
+		if !strings.Contains(first.header.Get("Vary"), "Cookie, Accept-Language") {
+			until(c.t, state+": "+path+" is the same for all", func() bool {
+				return bytes.Equal(ask(c.buyer).body, ask(newBrowser(c.t)).body)
+			})
+		}
+		if first.header.Get("Cache-Control") == httpcache.Forever {
+			if c.forever[path] == nil {
+				c.forever[path] = first.body
+			} else if !bytes.Equal(c.forever[path], first.body) {
+				c.t.Errorf("%s: %s is immutable, but has changed", state, path)
+			}
+		}
+	}
+}
+
+func (c *cacheAudit) checkHeaders(what, pattern string, a answer) {
+	allowed := []string{httpcache.Never}
+	if control := storedRoutes[pattern]; control != "" && (a.status == 200 || a.status == 304) {
+		if allowed = []string{control}; pattern == "GET /e/{event}" || pattern == "GET /e/{event}/picture" {
+			allowed = append(allowed, httpcache.Never)
+		}
+	}
+	control, vary := strings.Join(a.header.Values("Cache-Control"), "; "), a.header.Values("Vary")
+	switch {
+	case !slices.Contains(allowed, control):
+		c.t.Errorf("%s: %d with Cache-Control %q, want %q", what, a.status, control, allowed)
+	case control == httpcache.Never:
+	case len(vary) > 1 || strings.Contains(a.header.Get("Vary"), "Origin") || strings.Contains(control, "max-age=0"):
+		c.t.Errorf("%s: nginx 1.22 or HAProxy cannot store this correctly: %v", what, a.header)
+	case a.header.Get("Set-Cookie") != "" || strings.Contains(a.header.Get("Content-Security-Policy"), "nonce") ||
+		a.header.Get("Access-Control-Allow-Origin") != "*":
+		c.t.Errorf("%s: a stored response has one visitor's headers: %v", what, a.header)
+	}
+}
+
+// TestCacheHeadersOfEveryRoute follows a sale with two phases, each with its own waiting room and draw.
+func TestCacheHeadersOfEveryRoute(t *testing.T) {
+	soak.Parallel(t)
+	g, spec := newEmptyCluster(t, testcluster.Config{}), queuedSpec("evening")
+	picture := []byte("\xff\xd8\xff first")
+	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}
+	spec.Phases = []eventspec.Phase{{Name: "early", WaitingRoom: true}, {Name: "general", WaitingRoom: true}}
+	spec.Phases[0].Opens.UnixMs = g.cluster.Wall().Add(time.Minute).UnixMilli()
+	spec.Phases[1].Opens.UnixMs = g.cluster.Wall().Add(3 * time.Hour).UnixMilli()
+	c := &cacheAudit{testCluster: g, buyer: newBrowser(t), forever: map[string][]byte{}, stored: map[string]bool{}}
+	c.buyer.header = http.Header{"Origin": {embeddingSite}, "Accept-Language": {"de"}}
+	s := c.frontend()
+	c.placeholders = map[string]string{"{event}": "evening", "{hold}": "none", "{order}": "none", "{action}": "none",
+		"picture": strings.TrimPrefix(eventinfo.PicturePath(&spec), "/e/evening/"),
+		"{file}":  c.buyer.get(s, "/find").find(`/static/(live-\w+\.js)`)}
+	for _, pattern := range []string{"GET /e/{event}", "GET /api/v1/events/{event}/queue"} {
+		path := strings.NewReplacer("GET ", "", "{event}", "evening").Replace(pattern)
+		c.checkHeaders("no event", pattern, c.buyer.get(s, path).want(404))
+	}
+
+	applied, err := g.client.ApplyEvent(t.Context(), spec)
+	must(t, err)
+	g.event = applied.EventRef
+	must(t, g.client.OpenQueue(t.Context(), g.event))
+	must(t, g.client.PutPicture(t.Context(), g.event, picture))
+	s = c.frontend()
+	c.buyer.header.Del("Origin") // requests that change something need cookies or an Origin, but not both
+	c.buyer.join(s)
+	c.buyer.header.Set("Origin", embeddingSite)
+	c.check("before the draw", s)
+
+	for range httpcache.SpikeRequestsPerSecond {
+		newBrowser(t).get(s, "/e/evening")
+	}
+	c.check("in a rush", s)
+
+	g.cluster.Advance(2 * time.Minute)
+	s = c.frontend()
+	s.admit(int(g.queue().Joined))
+	recordOfPage := func() string { return c.buyer.get(s, "/e/evening/draw").find(`id="record" href="([^"]+)"`) }
+	firstDraw := recordOfPage()
+	c.buyer.api(s, "GET", firstDraw, nil).want(200)
+	c.buyer.header.Del("Origin")
+	c.buyer.poll(s)
+	hold := c.buyer.hold(s, theSeats(20))
+	c.placeholders["{hold}"] = hold.ID
+	c.check("with a hold", s)
+	c.placeholders["{order}"] = c.buyer.checkout(s, hold, annsDetails).Order
+	c.buyer.get(s, "/o/"+c.placeholders["{order}"]).want(200)
+	c.buyer.header.Set("Origin", embeddingSite)
+	c.check("with an order", s)
+
+	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueuePause, 0))
+	must(t, g.client.PauseSale(t.Context(), g.event))
+	c.check("paused", c.frontend())
+	must(t, g.client.OpenSale(t.Context(), g.event))
+
+	g.cluster.Leap(3 * time.Hour)
+	g.cluster.Advance(time.Second)
+	must(t, g.client.OpenQueue(t.Context(), g.event))
+	s = c.frontend()
+	newBrowser(t).join(s)
+	s.draw()
+	c.check("second draw", s)
+	secondDraw := recordOfPage()
+	c.buyer.api(s, "GET", secondDraw, nil).want(200).wantText(secondDraw[strings.Index(secondDraw, "=")+1:])
+	c.buyer.api(s, "GET", firstDraw, nil).want(404)
+	c.buyer.get(s, "/e/evening/draw").wantNoText("data-key") // the buyer's entry is not in this draw
+
+	must(t, g.client.CloseSale(t.Context(), g.event))
+	c.check("closed", c.frontend())
+	must(t, g.client.CancelEvent(t.Context(), g.event, client.Confirm()))
+	c.check("cancelled", c.frontend())
+	s = g.serve(func(cfg *Config) { cfg.Limits.AddressBurst, cfg.Limits.AddressPerSecond = 1, 0.001 })
+	s.draining.Store(true)
+	c.check("over the limit, and stopping", s)
+
+	for pattern := range storedRoutes {
+		if !c.stored[pattern] {
+			t.Errorf("%s was never stored", pattern)
+		}
+	}
+}

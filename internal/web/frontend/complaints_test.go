@@ -1,0 +1,183 @@
+package frontend
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// Each test checks that holdfast avoids one well-known failure of ticket sales.
+
+// TestOverloadAtTheOpening sends more visitors at once than the frontend can take. Every request is answered at
+// once, with a queue entry or with a time to retry. After retries every visitor has exactly one entry, and no seat is
+// held without a buyer.
+func TestOverloadAtTheOpening(t *testing.T) {
+	soak.Parallel(t)
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve(func(c *Config) {
+		c.Limits = Limits{
+			InFlightMax:           40,
+			AddressPerSecond:      1e6,
+			AddressBurst:          1e6,
+			AddressJoinsPerMinute: 1e7,
+			JoinsPerSecond:        1e6,
+		}
+	})
+	const herd = 300
+	tr := &http.Transport{MaxIdleConnsPerHost: 200}
+	defer tr.CloseIdleConnections()
+	crowd := &http.Client{Transport: tr, Timeout: 10 * time.Second}
+	join := func(secret [32]byte) (queueEntryResponse, int, string) {
+		body, _ := json.Marshal(joinQueueRequest{Secret: b64.EncodeToString(secret[:])})
+		began := time.Now()
+		resp, err := crowd.Post(s.base+"/api/v1/events/evening/queue", "application/json", bytes.NewReader(body))
+		if err != nil {
+			t.Error(err)
+			return queueEntryResponse{}, 0, ""
+		}
+		defer resp.Body.Close()
+		if took := time.Since(began); soak.Enabled() && took > 5*time.Second {
+			t.Errorf("an answer took %v", took)
+		}
+		var p queueEntryResponse
+		_ = json.NewDecoder(resp.Body).Decode(&p)
+		return p, resp.StatusCode, resp.Header.Get("Retry-After")
+	}
+	var mu sync.Mutex
+	numbers, sentAway := map[uint32]int{}, 0
+	var all sync.WaitGroup
+	for i := range herd {
+		all.Go(func() {
+			secret := [32]byte{1, byte(i), byte(i >> 8)}
+			for range 1000 {
+				p, status, again := join(secret)
+				mu.Lock()
+				switch {
+				case status == 200:
+					numbers[p.Number]++
+					mu.Unlock()
+					return
+				case status == 429 && again != "":
+					sentAway++
+				default:
+					t.Errorf("status %d, Retry-After %q", status, again)
+				}
+				mu.Unlock()
+				// Pause, so that the visitor does not use up all attempts while the frontend is still overloaded.
+				time.Sleep(50 * time.Millisecond)
+			}
+			t.Error("a visitor was refused in every attempt")
+		})
+	}
+	all.Wait()
+	if len(numbers) != herd {
+		t.Errorf("%d queue numbers for %d visitors", len(numbers), herd)
+	}
+	queue, err := g.client.Queue(t.Context(), g.event)
+	if err != nil || queue.Joined != herd {
+		t.Errorf("the shard has %d queue entries, %v", queue.Joined, err)
+	}
+	if e, err := g.client.Event(t.Context(), g.event); err != nil || e.Total.Held != 0 || e.Holds != 0 {
+		t.Errorf("%+v are held without a buyer, %v", e.Total, err)
+	}
+	if queue.JoinBatches >= herd/2 {
+		t.Errorf("%d commands for %d visitors: joins do not share batches", queue.JoinBatches, herd)
+	}
+	t.Logf("%d visitors, %d commands, %d requests to retry", herd, queue.JoinBatches, sentAway)
+}
+
+// Joining the waiting room earlier does not give an earlier turn, because a lottery decides the order. The test also
+// checks that a request for several kinds of seats holds either all of them or none.
+func TestNoAdvantageForFastClicks(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve()
+	const people = 24
+	crowd := make([]*browser, people)
+	for i := range crowd {
+		crowd[i] = newBrowser(t)
+		crowd[i].join(s)
+	}
+	s.draw()
+	inOrder := 0
+	for i, b := range crowd {
+		if p := b.poll(s); *p.Position == uint32(i) {
+			inOrder++
+		}
+	}
+	if inOrder > people/2 {
+		t.Errorf("%d of %d have the position in which they joined: the draw changed nothing", inOrder, people)
+	}
+	free := newTestCluster(t, hallSpec("matinee"))
+	f := free.serve()
+	ann := newBrowser(t)
+	h := ann.hold(
+		f,
+		createHoldRequest{
+			Best:    &bestRequest{Count: 2, Section: new(1)},
+			Seats:   []holdfast.SeatIndex{0},
+			General: &generalRequest{Section: 2, Count: 3},
+		},
+	)
+	if len(h.Seats) != 6 {
+		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
+	}
+	bob := newBrowser(t)
+	bob.requestHold(f, createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).
+		want(409)
+	if e, err := free.client.Event(t.Context(), free.event); err != nil || e.Total.Held != 6 {
+		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)
+	}
+}
+
+// TestBotsGainNothing checks four defences against bots: many tabs share one queue entry, only admitted visitors can
+// hold seats, a buyer whose hold expired must wait before the next, and polling faster reveals nothing more.
+func TestBotsGainNothing(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	s := g.serve()
+	bot := newBrowser(t)
+	first := bot.join(s)
+	var tabs sync.WaitGroup
+	for range 20 {
+		tabs.Go(func() {
+			if p := bot.join(s); p.Number != first.Number {
+				t.Errorf("a tab has queue number %d", p.Number)
+			}
+		})
+	}
+	tabs.Wait()
+	if l, _ := g.client.Queue(t.Context(), g.event); l.Joined != 1 {
+		t.Errorf("20 tabs have %d queue entries", l.Joined)
+	}
+	for range 10 {
+		bot.requestHold(s, bestSeats(1)).wantError(403, "session_required")
+	}
+	before := g.logIndex()
+	for range 50 {
+		bot.poll(s)
+	}
+	if after := g.logIndex(); after != before {
+		t.Errorf("50 polls caused %d log entries", after-before)
+	}
+
+	free := newTestCluster(t, hallSpec("matinee"))
+	f := free.serve()
+	freezer := newBrowser(t)
+	freezer.hold(f, bestSeats(8))
+	free.cluster.Advance(5*time.Minute + time.Second)
+	freezer.requestHold(f, bestSeats(8)).wantError(429, "buyer_cooling_down") // checkAnswer requires a Retry-After
+	newBrowser(t).hold(f, bestSeats(8))
+}
+
+// logIndex returns the shard's current log index. Tests use it to check that polls write nothing to the log.
+func (g *testCluster) logIndex() uint64 {
+	e, err := g.client.Event(g.t.Context(), g.event, client.AllowStale())
+	must(g.t, err)
+	return e.LogPosition.Index
+}

@@ -1,0 +1,282 @@
+package frontend
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// BatchDelayMax is the value of client.WithBatchDelay for a frontend's client. A buyer's step waits for at most three
+// batches, and this long only if the machines are busy.
+const BatchDelayMax = 32 * time.Millisecond
+
+// Config configures a frontend. All fields that are not marked as required may be left zero.
+type Config struct {
+	Name     string         // this frontend's name in logs and in the list of signing keys; required
+	Client   *client.Client // required; Server.Close does not close it
+	Listener net.Listener   // required; Server.Close closes it
+	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
+	Secret   *Secrets       // the cluster secret, which all frontends share; required
+
+	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
+	PublicURL string
+	// TrustedProxies are the proxies whose X-Forwarded-For header is trusted.
+	TrustedProxies []netip.Prefix
+	// Origins are other sites whose pages may use the API, like https://shop.example.org.
+	Origins []string
+	// ReturnTo lists the external origins, such as the organizer's own website, to which pages may link or redirect.
+	ReturnTo []string
+
+	// Identity is the certificate with which this frontend authenticates to the cluster, or nil if the cluster runs
+	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "settlement".
+	Identity *identity.Identity
+
+	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
+	Shops   []ShopConfig   // outside shops that may sign their customers in
+	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
+	Mail    mail.Sender    // nil means that no mails are sent
+	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
+	// be found by mail address.
+	Persons *person.Vault
+	// Payments processes payments. If nil, only free orders are possible.
+	Payments checkout.Payments
+	// Settlement makes this an edge frontend, which has no key for tickets and asks these frontends for their codes.
+	Settlement *checkout.ForwardedPayments
+	// Wallets has the keys that sign passes; nil means none. An edge frontend must not have them.
+	Wallets *wallet.Keys
+	// Printer makes PDFs of tickets. Give the one of the mails, so that the metrics count those too.
+	Printer *ticket.Printer
+	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and owners
+	// are offered an example event.
+	Sandbox http.Handler
+	// Mailbox, if set, holds the mails of a shop without a mail server. The dashboard shows them.
+	Mailbox *mail.Mailbox
+	// Setup, if set, lets the first owner create the first organization.
+	Setup *dashboard.Setup
+	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
+	// queue.DefaultDrandRelays is used.
+	DrandRelays []string
+	// FetchRound, if set, is called instead of asking DrandRelays for the draw's random value. Simulations use it.
+	FetchRound queue.FetchFunc
+
+	Theme brand.Theme
+	// Webhooks has the rules for the webhooks that owners add.
+	Webhooks notify.Config
+	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
+	Locale *locale.Locale
+	Limits Limits
+	Logger *slog.Logger
+	Tracer *tracing.Tracer // nil means no traces
+
+	// LeaderTimeout is how long the frontend waits for a sign of life from a shard's leader before it tells visitors
+	// that the sale is interrupted (default 1.2 s). Updates normally arrive every half second.
+	LeaderTimeout time.Duration
+	// Now returns the current time. If nil, the system clock is used.
+	Now func() time.Time
+	// CPUBusy returns the share of time, from 0 to 1, in which the machine's cores have worked since the last call. One
+	// goroutine calls it. If nil, waiting rooms follow latency alone.
+	CPUBusy func() float64
+	// StaticSuffix lets tests imitate another build: see page.Config.
+	StaticSuffix string
+
+	// The following fields let tests override the defaults.
+	readTimeout    time.Duration
+	beaconInterval time.Duration
+	eventsMax      int
+}
+
+// usesHTTPS reports whether browsers reach the site by TLS.
+func (c *Config) usesHTTPS() bool {
+	return c.TLS != nil || strings.HasPrefix(c.PublicURL, "https://")
+}
+
+// inTestMode reports whether the shop's payments move no money.
+func (c *Config) inTestMode() bool { return c.Payments != nil && c.Payments.ProviderInfo().TestMode }
+
+func (c Config) withDefaults() Config {
+	c.Limits = c.Limits.withDefaults()
+	c.PublicURL = strings.TrimSuffix(c.PublicURL, "/")
+	if c.DrandRelays == nil {
+		c.DrandRelays = queue.DefaultDrandRelays
+	}
+	c.Locale = cmp.Or(c.Locale, locale.English)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.Printer = cmp.Or(c.Printer, &ticket.Printer{Log: c.Logger})
+	c.readTimeout = cmp.Or(c.readTimeout, readTimeout)
+	if c.CPUBusy == nil {
+		c.CPUBusy = func() float64 { return 0 }
+	}
+	if c.Now == nil {
+		c.Now = time.Now
+	}
+	return c
+}
+
+func (c *Config) validate() error {
+	invalid := func(field, message string) error {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "frontend", Field: field, Message: message}
+	}
+	switch {
+	case c.Name == "":
+		return invalid("name", "a frontend needs a name")
+	case c.Client == nil:
+		return invalid("client", "a frontend needs a client of the cluster")
+	case c.Listener == nil:
+		return invalid("listener", "a frontend needs a listener")
+	case c.Secret == nil:
+		return invalid("secret-file", "a frontend needs the cluster secret, which all frontends share")
+	case c.PublicURL != "" && !IsOrigin(c.PublicURL):
+		return invalid(
+			"public-url",
+			"the site needs a host name of its own, without a path: https://tickets.example.org",
+		)
+	case c.Settlement == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
+		return invalid("settlement", "an edge frontend needs a settlement frontend, which signs the tickets")
+	case c.Settlement != nil && c.Wallets != nil:
+		return invalid(
+			"wallets",
+			"an edge frontend must not have these keys: give them to the settlement frontends only",
+		)
+	case c.OIDC != nil && c.PublicURL == "":
+		return invalid("public-url", "sign-in needs the address of this site")
+	case c.Mail != nil && c.PublicURL == "":
+		return invalid("public-url", "mailed links need the address of this site")
+	}
+	for _, shop := range c.Shops {
+		if shop.Issuer == "" || (shop.Ed25519 == nil) == (shop.HMAC == nil) || shop.HMAC != nil && len(shop.HMAC) < 32 {
+			return invalid("shops", "a shop needs an issuer and one key: Ed25519, or HMAC of at least 32 bytes")
+		}
+	}
+	for _, relay := range c.DrandRelays {
+		if err := queue.CheckRelay(relay); err != nil {
+			return invalid("drand_relays", err.Error())
+		}
+	}
+	for _, list := range []struct {
+		field   string
+		origins []string
+	}{{"origins", c.Origins}, {"return-to", c.ReturnTo}} {
+		for _, o := range list.origins {
+			if !IsOrigin(o) {
+				return invalid(list.field, "\""+o+"\" is not an origin like https://shop.example.org")
+			}
+		}
+	}
+	return nil
+}
+
+// IsOrigin reports whether text has only the scheme http or https, a host, and perhaps a port.
+func IsOrigin(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && u.Host != "" && u.Scheme+"://"+u.Host == text && (u.Scheme == "https" || u.Scheme == "http")
+}
+
+// OIDCConfig configures an OpenID Connect provider.
+type OIDCConfig struct {
+	Issuer, ClientID string
+	ClientSecret     string // from a file; never printed
+}
+
+// ShopConfig describes an external web shop that embeds this site. The shop signs its customers in here by giving them
+// an assertion, which is a signed JWT. Set either Ed25519 or HMAC.
+type ShopConfig struct {
+	Issuer  string            // must match the "iss" claim of the shop's assertions
+	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
+	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
+	// Organization owns the shop, which signs in only for that one's events. Empty means the operator's shop, for all events.
+	Organization string
+}
+
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens at each
+// limit.
+type Limits struct {
+	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
+	ConnsMax int `yaml:"connections"`
+	// InFlightMax bounds concurrent requests (default 2,048). Package overload says which are refused first.
+	InFlightMax int `yaml:"in_flight"`
+	// StreamsMax bounds open server-sent event streams (default 4,096).
+	StreamsMax int `yaml:"streams"`
+	// JoinsPerSecond bounds the total rate of new queue entries (default 20,000).
+	JoinsPerSecond int `yaml:"joins_per_second"`
+	// PollsPerSecond is the target rate of status polls from all visitors in all queues, including polls that a CDN
+	// answers (default 5,000).
+	PollsPerSecond int `yaml:"polls_per_second"`
+	// AddressPerSecond and AddressBurst limit the requests from one IP address (defaults 1,000 and 4,000). The defaults
+	// are high because many people can share an address, for example in a mobile network.
+	//
+	// All per-address limits are totals for the site: each frontend enforces the limit divided by Frontends. An IPv6
+	// /64 counts as one address; a /56 gets twice the limit, and a /48 four times.
+	AddressPerSecond float64 `yaml:"address_per_second"`
+	AddressBurst     int     `yaml:"address_burst"`
+	// AddressJoinsPerMinute bounds the new queue entries of one IP address (default 1,200).
+	AddressJoinsPerMinute float64 `yaml:"address_joins_per_minute"`
+	// SessionPerSecond and SessionBurst bound the requests of one buyer (defaults 5 and 20).
+	SessionPerSecond float64 `yaml:"session_per_second"`
+	SessionBurst     int     `yaml:"session_burst"`
+	// AddressFailedPaymentsPerHour bounds the failed payments of one IP address (default 100), to stop card-testing
+	// fraud. Each successful payment allows three more failures.
+	AddressFailedPaymentsPerHour float64 `yaml:"address_failed_payments_per_hour"`
+	// Frontends is the number of frontends, among which the limits per IP address are divided (default 1).
+	Frontends int `yaml:"frontends"`
+}
+
+func (l Limits) withDefaults() Limits {
+	setDefault(&l.ConnsMax, ConnsMaxDefault)
+	setDefault(&l.InFlightMax, 2048)
+	setDefault(&l.StreamsMax, 4096)
+	setDefault(&l.JoinsPerSecond, 20_000)
+	setDefault(&l.PollsPerSecond, queue.PollBudgetDefault)
+	setDefault(&l.AddressPerSecond, 1000)
+	setDefault(&l.AddressBurst, 4000)
+	setDefault(&l.AddressJoinsPerMinute, 1200)
+	setDefault(&l.SessionPerSecond, 5)
+	setDefault(&l.SessionBurst, 20)
+	setDefault(&l.AddressFailedPaymentsPerHour, 100)
+	setDefault(&l.Frontends, 1)
+	return l
+}
+
+func setDefault[T int | float64](limit *T, value T) {
+	if *limit <= 0 {
+		*limit = value
+	}
+}
+
+// Size limits for a single request.
+const (
+	bodyBytesMax   int64 = 16 << 10
+	headerBytesMax       = 16 << 10
+)
+
+// ConnsMaxDefault is the default of Limits.ConnsMax.
+const ConnsMaxDefault = 20_000
+
+// Connection timeouts, chosen to be long enough for a phone on a bad network.
+const (
+	readHeaderTimeout = 5 * time.Second
+	readTimeout       = 15 * time.Second
+	writeTimeout      = 30 * time.Second // streams extend their own write deadline
+	idleTimeout       = 75 * time.Second
+)

@@ -1,0 +1,141 @@
+package frontend
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// TestNoPriceIsBelowTheTotal visits every page and API answer that shows prices before the checkout, for events with
+// random fees and taxes. None may show less than the final total for one ticket.
+func TestNoPriceIsBelowTheTotal(t *testing.T) {
+	soak.Parallel(t)
+	const events = 12
+	random := rand.New(rand.NewPCG(16, 1))
+	g := newTestCluster(t, queuedSpec("first"))
+	s := g.serve()
+	for i := range events {
+		spec := eventspec.Spec{
+			Name:     fmt.Sprintf("event-%d", i),
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "A", PriceMinor: 100 + random.Int64N(20_000)}},
+			Sections: []eventspec.Section{
+				{Name: "Floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 20}}},
+			},
+			Queue: eventspec.QueueRules{Enabled: true},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", AllowInvoices: true,
+				FeePerUnitMinor: random.Int64N(500), FeePerOrderMinor: random.Int64N(500),
+				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0},
+		}
+		event := g.load(spec)
+		must(t, g.client.Draw(t.Context(), event, holdfast.BeaconRound{}))
+		b := newBrowser(t)
+		var shown []string
+		look := func(path string) {
+			page := b.get(s, path).want(200)
+			shown = append(shown, prices(path, page.body)...)
+		}
+		base, api := "/e/"+spec.Name, "/api/v1/events/"+spec.Name
+		look(base)
+		look(base + "/queue")
+		b.form(s, base+"/queue", base+"/queue", nil).want(http.StatusSeeOther)
+		look(base + "/queue")
+		look(base + "/waitlist")
+		look(api)
+		look(api + "/map")
+		look(api + "/queue/entry")
+		g.cluster.AdvanceQueue(event, 10)
+		until(
+			t,
+			"the visitor may choose seats",
+			func() bool { return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted" },
+		)
+		b.form(s, base+"/seats", base+"/hold", url.Values{"count": {"1"}}).want(http.StatusSeeOther)
+		look(base)
+		look(base + "/seats")
+		look(base + "/queue")
+
+		hold, amount := totalOfHold(t, g, event, b, s)
+		total := amount.Decimal()
+		sale := client.SellRequest{Event: event, Hold: hold, SaleKind: holdfast.SoldByInvoice, Amount: amount}
+		if _, err := g.client.Sell(t.Context(), sale); err != nil {
+			t.Fatal(err)
+		}
+		order := b.get(s, s.cfg.Secret.OrderPath(event.ID, hold.Order(), 0)).want(200)
+		order.wantText(`Total</th><td class="num">€` + total + "<")
+		if len(shown) < 12 {
+			t.Errorf("%s: only %d prices were found: %v", spec.Name, len(shown), shown)
+		}
+		for _, price := range shown {
+			if !strings.HasSuffix(price, " "+total) {
+				t.Errorf("%s with %+v: %s, but one ticket costs %s", spec.Name, spec.PaymentRules, price, total)
+			}
+		}
+	}
+	list := newBrowser(t).get(s, "/").want(200)
+	if n := len(prices("/", list.body)); n != events+1 {
+		t.Errorf("the list of events shows %d prices, want %d", n, events+1)
+	}
+}
+
+// totalOfHold returns the id of the browser's hold, and the total that the shard would charge for it.
+func totalOfHold(t *testing.T, g *testCluster, event holdfast.EventRef, b *browser, s *testFrontend) (
+	holdfast.HoldID, holdfast.Money) {
+	t.Helper()
+	checkout := b.get(s, "/e/"+event.Name+"/checkout").want(200)
+	hold, err := holdfast.ParseHoldID(checkout.find(`data-hold="(hold_[^".]+)`))
+	must(t, err)
+	quote, err := g.client.Quote(t.Context(), event, hold, holdfast.PromoCode{})
+	must(t, err)
+	return hold, quote.Total
+}
+
+var priceOnPage, priceInAPI = regexp.MustCompile(
+	`€([\d,]+\.\d\d)`,
+), regexp.MustCompile(
+	`"(?:price|amount)_minor":(\d+)`,
+)
+
+// prices extracts every amount of money from a response body. Each result is prefixed with the request's path.
+func prices(path string, body []byte) (found []string) {
+	for _, m := range priceOnPage.FindAllSubmatch(body, -1) {
+		found = append(found, path+" "+strings.ReplaceAll(string(m[1]), ",", ""))
+	}
+	for _, m := range priceInAPI.FindAllSubmatch(body, -1) {
+		var minor int64
+		fmt.Sscan(string(m[1]), &minor)
+		found = append(found, path+" "+holdfast.Money{AmountMinor: minor, Currency: "eur"}.Decimal())
+	}
+	return found
+}
+
+// When a tier sells out, waiting visitors see it in their next poll response.
+func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	g.draw()
+	s, b := g.serve(), newBrowser(t)
+	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
+	free := func() []queue.TierStock { return b.poll(s).Tiers }
+	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing places.
+	until(t, "the seats are known", func() bool {
+		f := free()
+		return f[0] == queue.TierStock{PriceMinor: 5000, Free: 18} && f[1] == queue.TierStock{PriceMinor: 0, Free: 26}
+	})
+	var all []holdfast.SeatIndex
+	for seat := range holdfast.SeatIndex(18) {
+		all = append(all, seat)
+	}
+	must(t, g.client.Block(t.Context(), g.event, all...))
+	until(t, "tier A is sold out", func() bool { return free()[0].Free == 0 })
+	b.get(s, "/e/evening/queue").want(200).wantText(`data-tier-free="0">none<`)
+}

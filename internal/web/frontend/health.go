@@ -1,0 +1,58 @@
+package frontend
+
+import (
+	"errors"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// livez is the liveness probe.
+func (s *Server) livez(r *request) error {
+	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+}
+
+// clusterTimeout is how long the whole cluster may be unreachable before /readyz fails and load balancers send visitors
+// to another frontend. It is long enough to ride out a leader election, during which pages keep working.
+const clusterTimeout = 10 * time.Second
+
+// healthChecks remembers whether a load balancer is checking this frontend.
+type healthChecks struct {
+	stopping atomic.Bool
+	// The times of the last two checks that passed, in Unix milliseconds. One alone is a script that awaits the start.
+	lastMs, previousMs atomic.Int64
+}
+
+// healthCheckWindow is how recent two health checks must be to show that a load balancer is watching.
+const healthCheckWindow = 2 * time.Minute
+
+// AnnounceStop makes Ready fail. If a load balancer has been checking it, AnnounceStop then blocks for delay, so that
+// the load balancer notices before the port closes. All requests are served as usual meanwhile.
+func (s *Server) AnnounceStop(delay time.Duration) {
+	s.health.stopping.Store(true)
+	if s.now().Sub(time.UnixMilli(s.health.previousMs.Load())) < healthCheckWindow {
+		timing.Sleep(s.ctx, delay)
+	}
+}
+
+// Ready returns an error if no visitors should be sent to this frontend: it is stopping, or no member of the cluster
+// answers.
+func (s *Server) Ready() error {
+	if s.health.stopping.Load() || s.draining.Load() {
+		return errors.New("draining")
+	}
+	if _, err := s.events.List(s.ctx); err != nil || s.now().Sub(s.events.LoadedAt()) > clusterTimeout {
+		return errors.New("no member of the cluster answers")
+	}
+	s.health.previousMs.Store(s.health.lastMs.Swap(s.now().UnixMilli()))
+	return nil
+}
+
+func (s *Server) readyz(r *request) error {
+	if err := s.Ready(); err != nil {
+		return r.bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
+	}
+	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
+}

@@ -1,0 +1,328 @@
+package frontend
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/net/html"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+)
+
+// crawler follows every link of a shop as one visitor, and submits every form with every button.
+type crawler struct {
+	t       *testing.T
+	s       *testFrontend
+	b       *browser
+	visited map[string]bool
+	forms   []form
+}
+
+// form is an HTML form as submitted with one particular button. The crawler treats forms with the same action and field
+// names as duplicates.
+type form struct {
+	from, action string
+	post         bool
+	fields       url.Values
+}
+
+func (f *form) key() string {
+	names := slices.Sorted(maps.Keys(f.fields))
+	return f.action + " " + strings.Join(names, ",") + " " + f.fields.Get("action")
+}
+
+// check fails the test if the response shows that a link or button is broken.
+func (c *crawler) check(what, from string, a answer) {
+	c.t.Helper()
+	if a.status == http.StatusNotFound || a.status == http.StatusMethodNotAllowed || a.status >= 500 {
+		c.t.Errorf("%s on %s answers %d", what, from, a.status)
+	}
+}
+
+// follow fetches a URL and recursively follows its links. from names the linking page, for error messages.
+func (c *crawler) follow(address, from string) {
+	u, err := url.Parse(address)
+	if err != nil {
+		c.t.Errorf("%s has the link %q: %v", from, address, err)
+		return
+	}
+	base, _ := url.Parse(c.s.base + from)
+	u = base.ResolveReference(u)
+	u.Fragment = ""
+	if u.Scheme != "http" || u.Host != base.Host || c.visited[u.RequestURI()] || len(c.visited) > 200 {
+		return
+	}
+	c.visited[u.RequestURI()] = true
+	a := c.b.do("GET", u.String(), nil)
+	c.check("the link "+u.RequestURI(), from, a)
+	if to := a.header.Get("Location"); to != "" {
+		c.follow(to, u.RequestURI())
+	}
+	if strings.HasPrefix(a.header.Get("Content-Type"), "text/html") {
+		c.read(a.body, u.RequestURI())
+	}
+}
+
+// read follows the links of a page and collects its forms.
+func (c *crawler) read(page []byte, at string) {
+	root, err := html.Parse(bytes.NewReader(page))
+	if err != nil {
+		c.t.Errorf("%s: %v", at, err)
+		return
+	}
+	for n := range root.Descendants() {
+		for _, name := range []string{"href", "src"} {
+			if to := attribute(n, name); to != "" && !strings.HasPrefix(to, "data:") {
+				c.follow(to, at)
+			}
+		}
+		if n.Data == "form" && n.Type == html.ElementNode {
+			c.addForm(n, at)
+		}
+	}
+}
+
+func (c *crawler) addForm(n *html.Node, at string) {
+	fields, buttons := url.Values{}, []url.Values{}
+	for e := range n.Descendants() {
+		name, value := attribute(e, "name"), attribute(e, "value")
+		switch {
+		case e.Data == "button":
+			buttons = append(buttons, url.Values{name: {value}})
+		case e.Data == "select":
+			for option := range e.Descendants() {
+				if option.Data == "option" {
+					fields.Set(name, attribute(option, "value"))
+					break
+				}
+			}
+		case name == "mail" || name == "email":
+			fields.Set(name, "ann@example.org")
+		case name == "name":
+			fields.Set(name, "Ann")
+		case e.Data == "input" && !fields.Has(name):
+			fields.Set(name, value)
+		}
+	}
+	for _, button := range buttons {
+		f := form{from: at, action: attribute(n, "action"), post: attribute(n, "method") == "post"}
+		f.fields = maps.Clone(fields)
+		maps.Copy(f.fields, button)
+		f.fields.Del("") // elements without a name are not submitted
+		if !slices.ContainsFunc(c.forms, func(other form) bool { return other.key() == f.key() }) {
+			c.forms = append(c.forms, f)
+		}
+	}
+}
+
+func attribute(n *html.Node, name string) string {
+	for _, a := range n.Attr {
+		if a.Key == name {
+			return a.Val
+		}
+	}
+	return ""
+}
+
+// submit submits every form found so far and crawls the resulting pages. Forms that release a hold or leave the queue
+// go last, because the other forms need the hold or the queue entry.
+func (c *crawler) submit() {
+	ends := func(f form) int {
+		for i, word := range []string{"/release", "/leave"} {
+			if strings.Contains(f.action, word) {
+				return i + 1
+			}
+		}
+		return 0
+	}
+	for done := map[string]bool{}; ; {
+		slices.SortStableFunc(c.forms, func(a, b form) int { return ends(a) - ends(b) })
+		at := slices.IndexFunc(c.forms, func(f form) bool { return !done[f.key()] })
+		if at < 0 {
+			return
+		}
+		f := c.forms[at]
+		done[f.key()] = true
+		if strings.HasPrefix(f.action, "http") && !strings.HasPrefix(f.action, c.s.base) {
+			continue // this form posts to the payment provider
+		}
+		if !f.post {
+			c.follow(f.action+"?"+f.fields.Encode(), f.from)
+			continue
+		}
+		a := c.b.send(newFormRequest(c.t, c.s.base+f.action, f.fields))
+		c.check("the form to "+f.action, f.from, a)
+		if to := a.header.Get("Location"); to != "" {
+			clear(c.visited) // the submission may have changed any page, so crawl them again
+			c.follow(to, f.action)
+		}
+	}
+}
+
+// prepare puts the visitor and the event into the state to be tested. steps is a space-separated list of step names. It
+// returns the path at which the crawl starts.
+func (c *crawler) prepare(money *bank, steps string) (start string) {
+	s, g, ctx := c.s, c.s.g, c.t.Context()
+	var h holdResponse
+	var begun checkoutResponse
+	start = "/"
+	for step := range strings.FieldsSeq(steps) {
+		switch step {
+		case "join":
+			c.b.join(s)
+		case "draw":
+			g.draw()
+		case "hold":
+			h = c.b.hold(s, theSeats(2))
+		case "checkout":
+			begun = c.b.checkout(s, h, annsDetails)
+		case "pay":
+			money.pay(begun.ClientSecret, "pm_card_visa")
+			start = strings.TrimPrefix(c.b.confirm(s, h).wantPayment("sold").URL, s.cfg.PublicURL)
+		case "pause":
+			must(c.t, g.client.PauseSale(ctx, g.event))
+		case "sell-out":
+			for seat := range holdfast.SeatIndex(46) {
+				_ = g.client.Block(ctx, g.event, seat)
+			}
+		case "close":
+			must(c.t, g.client.CloseSale(ctx, g.event))
+		default:
+			c.t.Fatalf("unknown step %q", step)
+		}
+	}
+	return start
+}
+
+// newDraft makes a cluster with an event whose sale is not open.
+func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
+	t.Helper()
+	g := newEmptyCluster(t, testcluster.Config{})
+	applied, err := g.client.ApplyEvent(t.Context(), spec)
+	must(t, err)
+	g.event = applied.EventRef
+	return g
+}
+
+// No link, form or button may lead to a missing page, whatever the state of the event and the visitor.
+func TestEveryLinkLeadsSomewhere(t *testing.T) {
+	soak.Parallel(t)
+	if testing.Short() {
+		t.Skip("renders every page, one at a time")
+	}
+	const hour = int64(time.Hour / time.Millisecond)
+	queue := eventspec.QueueRules{Enabled: true}
+	now := time.Now().UnixMilli()
+	announced := eventspec.QueueRules{Enabled: true, OpensMs: now + hour, DrawMs: now + 2*hour, SaleMs: now + 3*hour}
+	for name, c := range map[string]struct {
+		queue eventspec.QueueRules
+		steps string // see crawler.prepare
+	}{
+		"announced":              {queue: announced},
+		"open, a newcomer":       {},
+		"open, with a hold":      {steps: "hold"},
+		"open, paying":           {steps: "hold checkout"},
+		"open, with an order":    {steps: "hold checkout pay"},
+		"a queue, a newcomer":    {queue: queue},
+		"a queue, before a draw": {queue: queue, steps: "join"},
+		"a queue, after a draw":  {queue: queue, steps: "join draw"},
+		"a queue, late":          {queue: queue, steps: "draw"},
+		"paused":                 {steps: "hold pause"},
+		"sold out":               {steps: "sell-out"},
+		"sold out, with a queue": {queue: queue, steps: "join draw sell-out"},
+		"ended, with an order":   {steps: "hold checkout pay close"},
+		"ended, with a queue":    {queue: queue, steps: "join close"},
+	} {
+		for _, mails := range soak.Pick([]bool{true}, []bool{false, true}) {
+			t.Run(fmt.Sprintf("%s, mails %t", name, mails), func(t *testing.T) {
+				spec, newCluster := pricedSpec(), newTestCluster
+				if spec.Queue = c.queue; c.queue == announced {
+					newCluster = newDraft
+				}
+				g := newCluster(t, spec)
+				money := newBank(g)
+				options := []func(*Config){money.payments}
+				if mails {
+					options = append(options, withMail(&mailbox{}), withPersons)
+				}
+				s, b := g.serve(options...), newBrowser(t)
+				crawl := &crawler{t: t, s: s, b: b, visited: map[string]bool{}}
+				start := crawl.prepare(money, c.steps)
+				until(t, "the frontend knows the event", func() bool { return b.get(s, "/e/evening").status == 200 })
+				crawl.follow(start, "/")
+				for _, path := range []string{"/", "/e/evening", "/e/evening/seats", "/e/evening/checkout"} {
+					crawl.follow(path, "/")
+				}
+				crawl.submit()
+				if len(crawl.visited) < 3 || len(crawl.forms) == 0 {
+					t.Errorf("only %d pages and %d forms were found", len(crawl.visited), len(crawl.forms))
+				}
+			})
+		}
+	}
+}
+
+// A draft event is not listed and cannot be opened by name or number. Opening or scheduling its sale makes it public.
+func TestDraftsAreNotPublic(t *testing.T) {
+	soak.Parallel(t)
+	spec := hallSpec("secret-reunion")
+	spec.Title = "The Reunion Tour"
+	g := newDraft(t, spec)
+	s, b := g.serve(), newBrowser(t)
+	public := func(path string) bool {
+		a := b.get(s, path)
+		return a.status == http.StatusOK && bytes.Contains(a.body, []byte("Reunion"))
+	}
+	paths := []string{
+		"/",
+		"/api/v1/events",
+		"/e/secret-reunion",
+		"/e/evt_1",
+		"/api/v1/events/secret-reunion",
+		"/api/v1/events/evt_1",
+	}
+	for _, path := range append(paths, "/api/v1/events/evt_1/map", "/api/v1/events/evt_1/seats") {
+		if a := b.get(
+			s,
+			path,
+		); bytes.Contains(a.body, []byte("Reunion")) ||
+			a.status == http.StatusOK && strings.Contains(path, "evt_1") {
+			t.Errorf("a draft is public on %s", path)
+		}
+	}
+	// The error page must not link to an event that visitors cannot see.
+	b.get(s, "/e/secret-reunion").wantNoText(`href="/e/`)
+	must(t, g.client.OpenSale(t.Context(), g.event))
+	for _, path := range paths {
+		until(t, path+" shows the event", func() bool { return public(path) })
+	}
+}
+
+func TestDeletedDraftStaysHiddenAndItsNameCanBeReused(t *testing.T) {
+	t.Parallel()
+	draft := hallSpec("gala")
+	draft.Title = "The secret draft"
+	g := newDraft(t, draft)
+	s, b := g.serve(), newBrowser(t)
+	b.get(s, "/e/gala").want(http.StatusNotFound) // the frontend now has the draft in both of its caches
+	must(t, g.client.DeleteEvent(t.Context(), g.event))
+	again, err := g.client.ApplyEvent(t.Context(), hallSpec("gala"))
+	must(t, err)
+	must(t, g.client.OpenSale(t.Context(), again.EventRef))
+	until(t, "the new event has a page", func() bool {
+		time.Sleep(100 * time.Millisecond)
+		a := b.get(s, "/e/gala")
+		a.wantNoText("secret draft")
+		return a.status == http.StatusOK
+	})
+}

@@ -1,0 +1,216 @@
+package frontend
+
+import (
+	"context"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// mailbox receives the mails of a test.
+type mailbox struct {
+	mu   sync.Mutex
+	sent []string // each entry is the recipient followed by the mail's text
+}
+
+func (m *mailbox) Deliver(_ context.Context, message mail.Message) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.sent = append(m.sent, message.To.Mail+"\n"+message.Text)
+	return nil
+}
+
+func (m *mailbox) all() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return append([]string(nil), m.sent...)
+}
+
+// link returns the path and query of the first link in the i-th mail.
+func (m *mailbox) link(i int) string {
+	_, link, _ := strings.Cut(m.all()[i], "http://shop.test")
+	link, _, _ = strings.Cut(link, "\n")
+	return link
+}
+
+// withMail makes the frontend send mails to box.
+func withMail(box *mailbox) func(*Config) {
+	return func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box }
+}
+
+// withPersons makes the frontend store names and mail addresses.
+func withPersons(c *Config) {
+	c.Persons = person.NewVault(person.RandomMasterKeys(), plumbing.Of(c.Client))
+}
+
+// The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
+// must not store the buyer's address or name in plain text.
+func TestFindOrdersByMailAddress(t *testing.T) {
+	t.Run("paid", func(t *testing.T) { findOrdersByMailAddress(t, pricedSpec()) })
+	t.Run("without a checkout block", func(t *testing.T) {
+		free := pricedSpec()
+		free.PaymentRules = eventspec.PaymentRules{}
+		for i := range free.Tiers {
+			free.Tiers[i].PriceMinor = 0
+		}
+		findOrdersByMailAddress(t, free)
+	})
+}
+
+func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
+	box := &mailbox{}
+	s, money := newPaidShop(t, spec, withMail(box), withPersons)
+	g, b := s.g, newBrowser(t)
+	h := b.hold(s, bestSeats(1))
+	if c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}); c.Order == "" {
+		money.pay(c.ClientSecret, "pm_card_visa")
+	}
+	k := b.confirm(s, h).wantPayment("sold")
+	ask := func(address string) string {
+		return string(newBrowser(t).form(s, "/find", "/find", url.Values{"mail": {address}}).want(200).body)
+	}
+	known, unknown := ask("ann@example.org"), ask("bob@example.org")
+	strip := func(page, address string) string {
+		_, page, _ = strings.Cut(page, "<main")
+		page, _, _ = strings.Cut(page, `name="csrf"`)
+		return strings.ReplaceAll(page, address, "")
+	}
+	if strip(known, "ann@example.org") != strip(unknown, "bob@example.org") {
+		t.Errorf("the answers differ:\n%s\n%s", strip(known, ""), strip(unknown, ""))
+	}
+	until(t, "the mail is sent", func() bool { return len(box.all()) > 0 })
+	mails := box.all()
+	if len(mails) != 1 || !strings.HasPrefix(mails[0], "ann@example.org\n") ||
+		!strings.Contains(mails[0], "http://shop.test/o/ord_") {
+		t.Fatalf("%q", mails)
+	}
+	link := box.link(0)
+	// The mailed link is valid for only an hour, so its page must not contain the order's permanent link.
+	lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).get(s, link).want(200).wantNoText(lasting)
+	var order orderResponse
+	newBrowser(t).api(s, "GET", "/api/v1/orders/"+k.Order+link[strings.Index(link, "?"):], nil).want(200).into(&order)
+	if !strings.HasSuffix(order.URL, link) {
+		t.Errorf("the order's address is %s, want %s", order.URL, link)
+	}
+
+	// The buyer corrects their mail address on the order's page, and can then find the order by the new address.
+	at := "/o/" + k.Order
+	mailed := s.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, k.Order), 0)
+	newBrowser(t).get(s, mailed).want(200)
+	next := b.form(s, at, at+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303).header.Get("Location")
+	newBrowser(t).get(s, next).want(200)
+	for _, revoked := range []string{mailed, link} {
+		newBrowser(t).get(s, revoked).want(410).wantText("address of this order was changed")
+		b.get(s, revoked).want(200) // the buyer's own browser still has access through its cookie
+	}
+	ask("anna@example.org")
+	until(t, "the mail is sent to the new address", func() bool { return len(box.all()) > 1 })
+	if mails := box.all(); !strings.HasPrefix(mails[1], "anna@example.org\n") {
+		t.Errorf("%q", mails)
+	}
+
+	link = box.link(1)
+	newBrowser(t).get(s, link).want(200)
+	g.clock.advance(foundLinkLife + time.Second)
+	newBrowser(t).get(s, link).want(410).wantText("worked for one hour")
+	// If a temporary order link expires while its request is being served, the response must not contain the order's
+	// permanent link.
+	late := httptest.NewRequest("GET", link, nil)
+	if s.linkToken(
+		&request{Request: late},
+		holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1},
+	) !=
+		late.FormValue(
+			"t",
+		) {
+		t.Error("a link that has just expired was exchanged for another one")
+	}
+	if strings.Contains(ask("nonsense"), "Look into your mail") {
+		t.Error("an invalid address was accepted")
+	}
+}
+
+func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
+	s, money := newPaidShop(t, pricedSpec(), withMail(&mailbox{}), withPersons)
+	g, buyer, friend := s.g, newBrowser(t), newBrowser(t)
+	h := buyer.hold(s, bestSeats(1))
+	money.pay(buyer.checkout(s, h, annsDetails).ClientSecret, "pm_card_visa")
+	id := mustOrder(t, buyer.confirm(s, h).wantPayment("sold").Order)
+	at := "/o/" + id.String()
+	wantAddress := func(mail, previous string) {
+		t.Helper()
+		p, _, err := s.cfg.Persons.Lookup(t.Context(), plumbing.Of(g.client), g.event, id.Hold())
+		if must(t, err); p.Mail != mail || p.PreviousMail != previous {
+			t.Errorf("the order has %q after %q, want %q after %q", p.Mail, p.PreviousMail, mail, previous)
+		}
+	}
+
+	link := s.cfg.Secret.OrderPath(g.event.ID, id, 0)
+	friend.get(s, link).want(200).wantText("Send again").wantNoText(`name="mail"`)
+	action := strings.Replace(link, "?", "/mail?", 1)
+	friend.form(s, link, action, url.Values{"mail": {"friend@example.org"}}).wantRedirect(link)
+	friend.get(s, link).wantText("only in the browser in which the tickets were bought")
+	wantAddress("ann@example.org", "")
+	for range 4 { // the friend uses up the resends of the order
+		friend.form(s, link, action, nil)
+	}
+
+	for _, mail := range []string{"anne@example.org", "anna@example.org"} {
+		buyer.form(s, at, at+"/mail", url.Values{"mail": {mail}}).want(303)
+		buyer.get(s, at).want(200).wantText(`name="mail"`)
+	}
+	wantAddress("anna@example.org", "anne@example.org")
+	notices, entries := 0, 0
+	for effect, err := range g.client.Effects(t.Context(), g.event) {
+		if must(t, err); effect.Reason == holdfast.NotificationAddressChanged {
+			notices++
+		}
+	}
+	for record, err := range plumbing.Of(g.client).Audit(t.Context(), g.event) {
+		if must(t, err); command.AuditValues(record.Command)["new_address"] == true {
+			entries++
+		}
+	}
+	if notices != 2 || entries != 2 {
+		t.Errorf("two changes gave %d notices and %d entries of the audit log", notices, entries)
+	}
+
+	desk := orderdesk.Desk{Event: s.cachedEvent().Settings(), StaffClient: g.client, DataClient: g.client,
+		Vault: s.cfg.Persons}
+	must(t, desk.ChangeBuyer(t.Context(), id, "", "heir@example.org"))
+	for _, path := range []string{at, at + "/pay", link, "/api/v1/orders/" + id.String() + "/tickets"} {
+		buyer.get(s, path).want(410).wantText("address of this order was changed")
+	}
+	// Neither does the checkout lead the first browser back to the order.
+	current := s.cfg.Secret.orderToken(g.event.ID, id, 3)
+	for _, a := range []answer{buyer.get(s, "/e/evening/checkout"), buyer.confirm(s, h),
+		buyer.requestCheckout(s, h, annsDetails)} {
+		if strings.Contains(a.header.Get("Location")+string(a.body), current) {
+			t.Errorf("the new link is in %v %s", a.header, a.body)
+		}
+	}
+	wantAddress("heir@example.org", "anna@example.org")
+	friend.get(s, orderPath(id, current)).want(200)
+	newBrowser(t).api(s, "GET", "/api/v1/orders/"+id.String(), nil).wantError(401, "identity_required")
+}
+
+// A restore can lose an order whose link the buyer has. The link says what becomes of the tickets and the money.
+func TestLinkToALostOrderExplainsIt(t *testing.T) {
+	g := newTestCluster(t, signInSpec(eventspec.Anonymous))
+	s, b := g.serve(), newBrowser(t)
+	lost := holdfast.HoldID(holdfast.CommandID{1}.ForEvent(g.event.ID)).Order()
+	b.get(s, s.cfg.Secret.OrderPath(g.event.ID, lost, 0)).want(410).wantText("lost in an outage", "refunded in full")
+	b.get(s, orderPath(lost, "forged")).wantNoText("outage")
+}

@@ -1,0 +1,43 @@
+package frontend
+
+import (
+	_ "embed"
+	"encoding/json"
+	"net/http"
+	"sync"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+)
+
+// The OpenAPI documents of the API for buyers and of that for organizers.
+var (
+	//go:embed openapi.yaml
+	openAPIYAML []byte
+	//go:embed organizer.yaml
+	organizerYAML []byte
+
+	openAPI, organizerOpenAPI = serveAsJSON(openAPIYAML), serveAsJSON(organizerYAML)
+)
+
+// serveAsJSON returns a handler that sends a YAML document as JSON.
+func serveAsJSON(text []byte) handler {
+	converted := sync.OnceValues(func() ([]byte, error) { return yamlToJSON(text) })
+	return func(r *request) error {
+		body, err := converted()
+		if err != nil {
+			return err
+		}
+		httpcache.Share(r.w.Header(), "public, max-age=300")
+		return r.bytes(http.StatusOK, "application/json", body)
+	}
+}
+
+func yamlToJSON(text []byte) ([]byte, error) {
+	var doc map[string]any
+	if err := yaml.Unmarshal(text, &doc); err != nil {
+		return nil, err
+	}
+	return json.Marshal(doc)
+}

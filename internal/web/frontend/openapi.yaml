@@ -1,0 +1,1127 @@
+# The HTTP API of holdfast's frontends. Tests compare it with the handlers: routes, methods, statuses and response bodies.
+# Its schemas are generated from the handlers' structs (see openapi_test.go), and docs/reference/http.md from all of it.
+openapi: 3.1.0
+info:
+  title: holdfast frontend
+  version: "1"
+  description: >-
+    Join the queue, hold seats, pay, and get tickets. All bodies are JSON in snake_case; money is in minor units of its currency;
+    instants end in _ms and are Unix milliseconds, durations are milliseconds. Visitors are identified by cookies, by
+    "Authorization: Visitor SECRET" (a browser's secret, 32 bytes in base64url or hex), or by "Authorization: Queue TOKEN" (the
+    token of a queue entry). A token opens no order: use the secret, or the link in the receipt. Every error says whether and when to retry. A request with an Idempotency-Key can be repeated for
+    24 hours, at any frontend: it gets the first outcome, also if that was a refusal, and changes nothing. A hold is shown as it is
+    now; if it has ended, the answer is 410, or 404 after a long time. Other contents under the same key are refused with 422
+    (command_reused). An answer with status 503, or 429 with the code overloaded, decided nothing: repeat the request with the same
+    key. After any other refusal, use a new key to try again. After 24 hours, or a million newer requests, a key may count as new.
+servers:
+  - url: /
+security: [{}, {visitor: []}]
+paths:
+  /api/v1/openapi.json:
+    get:
+      operationId: openAPI
+      summary: This document
+      responses:
+        "200": {description: The document, content: {application/json: {schema: {type: object}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/keys:
+    get:
+      operationId: publicKeys
+      summary: The public keys with which frontends sign queue tokens
+      responses:
+        "200": {description: The keys, content: {application/json: {schema: {$ref: "#/components/schemas/Keys"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events:
+    get:
+      operationId: listEvents
+      summary: The events
+      responses:
+        "200": {description: The events by number, content: {application/json: {schema: {$ref: "#/components/schemas/Events"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getEvent
+      summary: An event with the state of its sale and its queue
+      responses:
+        "200": {description: The event, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/map:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getMap
+      summary: The seat map, cacheable, with an ETag for each version of the event
+      responses:
+        "200": {description: The map, content: {application/json: {schema: {$ref: "#/components/schemas/Map"}}}}
+        "304": {description: The map is the one in If-None-Match}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/seats:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getSeats
+      summary: The states of all seats, with an ETag for each revision
+      responses:
+        "200": {description: The states, content: {application/json: {schema: {$ref: "#/components/schemas/Seats"}}}}
+        "304": {description: The states are those of the revision in If-None-Match}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/stream:
+    parameters:
+      - {$ref: "#/components/parameters/event"}
+      - {name: from, in: query, description: "the last revision that the browser saw; Last-Event-ID means the same", schema: {type: integer, minimum: 0}}
+      - {name: seats, in: query, description: "no: without the states of seats", schema: {type: string, enum: ["yes", "no"]}}
+    get:
+      operationId: stream
+      summary: Changes, as server-sent events
+      description: >-
+        The id of an event is the revision. "seats" carries {"revision", "seats": [[seat, state], …]}, "queue" the queue's
+        summary, "sale" {"sale"}. After "reset", read all seats again.
+      responses:
+        "200": {description: The stream, content: {text/event-stream: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/draw:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getDraw
+      summary: The public record of the draw, from which anyone can compute the order again
+      description: Each phase of a sale has its own draw. This is the record of the latest.
+      parameters:
+        - {name: commitment, in: query, description: "in hex; 404 unless the latest draw has it and is complete", schema: {type: string}}
+      responses:
+        "200": {description: The record, content: {application/json: {schema: {type: object, required: [format, event, commitment, headers, drawn]}}}}
+        "304": {description: The record is the one in If-None-Match}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/queue/challenge:
+    parameters:
+      - {$ref: "#/components/parameters/event"}
+      - {name: secret, in: query, description: "of the browser, as in joining", schema: {type: string}}
+    get:
+      operationId: getChallenge
+      summary: The challenge to answer before joining
+      responses:
+        "200": {description: The challenge, content: {application/json: {schema: {$ref: "#/components/schemas/Challenge"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/queue:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getQueue
+      summary: The public state of the queue, from which a visitor computes position, waiting time and next poll
+      description: >-
+        The document is the same for all visitors, and a CDN may store it for a second. docs/concepts/draw.md says how the position
+        follows from the seed. Ask for the entry when the position is below called_up_to.
+      security: []
+      responses:
+        "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/QueueDocument"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: joinQueue
+      summary: Join the queue, or get the visitor's entry
+      description: >-
+        Joining again with the same secret, token or account returns the same entry. An expired token is exchanged for a new
+        one of the same entry. A program should send a secret of its own: without it, a visitor whose first answer was lost
+        becomes a new visitor. With an Idempotency-Key, the same secret gets the same entry at every frontend while the queue
+        lasts. A queue takes 4,000,000 such joins, and refuses further ones with `queue_full`. Without the header, another
+        frontend may give the secret a second number; its position in the draw is the same.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/JoinQueue"}}}}
+      responses:
+        "200": {description: The queue entry, content: {application/json: {schema: {$ref: "#/components/schemas/QueueEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/queue/entry:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    get:
+      operationId: getQueueEntry
+      summary: Poll the visitor's entry; the first poll after the call opens the session
+      responses:
+        "200": {description: The queue entry, content: {application/json: {schema: {$ref: "#/components/schemas/QueueEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: leaveQueue
+      summary: Leave the queue
+      description: An entry that has not been called is stored only in its token. Discard the token afterwards.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "204": {description: The entry is given up}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/queue/activity:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    post:
+      operationId: postActivity
+      summary: Say that the visitor is still choosing seats; the session's idle time starts again
+      description: Send it at most twice a minute. It never moves the end of the session beyond `queue.session`.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "200": {description: The queue entry, content: {application/json: {schema: {$ref: "#/components/schemas/QueueEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/waitlist:
+    parameters: [{$ref: "#/components/parameters/event"}]
+    post:
+      operationId: joinWaitlist
+      summary: Join the waitlist for returned seats
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/JoinWaitlist"}}}}
+      responses:
+        "200": {description: The position on the waitlist, content: {application/json: {schema: {$ref: "#/components/schemas/WaitlistEntry"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: leaveWaitlist
+      summary: Leave the waitlist
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "204": {description: The visitor is not on the waitlist}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/events/{event}/holds:
+    parameters:
+      - {$ref: "#/components/parameters/event"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: postHold
+      summary: Hold seats, all of them or none
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatSelection"}}}}
+      responses:
+        "201": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+    get:
+      operationId: getHold
+      summary: A hold of the visitor
+      responses:
+        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: patchHold
+      summary: Exchange the seats of a hold, all of them or none
+      description: A payment under way is cancelled first. Money that still arrives is refunded.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatSelection"}}}}
+      responses:
+        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteHold
+      summary: Release the seats
+      description: A payment under way is cancelled first. Money that still arrives is refunded.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "204": {description: The seats are released}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/extend:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: extendHold
+      summary: Add the event's extension to the hold's time; once, and not during a payment
+      responses:
+        "200": {description: The hold, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/price-types:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: postPriceTypes
+      summary: Choose price types, such as child, for seats; a payment under way is cancelled
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PriceTypes"}}}}
+      responses:
+        "200": {description: The hold with its new price, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/checkout:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+      - {$ref: "#/components/parameters/idempotency"}
+    post:
+      operationId: postCheckout
+      summary: Begin the payment; the amount is fixed from then on
+      description: >-
+        A repeated request continues the attempt under way. If that has failed, a request with the same Idempotency-Key is refused with
+        payment_over, and one with a new key begins the next attempt. A
+        promotion code that changes the total begins another one.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Buyer"}}}}
+      responses:
+        "200": {description: "The payment, or the order if nothing is to be paid", content: {application/json: {schema: {$ref: "#/components/schemas/Checkout"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/holds/{hold}/confirm:
+    parameters:
+      - {$ref: "#/components/parameters/hold"}
+    post:
+      operationId: postConfirm
+      summary: How the payment stands; ask after the buyer has paid
+      responses:
+        "200": {description: The state of the payment, content: {application/json: {schema: {$ref: "#/components/schemas/Confirmation"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getOrder
+      summary: An order, for its buyer and for everyone with its link
+      responses:
+        "200": {description: The order, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getTickets
+      summary: The order's tickets
+      responses:
+        "200": {description: The tickets, content: {application/json: {schema: {$ref: "#/components/schemas/Tickets"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets.pdf:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getTicketsPDF
+      summary: The order's valid tickets as a PDF, one to a page
+      description: In the language of `Accept-Language`. Without a valid ticket it fails with 409 `no_valid_ticket`.
+      responses:
+        "200": {description: The file, content: {application/pdf: {}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/receipts.pdf:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    get:
+      operationId: getReceiptsPDF
+      summary: The order's receipt and credit notes as a PDF
+      description: In the language of `Accept-Language`. An order that cost nothing has none, and fails with 404.
+      parameters:
+        - {name: number, in: query, description: "Only this document, such as E7-000012", schema: {type: string}}
+      responses:
+        "200": {description: The file, content: {application/pdf: {}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/offer:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postOffer
+      summary: Offer a ticket to a friend
+      description: The friend gets a mail with the link that accepts it. A repeated request fails with 409 `transfer_pending`.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Offer"}}}}
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteOffer
+      summary: Withdraw a ticket's offer
+      description: Once the friend has accepted, it fails with 409 or 410.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/tickets/{number}/return:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/number"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postReturn
+      summary: Return a ticket for resale
+      description: Its seat goes on sale at once. The refund follows when the seat is sold again.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteReturn
+      summary: Take a returned ticket back
+      description: While another buyer holds the seat, it fails with 409 `seat_taken`.
+      responses:
+        "204": {description: Done}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/accept:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postAccept
+      summary: Accept an offered ticket
+      description: Needs the token of the link in the offer's mail. From now on only the new holder's code is valid.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Accept"}}}}
+      responses:
+        "200": {description: Accepted, content: {application/json: {schema: {$ref: "#/components/schemas/Accepted"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/pay:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postPayAgain
+      summary: Pay an order whose money could not be captured
+      description: A repeated request continues the attempt under way, or begins the next one if that has failed.
+      parameters: [{$ref: "#/components/parameters/idempotency"}]
+      responses:
+        "200": {description: The payment, content: {application/json: {schema: {$ref: "#/components/schemas/Checkout"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/orders/{order}/confirm:
+    parameters:
+      - {$ref: "#/components/parameters/order"}
+      - {$ref: "#/components/parameters/link"}
+    post:
+      operationId: postConfirmAgain
+      summary: How the payment of an unpaid order stands
+      responses:
+        "200": {description: The state of the payment, content: {application/json: {schema: {$ref: "#/components/schemas/Confirmation"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/login/device:
+    post:
+      operationId: beginDeviceLogin
+      summary: Begin to sign in a person who works for an organization, at the sign-in provider
+      description: >-
+        For settlement frontends. The person opens url in a browser and enters the code.
+      responses:
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/DeviceLogin"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/login/device/session:
+    post:
+      operationId: finishDeviceLogin
+      summary: Wait until the person has confirmed
+      description: >-
+        Answers within 20 s. While the person has not confirmed, the answer is 425 login_pending.
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/DeviceLoginRequest"}}}}
+      responses:
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/login/mail:
+    post:
+      operationId: beginMailLogin
+      summary: Begin to sign in a person who works for an organization, with a code by mail
+      description: >-
+        Only addresses that work for an organization get a mail. The answer does not say whether one was sent.
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/MailLoginRequest"}}}}
+      responses:
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/MailLogin"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/login/mail/session:
+    post:
+      operationId: finishMailLogin
+      summary: Sign in with the mailed code
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/MailCode"}}}}
+      responses:
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/login/token:
+    post:
+      operationId: getUserToken
+      summary: Exchange a session for a user token, which the cluster accepts for 15 minutes
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/UserTokenRequest"}}}}
+      responses:
+        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/UserToken"}}}}
+        default: {$ref: "#/components/responses/Failure"}
+components:
+  securitySchemes:
+    visitor:
+      type: apiKey
+      in: header
+      name: Authorization
+      description: '"Visitor SECRET" or "Queue TOKEN". Browsers send cookies instead.'
+  parameters:
+    event: {name: event, in: path, required: true, description: an event's name or number, schema: {type: string}}
+    hold: {name: hold, in: path, required: true, description: "a hold's id, as hold_ and 32 hex digits", schema: {type: string}}
+    order: {name: order, in: path, required: true, description: "an order's id, as ord_ and 32 hex digits. Below `tickets`, a friend who holds a ticket gives that ticket's id and their own token instead", schema: {type: string}}
+    number: {name: number, in: path, required: true, description: "a ticket's number in its order, from 1", schema: {type: integer}}
+    link: {name: t, in: query, description: the token of the order's link, schema: {type: string}}
+    idempotency: {name: Idempotency-Key, in: header, description: names the request for 24 hours; a random text of at most 128 bytes, schema: {type: string, maxLength: 128}}
+  responses:
+    Failure:
+      description: >-
+        400 the request is wrong, 401 the visitor is not identified, 403 not allowed, 404 not found, 409 refused, 410 expired or over,
+        429 too many requests, 503 not available right now. Retry-After and retry_after_ms say when to retry, if that helps.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
+  schemas:
+    # Generated from here on: go test ./internal/web/frontend -run Reference -rewrite
+    Failure:
+      properties:
+        error:
+          properties:
+            code: {type: string, description: The name of the outcome or the failure.}
+            message: {type: string, description: What happened to the seats and the money and what to do next.}
+            text: {type: string, description: 'The same in whole sentences without technical terms, to show to a buyer.'}
+            field: {type: string}
+            retry_after_ms: {type: integer, minimum: 1}
+            hold: {type: string, description: The buyer's hold that prevents another one.}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
+            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            choices:
+              items:
+                properties:
+                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  wish: {$ref: '#/components/schemas/Wish', description: send it to hold these tickets}
+                additionalProperties: false
+                type: object
+                required: [price_minor, wish]
+              type: array
+              description: what is available instead of a wish
+            remaining_limit: {type: integer, description: how many more seats the buyer may take}
+            command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            errors:
+              items:
+                properties:
+                  field: {type: string, description: 'such as sections[3].tier'}
+                  line: {type: integer}
+                  message: {type: string}
+                additionalProperties: false
+                type: object
+                required: [field, message]
+              type: array
+              description: 'for organizers: all mistakes in an event file or a form'
+          additionalProperties: false
+          type: object
+          required: [code, message]
+      additionalProperties: false
+      type: object
+      required: [error]
+      description: Failure is the JSON body of every error response.
+    Money:
+      properties:
+        amount_minor: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+      additionalProperties: false
+      type: object
+      required: [amount_minor, currency]
+      description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
+    Keys:
+      properties:
+        keys:
+          items:
+            properties:
+              id: {type: string}
+              frontend: {type: string}
+              public: {type: string, description: 'Ed25519, base64url'}
+              not_before_ms: {type: integer}
+              not_after_ms: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [id, frontend, public, not_before_ms, not_after_ms]
+          type: array
+      additionalProperties: false
+      type: object
+      required: [keys]
+    Events:
+      properties:
+        events:
+          items:
+            properties:
+              id: {type: string}
+              name: {type: string}
+              title: {type: string}
+            additionalProperties: false
+            type: object
+            required: [id, name, title]
+          type: array
+        server_time_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [events, server_time_ms]
+    Tier:
+      properties:
+        index: {type: integer}
+        name: {type: string}
+        price_minor: {type: integer, description: 'The full price: what an order of one ticket costs, with all fees and tax.'}
+        free: {type: integer, description: About how many seats are free; omitted from the static seat map.}
+        extra: {type: boolean, description: 'No seats but an extra, such as parking: ask for it by name in extras; the same goes for its section.'}
+        per_order: {type: integer, description: how many of the extra an order may have}
+        removed: {type: boolean, description: 'the organizer removed it during the sale: do not show it'}
+        price_types:
+          items:
+            properties:
+              index: {type: integer}
+              name: {type: string}
+              price_minor: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [index, name, price_minor]
+          type: array
+          description: The full price of each price type, the default first; without price types there is none.
+      additionalProperties: false
+      type: object
+      required: [index, name, price_minor]
+      description: Tier is a price category in the API.
+    Section:
+      properties:
+        index: {type: integer}
+        name: {type: string}
+        tier: {type: integer}
+        general: {type: boolean, description: 'general admission: the section has no numbered seats'}
+        free: {type: integer}
+        total: {type: integer}
+        rows:
+          items:
+            properties:
+              label: {type: string}
+              first: {type: integer, description: the index of the first seat; the others follow}
+              seats: {type: integer}
+              number: {type: integer, description: 'The number on the first seat; the others count up from it, unless there are labels.'}
+              tier: {type: integer}
+              indexes: {items: {type: integer}, type: array, description: 'one index per seat, if they are not consecutive'}
+              labels: {items: {type: string}, type: array, description: one label per seat}
+              tiers: {items: {type: integer}, type: array, description: 'one tier per seat, if the row mixes tiers'}
+              aisles: {items: {type: integer}, type: array, description: 'Positions of the seats that follow an aisle, from 0.'}
+              wheelchairs: {items: {type: integer}, type: array, description: positions of the wheelchair spaces}
+              companions: {items: {type: integer}, type: array, description: positions of the seats for companions}
+              course: {items: {items: {type: integer}, type: array, maxItems: 3, minItems: 3}, type: array, description: 'Position, x and y of the first seat, the last seat, and some between. The others are evenly spaced between these.'}
+            additionalProperties: false
+            type: object
+            required: [label, first, seats, number, tier, course]
+          type: array
+        runs:
+          items:
+            properties:
+              first: {type: integer}
+              count: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [first, count]
+          type: array
+          description: general-admission sections only
+        points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array, description: x and y of each corner}
+        label: {items: {type: integer}, type: array, description: 'Where a name fits: x and y of its middle, and the width and height that are free around that point.'}
+        zones:
+          items:
+            properties:
+              tier: {type: integer}
+              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array}
+            additionalProperties: false
+            type: object
+            required: [tier, points]
+          type: array
+          description: 'Only in the map: the parts of the outline by price.'
+      additionalProperties: false
+      type: object
+      required: [index, name, tier, general, total]
+      description: Section is a part of the venue in the API.
+    Queue:
+      properties:
+        state: {type: string, enum: [closed, open, frozen, drawn, over]}
+        paused: {type: boolean}
+        leaderless: {type: boolean, description: 'The event''s shard has no leader: nothing can be held or sold right now.'}
+        joined: {type: integer, description: queue entries so far}
+        called_up_to: {type: integer, description: positions below it have been called}
+        sessions: {type: integer, description: number of visitors in the shop}
+        drawn_entries: {type: integer, description: queue entries that take part in the draw}
+        opens_ms: {type: integer, description: 'when the queue opens, in Unix milliseconds'}
+        draw_ms: {type: integer, description: when the draw takes place}
+        commitment: {type: string}
+        join_log_hash: {type: string, description: hash of all joins; fixed once the queue is frozen}
+        seed: {type: string}
+      additionalProperties: false
+      type: object
+      required: [state, paused, leaderless, joined, called_up_to, sessions]
+      description: Queue is the public state of a queue.
+    Event:
+      properties:
+        id: {type: string}
+        name: {type: string}
+        title: {type: string}
+        details: {$ref: '#/components/schemas/Details'}
+        currency: {type: string}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        opens_ms: {type: integer}
+        more_tickets_ms: {type: integer, description: 'When more tickets go on sale, in a later phase or by a release. While it is set, the event is not sold out.'}
+        version: {type: integer}
+        revision: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        total: {type: integer}
+        seats_per_hold: {type: integer}
+        seats_per_buyer: {type: integer}
+        identity: {type: string, enum: [anonymous, link, oidc, assertion]}
+        identity_strength: {type: string, description: What a limit per buyer is worth.}
+        challenge: {type: string, enum: [none, work, captcha]}
+        tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
+        allocations: {items: {type: string}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+        questions: {items: {$ref: '#/components/schemas/Question'}, type: array}
+        queue: {$ref: '#/components/schemas/Queue'}
+        server_time_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [id, name, title, currency, sale, version, revision, free, held, paying, sold, total, seats_per_hold, identity, identity_strength, challenge, tiers, sections, server_time_ms]
+      description: 'Event is the public information about an event: its prices, its sale and its queue.'
+    Details:
+      properties:
+        show: {type: string, description: Events with the same show are its dates.}
+        description: {type: string, description: Markdown}
+        picture: {type: string, description: Path of the picture on this server.}
+        venue: {type: string}
+        address: {type: string}
+        time_zone: {type: string, description: IANA name of the venue's time zone.}
+        doors_at: {type: string, format: date-time, description: With the offset of the venue's time zone.}
+        starts_at: {type: string, format: date-time}
+        ends_at: {type: string, format: date-time}
+        performers: {items: {type: string}, type: array}
+      additionalProperties: false
+      type: object
+      description: Details describes an event, its date and its venue.
+    Question:
+      properties:
+        name: {type: string}
+        label: {type: string}
+        type: {type: string, enum: [text, choice, consent]}
+        per_ticket: {type: boolean}
+        required: {type: boolean}
+        choices: {items: {type: string}, type: array}
+        url: {type: string, description: 'a page with more, such as the terms'}
+      additionalProperties: false
+      type: object
+      required: [name, label, type, per_ticket, required]
+      description: Question is a question that buyers answer at the checkout.
+    Phase:
+      properties:
+        name: {type: string}
+        opens_ms: {type: integer}
+        closes_ms: {type: integer, description: absent if the phase has no end}
+        open: {type: boolean}
+        audience: {type: string, description: 'Who may buy: codes are access codes, invited are mail addresses.', enum: [everyone, codes, invited]}
+        waiting_room: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [name, opens_ms, open, audience, waiting_room]
+      description: Phase is a phase of the sale, which opens and closes by itself.
+    Map:
+      properties:
+        event: {type: string}
+        version: {type: integer}
+        units: {type: integer, description: 'number of seats, standing places and extras'}
+        currency: {type: string}
+        tiers: {items: {$ref: '#/components/schemas/Tier'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/Section'}, type: array}
+        shapes:
+          items:
+            properties:
+              text: {type: string}
+              points: {items: {items: {type: integer}, type: array, maxItems: 2, minItems: 2}, type: array, description: x and y of each corner}
+              label: {items: {type: integer}, type: array, description: 'Where a name fits: x and y of its middle, and the width and height that are free around that point.'}
+              stage: {type: boolean, description: the audience looks at this shape}
+            additionalProperties: false
+            type: object
+            required: [text]
+          type: array
+          description: areas in the drawing of the hall that are no seats
+        schematic: {type: boolean, description: 'The event does not say where its seats are, so the positions are those of a typical hall.'}
+      additionalProperties: false
+      type: object
+      required: [event, version, units, currency, tiers, sections]
+      description: Map is the JSON form of an event's seat map.
+    Seats:
+      properties:
+        revision: {type: integer}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        states: {type: string, pattern: '^[0-4]*$', description: 'One character for each seat: 0 free, 1 held, 2 in payment, 3 sold, 4 blocked.'}
+      additionalProperties: false
+      type: object
+      required: [revision, sale, states]
+      description: Seats has the state of every seat as visitors see it.
+    Challenge:
+      properties:
+        kind: {type: string, description: work is a proof of work, enum: [none, work, captcha]}
+        value: {type: string, description: 'value and bits define the proof of work. The visitor must find a nonce, a decimal number, such that SHA-256(value + ":" + nonce) begins with bits zero bits.'}
+        bits: {type: integer}
+        expires_ms: {type: integer, description: 'when value expires, in Unix milliseconds'}
+        delay: {type: string, description: 'A browser that cannot solve the proof of work may wait delay_ms instead, and then join with delay.'}
+        delay_ms: {type: integer}
+        site_key: {type: string, description: site_key and script let the browser show the captcha.}
+        script: {type: string}
+      additionalProperties: false
+      type: object
+      required: [kind]
+      description: Challenge is what a visitor has to do before joining.
+    JoinQueue:
+      properties:
+        secret: {type: string, description: 'secret identifies the browser: 32 bytes in base64url or hex. If it is empty, the server creates a secret and keeps it in a cookie.'}
+        assertion: {type: string, description: a JWT by which the embedding shop identifies its customer}
+        code: {type: string, description: 'access code, if the current phase of the sale needs one'}
+        challenge: {type: string, description: the challenge's value}
+        work: {type: string}
+        captcha: {type: string, description: the response token from the captcha's widget}
+        delay: {type: string}
+      additionalProperties: false
+      type: object
+      description: JoinQueue is the body of a request to join the waiting room.
+    QueueDocument:
+      properties:
+        page: {type: string, description: 'As in a queue entry that is not called: before_draw, waiting, sale_over or sold_out.'}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        paused: {type: boolean, description: the organizer has paused the queue}
+        leaderless: {type: boolean, description: 'the event''s shard has no leader, so the sale is interrupted'}
+        message: {type: string, description: the organizer's announcement to waiting visitors}
+        commitment: {type: string, description: 'Hash of the draw''s secret, published before the draw; differs between the queues of a sale''s phases.'}
+        join_log_hash: {type: string, description: hash of all joins that take part in the draw}
+        seed: {type: string, description: determines all positions; in hex; empty before the draw}
+        drawn_entries: {type: integer, description: number of entries in the draw}
+        joined: {type: integer, description: 'number of entries, including those that joined after the draw'}
+        called_up_to: {type: integer, description: all positions below this one have been given their turn}
+        calls_min_per_s: {type: number, description: 'How many visitors are admitted per second, as an estimated range. Both values are 0 if the rate is unknown.'}
+        calls_max_per_s: {type: number}
+        wait_reason: {type: string, enum: [paused, no_leader, slower, few_free_seats]}
+        free: {type: integer}
+        reserved: {type: integer, description: seats that are held or being paid for}
+        tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array}
+        poll_min_ms: {type: integer, description: 'A visitor polls every (people ahead / poll_step) seconds, but within the limits poll_min_ms and poll_max_ms. For example, with a poll_step of 200 and 1,000 people ahead, they poll every 5 seconds. Before the draw, everyone polls every poll_max_ms.'}
+        poll_max_ms: {type: integer}
+        poll_step: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [page, sale, paused, leaderless, drawn_entries, joined, called_up_to, calls_min_per_s, calls_max_per_s, free, reserved, tiers, poll_min_ms, poll_max_ms, poll_step]
+      description: QueueDocument is the public state of a queue, as the JSON document that waiting browsers poll.
+    TierStock:
+      properties:
+        price_minor: {type: integer, description: 'in the currency''s minor unit, such as cents'}
+        free: {type: integer, description: about how many seats are free}
+      additionalProperties: false
+      type: object
+      required: [price_minor, free]
+      description: 'TierStock describes one price tier: the price of a seat, including fees and tax, and the number of free seats.'
+    QueueEntry:
+      properties:
+        number: {type: integer, description: 'In order of arrival, from 0.'}
+        state: {type: string, enum: [waiting, called, no_show, admitted, requeued, session_expired, offered, finished, left, purged]}
+        page: {type: string, description: the screen to show, enum: [outside, before_draw, waiting, called, admitted, requeued, session_expired, finished, left, sale_over, sold_out]}
+        position: {oneOf: [{type: integer}, {type: "null"}], description: In the order of calls; null before the draw.}
+        ahead: {type: integer, minimum: -1, description: '-1: not known before the draw.'}
+        called_up_to: {type: integer}
+        joined: {type: integer}
+        token: {type: string, description: set only when the token was issued or renewed}
+        key: {type: string, description: the visitor's queue key; sent only on joining}
+        batch_index: {type: integer, description: index within the join batch}
+        proof: {items: {type: string}, type: array}
+        next_poll_ms: {type: integer, minimum: 1}
+        availability: {type: string, enum: [unknown, likely, possible, unlikely, none]}
+        wait_min_ms: {type: integer, description: 'The expected wait; both 0: unknown.'}
+        wait_max_ms: {type: integer}
+        wait_reason: {type: string, description: why the wait grew}
+        message: {type: string, description: the organizer's announcement to waiting visitors}
+        paused: {type: boolean}
+        leaderless: {type: boolean}
+        sale: {type: string, enum: [draft, open, paused, closed]}
+        join_log_hash: {type: string, description: The hash of all joins before the draw; two different values for one event prove a manipulated draw.}
+        tiers: {items: {$ref: '#/components/schemas/TierStock'}, type: array, description: 'The event''s price categories, in their order.'}
+        call_remaining_ms: {type: integer, description: time left in the visitor's turn}
+        session_remaining_ms: {type: integer}
+        session_extendable: {type: boolean, description: Activity would postpone the end of the session. Set only once the session has started.}
+        hold: {type: string, description: 'the visitor''s open hold, or an offer from the waitlist'}
+      additionalProperties: false
+      type: object
+      required: [number, state, page, position, ahead, called_up_to, joined, next_poll_ms, availability, wait_min_ms, wait_max_ms, paused, leaderless, sale, tiers]
+      description: QueueEntry is the API's description of a visitor's place in the queue.
+    JoinWaitlist:
+      properties:
+        count: {type: integer}
+        tier: {type: integer}
+        section: {type: integer, description: needed to choose between seats and general admission}
+        mail: {type: string, description: 'mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.'}
+      additionalProperties: false
+      type: object
+      required: [count]
+      description: JoinWaitlist describes the seats that a visitor wants to be offered when other buyers return theirs.
+    WaitlistEntry:
+      properties:
+        joined: {type: boolean}
+        rank: {type: integer, description: people ahead on the list}
+        token: {type: string, description: new queue token; the visitor polls with it to learn of an offer}
+        confirmation_sent: {type: boolean, description: 'A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.'}
+      additionalProperties: false
+      type: object
+      required: [joined, rank]
+    PriceTypes:
+      properties:
+        seats:
+          items:
+            properties:
+              index: {type: integer}
+              price_type: {type: string, description: the name of a price type}
+            additionalProperties: false
+            type: object
+            required: [index, price_type]
+          type: array
+      additionalProperties: false
+      type: object
+      required: [seats]
+      description: PriceTypes assigns a price type, such as "child", to seats of a hold.
+    SeatSelection:
+      properties:
+        best:
+          properties:
+            count: {type: integer}
+            tier: {type: integer}
+            section: {type: integer}
+            allow_split: {type: boolean, description: accept seats that are not adjacent}
+          additionalProperties: false
+          type: object
+          required: [count]
+        seats: {items: {type: integer}, type: array}
+        general:
+          properties:
+            section: {type: integer}
+            count: {type: integer}
+          additionalProperties: false
+          type: object
+          required: [section, count]
+        wish: {$ref: '#/components/schemas/Wish', description: The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only extras.'}
+        accessible: {type: boolean, description: 'The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.'}
+        code: {type: string, description: 'Access code: some phases of a sale need one, and it can unlock seats.'}
+      additionalProperties: false
+      type: object
+      description: SeatSelection is the request body for holding seats.
+    Wish:
+      properties:
+        count: {type: integer}
+        wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
+        allow_split: {type: boolean, description: accept seats that are not adjacent}
+        price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
+        sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
+        or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+      additionalProperties: false
+      type: object
+      required: [count]
+      description: Wish asks for the best tickets, seats or standing places, that meet all its conditions.
+    Seat:
+      properties:
+        index: {type: integer}
+        label: {type: string}
+        section: {type: string}
+        row: {type: string}
+        number: {type: string}
+        tier: {type: string}
+        price_type: {type: string, description: 'such as child, if the event has price types'}
+        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
+        price_types:
+          items:
+            properties:
+              index: {type: integer}
+              name: {type: string}
+              price_minor: {type: integer}
+            additionalProperties: false
+            type: object
+            required: [index, name, price_minor]
+          type: array
+          description: 'Only in a hold: the full price of this ticket with each price type. If absent, the tier''s price types apply.'
+        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+      additionalProperties: false
+      type: object
+      required: [index, label, section, tier, price_minor]
+    Hold:
+      properties:
+        id: {type: string}
+        event: {type: string}
+        state: {type: string, enum: [held, paying, closing, sold, cancelling]}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
+        amount: {$ref: '#/components/schemas/Money', description: with fees and tax}
+        deadline_ms: {type: integer}
+        remaining_ms: {type: integer}
+        extendable: {type: boolean, description: The buyer can ask for more time. Set only when the hold is read or extended.}
+        attempt: {type: integer}
+        remaining_limit: {type: integer, description: how many more seats the buyer may take}
+        log_index: {type: integer, description: log_index is the position in the shard's Raft log at which the hold had this state.}
+      additionalProperties: false
+      type: object
+      required: [id, event, state, seats, amount, deadline_ms, remaining_ms, log_index]
+      description: Hold is a hold as its buyer sees it.
+    Buyer:
+      properties:
+        mail: {type: string}
+        name: {type: string}
+        method: {type: string, enum: [card], description: 'optional: there is no other method yet'}
+        promo: {type: string, description: promotion code}
+        answers: {additionalProperties: {type: string}, type: object, description: 'By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.'}
+      additionalProperties: false
+      type: object
+      required: [mail, name]
+    Checkout:
+      properties:
+        quote:
+          properties:
+            line_items:
+              items:
+                properties:
+                  text: {type: string}
+                  count: {type: integer, description: 'the number of tickets, which all have one price; 0 for other items'}
+                  amount_minor: {type: integer}
+                additionalProperties: false
+                type: object
+                required: [text, amount_minor]
+              type: array
+              description: they add up to the total
+            total: {$ref: '#/components/schemas/Money'}
+            fees_included_minor: {type: integer, description: 'The fees that the line items contain, without tax on top of them, and what the organizer calls them.'}
+            fee_name: {type: string}
+            tax_included_minor: {type: integer, description: The tax that the line items contain.}
+          additionalProperties: false
+          type: object
+          required: [line_items, total]
+        attempt: {type: integer}
+        provider: {type: string}
+        publishable_key: {type: string}
+        client_secret: {type: string}
+        test_mode: {type: boolean}
+        payment_methods: {items: {type: string}, type: array, description: 'The payment form must offer exactly these, by the names of the provider.'}
+        remaining_ms: {type: integer}
+        order: {type: string}
+        url: {type: string}
+      additionalProperties: false
+      type: object
+      required: [quote]
+      description: Checkout describes the started payment or, if the total is zero, the completed order.
+    Confirmation:
+      properties:
+        state: {type: string, enum: [pending, sold, failed, declined]}
+        message: {type: string}
+        order: {type: string}
+        url: {type: string}
+        remaining_ms: {type: integer}
+        next_poll_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [state]
+    Order:
+      properties:
+        id: {type: string}
+        code: {type: string, description: 'a short name to read aloud, such as K7M3QXA; it opens no order'}
+        event: {type: string}
+        title: {type: string}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, disputed]}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
+        amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
+        refunded_minor: {type: integer}
+        failed_refund_minor: {type: integer, description: failed_refund_minor is the amount whose refund failed. The organizer must repay it some other way.}
+        sold_at_ms: {type: integer}
+        url: {type: string}
+      additionalProperties: false
+      type: object
+      required: [id, code, event, title, state, seats, amount, sold_at_ms, url]
+      description: Order is an order as its buyer sees it.
+    Tickets:
+      properties:
+        order: {type: string}
+        state: {type: string}
+        tickets:
+          items:
+            properties:
+              id: {type: string}
+              name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+              version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+              seat: {$ref: '#/components/schemas/Seat'}
+              valid: {type: boolean}
+              reason: {type: string, description: why it is not valid}
+              code: {type: string}
+              qr: {type: string, description: an SVG document}
+              offered_until_ms: {type: integer, description: An offer to a friend is open until this time. The ticket stays valid until they accept.}
+              can_pass_on: {type: boolean, description: 'the event allows it now, and the ticket is unused'}
+              can_return: {type: boolean, description: 'likewise, for resale'}
+              apple_pass: {type: string, description: 'The links that add the ticket to a wallet, if the organizer offers that.'}
+              google_pass: {type: string}
+            additionalProperties: false
+            type: object
+            required: [id, name, version, seat, valid]
+          type: array
+      additionalProperties: false
+      type: object
+      required: [order, state, tickets]
+    Offer:
+      properties:
+        mail: {type: string, description: gets the link that accepts the ticket}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: Offer offers a ticket to a friend.
+    Accept:
+      properties:
+        name: {type: string, description: is printed on the ticket}
+      additionalProperties: false
+      type: object
+      required: [name]
+      description: Accept accepts an offered ticket.
+    Accepted:
+      properties:
+        url: {type: string, description: The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to the order's buyer.}
+      additionalProperties: false
+      type: object
+      description: Accepted says where the new holder finds the ticket.
+    DeviceLogin:
+      properties:
+        device: {type: string, description: opaque state that the client sends back while it waits}
+        code: {type: string, description: short code that the user confirms on the provider's page}
+        url: {type: string, description: page on which the user enters code}
+        direct_url: {type: string, description: url with code filled in; may be empty}
+        expires_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [device, code, url, direct_url, expires_ms]
+      description: DeviceLogin tells the user where to confirm an OAuth device-flow sign-in.
+    DeviceLoginRequest:
+      properties:
+        device: {type: string}
+      additionalProperties: false
+      type: object
+      required: [device]
+      description: DeviceLoginRequest polls for the user's confirmation of a device-flow sign-in.
+    MailLoginRequest:
+      properties:
+        mail: {type: string}
+      additionalProperties: false
+      type: object
+      required: [mail]
+      description: MailLoginRequest asks for a sign-in code by mail.
+    MailLogin:
+      properties:
+        state: {type: string, description: to send back with the code}
+      additionalProperties: false
+      type: object
+      required: [state]
+      description: MailLogin holds an opaque sign-in state, which the client must send back with the mailed code.
+    MailCode:
+      properties:
+        state: {type: string}
+        code: {type: string}
+      additionalProperties: false
+      type: object
+      required: [state, code]
+      description: MailCode completes a sign-in with the mailed code.
+    StaffSession:
+      properties:
+        session: {type: string, description: secret; valid for 12 hours}
+        expires_ms: {type: integer}
+        mail: {type: string}
+        roles:
+          items:
+            properties:
+              organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
+              mail: {type: string, description: email address in lower case; identifies the user}
+              role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+            additionalProperties: false
+            type: object
+            required: [organization, mail, role]
+          type: array
+          description: one for each organization
+      additionalProperties: false
+      type: object
+      required: [session, expires_ms, mail, roles]
+      description: StaffSession is the result of a successful staff sign-in.
+    UserTokenRequest:
+      properties:
+        session: {type: string, description: or an API key}
+        organization: {type: string, description: needed by people who work for several}
+      additionalProperties: false
+      type: object
+      required: [session]
+      description: UserTokenRequest asks for a user token.
+    UserToken:
+      properties:
+        token: {type: string}
+        expires_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [token, expires_ms]
+      description: UserToken has a token for the Authorization header of calls to the cluster.

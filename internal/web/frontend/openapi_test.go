@@ -1,0 +1,288 @@
+package frontend
+
+import (
+	"bytes"
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/invopop/jsonschema"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+)
+
+// This file generates the schemas at the end of openapi.yaml from the structs that the handlers read and write.
+//
+//   - A field is required unless its json tag says omitempty, in requests too.
+//   - Its description is its comment: the one behind it, or else the one above it. The Go names of the struct's fields
+//     become their JSON names. A schema's description is the first sentence of the struct's comment.
+//   - The tag jsonschema adds limits. The tag jsonschema_extras:"enumOf=NAME" allows the values of an entry in enums.
+
+type namedBody struct {
+	name string
+	of   any
+}
+
+// bodies gives the structs their names in the document. Any other struct is described where it is used.
+var bodies = []namedBody{
+	{"Failure", errorResponse{}}, {"Money", holdfast.Money{}}, {"Keys", keysResponse{}},
+
+	{"Events", eventListResponse{}}, {"Tier", eventcache.Tier{}}, {"Section", eventcache.Section{}},
+	{"Queue", queueResponse{}}, {"Event", eventResponse{}}, {"Details", detailsResponse{}},
+	{"Question", questionResponse{}}, {"Phase", phaseResponse{}}, {"Map", eventcache.MapDocument{}},
+	{"Seats", eventcache.SeatsDocument{}},
+
+	{"Challenge", queue.Challenge{}}, {"JoinQueue", joinQueueRequest{}}, {"QueueDocument", queue.StatusDocument{}},
+	{"TierStock", queue.TierStock{}}, {"QueueEntry", queueEntryResponse{}}, {"JoinWaitlist", joinWaitlistRequest{}},
+	{"WaitlistEntry", waitlistResponse{}},
+
+	{"PriceTypes", priceTypesRequest{}}, {"SeatSelection", createHoldRequest{}}, {"Wish", wishRequest{}},
+	{"Seat", seatResponse{}},
+	{"Hold", holdResponse{}}, {"Buyer", checkoutRequest{}}, {"Checkout", checkoutResponse{}},
+	{"Confirmation", paymentStatusResponse{}}, {"Order", orderResponse{}}, {"Tickets", ticketsResponse{}},
+	{"Offer", offerRequest{}}, {"Accept", acceptRequest{}}, {"Accepted", acceptResponse{}},
+
+	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
+	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},
+	{"StaffSession", staff.Session{}}, {"UserTokenRequest", staff.TokenRequest{}}, {"UserToken", staff.TokenResponse{}},
+}
+
+// enums has the values of each enumeration. A field whose Go type has one of these names needs no tag.
+func enums(t *testing.T) map[string][]string {
+	return map[string][]string{
+		"SaleState":       namesOf[holdfast.SaleState](),
+		"QueueState":      namesOf[holdfast.QueueState](),
+		"QueueEntryState": namesOf[holdfast.QueueEntryState](),
+		"HoldState":       namesOf[holdfast.HoldState](),
+		"OrderState":      append(namesOf[holdfast.OrderState](), orderDisputed),
+		"TicketStatus":    namesOf[holdfast.TicketStatus](),
+		"UserRole":        namesOf[holdfast.UserRole](),
+		"QuestionKind":    namesOf[eventspec.QuestionKind](),
+		"Screen":          namesOf[page.Screen](),
+		"Identity":        namesIn(identityNames),
+		"Audience":        namesIn(audienceNames),
+		"Challenge":       namesIn(queue.ChallengeNames),
+		"Availability":    constantsOf[queue.Availability](t),
+		"WaitReason":      constantsOf[queue.WaitReason](t),
+	}
+}
+
+func TestReferenceSchemasAreUpToDate(t *testing.T) {
+	want := generatedOpenAPI(t)
+	if *rewrite {
+		must(t, os.WriteFile("openapi.yaml", want, 0o644))
+	} else if !bytes.Equal(openAPIYAML, want) {
+		t.Error(
+			"openapi.yaml differs from the structs; update it with go test ./internal/web/frontend -run Reference -rewrite",
+		)
+	}
+}
+
+// generatedOpenAPI returns openapi.yaml with newly generated schemas.
+func generatedOpenAPI(t *testing.T) []byte {
+	const start = "\n  schemas:\n"
+	written, _, _ := strings.Cut(string(openAPIYAML), start)
+	out := bytes.NewBufferString(
+		written + start + "    # Generated from here on: go test ./internal/web/frontend -run Reference -rewrite\n",
+	)
+	newSchemaGenerator(t, bodies).write(out)
+	return out.Bytes()
+}
+
+func newSchemaGenerator(t *testing.T, bodies []namedBody) schemaGenerator {
+	return schemaGenerator{t: t, bodies: bodies, enums: enums(t), comments: map[string]map[string]string{}}
+}
+
+// write writes the schemas of all bodies.
+func (g schemaGenerator) write(out *bytes.Buffer) {
+	t := g.t
+	for _, body := range g.bodies {
+		encoded, err := json.Marshal(map[string]any{body.name: g.schema(body.name, reflect.TypeOf(body.of))})
+		must(t, err)
+		var doc yaml.Node // unlike a map, it keeps the order of the fields
+		must(t, yaml.Unmarshal(encoded, &doc))
+		g.layOut(doc.Content[0])
+		var text strings.Builder
+		encoder := yaml.NewEncoder(&text)
+		encoder.SetIndent(2)
+		must(t, encoder.Encode(&doc))
+		for line := range strings.Lines(text.String()) {
+			out.WriteString("    " + line)
+		}
+	}
+}
+
+type schemaGenerator struct {
+	bodies   []namedBody
+	t        *testing.T
+	enums    map[string][]string
+	comments map[string]map[string]string // by package, then by "Type" or "Type.Field"
+}
+
+// schema returns the schema of the struct that the document calls name.
+func (g schemaGenerator) schema(name string, root reflect.Type) *jsonschema.Schema {
+	r := jsonschema.Reflector{Anonymous: true, DoNotReference: true}
+	r.Mapper = func(of reflect.Type) *jsonschema.Schema {
+		for _, body := range g.bodies {
+			if of != root && of == reflect.TypeOf(body.of) {
+				return &jsonschema.Schema{Ref: "#/components/schemas/" + body.name}
+			}
+		}
+		switch {
+		case of == reflect.TypeFor[holdfast.Currency]():
+			return &jsonschema.Schema{Type: "string", Pattern: "^[a-z]{3}$"}
+		case of.Kind() != reflect.Struct && g.enums[of.Name()] != nil:
+			return &jsonschema.Schema{Type: "string", Extras: map[string]any{"enumOf": of.Name()}}
+		case of == reflect.TypeFor[json.RawMessage](), of == reflect.TypeFor[map[string]any]():
+			return &jsonschema.Schema{Type: "object", AdditionalProperties: jsonschema.TrueSchema}
+		case of.Kind() != reflect.Struct && of.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
+			return &jsonschema.Schema{Type: "string"}
+		}
+		return nil
+	}
+	r.LookupComment = func(of reflect.Type, field string) string {
+		if field != "" {
+			return withJSONNames(of, g.comment(of, "."+field))
+		}
+		if sentence, _, _ := strings.Cut(g.comment(of, ""), ". "); of == root && sentence != "" {
+			return name + strings.TrimSuffix(strings.TrimPrefix(sentence, of.Name()), ".") + "."
+		}
+		return ""
+	}
+	s := r.ReflectFromType(root)
+	s.Version = ""
+	return s
+}
+
+// layOut replaces each enumOf with its values, and puts every schema without properties on one line. It reports whether
+// n takes several lines.
+func (g schemaGenerator) layOut(n *yaml.Node) (block bool) {
+	for i, child := range n.Content {
+		if isKey := n.Kind == yaml.MappingNode && i%2 == 0; isKey && child.Value == "enumOf" {
+			values := g.enums[n.Content[i+1].Value]
+			if len(values) == 0 {
+				g.t.Fatalf("enums has no values for %s", n.Content[i+1].Value)
+			}
+			child.Value = "enum"
+			must(g.t, n.Content[i+1].Encode(values))
+		}
+		if i > 0 && n.Content[i-1].Value == "properties" && child.Kind == yaml.MappingNode {
+			g.layOut(child)
+			child.Style, block = 0, true
+		} else {
+			block = g.layOut(child) || block
+		}
+	}
+	if n.Style = 0; n.Kind != yaml.ScalarNode && !block {
+		n.Style = yaml.FlowStyle
+	}
+	return block
+}
+
+// comment returns, on one line, the comment of a struct or, if suffix is ".Field", of a field. The library's own
+// reader of comments skips unexported types.
+func (g schemaGenerator) comment(of reflect.Type, suffix string) string {
+	if g.comments[of.PkgPath()] == nil {
+		found := map[string]string{}
+		eachSpec(g.t, of, func(decl *ast.GenDecl, spec ast.Spec) {
+			if spec, ok := spec.(*ast.TypeSpec); ok {
+				found[spec.Name.Name] = decl.Doc.Text()
+				if fields, ok := spec.Type.(*ast.StructType); ok {
+					for _, field := range fields.Fields.List {
+						for _, name := range field.Names {
+							found[spec.Name.Name+"."+name.Name] = cmp.Or(field.Comment.Text(), field.Doc.Text())
+						}
+					}
+				}
+			}
+		})
+		g.comments[of.PkgPath()] = found
+	}
+	return strings.Join(strings.Fields(g.comments[of.PkgPath()][of.Name()+suffix]), " ")
+}
+
+var goName = regexp.MustCompile(`\b[A-Z]\w+`)
+
+// withJSONNames replaces the Go names of a struct's fields in a text.
+func withJSONNames(of reflect.Type, text string) string {
+	return goName.ReplaceAllStringFunc(text, func(word string) string {
+		field, _ := of.FieldByName(word)
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		return cmp.Or(name, word)
+	})
+}
+
+// eachSpec calls do for each top-level type, constant and variable in the package of a type, if that is one of ours.
+func eachSpec(t *testing.T, of reflect.Type, do func(*ast.GenDecl, ast.Spec)) {
+	folder, ours := strings.CutPrefix(of.PkgPath(), "github.com/holdfast-db/holdfast/")
+	paths, err := filepath.Glob(filepath.Join("../../..", folder, "*.go"))
+	must(t, err)
+	for _, path := range paths {
+		if !ours || strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		must(t, err)
+		for _, decl := range file.Decls {
+			if decl, ok := decl.(*ast.GenDecl); ok {
+				for _, spec := range decl.Specs {
+					do(decl, spec)
+				}
+			}
+		}
+	}
+}
+
+// constantsOf returns the values of the constants of a string type, except the empty one.
+func constantsOf[S ~string](t *testing.T) (values []string) {
+	of := reflect.TypeFor[S]()
+	eachSpec(t, of, func(decl *ast.GenDecl, spec ast.Spec) {
+		if spec, ok := spec.(*ast.ValueSpec); ok && decl.Tok == token.CONST && fmt.Sprint(spec.Type) == of.Name() {
+			if value, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value); value != "" {
+				values = append(values, value)
+			}
+		}
+	})
+	return values
+}
+
+// namesOf returns the names of all values of a numeric enum type. Its String method must return "", or a name that ends
+// in the number, for any other value.
+func namesOf[S interface {
+	~uint8
+	fmt.Stringer
+}]() (names []string) {
+	for i := range 100 {
+		if name := S(i).String(); name != "" && !strings.HasSuffix(name, "_"+strconv.Itoa(i)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// namesIn returns the names in a table, in the order of their keys.
+func namesIn[K cmp.Ordered](table map[K]string) (names []string) {
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		names = append(names, table[key])
+	}
+	return names
+}

@@ -1,0 +1,2391 @@
+# The organizers' HTTP API. Everything below the line "paths:" is generated from the table in client/organizer by
+# go test ./internal/web/frontend -run Reference -rewrite, and docs/reference/organizer-api.md from all of it.
+openapi: 3.1.0
+info:
+  title: holdfast for organizers
+  version: "1"
+  description: >-
+    Create and run events, sell, refund and read reports. Send "Authorization: Bearer KEY" with an API key. Bodies are JSON
+    in snake_case, money is in minor units, and unknown fields are refused. A request that takes an Idempotency-Key can be
+    repeated for 24 hours: it is executed once, and the response shows the object as it is now. Other contents under the
+    same key are refused with 422. The other requests do no harm when they are repeated. A list takes a limit of 1 to 200
+    and the next_cursor of its last response. Each key may send 50 requests a second to each frontend, and 200 at once.
+    After 429 and 503, wait as Retry-After says and send the same request again.
+servers:
+  - url: /
+security: [{key: []}]
+paths:
+  /api/v1/organizer/api-keys:
+    get:
+      operationId: listAPIKeys
+      summary: "List the API keys"
+      description: "It lists the keys without their secrets. Roles: owner. Command: holdfast api-key list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/APIKeyList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createAPIKey
+      summary: "Create an API key"
+      description: "It returns a new key, which cannot be read again. A repeat is refused, because the name is taken: if the response is lost, revoke the key and create another. Roles: owner. Command: holdfast api-key create."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/APIKeyRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/APIKey"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/api-keys/{name}:
+    delete:
+      operationId: revokeAPIKey
+      summary: "Revoke an API key"
+      description: "It makes a key invalid at once. Roles: owner. Command: holdfast api-key revoke."
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/audit:
+    get:
+      operationId: listAudit
+      summary: "Read the organization's audit log"
+      description: "It lists the latest changes of the organization's users, API keys and quotas. Roles: owner, auditor. Command: holdfast audit list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/event-plans:
+    post:
+      operationId: planEvent
+      summary: "Show what an event file would change"
+      description: "It returns what CreateEvent or UpdateEvent would do, and changes nothing. Roles: owner. Command: holdfast event plan."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventFile"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Plan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events:
+    get:
+      operationId: listEvents
+      summary: "List the events"
+      description: "It lists the organization's events, drafts included, oldest first. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EventList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createEvent
+      summary: "Create an event from its file"
+      description: "It creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the request is refused. So it is safe to repeat. The file of a show creates a draft for each date, and the first is returned. Roles: owner. Command: holdfast event apply."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventFile"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}:
+    delete:
+      operationId: deleteEvent
+      summary: "Delete a draft"
+      description: "It deletes a draft that was never opened, and frees its name. Roles: owner. Command: holdfast event delete."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    get:
+      operationId: getEvent
+      summary: "Read the state of an event and its seats"
+      description: "It reads an event. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: updateEvent
+      summary: "Change an event"
+      description: "It makes an event match its file. The file of a show changes, adds and removes dates, one after the other; the path then has the show's name, or that of any date. Roles: owner. Command: holdfast event apply."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EventUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/allocate:
+    post:
+      operationId: allocateSeats
+      summary: "Move seats into an allocation"
+      description: "It moves seats that no buyer has into an allocation: all of them or none. Roles: owner. Command: holdfast event allocate."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AllocateRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/attendance:
+    get:
+      operationId: getAttendance
+      summary: "Count who is in, and the scans of each door"
+      description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin status."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Attendance"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/audit:
+    get:
+      operationId: listEventAudit
+      summary: "Read an event's audit log"
+      description: "It lists the latest changes of an event by staff and operators, refused ones included. Roles: owner, auditor. Command: holdfast audit list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/AuditList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/block:
+    post:
+      operationId: blockSeats
+      summary: "Take seats off sale"
+      description: "It takes free seats off sale: all of them or none. Roles: owner, box-office. Command: holdfast event block."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/cancel:
+    post:
+      operationId: cancelEvent
+      summary: "Cancel an event and refund every order"
+      description: "It cancels an event for good: every order is refunded, and every buyer gets a mail. Roles: owner. Command: holdfast event cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/cancel/preview:
+    post:
+      operationId: previewCancellation
+      summary: "Show the refunds and the mail that a cancellation would cause"
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/checks:
+    get:
+      operationId: checkEvent
+      summary: "Check whether an event is ready for sale"
+      description: "It checks what buyers will need. Roles: owner. Command: holdfast event check."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Checks"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/close:
+    post:
+      operationId: closeSale
+      summary: "Close the sale for good"
+      description: "It ends the sale for good. Roles: owner. Command: holdfast event close."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/codes:
+    get:
+      operationId: listCodes
+      summary: "List access codes with their uses"
+      description: "It lists access codes in the order of their creation. The cluster knows only their hashes. Roles: owner, auditor. Command: holdfast code export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: putCodes
+      summary: "Create access codes"
+      description: "It creates access codes, or gives them new terms. Revoked codes stay revoked. It is safe to repeat. Roles: owner. Command: holdfast code import."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CodesRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/codes/revoke:
+    post:
+      operationId: revokeCodes
+      summary: "Revoke access codes"
+      description: "It makes access codes invalid. Orders that used them stay. It is safe to repeat. Roles: owner. Command: holdfast code revoke."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/CodeRevocation"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/dates:
+    get:
+      operationId: listDates
+      summary: "List the dates of a show"
+      description: "It lists all dates of an event's show by their start, drafts included. It also takes the show's name. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event dates."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DateList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/door-list:
+    get:
+      operationId: getDoorList
+      summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip"
+      description: "It returns a DoorList as JSON, compressed with gzip: see ReadDoorList. Roles: owner, box-office, check-in. Command: holdfast checkin export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/file:
+    get:
+      operationId: exportEvent
+      summary: "Read an event as its file"
+      description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ExportedEvent"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/guests/search:
+    post:
+      operationId: findGuests
+      summary: "Find tickets by a guest's name or an order code"
+      description: "It uses POST to keep names out of URLs. Roles: owner, box-office, support, auditor, check-in. Command: holdfast checkin find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GuestSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Guests"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/open:
+    post:
+      operationId: openSale
+      summary: "Open or continue the sale"
+      description: "It opens the sale now, or continues a paused one. It publishes a draft. Roles: owner. Command: holdfast event open."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/order-changes:
+    get:
+      operationId: listOrderChanges
+      summary: "Follow the changes of orders with a cursor"
+      description: "It lists the orders that have changed since a cursor, each as it is now, in the order of their latest changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event. Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not. Roles: owner, box-office, support, auditor. Command: holdfast order changes."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders:
+    get:
+      operationId: listOrders
+      summary: "List the orders of an event, oldest first"
+      description: "It lists orders, oldest first. Roles: owner, box-office, support, auditor. Command: holdfast order list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: sellTickets
+      summary: "Sell tickets for cash, by card or by invoice, or give them away"
+      description: "It takes seats and sells them in one call, past the waiting room and the limits for buyers. Roles: owner, box-office. Command: holdfast order sell."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey makes a repeat within 24 hours return the first order.", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SellRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/export:
+    post:
+      operationId: exportOrders
+      summary: "Download all orders that match"
+      description: "It downloads all orders that match, from one consistent state. Viewers do not get the buyers. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OrderExport"}}}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/search:
+    post:
+      operationId: searchOrders
+      summary: "Find orders by name, address, seat, code, reference or state"
+      description: "It finds orders, oldest first. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order find."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/OrderSearch"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrderList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}:
+    get:
+      operationId: getOrder
+      summary: "Read an order with its buyer, its tickets and its ledger"
+      description: "It reads an order. Viewers do not get its buyer. Roles: owner, box-office, support, auditor, viewer. Command: holdfast order show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/buyer:
+    post:
+      operationId: changeBuyer
+      summary: "Correct the buyer's name or address"
+      description: "It corrects the buyer and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/change-date:
+    post:
+      operationId: moveTickets
+      summary: "Move tickets to another date"
+      description: "It replaces tickets by tickets for another date of the show, all of them or none, and returns their new order. The buyer gets it by mail. Nothing is charged or refunded, whatever the new seats cost. A later refund of the new order pays back what the old tickets cost, from the payment that bought them. Roles: owner, box-office, support. Command: holdfast order change-date."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MoveRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/history:
+    get:
+      operationId: getOrderHistory
+      summary: "Read what has happened to an order, and who did it"
+      description: "It lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old mails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/History"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/invoice/cancel:
+    post:
+      operationId: cancelInvoice
+      summary: "Cancel an order whose invoice is open, and put its seats back on sale"
+      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. Roles: owner, box-office. Command: holdfast order cancel."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/invoice/paid:
+    post:
+      operationId: markInvoicePaid
+      summary: "Record that the money of an open invoice has arrived"
+      description: "It is refused with holdfast.InvoiceNotOpen if the order has no open invoice. Roles: owner, box-office. Command: holdfast order mark-paid."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/mail:
+    post:
+      operationId: mailOrder
+      summary: "Mail the tickets to the buyer again"
+      description: "It sends the buyer the order and the link to its tickets again. Roles: owner, box-office, support. Command: holdfast order resend."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/recall:
+    post:
+      operationId: recallTicket
+      summary: "Give a ticket that was passed on back to its buyer"
+      description: "It gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecallRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/receipts:
+    get:
+      operationId: getOrderReceipts
+      summary: "Read the receipts and credit notes of an order"
+      description: "It reads the documents of an order. One that cost nothing has none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Receipts"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/receipts.pdf:
+    get:
+      operationId: printOrderReceipts
+      summary: "Download the receipts and credit notes of an order as a PDF"
+      description: "It returns the documents of GetReceipts as a PDF. It fails with not_found if there is none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: language, in: query, required: false, schema: {type: string}}
+        - {name: number, in: query, required: false, description: "only this one, such as E7-000012", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds:
+    post:
+      operationId: refund
+      summary: "Refund an order, some of its tickets, or an amount"
+      description: "It records a refund, which a frontend then makes at the payment provider. Roles: owner, box-office, support. Command: holdfast order refund."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/mark-refunded:
+    post:
+      operationId: markRefunded
+      summary: "Record that a failed refund was paid by other means"
+      description: "It records that the organizer has paid a failed refund by other means. Roles: owner, support. Command: holdfast payments mark-refunded."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/preview:
+    post:
+      operationId: previewRefund
+      summary: "Show what a refund would give the buyer"
+      description: "It returns what Refund would do now, and changes nothing. Roles: owner, box-office, support. Command: holdfast order refund."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundPreview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/refunds/retry:
+    post:
+      operationId: retryRefund
+      summary: "Try a failed refund again"
+      description: "It asks the provider again for a refund that has failed. Roles: owner, support. Command: holdfast payments retry."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/reseat:
+    post:
+      operationId: reseat
+      summary: "Move tickets to other seats"
+      description: "It moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReseatRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/tickets:
+    get:
+      operationId: getOrderTickets
+      summary: "Read the codes of an order's valid tickets, and the link to its page"
+      description: "It reads the codes of an order's tickets. A ticket that is not valid, or that the buyer has passed on, is left out. Roles: owner, box-office, support. Command: holdfast order tickets."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Tickets"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/orders/{order}/tickets.pdf:
+    get:
+      operationId: printOrderTickets
+      summary: "Download an order's valid tickets as a PDF, one to a page"
+      description: "It returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket. Roles: owner, box-office, support. Command: holdfast order tickets."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/pause:
+    post:
+      operationId: pauseSale
+      summary: "Pause the sale"
+      description: "It stops new holds. Existing holds can still be paid. Roles: owner. Command: holdfast event pause."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/picture:
+    get:
+      operationId: getPicture
+      summary: "Download the picture"
+      description: "It downloads the event's picture. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putPicture
+      summary: "Replace the picture"
+      description: "It replaces the event's picture, on all dates that its file has. Roles: owner. Command: holdfast event apply."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PictureRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/postpone:
+    post:
+      operationId: postponeEvent
+      summary: "Give an event a new date"
+      description: "It gives an event a new date, and mails every buyer. Roles: owner. Command: holdfast event postpone."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Postponement"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/postpone/preview:
+    post:
+      operationId: previewPostponement
+      summary: "Show the mail that a new date would send"
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event postpone."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Postponement"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/progress:
+    get:
+      operationId: getProgress
+      summary: "Read the progress of refunds and mails"
+      description: "It says how far the refunds and mails of a cancelled or changed event are. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event progress."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundProgress"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/publish:
+    post:
+      operationId: publishEvent
+      summary: "Publish a draft"
+      description: "It shows a draft to visitors, and starts its schedule. The name of a show publishes all its drafts. Roles: owner. Command: holdfast event publish."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue:
+    get:
+      operationId: getQueue
+      summary: "Read the state of the waiting room"
+      description: "It reads an event's waiting room. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast queue show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/ceiling:
+    post:
+      operationId: setQueueCeiling
+      summary: "Limit the open sessions"
+      description: "It limits how many sessions are open at a time. Roles: owner. Command: holdfast queue ceiling."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueLimit"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/close:
+    post:
+      operationId: closeQueue
+      summary: "Close the waiting room for good"
+      description: "It closes the waiting room for good. Roles: owner. Command: holdfast queue close."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/freeze:
+    post:
+      operationId: freezeQueue
+      summary: "End the time to join before the draw"
+      description: "It ends the time to join before the draw, if the event file has no time for it. Roles: owner. Command: holdfast queue freeze."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/message:
+    post:
+      operationId: setQueueMessage
+      summary: "Show a message to the visitors who wait"
+      description: "It shows one line of text to the visitors who wait. Roles: owner. Command: holdfast queue message."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueMessage"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/open:
+    post:
+      operationId: openQueue
+      summary: "Open the waiting room"
+      description: "It lets visitors join, now or at the time in the event file. It publishes a draft. Roles: owner. Command: holdfast queue open."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/pause:
+    post:
+      operationId: pauseQueue
+      summary: "Pause admission"
+      description: "It stops admission. Visitors keep their positions. Roles: owner. Command: holdfast queue pause."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/rate:
+    post:
+      operationId: setQueueRate
+      summary: "Limit the visitors called per second"
+      description: "It limits how many visitors are called per second. Roles: owner. Command: holdfast queue rate."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueLimit"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/resume:
+    post:
+      operationId: resumeQueue
+      summary: "Continue admission"
+      description: "It continues admission. Roles: owner. Command: holdfast queue resume."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/reports/{report}:
+    get:
+      operationId: getReport
+      summary: "Download the sales, tickets, orders or guests of an event"
+      description: "It downloads a report, which shows one consistent state of the event. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast report sales."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: report, in: path, required: true, description: "sales, tickets, orders or guests; each is for the roles that need it", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: dates, in: query, required: false, description: "all: every date of the show; also if the path has a show's name that no date has", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/scans:
+    get:
+      operationId: listScans
+      summary: "List scans or conflicts, the last to arrive first"
+      description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: conflicts, in: query, required: false, description: "only the entries too many", schema: {type: boolean}}
+        - {name: after, in: query, required: false, description: "Scans.Next of the page before", schema: {type: string}}
+        - {name: limit, in: query, required: false, description: "at most 10,000; 0 means 100", schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scans"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: scanTicket
+      summary: "Check a ticket in or out"
+      description: "It checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes. Roles: owner, box-office, check-in. Command: holdfast checkin scan."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey serves as the ID, if that is empty.", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ScanRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/scans/{scan}/undo:
+    post:
+      operationId: undoScan
+      summary: "Take a scan back"
+      description: "Roles: owner, box-office, check-in. Command: holdfast checkin undo."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: scan, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/unblock:
+    post:
+      operationId: unblockSeats
+      summary: "Put blocked seats back on sale"
+      description: "It puts blocked seats back on sale. Roles: owner, box-office. Command: holdfast event unblock."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/venue:
+    post:
+      operationId: changeVenue
+      summary: "Move an event to another venue"
+      description: "It moves an event to another venue in the same time zone, and mails every buyer. Roles: owner. Command: holdfast event venue."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/venue/preview:
+    post:
+      operationId: previewVenueChange
+      summary: "Show the mail that a new venue would send"
+      description: "It changes nothing, and does not say whether the change would be accepted. Roles: owner. Command: holdfast event venue."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/VenueChange"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Announcement"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/invitations:
+    get:
+      operationId: listInvitations
+      summary: "List the invitations"
+      description: "It lists the invitations that have not been answered. Roles: owner. Command: holdfast invitation list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/invitations/{mail}:
+    delete:
+      operationId: revokeInvitation
+      summary: "Withdraw an invitation"
+      description: "It withdraws an invitation. It is safe to repeat. Roles: owner. Command: holdfast invitation revoke."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: invite
+      summary: "Invite a colleague by mail"
+      description: "It offers a person a role, by mail. A repeat replaces the invitation and sends the mail again. Roles: owner. Command: holdfast invitation create."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Invitation"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/ledger:
+    get:
+      operationId: getLedger
+      summary: "Read net and tax by month, way of payment and tax rate, across events"
+      description: "It adds up the receipts and credit notes of all events of the organization. Roles: owner, auditor. Command: holdfast report ledger."
+      parameters:
+        - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
+        - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Ledger"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/ledger/{report}:
+    get:
+      operationId: exportLedger
+      summary: "Download the ledger's totals, or its receipts and credit notes"
+      description: "It downloads the totals of GetLedger, or the documents that they add up. Roles: owner, auditor. Command: holdfast report receipts."
+      parameters:
+        - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
+        - {name: period, in: query, required: true, schema: {type: string}}
+        - {name: show, in: query, required: false, schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/orders/search:
+    post:
+      operationId: findOrders
+      summary: "Find a caller's orders in all events, by name, address, code or seat"
+      description: "It searches all events of the organization, the newest first, and forgives mistakes of spelling. One request reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs. Roles: owner, box-office, support, auditor. Command: holdfast order search."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FindRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/FoundOrders"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/profile:
+    get:
+      operationId: getProfile
+      summary: "Read the organization's name, logo, colour, texts and legal links"
+      description: "It reads how the organization appears to buyers. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast profile show."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: updateProfile
+      summary: "Change the organization's name, logo, colour, texts or legal links"
+      description: "It changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat. Roles: owner. Command: holdfast profile set."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ProfileUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/takings:
+    get:
+      operationId: getTakings
+      summary: "Read what each cashier has sold and paid out on one day"
+      description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order takings."
+      parameters:
+        - {name: day, in: query, required: true, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Takings"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/translations/{language}:
+    get:
+      operationId: listTranslations
+      summary: "List the texts of the organization or of an event, with their translations"
+      description: "It lists the organizer's own texts with their translations into a language. Roles: owner. Command: holdfast translation list."
+      parameters:
+        - {name: language, in: path, required: true, description: "en or de", schema: {type: string}}
+        - {name: event, in: query, required: false, description: "The event whose texts are listed. Without it: the organization's own texts, and every other text that has a translation.", schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Translations"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    patch:
+      operationId: updateTranslations
+      summary: "Add, change or remove translations"
+      description: "It adds, replaces or, with an empty text, removes translations. Others stay. It is safe to repeat. Roles: owner. Command: holdfast translation set."
+      parameters:
+        - {name: language, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/TranslationsUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/users:
+    get:
+      operationId: listUsers
+      summary: "List the users"
+      description: "It lists the people who work for the organization. Roles: owner. Command: holdfast user list."
+      parameters:
+        - {name: cursor, in: query, required: false, schema: {type: string}}
+        - {name: limit, in: query, required: false, schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/UserList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/users/{mail}:
+    delete:
+      operationId: removeUser
+      summary: "Remove a user"
+      description: "It ends a person's access at once. It is safe to repeat. Roles: owner. Command: holdfast user remove."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putUser
+      summary: "Add a user, or change the role"
+      description: "It adds a user or changes the role. Roles: owner. Command: holdfast user set."
+      parameters:
+        - {name: mail, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/UserRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks:
+    get:
+      operationId: listWebhooks
+      summary: "List the webhooks"
+      description: "It lists the webhooks without their secrets. Roles: owner. Command: holdfast webhook list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createWebhook
+      summary: "Add a webhook"
+      description: "It returns a new webhook with its secret, which cannot be read again. A repeat is refused, because the address is taken: if the response is lost, delete the webhook and create another. Roles: owner. Command: holdfast webhook create."
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookSettings"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}:
+    delete:
+      operationId: deleteWebhook
+      summary: "Delete a webhook"
+      description: "It deletes a webhook and its deliveries. Roles: owner. Command: holdfast webhook delete."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/None"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: updateWebhook
+      summary: "Change a webhook"
+      description: "It replaces a webhook's settings. Its secret and its deliveries stay. Roles: owner. Command: holdfast webhook set."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookUpdate"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Webhook"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}/deliveries:
+    get:
+      operationId: listDeliveries
+      summary: "List a webhook's latest deliveries"
+      description: "It lists a webhook's latest messages. Roles: owner. Command: holdfast webhook deliveries."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/DeliveryList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/webhooks/{webhook}/deliveries/{delivery}/resend:
+    post:
+      operationId: redeliver
+      summary: "Send a delivery again"
+      description: "It posts a message again, with the same id and the order as it is now. It waits for the receiver, and succeeds also if the delivery fails. Roles: owner. Command: holdfast webhook resend."
+      parameters:
+        - {name: webhook, in: path, required: true, schema: {type: string}}
+        - {name: delivery, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Delivery"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+components:
+  securitySchemes:
+    key: {type: http, scheme: bearer, description: An API key or the session of a person}
+  responses:
+    Failure:
+      description: >-
+        400 a field is wrong, 401 the key is not valid, 403 the role does not allow it, 404 not found in your organization,
+        409 refused, 422 the Idempotency-Key was used for other contents, 429 too many requests, 503 not available now.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Failure"}}}
+  schemas:
+    APIKey:
+      properties:
+        name: {type: string}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        fingerprint: {type: string, description: tells the key from earlier ones of its name in the audit log}
+        key: {type: string, description: the secret; only when the key is created}
+      additionalProperties: false
+      type: object
+      required: [name, role, fingerprint]
+      description: APIKey lets a program act for an organization.
+    APIKeyList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/APIKey'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: APIKeyList is a page of API keys, ordered by name.
+    APIKeyRequest:
+      properties:
+        name: {type: string, description: '1 to 40 lower-case letters, digits and dashes'}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [name, role]
+      description: APIKeyRequest describes a new API key.
+    AllocateRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
+        to: {type: string, description: 'the name of an allocation, or public'}
+      additionalProperties: false
+      type: object
+      required: [seats, to]
+      description: AllocateRequest names seats and their new allocation.
+    AllocationCounts:
+      properties:
+        name: {type: string}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, capacity, free, held, paying, sold, blocked]
+      description: AllocationCounts counts the seats of an allocation.
+    Amounts:
+      properties:
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: Amounts is holdfast.Amounts with its total.
+    Announcement:
+      properties:
+        change: {type: string, description: 'one sentence of English, with all times'}
+        orders: {type: integer, description: those that have tickets}
+        mails: {type: integer, description: the orders with an address; friends who hold tickets get a mail too}
+        refund: {$ref: '#/components/schemas/Money', description: 'For a cancellation: what the payment provider would refund, and what you would have to return yourself.'}
+        by_hand: {$ref: '#/components/schemas/Money'}
+        subject: {type: string, description: 'The mail for one of the orders, in the shop''s language and without the buyer''s name. Empty if nobody gets one.'}
+        text: {type: string}
+      additionalProperties: false
+      type: object
+      required: [change, orders, mails]
+      description: Announcement is what buyers would get after a change of their event.
+    Answer:
+      properties:
+        question: {type: string}
+        seat: {type: string, description: if it was asked for each ticket}
+        answer: {type: string}
+      additionalProperties: false
+      type: object
+      required: [question, answer]
+      description: Answer is the buyer's answer to a question of the checkout, which may have been removed since.
+    Attendance:
+      properties:
+        tickets: {type: integer, description: 'valid tickets, without vouchers'}
+        arrived: {type: integer, description: tickets that have entered at least once}
+        inside: {type: integer, description: tickets that are inside now}
+        conflicts: {type: integer, description: entries too many}
+        doors: {items: {$ref: '#/components/schemas/DoorCount'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [tickets, arrived, inside, conflicts, doors]
+      description: Attendance counts who is in.
+    AuditList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/AuditRecord'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: AuditList is a page of audit records, oldest first.
+    AuditRecord:
+      properties:
+        time: {type: string, format: date-time}
+        author: {type: string}
+        action: {type: string}
+        outcome: {type: string}
+        before: {additionalProperties: true, type: object}
+        after: {additionalProperties: true, type: object}
+        log_index: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [time, author, action, outcome, log_index]
+      description: AuditRecord is one record of the audit log.
+    BuyerChange:
+      properties:
+        name: {type: string}
+        mail: {type: string}
+      additionalProperties: false
+      type: object
+      description: BuyerChange has the values to replace.
+    Cancellation:
+      properties:
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      description: Cancellation cannot be undone.
+    CashierTotal:
+      properties:
+        cashier: {type: string, description: as in holdfast.Order.cashier}
+        by: {type: string, description: 'the name of a holdfast.SaleKind, such as cash'}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        orders: {type: integer}
+        tickets: {type: integer}
+        sold_minor: {type: integer, description: 'sold_minor is the total of those orders at their sale. It includes invoices that are open, or were cancelled later.'}
+        refunded_minor: {type: integer, description: 'refunded_minor is what this cashier paid out, no matter who sold the orders, or when. It includes what was cancelled or refunded of the open invoices that this cashier sold.'}
+      additionalProperties: false
+      type: object
+      required: [cashier, by, currency, orders, tickets, sold_minor, refunded_minor]
+      description: CashierTotal is what one cashier has sold and paid out in one way of payment and one currency.
+    Check:
+      properties:
+        check: {type: string}
+        problem: {type: string, description: what is wrong and how to fix it; empty if the check passed}
+        advice: {type: string, description: a recommendation that does not block the sale}
+      additionalProperties: false
+      type: object
+      required: [check]
+      description: Check is the result of one check.
+    Checks:
+      properties:
+        checks: {items: {$ref: '#/components/schemas/Check'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [checks]
+      description: Checks has the result of each check.
+    Code:
+      properties:
+        id: {type: string, description: the code's hash}
+        state: {type: string}
+        uses: {type: integer}
+        phase: {type: string}
+        allocation: {type: string}
+        price_type: {type: string}
+        uses_max: {type: integer, description: 0 means no limit}
+        seats: {type: string}
+      additionalProperties: false
+      type: object
+      required: [id, state, uses, uses_max]
+      description: Code is an access code with its terms.
+    CodeCount:
+      properties:
+        codes: {type: integer}
+        skipped: {type: integer, description: codes that stay revoked}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodeCount counts the access codes that were changed.
+    CodeList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Code'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: CodeList is a page of access codes.
+    CodeRevocation:
+      properties:
+        codes: {items: {type: string}, type: array, description: 'the codes, or their ids'}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodeRevocation names access codes.
+    CodesRequest:
+      properties:
+        codes: {items: {type: string}, type: array, description: 'each has at least 6 characters; case, spaces and dashes do not matter'}
+        uses: {type: integer, description: 'orders for which each code is good: 1 by default, and 0 for any number'}
+        phase: {type: string, description: the codes are valid only in this phase}
+        allocation: {type: string, description: the codes unlock its seats}
+        price_type: {type: string, description: the codes unlock it}
+        seats: {items: {type: string}, type: array, description: the codes are good for these seats only}
+      additionalProperties: false
+      type: object
+      required: [codes]
+      description: CodesRequest has access codes of your choice, and their terms.
+    Counts:
+      properties:
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [capacity, free, held, paying, sold, blocked]
+      description: Counts holds the number of seats in each state.
+    DateList:
+      properties:
+        show: {type: string}
+        items: {items: {$ref: '#/components/schemas/Event'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [show, items]
+      description: DateList has the dates of a show.
+    DateMove:
+      properties:
+        event: {type: string, description: 'of the other order, like order and code'}
+        order: {type: string}
+        code: {type: string}
+        tickets: {items: {type: string}, type: array, description: the names that the moved tickets have in the earlier order}
+        at: {type: string, description: 'RFC 3339, in UTC'}
+      additionalProperties: false
+      type: object
+      required: [event, order, code, tickets, at]
+      description: DateMove links an order to an order for another date.
+    DatePlan:
+      properties:
+        name: {type: string}
+        action: {type: string}
+      additionalProperties: false
+      type: object
+      required: [name, action]
+      description: DatePlan is what the file of a show would do to one date.
+    Delivery:
+      properties:
+        id: {type: string, description: the header webhook-id}
+        topic: {type: string}
+        event: {type: string}
+        order: {type: string}
+        code: {type: string, description: the order's short code}
+        at: {type: string, format: date-time}
+        tries: {type: integer}
+        delivered: {type: boolean}
+        result: {type: string, description: 'the HTTP status, or timeout, unreachable, certificate, private or url'}
+      additionalProperties: false
+      type: object
+      required: [id, topic, event, order, code, at, tries, delivered, result]
+      description: Delivery is one message to a webhook, with the result of its last try.
+    DeliveryList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Delivery'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: DeliveryList has at most 200 deliveries, the one that was tried last first.
+    Difference:
+      properties:
+        field: {type: string, description: 'path in the event file, such as tiers[Stalls].price'}
+        before: {type: string}
+        after: {type: string}
+      additionalProperties: false
+      type: object
+      required: [field]
+      description: Difference is a field whose value differs between two versions of an event.
+    DoorCount:
+      properties:
+        name: {type: string}
+        in: {type: integer}
+        out: {type: integer}
+        refused: {type: integer}
+        last_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [name, in, out, refused, last_at]
+      description: DoorCount counts the scans of one door.
+    Event:
+      properties:
+        event: {type: string}
+        name: {type: string}
+        title: {type: string}
+        show: {type: string, description: events with the same show are its dates}
+        shard: {type: integer}
+        doors_at: {type: string, format: date-time}
+        starts_at: {type: string, format: date-time}
+        ends_at: {type: string, format: date-time}
+        time_zone: {type: string}
+        venue: {type: string}
+        status: {type: string, description: 'draft, published or cancelled'}
+        sale: {type: string}
+        version: {type: integer, description: rises with each change of the event file}
+        revision: {type: integer}
+        index: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        holds: {type: integer}
+        orders: {type: integer}
+        waitlisted: {type: integer}
+        suspended: {type: boolean}
+        cancelled: {type: boolean}
+        over: {type: boolean}
+        total: {$ref: '#/components/schemas/Counts'}
+        sections: {items: {$ref: '#/components/schemas/SectionCounts'}, type: array}
+        tiers: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
+        extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
+      description: Event is the state of an event and its sale.
+    EventFile:
+      properties:
+        file: {type: string, description: YAML; docs/reference/events.md explains it}
+        spec: {additionalProperties: true, type: object}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+      additionalProperties: false
+      type: object
+      description: EventFile describes an event, either as the text of an event file or as a JSON object with the same fields.
+    EventList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/EventSummary'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: EventList is a page of events.
+    EventSummary:
+      properties:
+        event: {type: string}
+        name: {type: string}
+        title: {type: string}
+        show: {type: string, description: events with the same show are its dates}
+        published: {type: boolean}
+        shard: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, show, published, shard]
+      description: EventSummary is an event in a list.
+    EventUpdate:
+      properties:
+        file: {type: string, description: YAML; docs/reference/events.md explains it}
+        spec: {additionalProperties: true, type: object}
+        files: {additionalProperties: {type: string, contentEncoding: base64}, type: object, description: 'The files that the event refers to by name, such as its picture or its seating plan.'}
+        version: {type: integer, description: 'The version that you have read. If the event has another by now, the request is refused with event_changed. For the file of a show, take it from the export or the plan.'}
+        confirm: {type: boolean, description: 'allow a change for people who have tickets, which may mail them'}
+      additionalProperties: false
+      type: object
+      required: [version]
+      description: EventUpdate has the whole new description of an event.
+    ExportedEvent:
+      properties:
+        file: {type: string}
+        version: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [file, version]
+      description: ExportedEvent is the file of an event.
+    FailedRefund:
+      properties:
+        effect: {type: string}
+        amount_minor: {type: integer}
+        code: {type: string}
+      additionalProperties: false
+      type: object
+      required: [effect, amount_minor]
+      description: FailedRefund is a refund that the provider has not made.
+    FailedRefundRequest:
+      properties:
+        effect: {type: string}
+        reference: {type: string, description: 'of your transfer, when you mark the refund as paid'}
+      additionalProperties: false
+      type: object
+      required: [effect]
+      description: FailedRefundRequest names one of an order's failed refunds.
+    Failure:
+      properties:
+        error:
+          properties:
+            code: {type: string, description: The name of the outcome or the failure.}
+            message: {type: string, description: What happened to the seats and the money and what to do next.}
+            text: {type: string, description: 'The same in whole sentences without technical terms, to show to a buyer.'}
+            field: {type: string}
+            retry_after_ms: {type: integer, minimum: 1}
+            hold: {type: string, description: The buyer's hold that prevents another one.}
+            unavailable_seats: {items: {type: integer}, type: array, description: requested seats that are not free}
+            alternatives: {items: {type: integer}, type: array, description: the nearest free seats}
+            choices:
+              items:
+                properties:
+                  price_minor: {type: integer, description: 'of the dearest ticket, with fees and tax'}
+                  wish:
+                    properties:
+                      count: {type: integer}
+                      wheelchairs: {type: integer, description: how many of the tickets are wheelchair spaces}
+                      allow_split: {type: boolean, description: accept seats that are not adjacent}
+                      price_max_minor: {type: integer, description: 'The most that one ticket may cost, with fees and tax; 0 means no limit.'}
+                      sections: {items: {type: integer}, type: array, description: 'At most 7 sections, in order of preference; none means any.'}
+                      or_anywhere: {type: boolean, description: 'if none of the sections has the tickets, take any other'}
+                    additionalProperties: false
+                    type: object
+                    required: [count]
+                    description: send it to hold these tickets
+                additionalProperties: false
+                type: object
+                required: [price_minor, wish]
+              type: array
+              description: what is available instead of a wish
+            remaining_limit: {type: integer, description: how many more seats the buyer may take}
+            command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            errors:
+              items:
+                properties:
+                  field: {type: string, description: 'such as sections[3].tier'}
+                  line: {type: integer}
+                  message: {type: string}
+                additionalProperties: false
+                type: object
+                required: [field, message]
+              type: array
+              description: 'for organizers: all mistakes in an event file or a form'
+          additionalProperties: false
+          type: object
+          required: [code, message]
+      additionalProperties: false
+      type: object
+      required: [error]
+      description: Failure is the JSON body of every error response.
+    FindRequest:
+      properties:
+        query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment''s reference.'}
+        state: {type: string, description: as for the search in one event}
+        event: {type: string, description: search only this event}
+        show: {type: string, description: search only the dates of the show that has this name}
+      additionalProperties: false
+      type: object
+      description: FindRequest needs a query, a state, an event or a show.
+    FoundOrder:
+      properties:
+        order: {type: string}
+        code: {type: string}
+        event: {type: string}
+        buyer: {type: string}
+        name: {type: string}
+        mail: {type: string}
+        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
+        kind: {type: string}
+        cashier: {type: string, description: who sold it at the box office}
+        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
+        payment: {type: string}
+        attempt: {type: integer}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        shard: {type: integer}
+        index: {type: integer}
+        state: {type: string}
+        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
+        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        captured_minor: {type: integer}
+        owed_minor: {type: integer}
+        refunded_minor: {type: integer}
+        charged_back_minor: {type: integer}
+        disputed: {type: boolean}
+        contact: {type: string}
+        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
+        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
+        promo: {type: string}
+        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
+        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
+        order_fee: {$ref: '#/components/schemas/Amounts'}
+        ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        similar: {type: boolean, description: the name or address is spelt differently}
+        event_name: {type: string}
+        event_title: {type: string}
+        starts_at: {type: string, format: date-time}
+        time_zone: {type: string}
+      additionalProperties: false
+      type: object
+      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger, event_name, event_title]
+      description: FoundOrder is an order with its event.
+    FoundOrders:
+      properties:
+        items: {items: {$ref: '#/components/schemas/FoundOrder'}, type: array}
+        truncated: {type: boolean, description: more orders of these events match than the limit allows}
+        unfinished: {items: {type: string}, type: array, description: 'unfinished names the events that were not searched to their end, because time ran out or their shard is down.'}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: FoundOrders has the orders that match as they are written, and then the similar ones.
+    Guest:
+      properties:
+        name: {type: string}
+        ticket: {type: string}
+        check: {type: integer, description: as in the ticket's code}
+        version: {type: integer, description: a code with a lower version was replaced}
+        passed_on_version: {type: integer, description: a code with a lower version was passed on}
+        refusal: {type: string, description: 'the verdict, if the ticket is not valid'}
+        voucher: {type: boolean}
+        seat: {type: string}
+        price_type: {type: string}
+        door: {type: string, description: where it entered; empty unless it is inside}
+        since: {type: integer, description: 'when it entered, in Unix seconds, rounded down to a minute'}
+      additionalProperties: false
+      type: object
+      required: [ticket, check, seat]
+      description: Guest is a ticket with the name of its holder.
+    GuestSearch:
+      properties:
+        text: {type: string, description: 'parts of a name, an order code, or the name of a ticket'}
+      additionalProperties: false
+      type: object
+      required: [text]
+      description: GuestSearch asks for the tickets of a guest.
+    Guests:
+      properties:
+        guests: {items: {$ref: '#/components/schemas/Guest'}, type: array}
+        more: {type: boolean, description: others match too}
+      additionalProperties: false
+      type: object
+      required: [guests]
+      description: Guests has the first tickets that match.
+    History:
+      properties:
+        items: {items: {$ref: '#/components/schemas/HistoryEntry'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: History is an order's history, oldest first.
+    HistoryEntry:
+      properties:
+        at: {type: string, format: date-time}
+        kind: {type: string, description: 'A kind of the order''s ledger, such as sale or refund, or one of captured, refund_paid, refund_retried, mail_requested, mail_sent, mail_failed, friend_mailed, address_changed, details_changed, erased, reseated, offered, offer_withdrawn, passed_on, recalled, returned, return_withdrawn, moved_out, moved_in, scanned_in, scanned_out, scan_refused and scan_undone.'}
+        text: {type: string, description: 'a few words of English, without the amount and the tickets'}
+        amount: {$ref: '#/components/schemas/Money'}
+        tickets: {items: {type: string}, type: array, description: names}
+        mail: {type: string, description: 'what a mail was about, such as paid or postponed'}
+        from: {type: string, description: the old seat}
+        to: {type: string, description: the new seat}
+        door: {type: string}
+        author: {type: string, description: 'The user, API key or program that made the change, as in the audit log. Without one it was the buyer, a door, the payment provider or holdfast itself.'}
+      additionalProperties: false
+      type: object
+      required: [at, kind, text]
+      description: HistoryEntry is one thing that has happened to an order.
+    Impact:
+      properties:
+        field: {type: string}
+        change: {type: string}
+        notice: {type: string, description: the mail and webhook that each order gets}
+      additionalProperties: false
+      type: object
+      required: [field, change]
+      description: Impact is something that changes for people who have tickets.
+    Invitation:
+      properties:
+        mail: {type: string}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        expires_at: {type: string, format: date-time}
+        expired: {type: boolean}
+        invited_by: {type: string}
+        not_mailed: {type: string, description: 'Only in the response to an invitation: why no mail was sent. The invitation stands.'}
+      additionalProperties: false
+      type: object
+      required: [mail, role, expires_at, expired, invited_by]
+      description: Invitation is a role that waits to be accepted.
+    InvitationList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Invitation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: InvitationList has all invitations, at most 100, ordered by address.
+    InvitationRequest:
+      properties:
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+        days: {type: integer, description: 'how long it can be accepted: 1 to 30, by default 7'}
+      additionalProperties: false
+      type: object
+      required: [role]
+      description: InvitationRequest describes an invitation.
+    Ledger:
+      properties:
+        months: {items: {$ref: '#/components/schemas/LedgerMonth'}, type: array}
+        shows: {items: {type: string}, type: array, description: those that have a part in the totals}
+      additionalProperties: false
+      type: object
+      required: [months, shows]
+      description: Ledger has every month of a period, in order.
+    LedgerEntry:
+      properties:
+        kind: {type: string}
+        at_ms: {type: integer}
+        amount_minor: {type: integer}
+        tickets: {items: {type: string}, type: array, description: names}
+        receipt: {type: string, description: the number of its receipt or credit note}
+        taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: 'the change of the revenue, by tax rate'}
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [kind, at_ms, amount_minor, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: LedgerEntry is a ledger entry.
+    LedgerMonth:
+      properties:
+        month: {type: string}
+        closed: {type: boolean, description: 'closed is true from the second day of the next month, 00:00 UTC. The totals then never change.'}
+        totals: {items: {$ref: '#/components/schemas/LedgerTotal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [month, closed, totals]
+      description: LedgerMonth has one total for each currency, way of payment and tax rate that was used in a month.
+    LedgerTotal:
+      properties:
+        month: {type: string, description: 'such as 2027-03, in the time zone of each venue'}
+        test: {type: boolean, description: of events whose payments are in test mode}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        sales_minor: {type: integer, description: 'the receipts, with tax'}
+        credits_minor: {type: integer, description: 'the credit notes, with tax; money that went back is negative'}
+        net_minor: {type: integer, description: 'both together, without tax'}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer, description: 'both together, with tax'}
+      additionalProperties: false
+      type: object
+      required: [month, test, currency, by, tax_bps, sales_minor, credits_minor, net_minor, tax_minor, gross_minor]
+      description: LedgerTotal is the sum of one month's documents for one currency, way of payment and tax rate, in minor units.
+    LineItem:
+      properties:
+        kind: {type: string}
+        amount_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [kind, amount_minor]
+      description: LineItem is one part of an order's amount.
+    ManualRefund:
+      properties:
+        at: {type: string}
+        amount_minor: {type: integer}
+        author: {type: string}
+        reference: {type: string}
+      additionalProperties: false
+      type: object
+      required: [at, amount_minor, reference]
+      description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
+    Money:
+      properties:
+        amount_minor: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+      additionalProperties: false
+      type: object
+      required: [amount_minor, currency]
+      description: Money is an amount in the minor unit of its currency (cents for eur, yen for jpy).
+    MoveRequest:
+      properties:
+        date: {type: string, description: the name or the id of the other date}
+        tickets: {items: {type: string}, type: array, description: 'Each by its number in the order, its name or its id. By default all valid tickets and extras that the buyer holds.'}
+        seats: {items: {type: string}, type: array, description: 'One for each ticket that is no extra, as SECTION/ROW/NUMBER or the name of a standing section. By default the same seats as before.'}
+      additionalProperties: false
+      type: object
+      required: [date]
+      description: MoveRequest names tickets and their new date.
+    None:
+      properties: {}
+      additionalProperties: false
+      type: object
+      description: None is the request or the response of an operation that has none.
+    Order:
+      properties:
+        order: {type: string}
+        code: {type: string}
+        event: {type: string}
+        buyer: {type: string}
+        name: {type: string}
+        mail: {type: string}
+        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
+        kind: {type: string}
+        cashier: {type: string, description: who sold it at the box office}
+        invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
+        payment: {type: string}
+        attempt: {type: integer}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        shard: {type: integer}
+        index: {type: integer}
+        state: {type: string}
+        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
+        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        captured_minor: {type: integer}
+        owed_minor: {type: integer}
+        refunded_minor: {type: integer}
+        charged_back_minor: {type: integer}
+        disputed: {type: boolean}
+        contact: {type: string}
+        failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
+        manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
+        promo: {type: string}
+        paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
+        moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
+        tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
+        order_fee: {$ref: '#/components/schemas/Amounts'}
+        ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger]
+      description: Order is an order with its buyer, its tickets and its ledger.
+    OrderExport:
+      properties:
+        query: {type: string}
+        state: {type: string}
+        format: {type: string, description: 'csv, xlsx, or json with one order a line, which is the default'}
+      additionalProperties: false
+      type: object
+      description: OrderExport asks for the orders that match, as in a search.
+    OrderList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Order'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: OrderList is a page of orders.
+    OrderSearch:
+      properties:
+        query: {type: string, description: 'Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment''s reference.'}
+        state: {type: string, description: 'One of capturing, paid, unpaid, refunded, cancelled, disputed, refund_pending and refund_failed.'}
+      additionalProperties: false
+      type: object
+      description: OrderSearch asks for a page of the orders that match.
+    OrderTicket:
+      properties:
+        id: {type: string}
+        name: {type: string}
+        status: {type: string}
+        version: {type: integer}
+        seat: {type: integer}
+        label: {type: string}
+        price_type: {type: string}
+        refunded: {type: boolean}
+        passed_on: {type: boolean, description: a friend of the buyer holds it}
+        holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
+        holder_mail: {type: string}
+        extra: {type: boolean}
+        tax_bps: {type: integer, description: the tax rate of its price; fees may have another}
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [id, name, status, version, seat, label, tax_bps, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: OrderTicket is a ticket as it was sold, with its current seat and status.
+    Pacing:
+      properties:
+        limited_by: {type: string}
+        target_per_s: {type: integer}
+        hold_p90_ms: {type: integer}
+        orders_per_minute: {type: integer}
+        show_up: {type: number}
+        units_per_hold: {type: number}
+        pays: {type: number}
+        session_mean_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [limited_by, target_per_s, hold_p90_ms, show_up, units_per_hold, pays, session_mean_ms]
+      description: Pacing shows the figures from which the cluster decides how fast to admit visitors from the waiting room.
+    Phase:
+      properties:
+        name: {type: string}
+        opens_at: {type: string, format: date-time}
+        closes_at: {oneOf: [{type: string, format: date-time, description: null if the phase is open-ended}, {type: "null"}]}
+        audience: {type: string}
+        open: {type: boolean}
+      additionalProperties: false
+      type: object
+      required: [name, opens_at, closes_at, audience, open]
+      description: Phase is a phase of the sale.
+    PictureRequest:
+      properties:
+        data: {type: string, contentEncoding: base64, description: 'JPEG, PNG or WebP, of at most 512 KiB'}
+      additionalProperties: false
+      type: object
+      required: [data]
+      description: PictureRequest has a picture.
+    Plan:
+      properties:
+        name: {type: string}
+        action: {type: string, description: '"create", "change", "none" or "refuse"'}
+        changes: {items: {$ref: '#/components/schemas/Difference'}, type: array}
+        orders: {type: integer, description: number of existing orders that the change may affect}
+        holds: {type: integer}
+        waiting: {type: integer, description: visitors in the waiting room}
+        refused_field: {type: string}
+        refusal: {type: string}
+        seats_in_the_way: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        seats_of_buyers_that_change_allocation: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        needs_confirmation: {items: {$ref: '#/components/schemas/Impact'}, type: array}
+        warnings: {items: {type: string}, type: array}
+        version: {type: integer, description: of the event that was planned; send it with the change}
+        capacity: {type: integer}
+        dates: {items: {$ref: '#/components/schemas/DatePlan'}, type: array, description: 'For the file of a show: what happens to each date, where action can also be "delete". The fields above sum them up.'}
+      additionalProperties: false
+      type: object
+      required: [name, action, changes, orders, holds, waiting, capacity]
+      description: Plan is what an event file would change.
+    Postponement:
+      properties:
+        starts: {type: string}
+        doors: {type: string, description: by default they move with the start}
+        ends: {type: string, description: by default it moves with the start}
+        refund_until: {type: string, description: 'for returns, or none; by default a day before the start'}
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      required: [starts]
+      description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    Profile:
+      properties:
+        organization: {type: string}
+        version: {type: integer, description: rises with each change}
+        name: {type: string}
+        colour: {type: string, description: '#rrggbb'}
+        mail: {type: string, description: 'where replies to mails go, unless the event has a contact'}
+        welcome: {type: string}
+        order_note: {type: string}
+        signature: {type: string}
+        footer: {type: string}
+        imprint_url: {type: string}
+        privacy_url: {type: string}
+        terms_url: {type: string}
+        logo_url: {type: string}
+      additionalProperties: false
+      type: object
+      required: [organization, version, name, colour, mail, welcome, order_note, signature, footer, imprint_url, privacy_url, terms_url, logo_url]
+      description: Profile is how an organization appears on pages and in mails.
+    ProfileUpdate:
+      properties:
+        version: {type: integer, description: 'If set, the change is refused with profile_changed unless this is the current version.'}
+        name: {type: string}
+        colour: {type: string, description: 'Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.'}
+        mail: {type: string}
+        welcome: {type: string, description: 'above the list of events, if the site has no other organization'}
+        order_note: {type: string, description: 'with the tickets, on their page and in their mail'}
+        signature: {type: string, description: ends the mails about an order}
+        footer: {type: string, description: below every page and mail}
+        imprint_url: {type: string}
+        privacy_url: {type: string}
+        terms_url: {type: string}
+        logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.'}
+        remove_logo: {type: boolean}
+      additionalProperties: false
+      type: object
+      description: ProfileUpdate has the fields to change.
+    Queue:
+      properties:
+        event: {type: string}
+        state: {type: string}
+        paused: {type: boolean}
+        joined: {type: integer}
+        drawn_entries: {type: integer}
+        called_up_to: {type: integer}
+        counts: {additionalProperties: {type: integer}, type: object, description: queue entries by state; they add up to joined}
+        sessions: {type: integer}
+        browsing: {type: integer}
+        called: {type: integer}
+        ceiling: {type: integer}
+        rate: {type: integer}
+        waitlisted: {type: integer}
+        units: {$ref: '#/components/schemas/Counts'}
+        opened_ms: {type: integer}
+        frozen_ms: {type: integer}
+        drawn_ms: {type: integer}
+        commitment: {type: string}
+        chain: {type: string}
+        seed: {type: string}
+        pacing: {$ref: '#/components/schemas/Pacing'}
+      additionalProperties: false
+      type: object
+      required: [event, state, paused, joined, drawn_entries, called_up_to, counts, sessions, browsing, called, ceiling, waitlisted, units, pacing]
+      description: Queue is the state of a waiting room.
+    QueueLimit:
+      properties:
+        value: {type: integer, description: '0: as in the event file'}
+      additionalProperties: false
+      type: object
+      required: [value]
+      description: QueueLimit is a new limit.
+    QueueMessage:
+      properties:
+        text: {type: string, description: at most 255 bytes; empty removes the message}
+      additionalProperties: false
+      type: object
+      required: [text]
+      description: QueueMessage is a message for visitors.
+    RecallRequest:
+      properties:
+        ticket: {type: integer, description: 'its number in the order, from 1'}
+      additionalProperties: false
+      type: object
+      required: [ticket]
+      description: RecallRequest names one ticket of an order.
+    Receipt:
+      properties:
+        number: {type: string}
+        kind: {type: string, description: receipt or credit_note}
+        reason: {type: string, description: 'the kind of its ledger entry, such as sale, refund or chargeback'}
+        corrects: {type: string, description: the number of the receipt that a credit note corrects}
+        issued_at: {type: string, description: 'RFC 3339, in the venue''s time zone'}
+        test: {type: boolean, description: the event's payments were in test mode}
+        seller_name: {type: string}
+        seller_address: {type: string}
+        seller_tax_id: {type: string}
+        title: {type: string, description: of the event}
+        by: {type: string, description: 'the way of payment: payment (online), cash, card or invoice'}
+        currency: {type: string}
+        lines: {items: {$ref: '#/components/schemas/ReceiptLine'}, type: array}
+        taxes: {items: {$ref: '#/components/schemas/TaxTotal'}, type: array, description: the sums of the lines}
+      additionalProperties: false
+      type: object
+      required: [number, kind, reason, issued_at, seller_name, seller_address, seller_tax_id, title, by, currency, lines, taxes]
+      description: Receipt is a receipt or a credit note.
+    ReceiptLine:
+      properties:
+        text: {type: string}
+        count: {type: integer, description: of tickets or extras}
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        net_minor: {type: integer}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [text, tax_bps, net_minor, tax_minor, gross_minor]
+      description: ReceiptLine is the sum of things of one kind, name and tax rate, after any discount.
+    Receipts:
+      properties:
+        receipts: {items: {$ref: '#/components/schemas/Receipt'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [receipts]
+      description: Receipts has the documents of an order, oldest first.
+    RefundPart:
+      properties:
+        kind: {type: string, description: 'ticket, order_fee, kept_fees or credit'}
+        seat: {type: string, description: of a ticket}
+        amount_minor: {type: integer, description: negative for what the buyer does not get}
+      additionalProperties: false
+      type: object
+      required: [kind, amount_minor]
+      description: RefundPart is a part of a refund's amount.
+    RefundPreview:
+      properties:
+        amount: {$ref: '#/components/schemas/Money', description: for the buyer}
+        kept_minor: {type: integer, description: for the organizer}
+        tickets: {items: {type: string}, type: array, description: names}
+        parts: {items: {$ref: '#/components/schemas/RefundPart'}, type: array, description: they add up to the amount}
+        paid_by: {type: string, description: 'The kind of the order that has paid, such as payment or cash. For tickets from another date that is the earlier order.'}
+      additionalProperties: false
+      type: object
+      required: [amount, kept_minor, tickets, parts, paid_by]
+      description: RefundPreview is what a refund would do.
+    RefundProgress:
+      properties:
+        orders: {type: integer, description: orders counts all orders of the event.}
+        waiting: {type: integer, description: waiting counts the orders to which the event's cancellation or postponement has not been applied yet.}
+        refunded: {type: integer, description: refunded counts the orders whose refund is complete.}
+        refunds_pending: {type: integer, description: refunds_pending counts orders with a refund that is still to be sent to the provider.}
+        refunds_at_bank: {type: integer, description: refunds_at_bank counts orders with a refund that the provider has accepted and the bank has not completed.}
+        refunds_failed: {type: integer, description: refunds_failed counts orders with a failed refund that the organizer must resolve.}
+        disputed: {type: integer, description: disputed counts orders whose refund is postponed until a payment dispute (chargeback) has ended.}
+        outside: {type: integer, description: 'outside counts orders that were paid without the provider, such as by invoice, and that the organizer still has to refund.'}
+        mails_pending: {type: integer, description: mails_pending counts mails that are still to be sent.}
+        mails_failed: {type: integer, description: mails_failed counts mails that the mail server has refused.}
+        refunded_minor: {type: integer, description: 'refunded_minor is the sum of the completed refunds, in minor units of the event''s currency.'}
+      additionalProperties: false
+      type: object
+      required: [orders, waiting, refunded, refunds_pending, refunds_at_bank, refunds_failed, disputed, outside, mails_pending, mails_failed, refunded_minor]
+      description: RefundProgress describes the progress of the refunds and emails that follow an event's cancellation or postponement.
+    RefundRequest:
+      properties:
+        all: {type: boolean, description: all tickets that are left}
+        tickets: {items: {type: string}, type: array, description: 'each by its number in the order, its name or its id'}
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or one unit of a standing section or extra'}
+        amount_minor: {type: integer, description: 'What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.'}
+        keep_seats: {type: boolean, description: do not put the seats on sale again}
+        reason: {type: string, description: 'Who asked: buyer, the default, for whom the event''s rules may keep fees; or organizer.'}
+        manual_reference: {type: string, description: 'The reference of your own transfer or cash payment, without the buyer''s name. The provider then refunds nothing.'}
+        owed: {type: boolean, description: 'With manual_reference: refund nothing new, but record that you have paid out what a cancellation or a return left you owing for an order that was not paid online. The order''s other tickets stay valid.'}
+        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+      additionalProperties: false
+      type: object
+      description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+    ReseatRequest:
+      properties:
+        from: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or the name of a standing section'}
+        tickets: {items: {type: string}, type: array, description: 'instead of from: each by its number in the order, its name or its id'}
+        to: {items: {type: string}, type: array}
+        block: {type: boolean, description: take the old seats off sale}
+      additionalProperties: false
+      type: object
+      required: [to]
+      description: ReseatRequest has one new seat for each old one.
+    Scan:
+      properties:
+        id: {type: string}
+        verdict: {type: string, description: 'verdict is welcome, goodbye, already_in, not_in, unknown, wrong_event, event_over, voucher, not_voucher, passed_on, replaced, refunded, on_resale, unpaid, disputed, cancelled or invalid.'}
+        passes: {type: boolean, description: the guest may go through the door}
+        message: {type: string, description: the verdict in a few words of English}
+        ticket: {type: string}
+        seat: {type: string}
+        price_type: {type: string}
+        door: {type: string}
+        out: {type: boolean}
+        at: {type: string, format: date-time}
+        offline: {type: boolean}
+        undone: {type: boolean}
+        conflict: {type: boolean, description: 'conflict: the ticket has entered twice, or an offline door has admitted it although it is not valid.'}
+        other_door: {type: string, description: 'other_door and other_at name the ticket''s other entry, if it is already in or has entered twice.'}
+        other_at: {type: string, format: date-time}
+      additionalProperties: false
+      type: object
+      required: [verdict, passes, message, door]
+      description: Scan is the answer to a scan.
+    ScanRequest:
+      properties:
+        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. Without an id or a key, every request is a new scan.'}
+        code: {type: string, description: the text of the QR code}
+        alternative: {type: string, description: alternative is another reading of the same keystrokes of a hand scanner. It is used if code has no valid signature.}
+        ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
+        door: {type: string, description: at most 32 bytes}
+        out: {type: boolean, description: 'the guest leaves, and may enter again'}
+        vouchers: {type: boolean, description: the door takes vouchers for extras instead of tickets}
+        offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
+      additionalProperties: false
+      type: object
+      required: [door]
+      description: ScanRequest reports a ticket that is shown at a door.
+    Scans:
+      properties:
+        scans: {items: {$ref: '#/components/schemas/Scan'}, type: array}
+        next: {type: string, description: empty on the last page}
+      additionalProperties: false
+      type: object
+      required: [scans]
+      description: Scans is one page of scans.
+    Seat:
+      properties:
+        seat: {type: integer}
+        label: {type: string}
+        price_type: {type: string}
+      additionalProperties: false
+      type: object
+      required: [seat]
+      description: Seat is a seat's number and its name, such as "101, row A, seat 12".
+    SeatsRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
+      additionalProperties: false
+      type: object
+      required: [seats]
+      description: SeatsRequest names seats.
+    SectionCounts:
+      properties:
+        name: {type: string}
+        tier: {type: string}
+        general: {type: boolean}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, tier, general, capacity, free, held, paying, sold, blocked]
+      description: SectionCounts counts the seats of a section.
+    SellRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: such as 104/A/10}
+        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general'}
+        tier: {type: string, description: for best and wheelchair}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        price_types: {items: {type: string}, type: array, description: 'price_types has the price types of the tickets, in the order of seats, best, wheelchair and general. Further tickets get the event''s first type.'}
+        hold: {type: string, description: 'an open hold to sell, instead of a selection'}
+        by: {type: string, description: 'cash, card, invoice or complimentary'}
+        paid: {type: boolean, description: the invoice is paid already; otherwise it is open}
+        reference: {type: string, description: 'such as an invoice''s number; it is kept for good, so use no name'}
+        total_minor: {type: integer, description: 'total_minor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.'}
+        name: {type: string}
+        mail: {type: string, description: gets the tickets}
+        answers: {additionalProperties: {items: {type: string}, type: array}, type: object, description: 'answers has the answers to the event''s questions, by name: one, or one for each ticket.'}
+        skip_questions: {type: boolean, description: 'sell without answers, even required ones'}
+      additionalProperties: false
+      type: object
+      required: [by]
+      description: SellRequest is a sale at the box office.
+    Takings:
+      properties:
+        day: {type: string}
+        totals: {items: {$ref: '#/components/schemas/CashierTotal'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [day, totals]
+      description: Takings has one total for each cashier, currency and way of payment.
+    TaxTotal:
+      properties:
+        tax_bps: {type: integer, description: 'the rate, in hundredths of a percent'}
+        net_minor: {type: integer}
+        tax_minor: {type: integer}
+        gross_minor: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [tax_bps, net_minor, tax_minor, gross_minor]
+      description: TaxTotal is a sum of money at one tax rate.
+    TicketCode:
+      properties:
+        name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+        seat: {type: string, description: 'such as "Stalls, row C, seat 12"'}
+        code: {type: string, description: the text of the QR code}
+      additionalProperties: false
+      type: object
+      required: [name, seat, code]
+      description: TicketCode is a valid ticket.
+    Tickets:
+      properties:
+        order: {type: string}
+        page: {type: string, description: the buyer's link}
+        tickets: {items: {$ref: '#/components/schemas/TicketCode'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [order, page, tickets]
+      description: Tickets gives access to an event.
+    TierCounts:
+      properties:
+        name: {type: string}
+        price: {$ref: '#/components/schemas/Money'}
+        capacity: {type: integer}
+        free: {type: integer}
+        held: {type: integer}
+        paying: {type: integer}
+        sold: {type: integer}
+        blocked: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, price, capacity, free, held, paying, sold, blocked]
+      description: TierCounts counts the seats of a tier, or the units of an extra.
+    Translation:
+      properties:
+        original: {type: string}
+        text: {type: string, description: empty if there is no translation}
+        use: {type: string, description: such as "Price type"; only in responses}
+      additionalProperties: false
+      type: object
+      required: [original, text]
+      description: Translation replaces a text wherever the organization uses exactly that text.
+    Translations:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Translation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: Translations is a list of texts, each once.
+    TranslationsUpdate:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Translation'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: TranslationsUpdate has translations into one language.
+    User:
+      properties:
+        organization: {type: string, description: 'the organization''s name, made of a-z, 0-9 and -'}
+        mail: {type: string, description: email address in lower case; identifies the user}
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [organization, mail, role]
+      description: User is a staff member of an organization, as opposed to a buyer.
+    UserList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/User'}, type: array}
+        has_more: {type: boolean}
+        next_cursor: {type: string, description: the cursor of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, has_more]
+      description: UserList is a page of users, ordered by address.
+    UserRequest:
+      properties:
+        role: {type: string, enum: [owner, box-office, check-in, viewer, support, auditor]}
+      additionalProperties: false
+      type: object
+      required: [role]
+      description: UserRequest gives a person a role.
+    VenueChange:
+      properties:
+        name: {type: string}
+        address: {type: string}
+        confirm: {type: boolean, description: needed if the event has orders}
+      additionalProperties: false
+      type: object
+      required: [name]
+      description: VenueChange has the new venue.
+    Webhook:
+      properties:
+        id: {type: string}
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+        failed: {type: integer, description: how many of its kept deliveries have not arrived}
+        secret: {type: string, description: 'whsec_…, as in Standard Webhooks; only when the webhook is created'}
+      additionalProperties: false
+      type: object
+      required: [id, url, failed]
+      description: 'Webhook gets the changes of orders, from each of the organization''s events whose file has "notify: true".'
+    WebhookList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Webhook'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: WebhookList has all webhooks, at most 5, oldest first.
+    WebhookSettings:
+      properties:
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+      additionalProperties: false
+      type: object
+      required: [url]
+      description: WebhookSettings say what is posted where.
+    WebhookUpdate:
+      properties:
+        url: {type: string, description: 'https, in the public internet'}
+        topics: {items: {type: string}, type: array, description: such as paid or refunded; none means all}
+        personal_data: {type: boolean, description: 'with the buyer''s name, address and answers'}
+      additionalProperties: false
+      type: object
+      required: [url]
+      description: WebhookUpdate has a webhook's new settings.

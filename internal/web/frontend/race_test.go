@@ -1,0 +1,272 @@
+package frontend
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+)
+
+// withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
+func withoutLimits(c *Config) {
+	c.eventsMax = 6
+	c.Limits = Limits{
+		AddressPerSecond:             1e6,
+		AddressBurst:                 1e6,
+		AddressJoinsPerMinute:        1e6,
+		SessionPerSecond:             1e6,
+		SessionBurst:                 1e6,
+		AddressFailedPaymentsPerHour: 1e6,
+	}
+}
+
+// TestManyEventsChangeWhileVisitorsBuy gives the race detector concurrent work: organizers change events while visitors
+// buy at two frontends. Refusals are expected, since an event may be paused or closed at any time, but internal errors
+// fail the test.
+func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
+	events, visitors := 12, 5
+	if testing.Short() {
+		events, visitors = 8, 3
+	}
+	g := newEmptyCluster(t, testcluster.Config{Shards: 2})
+	sites := []*testFrontend{g.serve(withoutLimits), g.serve(withoutLimits)}
+	var work sync.WaitGroup
+	orders := make(chan string, events*visitors)
+	for n := range events {
+		spec := hallSpec(fmt.Sprintf("event-%d", n))
+		if n%2 == 1 {
+			spec = queuedSpec(spec.Name)
+		}
+		work.Go(func() { g.organize(spec, sites, visitors, orders) })
+	}
+	work.Wait()
+	close(orders)
+	if len(orders) == 0 {
+		t.Error("no visitor could buy anything")
+	}
+	named := map[string]bool{}
+	for order := range orders {
+		if named[order] {
+			t.Errorf("two visitors have order %s", order)
+		}
+		named[order] = true
+	}
+}
+
+// organize acts as an organizer: it creates an event, changes the event while visitors buy, and closes it.
+func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visitors int, orders chan<- string) {
+	ctx := context.Background()
+	must := func(what string, err error) {
+		if err != nil {
+			g.t.Errorf("%s: %s: %v", spec.Name, what, err)
+		}
+	}
+	applied, err := g.client.ApplyEvent(ctx, spec)
+	if err != nil {
+		must("create", err)
+		return
+	}
+	event := applied.EventRef
+	must("open", g.client.OpenSale(ctx, event))
+	if spec.Queue.Enabled {
+		must("open the waiting room", g.client.OpenQueue(ctx, event))
+	}
+	var crowd sync.WaitGroup
+	for i := range visitors {
+		crowd.Go(func() {
+			v := &shopper{
+				browser: newBrowser(g.t),
+				site:    sites[i%len(sites)],
+				event:   spec.Name,
+				seat:    holdfast.SeatIndex(20 + i),
+			}
+			if order := v.visit(spec.Queue.Enabled); order != "" {
+				orders <- order
+			}
+		})
+	}
+	for change := range 4 {
+		spec.Title = fmt.Sprintf("An evening, version %d", change)
+		_, err := g.client.ApplyEvent(ctx, spec, client.Confirm())
+		must("change", err)
+		must("pause", g.client.PauseSale(ctx, event))
+		must("open again", g.client.OpenSale(ctx, event))
+		if change == 1 && spec.Queue.Enabled {
+			must("draw", g.client.Draw(ctx, event, holdfast.BeaconRound{}))
+		}
+		if change >= 1 && spec.Queue.Enabled {
+			g.cluster.AdvanceQueue(event, visitors)
+		}
+	}
+	done := make(chan struct{})
+	go func() { crowd.Wait(); close(done) }()
+	for bought := false; !bought; {
+		if spec.Queue.Enabled {
+			g.cluster.AdvanceQueue(event, visitors) // keep admitting visitors until all of them have finished
+		}
+		select {
+		case <-done:
+			bought = true
+		case <-time.After(5 * time.Millisecond):
+		}
+	}
+	must("close", g.client.CloseSale(ctx, event))
+	g.waitUntilClosed(event, sites[0])
+}
+
+// waitUntilClosed waits until the frontend knows that the sale is closed.
+func (g *testCluster) waitUntilClosed(event holdfast.EventRef, s *testFrontend) {
+	until(g.t, event.Name+" is seen as closed", func() bool {
+		c, err := s.events.Get(context.Background(), event.Name)
+		return err == nil && c.View(g.clock.now()).Sale == holdfast.SaleClosed
+	})
+}
+
+// TestCloseWhileVisitorsArrive closes a frontend under load, so that the race detector can check that Close waits for
+// all work started by the last requests.
+func TestCloseWhileVisitorsArrive(t *testing.T) {
+	g := newTestCluster(t, queuedSpec("evening"))
+	for range 4 {
+		s := g.serve(withoutLimits)
+		var crowd sync.WaitGroup
+		for range 8 {
+			b := newBrowser(t)
+			crowd.Go(func() {
+				for {
+					resp, err := b.http.Post(s.base+"/api/v1/events/evening/queue", "application/json", nil)
+					if err != nil {
+						return // the frontend is closed
+					}
+					resp.Body.Close()
+					b.http.Jar, _ = cookiejar.New(nil) // start over as a new visitor
+				}
+			})
+		}
+		until(t, "some have joined", func() bool {
+			c, err := s.events.Get(t.Context(), "evening")
+			if err != nil {
+				return false
+			}
+			return c.Joins.Stats().Batches > 2
+		})
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+		crowd.Wait()
+	}
+}
+
+// shopper is a visitor who buys one free seat.
+type shopper struct {
+	*browser
+	site  *testFrontend
+	event string
+	seat  holdfast.SeatIndex
+}
+
+// ask sends a request. Server errors fail the test; refusals are left to the caller.
+func (v *shopper) ask(method, path string, body any) answer {
+	a := v.do(method, v.site.base+path, body)
+	if a.status == http.StatusInternalServerError {
+		v.t.Errorf("%s %s gave %d: %s", method, path, a.status, a.body)
+	}
+	return a
+}
+
+// visit goes through a whole purchase and returns the order's name, or "" if the visitor was refused.
+func (v *shopper) visit(queued bool) (order string) {
+	api := "/api/v1/events/" + v.event
+	v.ask("GET", "/e/"+v.event, nil)
+	v.ask("GET", api+"/seats", nil)
+	if queued && !v.wait(api+"/queue") {
+		return ""
+	}
+	v.stream(api + "/stream")
+	for range 50 {
+		a := v.ask("POST", api+"/holds", theSeats(v.seat))
+		if a.status != http.StatusCreated {
+			time.Sleep(2 * time.Millisecond) // the sale may be paused, so wait and retry
+			continue
+		}
+		hold := "/api/v1/holds/" + a.hold().ID
+		v.ask("PATCH", hold, theSeats(v.seat))
+		if v.seat%3 == 0 {
+			v.ask("DELETE", hold, nil)
+			v.ask("DELETE", api+"/queue/entry", nil)
+			return ""
+		}
+		var paid checkoutResponse
+		if a := v.ask("POST", hold+"/checkout", annsDetails); a.status == http.StatusOK {
+			a.into(&paid)
+			v.ask("GET", "/api/v1/orders/"+paid.Order+"/tickets", nil)
+		}
+		return paid.Order
+	}
+	return ""
+}
+
+// wait joins the waiting room and polls until it is the visitor's turn.
+func (v *shopper) wait(queue string) bool {
+	a := v.ask("POST", queue, map[string]any{})
+	for range 500 {
+		// Status 429 is expected when the event cache is full and every cached event has visitors.
+		if a.status != http.StatusTooManyRequests {
+			break
+		}
+		time.Sleep(10 * time.Millisecond)
+		a = v.ask("POST", queue, map[string]any{})
+	}
+	if a.status != http.StatusOK {
+		v.t.Errorf("joining gave %d: %s", a.status, a.body)
+		return false
+	}
+	for range 500 {
+		var p queueEntryResponse
+		if a := v.ask("GET", queue+"/entry", nil); a.status == http.StatusOK {
+			a.into(&p)
+		}
+		if p.Page == "admitted" {
+			return true
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+	v.t.Errorf("%s: the visitor's turn never came: %s", v.event, v.do("GET", v.site.base+queue+"/entry", nil).body)
+	return false
+}
+
+// stream opens a stream of server-sent events, reads the first few, and disconnects.
+func (v *shopper) stream(path string) {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, "GET", v.site.base+path, nil)
+	if err != nil {
+		v.t.Error(err)
+		return
+	}
+	resp, err := v.http.Do(r)
+	if err != nil {
+		v.t.Error(err)
+		return
+	}
+	defer resp.Body.Close()
+	lines := bufio.NewReader(resp.Body)
+	for range 6 {
+		if _, err := lines.ReadString('\n'); err != nil {
+			if !errors.Is(err, io.EOF) {
+				v.t.Error(err)
+			}
+			return
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package frontend
+
+import (
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+)
+
+func TestKeysDifferByPurposeAndEvent(t *testing.T) {
+	s := NewSecrets(secretfile.Secret{1, 2, 3})
+	a, b := string(s.keys(forQueueTokens, 1)[0]), string(s.keys(forQueueTokens, 2)[0])
+	if a == b || a == string(s.keys(forChallenges, 1)[0]) || a != string(s.keys(forQueueTokens, 1)[0]) {
+		t.Error("keys for different purposes or events are equal")
+	}
+}
+
+// The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
+// sign-ins, open forms, holds and order links must all stay valid.
+func TestSecretIsReplacedDuringTheSale(t *testing.T) {
+	g := newTestCluster(t, signInSpec(eventspec.ByLink))
+	old, added := secretfile.Secret{1}, secretfile.Secret{2}
+	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
+	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, ChangedAt: time.Now()}
+	inUse := &secretfile.Set{Secrets: copied.Secrets, ChangedAt: time.Now().Add(-secretfile.PropagationDelay)}
+	sets := []*secretfile.Set{before, before}
+	serve := func(i int) *testFrontend {
+		return g.serve(func(c *Config) {
+			c.Secret, c.PublicURL, c.Mail = &Secrets{
+				current: func() *secretfile.Set { return sets[i] },
+			}, "http://shop.test", &mailbox{}
+		})
+	}
+	one, two := serve(0), serve(1)
+	b := newBrowser(t)
+	b.signInByMail(one, "ann@example.org")
+	p := b.join(one)
+	one.admit(1)
+	b.poll(one)
+	h := b.hold(one, bestSeats(1))
+	path := one.cfg.Secret.OrderPath(g.event.ID, mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0)
+	at := one
+	for _, step := range []struct {
+		name      string
+		one, two  *secretfile.Set
+		newSigner bool
+	}{{"the first frontend has the new secret", copied, before, false}, {"both have it", copied, copied, false},
+		{"the first signs with it", inUse, copied, true}, {"both sign with it", inUse, inUse, true}} {
+		sets[0], sets[1] = step.one, step.two
+		for _, s := range []*testFrontend{two, one} {
+			b.move(at, s)
+			at = s
+			if q := b.join(s); q.Number != p.Number || q.Key != p.Key {
+				t.Errorf("%s: the visitor has entry %d, had %d", step.name, q.Number, p.Number)
+			}
+			b.form(s, "/e/evening/seats", "/e/evening/hold", map[string][]string{"count": {"1"}}).want(303)
+			b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
+			// The link's token is accepted; only the order does not exist.
+			newBrowser(t).get(s, path).want(410).wantText("order_lost")
+		}
+		if signs := one.cfg.Secret.OrderPath(
+			g.event.ID,
+			mustOrder(t, "ord_"+h.ID[len("hold_"):]),
+			0,
+		) != path; signs != step.newSigner {
+			t.Errorf("%s: the new secret signs: %t", step.name, signs)
+		}
+	}
+}

@@ -1,0 +1,136 @@
+package frontend
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// sse is one server-sent event.
+type sse struct{ name, id, data string }
+
+// listen opens the event's stream. It returns a channel of the messages, and a function that closes the stream. last is
+// the Last-Event-ID to send, if any.
+func listen(t *testing.T, s *testFrontend, query, last string) (<-chan sse, context.CancelFunc) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	r, _ := http.NewRequestWithContext(ctx, "GET", s.base+"/api/v1/events/"+s.g.event.Name+"/stream"+query, nil)
+	if last != "" {
+		r.Header.Set("Last-Event-ID", last)
+	}
+	resp, err := http.DefaultClient.Do(r)
+	must(t, err)
+	if resp.StatusCode != 200 || resp.Header.Get("Content-Type") != "text/event-stream" {
+		t.Fatalf("%d %s", resp.StatusCode, resp.Header)
+	}
+	events := make(chan sse, 1000)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer close(events)
+		defer resp.Body.Close()
+		var e sse
+		for scan := bufio.NewScanner(resp.Body); scan.Scan(); {
+			switch name, value, _ := strings.Cut(scan.Text(), ": "); name {
+			case "event":
+				e.name = value
+			case "id":
+				e.id = value
+			case "data":
+				e.data = value
+			case "":
+				if e.name != "" {
+					events <- e
+				}
+				e = sse{}
+			}
+		}
+	}()
+	stop := func() { cancel(); <-done }
+	t.Cleanup(stop)
+	return events, stop
+}
+
+func next(t *testing.T, events <-chan sse, name string) sse {
+	t.Helper()
+	for late := time.After(10 * time.Second); ; {
+		select {
+		case e, ok := <-events:
+			if !ok {
+				t.Fatalf("the stream ended before %s", name)
+			}
+			if e.name == name {
+				return e
+			}
+		case <-late:
+			t.Fatalf("no event %s came", name)
+		}
+	}
+}
+
+// A browser whose stream of seat updates reconnects to another frontend must get every change that it missed.
+func TestStreamResumesAtAnotherFrontend(t *testing.T) {
+	soak.Parallel(t)
+	g := newTestCluster(t, hallSpec("evening"))
+	one, two := g.serve(), g.serve()
+	b := newBrowser(t)
+	for _, s := range []*testFrontend{one, two} {
+		until(
+			t,
+			"the seats are known",
+			func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
+		)
+	}
+	events, stop := listen(t, one, "", "")
+	next(t, events, "sale")
+	next(t, events, "queue")
+	b.hold(one, theSeats(3))
+	e := next(t, events, "seats")
+	if !strings.Contains(e.data, "[[3,1]]") {
+		t.Errorf("%+v", e)
+	}
+	stop()
+	newBrowser(t).hold(one, theSeats(5))
+	events, _ = listen(t, two, "", e.id)
+	if e := next(t, events, "seats"); !strings.Contains(e.data, "[[5,1]]") {
+		t.Errorf("resumed: %+v", e)
+	}
+	must(t, g.client.PauseSale(t.Context(), g.event))
+	var sale saleMessage
+	for sale.Sale != "paused" {
+		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))
+	}
+}
+
+// A stream of server-sent events stays open beyond the server's read timeout. It ends at once when the frontend begins
+// to shut down.
+func TestStreamOutlivesTheReadTimeout(t *testing.T) {
+	g := newTestCluster(t, hallSpec("evening"))
+	s := g.serve(func(c *Config) { c.readTimeout = 50 * time.Millisecond })
+	events, _ := listen(t, s, "", "")
+	next(t, events, "queue")
+	ended := time.After(300 * time.Millisecond)
+	for waiting := true; waiting; {
+		select {
+		case _, ok := <-events:
+			if !ok {
+				t.Fatal("the stream ended at the read timeout")
+			}
+		case <-ended:
+			waiting = false
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	defer cancel()
+	if err := s.Drain(ctx); err != nil {
+		t.Errorf("draining: %v", err)
+	}
+	for range events { // wait until the server closes the stream
+	}
+}

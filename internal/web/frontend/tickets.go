@@ -1,0 +1,295 @@
+package frontend
+
+import (
+	"cmp"
+	"context"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file gives the tickets that a link opens to the API, and signs them. ticketpages.go shows them.
+
+// A ticketLink is an order, as a request has opened it.
+type ticketLink struct {
+	order holdfast.Order
+	only  holdfast.TicketNumber // see ticket.Holder
+	token string                // for further links
+	// permanent is true if the request itself had the token, and it does not expire.
+	permanent bool
+}
+
+// buyersLink returns the link of a request that withOrder has accepted.
+func (s *Server) buyersLink(r *request, order holdfast.Order) ticketLink {
+	token := s.linkToken(r, order)
+	return ticketLink{order: order, token: token,
+		permanent: token == r.FormValue("t") && !isTemporaryToken(token)}
+}
+
+// withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the friend
+// who holds that ticket. A friend may see nothing else of the link's order.
+func (s *Server) withTickets(next func(*request, ticketLink) error) handler {
+	forBuyer := s.withOrder(func(r *request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	return func(r *request) error {
+		id, err := holdfast.ParseTicketID(r.PathValue("order"))
+		if err != nil {
+			return forBuyer(r)
+		}
+		link, err := s.holdersLink(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, link)
+	}
+}
+
+// path returns the path of the link's page, or of something below it.
+func (l ticketLink) path(below string) string {
+	id := l.order.ID.String()
+	if l.only != 0 {
+		id = holdfast.TicketID{Order: l.order.ID, Number: l.only}.String()
+	}
+	return "/o/" + id + below + "?t=" + l.token
+}
+
+func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
+	return fmt.Sprintf("%s&ticket=%d&wallet=%s", l.path("/pass"), t.Number, wallet)
+}
+
+type ticketsResponse struct {
+	Order   string           `json:"order"`
+	State   string           `json:"state"`
+	Tickets []ticketResponse `json:"tickets"`
+}
+
+// ticketResponse is one ticket. Code and QR are set while it is valid.
+type ticketResponse struct {
+	ID      string       `json:"id"`
+	Name    string       `json:"name"`    // the order's code and the ticket's number, such as K7M3QXA-2
+	Version uint32       `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
+	Seat    seatResponse `json:"seat"`
+	Valid   bool         `json:"valid"`
+	Reason  string       `json:"reason,omitempty"` // why it is not valid
+	Code    string       `json:"code,omitempty"`
+	QR      string       `json:"qr,omitempty"` // an SVG document
+	// An offer to a friend is open until this time. The ticket stays valid until they accept.
+	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
+	CanPassOn      bool  `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
+	CanReturn      bool  `json:"can_return,omitempty"`  // likewise, for resale
+	// The links that add the ticket to a wallet, if the organizer offers that.
+	ApplePass  string `json:"apple_pass,omitempty"`
+	GooglePass string `json:"google_pass,omitempty"`
+}
+
+func (s *Server) getTickets(r *request, link ticketLink) error {
+	set, wallets, err := s.ticketsOf(r, link, person.Person{}, nil)
+	if err != nil {
+		return err
+	}
+	out := ticketsResponse{Order: link.order.ID.String(), State: orderState(link.order)}
+	slices.SortFunc(set.Tickets, func(a, b ticket.Printable) int { return cmp.Compare(a.Number, b.Number) })
+	for _, t := range set.Tickets {
+		shown := ticketResponse{
+			ID:      link.order.TicketID(t.Ticket.Ticket).String(),
+			Name:    t.Name,
+			Version: t.Version,
+			Seat: describeSeat(
+				r.event.Settings(),
+				t.Ticket.Ticket,
+			),
+			Valid:  t.Code != "",
+			Reason: t.Reason,
+			Code:   t.Code,
+		}
+		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
+		choices := s.choicesFor(r, link, t.Ticket.Ticket)
+		if shown.CanPassOn, shown.CanReturn = choices.passOn, choices.canReturn; !choices.offer.ID.IsZero() {
+			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
+		}
+		if shown.Valid {
+			var svg strings.Builder
+			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+shown.Seat.Label); err != nil {
+				return err
+			}
+			shown.QR = svg.String()
+			shown.ApplePass, shown.GooglePass = link.passLinks(s.cfg.PublicURL, t, wallets)
+		}
+		out.Tickets = append(out.Tickets, shown)
+	}
+	return r.json(http.StatusOK, out)
+}
+
+// passLinks returns the links that add a ticket to each wallet, or "" for one that is not offered.
+func (l ticketLink) passLinks(site string, t ticket.Printable, offered []string) (apple, google string) {
+	link := func(wallet string) string {
+		if !slices.Contains(offered, wallet) {
+			return ""
+		}
+		return site + l.passPath(t, wallet)
+	}
+	return link(wallet.Apple), link(wallet.Google)
+}
+
+// ticketsOf returns the tickets that a link opens, and the wallets for which the organizer has keys. holder is printed
+// on them: see holderOf. The organizer's texts are translated into l, unless that is nil.
+func (s *Server) ticketsOf(
+	r *request,
+	link ticketLink,
+	holder person.Person,
+	l *locale.Locale,
+) (_ ticket.Set, wallets []string, _ error) {
+	event := r.event.Settings()
+	codes, wallets, err := s.ticketCodes(r.Context(), event, &link.order)
+	if err != nil {
+		return ticket.Set{}, nil, err
+	}
+	var b *brand.Brand
+	if l != nil {
+		b = s.brandFor(r)
+	}
+	event = b.Event(l, event)
+	summary := ordersummary.New(link.order, event.Spec, event.Layout)
+	shown := ticket.Holder{
+		Person:    holder,
+		Only:      link.only,
+		Translate: func(text string) string { return b.Text(l, text) },
+	}
+	return ticket.For(summary, shown, codes), wallets, nil
+}
+
+// holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets
+// are shown without a name.
+func (s *Server) holderOf(r *request, link ticketLink) person.Person {
+	if link.only != 0 {
+		return s.personOf(r, link.order.Tickets[link.only-1].Holder.Hold())
+	}
+	return s.personOf(r, link.order.ID.Hold())
+}
+
+// personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
+func (s *Server) personOf(r *request, id holdfast.HoldID) (p person.Person) {
+	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
+		p, _, _ = s.cfg.Persons.Lookup(r.Context(), plumbing.Of(s.cfg.Client), r.event.Ref, id)
+	}
+	return p
+}
+
+// TicketSigner returns the signer of ticket codes. Scanners verify a code offline, with the public key. The key is derived
+// from the cluster secret and from a salt in the directory. Edge frontends may not read the salt, and nodes lack the
+// secret, so neither can sign. c must be the client of a settlement frontend or of an operator.
+func (s *Secrets) TicketSigner(ctx context.Context, c *client.Client) (*ticketcode.Signer, error) {
+	salt, err := plumbing.Of(c).TicketSalt(ctx)
+	if err != nil {
+		return nil, err
+	}
+	seed, err := hkdf.Extract(sha256.New, s.oldestKey(forTicketCodes, 0), salt[:])
+	if err != nil {
+		return nil, err
+	}
+	return ticketcode.NewSigner(seed)
+}
+
+var errNoTicketCodes = &apierror.Error{
+	Status:     http.StatusServiceUnavailable,
+	Code:       "unavailable",
+	RetryAfter: retryAfterDefault,
+	Message:    "the tickets cannot be shown right now; your order is safe: try again",
+}
+
+// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that are
+// offered. An edge frontend asks a settlement frontend.
+func (s *Server) ticketCodes(
+	ctx context.Context,
+	event *view.Event,
+	o *holdfast.Order,
+) (codes, wallets []string, err error) {
+	codes = make([]string, len(o.Tickets))
+	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
+		for i, t := range o.Tickets {
+			codes[i] = ticket.Code(s.ticketSigner, o, t)
+		}
+		return codes, s.cfg.Wallets.Offered(event.Spec.Organization, s.now()), nil
+	}
+	signed, err := s.askSettlement(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
+	if err != nil || len(signed.TicketCodes) != len(codes) {
+		return nil, nil, errNoTicketCodes
+	}
+	for i, t := range o.Tickets {
+		if !t.Valid() {
+			continue
+		}
+		// The settlement frontend has read the order later. If its address was changed in between, the link with which it
+		// was opened here must not get the new codes.
+		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
+			return nil, nil, errNoTicketCodes
+		}
+		codes[i] = signed.TicketCodes[i]
+	}
+	return codes, signed.Wallets, nil
+}
+
+func (s *Server) askSettlement(
+	ctx context.Context,
+	asked checkout.TicketsRequest,
+) (signed checkout.ForwardedResponse, err error) {
+	if err := s.external.tickets.Do(ctx, func(ctx context.Context) (err error) {
+		signed, err = s.cfg.Settlement.SignTickets(ctx, asked)
+		return err
+	}); err != nil {
+		s.log.Warn(
+			"no settlement frontend has signed the tickets of an order",
+			"order",
+			asked.Order.String(),
+			"err",
+			err,
+		)
+		return signed, errNoTicketCodes
+	}
+	return signed, nil
+}
+
+// signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
+// never what the request says. A pass has no name, because edge frontends may not learn names.
+func (s *Server) signTickets(r *request) error {
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.now())
+	if err != nil {
+		return err
+	}
+	if s.ticketSigner == nil {
+		return checkout.ErrUnavailable
+	}
+	if r.event, err = s.events.Get(r.Context(), asked.Event.String()); err != nil {
+		return err
+	}
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.event.Ref, asked.Order)
+	if err != nil {
+		return err
+	}
+	var out checkout.ForwardedResponse
+	if asked.Pass == nil {
+		out.TicketCodes, out.Wallets, err = s.ticketCodes(r.Context(), r.event.Settings(), &order)
+	} else {
+		out.Pass, err = s.signPass(r, ticketLink{order: order, only: asked.Pass.Only}, person.Person{}, *asked.Pass)
+	}
+	if err != nil {
+		return err
+	}
+	return r.json(http.StatusOK, out)
+}

@@ -1,0 +1,248 @@
+package frontend
+
+import (
+	"context"
+	"html"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// handoverShop is a shop that allows transfers and returns, in which Ann has paid for two tickets.
+type handoverShop struct {
+	*testing.T
+	s     *testFrontend
+	money *bank
+	vault *person.Vault
+	found *mailbox // the mails of /find
+	order holdfast.OrderID
+	link  string // Ann's
+
+	mu    sync.Mutex
+	mails []mail.Message
+}
+
+func newHandoverShop(t *testing.T) *handoverShop {
+	spec := pricedSpec()
+	spec.Transfers.Enabled, spec.Resale.Enabled, spec.PaymentRules.KeepFees = true, true, true
+	g := newTestCluster(t, spec)
+	w := &handoverShop{T: t, money: newBank(g), found: &mailbox{},
+		vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.client))}
+	g.clock.advance(time.Since(g.clock.now()))
+	signer, err := testSecrets.TicketSigner(t.Context(), g.client)
+	must(t, err)
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(g.client), Signer: signer,
+		PersonalData: plumbing.Of(g.client), Vault: w.vault, Sender: w, OrderLink: testSecrets.OrderPath,
+		FriendLinks: testSecrets})
+	must(t, err)
+	w.money.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
+	w.s = g.serve(w.money.payments, withMail(w.found), func(c *Config) { c.Persons = w.vault })
+	w.order = w.buy(bestSeats(2), "ann@example.org")
+	w.link = testSecrets.OrderPath(g.event.ID, w.order, 0)
+	return w
+}
+
+func (w *handoverShop) buy(seats createHoldRequest, address string) holdfast.OrderID {
+	b := newBrowser(w.T)
+	h := b.hold(w.s, seats)
+	w.money.pay(b.checkout(w.s, h, checkoutRequest{Mail: address, Name: "Ann Vogel"}).ClientSecret, "pm_card_visa")
+	id := b.confirm(w.s, h).wantPayment("sold").Order
+	b.awaitOrder(w.s, id, "paid")
+	return mustOrder(w.T, id)
+}
+
+// Deliver receives a mail.
+func (w *handoverShop) Deliver(_ context.Context, m mail.Message) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.mails = append(w.mails, m)
+	return nil
+}
+
+// mailTo waits for a mail, and returns it with the path of its link.
+func (w *handoverShop) mailTo(address, subject string) (m mail.Message, link string) {
+	w.Helper()
+	until(w.T, address+" gets the mail "+subject, func() bool {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		at := slices.IndexFunc(w.mails, func(m mail.Message) bool {
+			return m.To.Mail == address && strings.Contains(m.Subject, subject)
+		})
+		if at >= 0 {
+			m = w.mails[at]
+			w.mails = slices.Delete(w.mails, at, at+1)
+		}
+		return at >= 0
+	})
+	return m, regexp.MustCompile(`/o/\S+`).FindString(m.Text)
+}
+
+// below puts more into the path of a link.
+func below(link, path string) string { return strings.Replace(link, "?", path+"?", 1) }
+
+func apiOf(link, path string) string {
+	return "/api/v1/orders/" + below(strings.TrimPrefix(link, "/o/"), path)
+}
+
+func (w *handoverShop) tickets(link string) []ticketResponse {
+	var out ticketsResponse
+	newBrowser(w.T).api(w.s, "GET", apiOf(link, "/tickets"), nil).want(200).into(&out)
+	return out.Tickets
+}
+
+// press posts a form of the page on which a ticket is passed on or returned, and returns the page that follows.
+func (w *handoverShop) press(link, ticket string, fields url.Values) answer {
+	b, page := newBrowser(w.T), below(link, "/tickets/"+ticket)
+	b.form(w.s, page, page, fields).wantRedirect(link)
+	return b.get(w.s, link)
+}
+
+func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
+	w := newHandoverShop(t)
+	s, b := w.s, newBrowser(t)
+	old := w.tickets(w.link)
+	form := html.UnescapeString(b.get(s, w.link).wantText("Pass on or return").find(`href="([^"]*/tickets/2[^"]*)"`))
+	b.form(s, form, form, url.Values{"action": {"offer"}, "mail": {"bob"}}).want(400).wantText("enter an email address")
+
+	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"typo@example.org"}}).wantText("Offered to a friend")
+	_, withdrawn := w.mailTo("typo@example.org", "is offered to you")
+	b.get(s, form).wantText("typo@example.org")
+	w.press(w.link, "2", url.Values{"action": {"withdraw-offer"}}).wantText("The offer is withdrawn")
+	b.get(s, withdrawn).want(410)
+
+	w.press(w.link, "2", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	offer, accept := w.mailTo("bob@example.org", "is offered to you")
+	if !strings.Contains(offer.Text, "Ann Vogel wants") || strings.Contains(offer.Text+offer.HTML, "Total") ||
+		offer.Tickets != nil {
+		t.Errorf("the offer has a PDF, or reads:\n%s", offer.Text)
+	}
+	b.get(s, accept).want(200).wantNoText(old[1].Code)
+	b.form(s, accept, accept, url.Values{"name": {" "}}).want(400)
+	bobs := b.form(s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303).header.Get("Location")
+	b.get(s, accept).wantRedirect(bobs)
+	received, mailed := w.mailTo("bob@example.org", "Your ticket for")
+	if mailed != bobs || !strings.Contains(string(received.Tickets), "/Count 1") {
+		t.Errorf("Bob's mail has the link %s, or no PDF of one page", mailed)
+	}
+	w.mailTo("ann@example.org", "was passed on")
+
+	held := w.tickets(bobs)
+	if len(held) != 1 || held[0].Code == "" || held[0].Code == old[1].Code || held[0].CanReturn ||
+		held[0].Seat.PriceMinor != 0 {
+		t.Fatalf("Bob has %+v", held)
+	}
+	b.get(s, bobs).want(200).wantText("Bob Baum", held[0].Code).wantNoText(old[0].Code, "Ann Vogel", "Order details")
+	b.get(s, w.link).wantText("Passed on", old[0].Code).wantNoText(held[0].Code, old[1].Code, "Bob Baum")
+	b.get(s, below(w.link, "/tickets.pdf")).wantText("/Count 1")
+	b.get(s, below(bobs, "/receipts.pdf")).want(404)
+	b.api(s, "POST", apiOf(w.link, "/tickets/2/return"), nil).wantError(409, "passed_on")
+	token := bobs[strings.Index(bobs, "?"):]
+	for path, status := range map[string]int{"/o/" + w.order.String() + token: 404, "/o/" + w.order.String() + "-1" + token: 401,
+		below(bobs, "/tickets/1"): 404, below(bobs, "/pay"): 404, apiOf(bobs, ""): 404} {
+		b.get(s, path).want(status)
+	}
+
+	// Bob finds the ticket again, is on the guest list, and passes it on.
+	b.form(s, "/find", "/find", url.Values{"mail": {"bob@example.org"}}).want(200)
+	until(t, "the link is mailed", func() bool { return len(w.found.all()) > 0 })
+	b.get(s, w.found.link(0)).wantText(held[0].Code).wantNoText(token[3:])
+	e, err := s.g.client.Event(t.Context(), s.g.event)
+	must(t, err)
+	var guests []any
+	for row, err := range report.GuestTable(&e, report.Orders(t.Context(), s.g.client, w.vault, s.g.event)).Rows {
+		must(t, err)
+		guests = append(guests, row[:2]...)
+	}
+	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
+		t.Errorf("guests: %v", guests)
+	}
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).want(204)
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).
+		wantError(409, "transfer_pending")
+	_, accept = w.mailTo("eve@example.org", "is offered to you")
+	var eves acceptResponse
+	b.api(s, "POST", apiOf(accept, ""), acceptRequest{"Eve"}).want(200).into(&eves)
+	b.get(s, bobs).want(410)
+	w.mailTo("bob@example.org", "was passed on")
+
+	// The withdrawn offer is swept, and a holder is erased by address.
+	abandoned, err := person.AbandonedHolds(t.Context(), s.g.client, s.g.event, 100)
+	must(t, err)
+	eve, err := w.vault.FindByMail(t.Context(), s.g.client, s.g.event, "eve@example.org")
+	must(t, err)
+	order, err := s.g.client.GetOrder(t.Context(), s.g.event, w.order)
+	must(t, err)
+	if !slices.Equal(abandoned, []holdfast.HoldID{order.Transfers[0].ID.Hold()}) ||
+		!slices.Contains(eve, order.Tickets[1].Holder.Hold()) {
+		t.Errorf("abandoned: %v, Eve's: %v, of %+v", abandoned, eve, order.Transfers)
+	}
+	_, err = s.g.client.Refund(t.Context(), client.RefundRequest{Event: s.g.event, Order: w.order, All: true,
+		Reason: holdfast.RefundOrganizer})
+	must(t, err)
+	w.mailTo("eve@example.org", "no longer valid")
+	_, err = plumbing.Of(s.g.client).ErasePersons(t.Context(), eve)
+	must(t, err)
+	b.get(s, strings.TrimPrefix(eves.URL, "http://shop.test")).wantText("Refunded").wantNoText("<bdi>Eve")
+}
+
+func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
+	w := newHandoverShop(t)
+	b, first := newBrowser(t), w.tickets(w.link)[0]
+	b.get(w.s, below(w.link, "/tickets/1")).wantText("You get", "The organizer keeps €1.50 in fees")
+	w.press(w.link, "1", url.Values{"action": {"return"}}).
+		wantText("Returned for resale", "Take it back").
+		wantNoText(first.Code)
+	w.mailTo("ann@example.org", "You have returned")
+	w.press(w.link, "1", url.Values{"action": {"withdraw-return"}}).wantText(first.Code)
+
+	b.api(w.s, "POST", apiOf(w.link, "/tickets/1/return"), nil).want(204)
+	other := newBrowser(t)
+	held := other.hold(w.s, theSeats(first.Seat.Index))
+	w.press(w.link, "1", url.Values{"action": {"withdraw-return"}}).wantText("Someone is buying this seat")
+	other.api(w.s, "DELETE", "/api/v1/holds/"+held.ID, nil)
+	w.buy(theSeats(first.Seat.Index), "bob@example.org")
+	w.mailTo("ann@example.org", "Your refund")
+	var order orderResponse
+	if b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order); order.RefundedMinor != first.Seat.PriceMinor-150 {
+		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor, first.Seat.PriceMinor)
+	}
+	b.api(w.s, "DELETE", apiOf(w.link, "/tickets/1/return"), nil).wantError(409, "ticket_not_valid")
+}
+
+func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {
+	w := newHandoverShop(t)
+	tickets, b := w.tickets(w.link), newBrowser(t)
+	w.press(w.link, "1", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
+	_, accept := w.mailTo("bob@example.org", "is offered to you")
+	b.form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303)
+	if first := b.get(w.s, w.link).find(`Ticket number</span> <strong>(.*?)<`); first != tickets[1].Name {
+		t.Errorf("the page begins with %s, not with %s", first, tickets[1].Name)
+	}
+
+	ref, err := holdfast.ParseTicketName(tickets[1].Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, out := range []bool{false, true} {
+		scan := client.ScanRequest{Event: w.s.cachedEvent().Ref, Ticket: ref, Door: "North", Out: out}
+		if _, err := w.s.cfg.Client.Scan(t.Context(), scan); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if left := w.tickets(w.link)[1]; left.CanPassOn || left.CanReturn {
+		t.Error("the page offers to pass on or return a ticket that has entered and left")
+	}
+}

@@ -1,0 +1,53 @@
+package frontend
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+)
+
+// A visitor is admitted from the queue a second time after their hold has expired. Their queue token still says
+// "admitted" from the first time. The page and the API must nevertheless show the new admission and let them shop.
+func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
+	spec := queuedSpec("evening")
+	spec.HoldRules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000
+	g := newTestCluster(t, spec)
+	s := g.serve()
+	byPoll, byForm := newBrowser(t), newBrowser(t)
+	both := []*browser{byPoll, byForm}
+	for _, b := range both {
+		b.join(s)
+	}
+	s.admit(2)
+	for _, b := range both {
+		b.poll(s)
+		b.hold(s, bestSeats(1))
+	}
+	g.cluster.Advance(3 * time.Second)
+	g.cluster.AdvanceQueue(g.event, 2)
+	for _, b := range both {
+		until(t, "called again", func() bool {
+			v, err := plumbing.Of(g.client).
+				Visitor(t.Context(), g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
+			return err == nil && v.State == holdfast.EntryCalled
+		})
+	}
+	byForm.get(s, "/e/evening/queue").want(200).wantText("It's your turn", "Start within")
+	if p := byPoll.poll(s); p.Page != "admitted" {
+		t.Errorf("a poll does not open the session: %+v", p)
+	}
+	byForm.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/seats")
+}
+
+func TestDeclinedText(t *testing.T) {
+	for code, want := range map[string]string{"insufficient_funds": "not enough money", "payment_intent_authentication_failure": "that it is you", "generic_decline": "Try another card"} {
+		if said := declinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
+			t.Errorf("%s: %q", code, said)
+		}
+	}
+}

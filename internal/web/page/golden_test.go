@@ -1,0 +1,154 @@
+package page_test
+
+import (
+	"bytes"
+	"flag"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/page/sample"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+func pages(t testing.TB, c page.Config) *page.Pages {
+	t.Helper()
+	p, err := page.New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func render(t testing.TB, p *page.Pages, s sample.State) string {
+	t.Helper()
+	var b bytes.Buffer
+	if err := s.Write(p, &b); err != nil {
+		t.Fatalf("%s: %v", s.Name, err)
+	}
+	return b.String()
+}
+
+// hashedName matches the hash in the address of a static file. The golden files omit it, so that a change of a script
+// does not change every page.
+var hashedName = regexp.MustCompile(`-[0-9a-f]{16}\.(js|css|svg)`)
+
+func TestPagesInEveryState(t *testing.T) {
+	p := pages(t, page.Config{})
+	seen := map[string]bool{}
+	for _, state := range sample.All() {
+		if seen[state.Name] {
+			t.Errorf("duplicate sample %s", state.Name)
+		}
+		seen[state.Name] = true
+		got := hashedName.ReplaceAllString(render(t, p, state), "-HASH.$1")
+		file := filepath.Join("testdata", state.Name+".html")
+		if *update {
+			if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			continue
+		}
+		want, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got != string(want) {
+			t.Errorf(
+				"%s differs (go test ./internal/web/page -update rewrites it): %s",
+				file,
+				firstDifference(string(want), got),
+			)
+		}
+	}
+	files, err := filepath.Glob("testdata/*.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		if name := strings.TrimSuffix(filepath.Base(file), ".html"); !seen[name] {
+			t.Errorf("%s belongs to no sample: delete it", file)
+		}
+	}
+}
+
+func firstDifference(want, got string) string {
+	wants, gots := strings.Split(want, "\n"), strings.Split(got, "\n")
+	for i := range wants {
+		if i >= len(gots) || wants[i] != gots[i] {
+			return "want\n" + wants[i] + "\ngot\n" + strings.Join(gots[min(i, len(gots)):min(i+1, len(gots))], "")
+		}
+	}
+	return "the page is longer"
+}
+
+// TestPagesAreAccessibleAndSafe checks that every page has the markup that keyboards and screen readers need, and
+// nothing that the Content-Security-Policy would block.
+func TestPagesAreAccessibleAndSafe(t *testing.T) {
+	for _, l := range locale.All {
+		t.Run(l.Tag, func(t *testing.T) { accessibleAndSafe(t, l) })
+	}
+}
+
+func accessibleAndSafe(t *testing.T, l *locale.Locale) {
+	p := pages(t, page.Config{Locale: l})
+	for _, state := range sample.All() {
+		html := render(t, p, state)
+		for _, must := range []string{`<html lang="` + l.Tag + `">`, `class="skip" href="#main"`, `<main id="main"`, `<header`, `<nav aria-label=`, `<footer`, `<h1`, `name="viewport"`, `aria-live="polite"`, `<title>`} {
+			if !strings.Contains(html, must) {
+				t.Errorf("%s has no %s", state.Name, must)
+			}
+		}
+		if n := strings.Count(html, "<h1"); n != 1 {
+			t.Errorf("%s has %d headings of the first level", state.Name, n)
+		}
+		for _, form := range regexp.MustCompile(`(?s)<form.*?</form>`).FindAllString(html, -1) {
+			ours := strings.Contains(form, `action="/`)
+			if token := strings.Contains(form, `name="csrf" value="`+sample.CSRF+`"`); token != ours {
+				t.Errorf("%s: form to this server: %t, with a CSRF token: %t: %.80s", state.Name, ours, token, form)
+			}
+		}
+		for _, tag := range regexp.MustCompile(`<script[^>]*>`).FindAllString(html, -1) {
+			isData := strings.Contains(tag, ` type="application/ld+json"`)
+			if !strings.Contains(tag, ` nonce="`+sample.Nonce+`"`) || !strings.Contains(tag, ` src="`) && !isData {
+				t.Errorf("%s: %s would not run: no nonce, or inline", state.Name, tag)
+			}
+		}
+		for what, is := range map[string]*regexp.Regexp{
+			"an inline style": regexp.MustCompile(`<style|\sstyle="`), "an inline handler": regexp.MustCompile(`\son[a-z]+="`), "an address of a script": regexp.MustCompile(`(?i)javascript:`),
+			"a value that html/template refused": regexp.MustCompile(`ZgotmplZ`),
+			"a missing value":                    regexp.MustCompile(`<no value>|%!|undefined`),
+		} {
+			if found := is.FindString(html); found != "" {
+				t.Errorf("%s has %s: %s", state.Name, what, found)
+			}
+		}
+		unlabelled(t, state.Name, html)
+	}
+}
+
+// unlabelled reports form fields without a label.
+func unlabelled(t *testing.T, name, html string) {
+	for _, tag := range regexp.MustCompile(`<(input|select|textarea)[^>]*>`).FindAllString(html, -1) {
+		if strings.Contains(tag, `type="hidden"`) || strings.Contains(tag, `type="radio"`) ||
+			strings.Contains(tag, `type="checkbox"`) {
+			continue // hidden fields need no label; radio buttons and checkboxes are wrapped in theirs
+		}
+		id := regexp.MustCompile(` id="([^"]+)"`).FindStringSubmatch(tag)
+		if id == nil || !strings.Contains(html, `<label for="`+id[1]+`"`) {
+			t.Errorf("%s: no label for %s", name, tag)
+		}
+	}
+	for _, ref := range regexp.MustCompile(`aria-(?:labelledby|describedby)="([^"]+)"`).FindAllStringSubmatch(html, -1) {
+		for id := range strings.FieldsSeq(ref[1]) {
+			if !strings.Contains(html, ` id="`+id+`"`) {
+				t.Errorf("%s: %s refers to #%s, which does not exist", name, ref[0], id)
+			}
+		}
+	}
+}

@@ -1,0 +1,309 @@
+package page
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/state/organization"
+)
+
+func newPages(t testing.TB, c Config) *Pages {
+	t.Helper()
+	p, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+func rendered[V any](t *testing.T, write func(io.Writer, V) error, view V) string {
+	t.Helper()
+	var b strings.Builder
+	if err := write(&b, view); err != nil {
+		t.Error(err)
+	}
+	return b.String()
+}
+
+// evil is an XSS payload that tries to escape from text, attribute and URL contexts.
+const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
+
+func TestUserInputIsEscaped(t *testing.T) {
+	p := newPages(
+		t,
+		Config{
+			Theme: brand.Theme{Name: evil, Footer: evil, Links: []brand.Link{{Text: evil, URL: "javascript:alert(1)"}}},
+		},
+	)
+	frame := Frame{
+		Nonce:  "n",
+		CSRF:   evil,
+		Notice: &Notice{Text: evil, Link: &Link{Text: evil, URL: "javascript:alert(1)"}},
+		Back:   &Link{Text: evil, URL: "javascript:alert(1)"},
+	}
+	head := EventHead{Name: evil, Title: evil, Where: evil, When: evil, Doors: evil}
+	hold := Hold{ID: evil, Seats: []Seat{{Section: evil, Row: evil, Number: evil, Tier: evil}}}
+	tiers := []Tier{{Name: evil, Price: holdfast.Money{AmountMinor: 1, Currency: evil}}}
+	sections := []Section{{Name: evil}}
+	join := JoinForm{
+		Open:      true,
+		NeedsMail: true,
+		Challenge: Challenge{Kind: "work", Value: evil, Other: &Link{evil, "javascript:alert(1)"}},
+	}
+	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
+	for name, html := range map[string]string{
+		"list":  rendered(t, p.List, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}}),
+		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
+		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
+		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),
+		"checkout": rendered(t, p.Checkout, CheckoutView{Frame: frame, Event: head, Hold: hold, Mail: evil, Name: evil, Promo: evil, Bill: Bill{LineItems: []LineItem{{Text: evil}}},
+			Errors: map[string]string{"mail": evil, "name": evil, "promo": evil}, Pay: Pay{Provider: "sandbox", PublishableKey: evil, SandboxURL: evil, Methods: []SandboxMethod{{evil, evil, evil}}}}),
+		"order":   rendered(t, p.Order, OrderView{Frame: frame, Mail: evil, TicketList: TicketList{Event: head, Tickets: []Ticket{{Seat: hold.Seats[0], Holder: evil, Code: evil, QR: []byte(`<svg onload="alert(1)">`)}, {InvalidReason: evil}}}}),
+		"returns": rendered(t, p.Waitlist, WaitlistView{Frame: frame, Event: head, Offer: &hold, Tiers: tiers, Sections: sections}),
+		"find":    rendered(t, p.Find, FindView{Frame: frame, Mail: evil, Sent: true, Errors: map[string]string{"mail": evil}}),
+		"draw":    rendered(t, p.Draw, DrawView{Frame: frame, Event: head, Draw: draw, RecordURL: "javascript:alert(1)", Own: &OwnEntry{Key: evil, Path: []string{evil}}, Limits: []string{evil}}),
+		"error":   rendered(t, p.Error, ErrorView{Frame: frame, Title: evil, Message: evil, Code: evil, Next: &Link{evil, "javascript:alert(1)"}}),
+	} {
+		if n := strings.Count(html, "&lt;script&gt;"); n < 2 {
+			t.Errorf("%s shows the text %d times, expected it escaped in several places", name, n)
+		}
+		for _, bad := range []string{"<script>alert", "<img src=x", `="javascript:`, "<svg onload"} {
+			if strings.Contains(html, bad) {
+				t.Errorf("%s contains %q without escaping", name, bad)
+			}
+		}
+	}
+}
+
+func TestTemplateErrorWritesNothing(t *testing.T) {
+	p := newPages(
+		t,
+		Config{StaticSuffix: " "},
+	) // with its own files, it shares no templates with other tests
+	// Force a template error by swapping in a template that does not fit the data.
+	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
+	var b bytes.Buffer
+	if err := p.Find(&b, FindView{}); err == nil || b.Len() > 0 {
+		t.Errorf("error %v, and %d bytes were written", err, b.Len())
+	}
+}
+
+func TestThemeErrorsNameField(t *testing.T) {
+	for field, theme := range map[string]brand.Theme{
+		"theme.colour": {Colour: "#fff;}"},
+		"theme.name":   {Name: strings.Repeat("x", 101)},
+	} {
+		_, err := New(Config{Theme: theme})
+		var failure *holdfast.Error
+		if !errors.As(err, &failure) || failure.Kind != holdfast.Invalid || failure.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+}
+
+// TestContrast checks the style sheet's colours against WCAG 2.1 AA: 4.5 for text (1.4.3), and 3 for the edges of controls
+// (1.4.11). It does so with the default brand colour, and with those that are hardest to read.
+func TestContrast(t *testing.T) {
+	p := newPages(t, Config{})
+	variable := regexp.MustCompile(`--([a-z0-9-]+): ?(#[0-9a-f]{6})\b`)
+	darkRules := regexp.MustCompile(`(?s)prefers-color-scheme: ?dark\).*?\}`)
+	for _, colour := range []string{"", "yellow", "white", "black", "navy", "gray"} {
+		css := fetch(t, p, p.assets[locale.English].urls["style.css"], "").Body.String()
+		if colour != "" {
+			look := brand.New(brand.Theme{Colour: colour}, organization.Public{}).Look(locale.English)
+			css += fetch(t, p, look.StyleURL, "").Body.String()
+		}
+		light := darkRules.ReplaceAllString(css, "")
+		for scheme, rules := range map[string]string{"light": light,
+			"dark": light + strings.Join(darkRules.FindAllString(css, -1), "")} {
+			colours := map[string]brand.Colour{}
+			for _, m := range variable.FindAllStringSubmatch(rules, -1) {
+				colours[m[1]], _ = brand.ParseColour(m[2])
+			}
+			need := func(least float64, name string, grounds ...string) {
+				for _, ground := range grounds {
+					a, known := colours[name]
+					b, knownToo := colours[ground]
+					if c := brand.Contrast(a, b); c < least || !known || !knownToo {
+						t.Errorf("%s, %s: %s on %s has a contrast of %.2f", colour, scheme, name, ground, c)
+					}
+				}
+			}
+			for _, name := range []string{"text", "muted", "accent", "good", "warn", "bad"} {
+				need(4.5, name, "page", "surface")
+			}
+			need(4.5, "on-accent", "accent")
+			need(4.5, "on-brand", "brand")
+			need(3, "border", "page", "surface")
+			for i := range tierColours {
+				need(4.5, "on-tier", fmt.Sprint("t", i))
+				need(3, fmt.Sprint("t", i), "page", "surface")
+			}
+		}
+	}
+}
+
+// scriptBytesMax limits the size of the scripts that one page loads, as they are served, uncompressed.
+const scriptBytesMax = 48_000
+
+func TestScriptSize(t *testing.T) {
+	files, err := fs.Glob(staticFiles, "static/*.js")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, file := range files {
+		// A page loads its own script, the timer's, the one for frames, and what those import.
+		total, loaded := 0, []string{"static/timer.js", "static/framed.js", file}
+		for i := 0; i < len(loaded); i++ {
+			raw, err := fs.ReadFile(staticFiles, loaded[i])
+			if err != nil {
+				t.Fatal(err)
+			}
+			total += len(shrink(raw))
+			for _, m := range imports.FindAllSubmatch(raw, -1) {
+				if name := "static/" + string(m[2]); !slices.Contains(loaded, name) {
+					loaded = append(loaded, name)
+				}
+			}
+		}
+		if total >= scriptBytesMax {
+			t.Errorf("a page with %s loads %d bytes of scripts, the budget is %d", file, total, scriptBytesMax)
+		}
+	}
+}
+
+func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseRecorder {
+	t.Helper()
+	r, w := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
+	r.Header.Set("Accept-Encoding", encoding)
+	p.Static(nil).ServeHTTP(w, r)
+	return w
+}
+
+// allAssets yields the name and URL of each static file, in each language.
+func allAssets(p *Pages) iter.Seq2[string, string] {
+	return func(yield func(name, url string) bool) {
+		for _, a := range p.assets {
+			for name, url := range a.urls {
+				if !yield(name, url) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func TestStaticFilesAreCachedForever(t *testing.T) {
+	p := newPages(t, Config{})
+	for name, url := range allAssets(p) {
+		plain, packed := fetch(t, p, url, ""), fetch(t, p, url, "br, gzip;q=0.8")
+		h := packed.Header()
+		if plain.Code != 200 || !strings.Contains(h.Get("Cache-Control"), "immutable") ||
+			h.Get("X-Content-Type-Options") != "nosniff" {
+			t.Errorf("%s: %d %v", name, plain.Code, h)
+		}
+		if h.Get("Content-Encoding") != "gzip" || h.Get("Vary") != "Accept-Encoding" {
+			t.Errorf("%s: not compressed for a client that accepts gzip: %v", name, h)
+		}
+		if got := fetch(t, p, url, "gzip;q=0").Header().Get("Content-Encoding"); got != "" {
+			t.Errorf("%s: encoding %s for a client that refuses gzip", name, got)
+		}
+		for _, m := range imports.FindAllStringSubmatch(plain.Body.String(), -1) {
+			t.Errorf("%s imports ./%s, whose address has a hash", name, m[2])
+		}
+	}
+	if code := fetch(t, p, "/static/style.css", "").Code; code != http.StatusNotFound {
+		t.Errorf("a name without a hash: %d", code)
+	}
+	if code := fetch(t, p, "/static/../page.go", "").Code; code != http.StatusNotFound {
+		t.Errorf("a path with ..: %d", code)
+	}
+}
+
+// A request for another build's file is redirected until that build answers. If it never does, this build serves its own
+// version.
+func TestFileOfAnotherBuild(t *testing.T) {
+	ours, theirs := newPages(t, Config{}), newPages(t, Config{StaticSuffix: "\n"})
+	address := theirs.assets[locale.English].urls["queue.js"]
+	want, redirects := fetch(t, theirs, address, "").Body.String(), 0
+	got := fetch(t, ours, address, "")
+	for ; got.Code == http.StatusTemporaryRedirect && redirects < 16; redirects++ {
+		address = got.Header().Get("Location")
+		if got.Header().Get("Cache-Control") != "no-store" || fetch(t, theirs, address, "").Body.String() != want {
+			t.Fatalf("redirect %d: %v", redirects, got.Header())
+		}
+		got = fetch(t, ours, address, "")
+	}
+	own := fetch(t, ours, ours.assets[locale.English].urls["queue.js"], "").Body.String()
+	if redirects != redirectsMax || got.Body.String() != own || got.Header().Get("Cache-Control") != "no-store" {
+		t.Errorf("after %d redirects: %d %v", redirects, got.Code, got.Header())
+	}
+	if got := fetch(t, ours, "/static/gone-0123456789abcdef.js?try=10", ""); got.Code != http.StatusNotFound {
+		t.Errorf("a file that this build lacks: %d", got.Code)
+	}
+}
+
+// TestScriptImportsResolve checks that every file imported by a served script can be fetched.
+func TestScriptImportsResolve(t *testing.T) {
+	p := newPages(t, Config{})
+	imported := regexp.MustCompile(`(?:from|import) '\./([^']+)'`)
+	found := 0
+	for name, url := range allAssets(p) {
+		if !strings.HasSuffix(name, ".js") {
+			continue
+		}
+		for _, m := range imported.FindAllStringSubmatch(fetch(t, p, url, "").Body.String(), -1) {
+			found++
+			if code := fetch(t, p, staticPath+m[1], "").Code; code != 200 {
+				t.Errorf("%s imports %s: %d", name, m[1], code)
+			}
+		}
+	}
+	if found < 6 {
+		t.Errorf("only %d imports were found", found)
+	}
+}
+
+func TestPolicy(t *testing.T) {
+	p := newPages(t, Config{})
+	plain := p.Policy(PolicyOptions{Nonce: "abc"})
+	for _, part := range []string{"default-src 'none'", "script-src 'self' 'nonce-abc';", "style-src 'self';", "base-uri 'none'", "form-action 'self';", "frame-ancestors 'none'", "frame-src 'none'", "connect-src 'self';"} {
+		if !strings.Contains(plain+";", part) {
+			t.Errorf("%q is not in %s", part, plain)
+		}
+	}
+	if strings.Contains(plain, "unsafe") || strings.Contains(plain, "stripe") {
+		t.Errorf("the policy allows too much: %s", plain)
+	}
+	if got := p.Policy(
+		PolicyOptions{Pay: Pay{Provider: "stripe"}},
+	); strings.Count(got, "https://js.stripe.com https://*.js.stripe.com") != 2 || // scripts and frames
+		!strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
+		t.Errorf("the policy blocks Stripe: %s", got)
+	}
+	sandbox := p.Policy(
+		PolicyOptions{
+			Pay:       Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"},
+			Captcha:   []string{"https://c.example"},
+			Ancestors: []string{"https://shop.example"},
+		},
+	)
+	for _, part := range []string{"connect-src 'self' https://c.example http://127.0.0.1:9;", "form-action 'self' http://127.0.0.1:9;", "frame-ancestors https://shop.example", "frame-src https://c.example"} {
+		if !strings.Contains(sandbox+";", part) {
+			t.Errorf("%q is not in %s", part, sandbox)
+		}
+	}
+}

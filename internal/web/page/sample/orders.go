@@ -1,0 +1,168 @@
+package sample
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// QR returns a placeholder SVG that looks like a QR code but encodes nothing.
+func QR() []byte {
+	var b strings.Builder
+	b.WriteString(
+		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`,
+	)
+	for i, mix := 0, uint32(7); i < 625; i++ {
+		if mix = mix*1664525 + 1013904223; mix>>31 == 1 && !inCornerMarker(i%25, i/25, 8) {
+			fmt.Fprintf(&b, "M%d %dh1v1h-1z", i%25, i/25)
+		}
+	}
+	for _, corner := range [][2]int{{0, 0}, {18, 0}, {0, 18}} {
+		fmt.Fprintf(&b, "M%d %dh7v7h-7zm1 1v5h5v-5zm1 1h3v3h-3z", corner[0], corner[1])
+	}
+	b.WriteString(`" fill-rule="evenodd"/></svg>`)
+	return []byte(b.String())
+}
+
+func inCornerMarker(x, y, size int) bool {
+	return x < size && y < size || x >= 25-size && y < size || x < size && y >= 25-size
+}
+
+// Order returns a sample page of a paid order with its tickets.
+func Order() page.OrderView {
+	v := page.OrderView{
+		Frame:         frame(),
+		TicketList:    page.TicketList{Event: Head(), PDF: "/o/evt_7-12/tickets.pdf?t=x"},
+		Order:         holdfast.OrderID{0x12, 0x34, 15: 0xff},
+		Mail:          "a…@example.org",
+		MailAgain:     "/o/evt_7-12/mail?t=x",
+		MayChangeMail: true,
+		BoughtMs:      instant,
+		Code:          1_234_567_890,
+		Bill:          bill(),
+		Refunded:      euros(0),
+		FailedRefund:  euros(0),
+	}
+	for i, s := range seats() {
+		s.Price = euros(9100) // with its fee
+		v.Tickets = append(
+			v.Tickets,
+			page.Ticket{
+				Seat:   s,
+				Name:   fmt.Sprint(v.Code, "-", i+1),
+				Code:   fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
+				QR:     QR(),
+				OneOf:  fmt.Sprint(i+1, " of ", len(seats())),
+				Holder: "Ann Example",
+			},
+		)
+	}
+	return v
+}
+
+func orders() []State {
+	order := variants("order-", (*page.Pages).Order, Order)
+	invalidate := func(v *page.OrderView, why string) {
+		for i := range v.Tickets {
+			v.Tickets[i].InvalidReason = why
+		}
+		v.PDF = ""
+	}
+	return []State{
+		order("paid", func(*page.OrderView) {}),
+		order("wallets", func(v *page.OrderView) {
+			v.KeepUntilMs = instant
+			for i := range v.Tickets {
+				v.Tickets[i].ApplePass, v.Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=apple", "/o/evt_7-12/pass?wallet=google"
+			}
+		}),
+		order("unpaid", func(v *page.OrderView) {
+			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{
+				Text: "Pay again",
+				URL:  "/o/ord_12340000000000000000000000000000ff/pay?t=1",
+			}, 3_500_000
+			invalidate(v, "Not paid")
+		}),
+		order("refunded", func(v *page.OrderView) {
+			v.State, v.Refunded = page.OrderRefunded, euros(18_200)
+			invalidate(v, "Refunded")
+		}),
+		order("refund-failed", func(v *page.OrderView) {
+			v.State, v.FailedRefund = page.OrderRefunded, euros(18_200)
+			invalidate(v, "Refunded")
+		}),
+		order("partly-refunded", func(v *page.OrderView) {
+			v.Refunded, v.NewTotal, v.Tickets[1].InvalidReason = euros(9100), euros(9100), "Refunded"
+			v.Receipts = []page.Link{{Text: "Receipt E7-000012", URL: "/o/1/receipts.pdf?number=E7-000012"},
+				{Text: "Credit note E7-000031", URL: "/o/1/receipts.pdf?number=E7-000031"}}
+			v.Changes = []page.Change{
+				{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)},
+			}
+		}),
+		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; invalidate(v, "Cancelled") }),
+		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; invalidate(v, "Payment disputed") }),
+	}
+}
+
+func otherPages() []State {
+	waitlist := variants("waitlist-", (*page.Pages).Waitlist, func() page.WaitlistView {
+		return page.WaitlistView{
+			Frame:     frame(),
+			Event:     Head(),
+			Sale:      page.Sale{State: holdfast.SaleOpen, Total: 2840},
+			Tiers:     Tiers(),
+			Sections:  Sections(),
+			PerHold:   6,
+			Joinable:  true,
+			Length:    41,
+			NeedsMail: true,
+			Request:   page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
+		}
+	})
+	h, busy := hold(), frame()
+	busy.Back, busy.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
+	return []State{
+		waitlist("sold-out", func(*page.WaitlistView) {}),
+		waitlist("more-coming", func(v *page.WaitlistView) { v.Sale.MoreMs, v.Sale.Zone = instant, Head().Zone }),
+		waitlist(
+			"all-reserved",
+			func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant },
+		),
+		waitlist("joined", func(v *page.WaitlistView) { v.Joined, v.AheadKnown, v.Ahead = true, true, 7 }),
+		waitlist("next", func(v *page.WaitlistView) { v.Joined, v.AheadKnown = true, true }),
+		waitlist("joined-unknown", func(v *page.WaitlistView) { v.Joined = true }),
+		waitlist("offer", func(v *page.WaitlistView) { v.Joined, v.Offer = true, &h }),
+		waitlist("none", func(v *page.WaitlistView) { v.Joinable = false }),
+		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame()}),
+		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada@example.org", Sent: true}),
+		state("find-wrong", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada",
+			Errors: map[string]string{"mail": "Please enter a valid email address."}}),
+		state("draw-before", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(false),
+			Limits: Limits()}),
+		state("draw-done", (*page.Pages).Draw, page.DrawView{Frame: frame(), Event: Head(), Draw: *DrawFacts(true),
+			RecordURL: "/api/v1/events/moonlight/draw", Limits: Limits(),
+			Own: &page.OwnEntry{Number: 30_117, Key: strings.Repeat("7f", 32),
+				Path: []string{strings.Repeat("01", 32), strings.Repeat("02", 32)}}}),
+		state("confirm", (*page.Pages).Confirm, page.ConfirmView{Frame: frame(), Title: "Use this place in the queue?",
+			Button: "Use the place from the link", Action: "/e/moonlight/queue",
+			Message: "This browser has another place in the queue.",
+			Fields:  []page.Field{{Name: "token", Value: "hf1.a.b.c"}}}),
+		state("error-overloaded", (*page.Pages).Error, page.ErrorView{Frame: busy, Status: 503,
+			Title: "We are very busy right now", Code: "overloaded", RetryAfterMs: 5000,
+			Message: "Please wait a moment. You keep your place in the queue, your reserved seats and your orders."}),
+		state("error-not-found", (*page.Pages).Error, page.ErrorView{Frame: frame(), Status: 404,
+			Title: "Page not found", Code: "not_found", Message: "This page does not exist.",
+			Next: &page.Link{Text: "All events", URL: "/"}}),
+	}
+}
+
+// Limits returns sample caveats about the fairness of the draw, for the draw's verification page.
+func Limits() []string {
+	return []string{
+		"One person can join with several devices.",
+		"Without a public random number, you have to trust that the organizer did not choose the result.",
+		"The data shows the order of the queue, not when each person was served.",
+	}
+}

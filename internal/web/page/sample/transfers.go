@@ -1,0 +1,44 @@
+package sample
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// transfers returns the pages on which a ticket is passed on or returned.
+func transfers() []State {
+	const deadline = "Friday, 12 March 2027, 17:30"
+	change := variants("change-ticket-", (*page.Pages).ChangeTicket, func() page.ChangeTicketView {
+		return page.ChangeTicketView{
+			Frame:       frame(),
+			Event:       Head(),
+			Seat:        seats()[0],
+			Action:      "/o/evt_7-12/tickets/1?t=x",
+			Tickets:     "/o/evt_7-12?t=x",
+			CanPassOn:   true,
+			PassOnUntil: deadline,
+			CanReturn:   true,
+			ReturnUntil: deadline,
+			Refund:      euros(8900),
+			Kept:        euros(200),
+		}
+	})
+	holder := page.HolderView{Frame: frame(), TicketList: Order().TicketList}
+	holder.Tickets = holder.Tickets[:1]
+	held := &holder.Tickets[0]
+	held.OneOf, held.Price, held.Change = "", holdfast.Money{}, &page.Link{
+		Text: "Pass on",
+		URL:  "/o/evt_7-12-1/tickets/1?t=x",
+	}
+	return []State{
+		change("both", func(*page.ChangeTicketView) {}),
+		change("offered", func(v *page.ChangeTicketView) { v.OfferedUntil, v.OfferedTo = deadline, "bob@example.org" }),
+		change(
+			"returned",
+			func(v *page.ChangeTicketView) { v.CanPassOn, v.CanReturn, v.Returned = false, false, true },
+		),
+		state("accept", (*page.Pages).Accept, page.AcceptView{Frame: frame(), Event: Head(), Seat: seats()[0],
+			Action: "/o/evt_7-12/accept?t=x", Until: deadline}),
+		state("holder", (*page.Pages).Holder, holder),
+	}
+}

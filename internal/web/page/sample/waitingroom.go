@@ -1,0 +1,138 @@
+package sample
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// Waiting returns a sample entry in the middle of the queue.
+func Waiting() page.QueueEntry {
+	return page.QueueEntry{Number: 30_117, Drawn: true, Position: 8123, Ahead: 2311, CalledUpTo: 5811,
+		WaitMinMs: 8 * 60_000, WaitMaxMs: 13 * 60_000, Availability: page.AvailabilityPossible, NextPollMs: 4000}
+}
+
+func wishForm() page.WishForm {
+	f := page.WishForm{TicketsMax: 6, WheelchairsMax: 2, Seated: true, Sections: Sections(), Count: 2, OrAnywhere: true,
+		Preferred: [...]int{-1, -1, -1}}
+	for _, tier := range slices.Backward(Tiers()) {
+		f.Prices = append(f.Prices, tier.Price)
+	}
+	return f
+}
+
+func waitingRoom() []State {
+	wish := variants("wish-", (*page.Pages).Wish, func() page.WishView {
+		return page.WishView{Frame: frame(), Event: Head(), Wish: wishForm()}
+	})
+	queue := variants("queue-", (*page.Pages).WaitingRoom, func() page.WaitingRoomView {
+		v := page.WaitingRoomView{
+			Frame:  frame(),
+			Event:  Head(),
+			Screen: page.ScreenWaiting,
+			Sale:   open(),
+			Tiers:  Tiers(),
+			Entry:  Waiting(),
+			Wish:   wishForm(),
+			Draw:   DrawFacts(true),
+		}
+		v.Refresh = 15
+		return v
+	})
+	outside := func(name string, join page.JoinForm) State {
+		return queue(name, func(v *page.WaitingRoomView) {
+			v.Screen, v.Join, v.Draw, v.Sale, v.Entry, v.Refresh = page.ScreenJoin, join, DrawFacts(
+				false,
+			), soon(), page.QueueEntry{}, 0
+		})
+	}
+	return []State{
+		wish("saved", func(v *page.WishView) {
+			v.Wish.Saved, v.Wish.Preferred[0], v.Wish.PriceMaxMinor = true, 1, v.Wish.Prices[1].AmountMinor
+		}),
+		outside("join", joinOpen()),
+		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
+		outside("join-account", page.JoinForm{Open: true, NeedsAccount: true, SignIn: "/signin?event=moonlight"}),
+		outside(
+			"join-work",
+			page.JoinForm{
+				Open: true,
+				Challenge: page.Challenge{
+					Kind:  "work",
+					Value: "ab12cd",
+					Bits:  12,
+					Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"},
+				},
+			},
+		),
+		outside(
+			"join-captcha",
+			page.JoinForm{
+				Open: true,
+				Challenge: page.Challenge{
+					Kind:    "captcha",
+					SiteKey: "site-key",
+					Class:   "h-captcha",
+					Script:  "https://captcha.example/api.js",
+				},
+			},
+		),
+		queue("before-draw", func(v *page.WaitingRoomView) {
+			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, DrawFacts(
+				false,
+			), soon(), page.QueueEntry{
+				Number:     30_117,
+				Ahead:      -1,
+				NextPollMs: 5000,
+			}
+		}),
+		queue("frozen", func(v *page.WaitingRoomView) {
+			d := DrawFacts(true)
+			d.Drawn, d.Seed = false, ""
+			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, d, soon(), page.QueueEntry{
+				Number:     30_117,
+				Ahead:      -1,
+				NextPollMs: 1000,
+			}
+		}),
+		queue("waiting", func(v *page.WaitingRoomView) { v.Message = "The bar on the terrace opens at seven." }),
+		queue("delayed", func(v *page.WaitingRoomView) {
+			v.Entry.DelayReason, v.Entry.Availability = "The wait has grown because the organizer admits fewer people.", page.AvailabilityUnlikely
+		}),
+		queue("unknown", func(v *page.WaitingRoomView) {
+			v.Entry = page.QueueEntry{
+				Number:     30_117,
+				Drawn:      true,
+				Position:   8123,
+				Ahead:      -1,
+				NextPollMs: 4000,
+			}
+		}),
+		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Free = 0 }),
+		queue("paused", func(v *page.WaitingRoomView) { v.Paused, v.Entry.WaitMinMs, v.Entry.WaitMaxMs = true, 0, 0 }),
+		queue("leaderless", func(v *page.WaitingRoomView) { v.Sale.Leaderless = true }),
+		queue("turn", func(v *page.WaitingRoomView) { v.Screen, v.Entry.CallRemainingMs = page.ScreenTurn, 117_000 }),
+		queue(
+			"admitted",
+			func(v *page.WaitingRoomView) { v.Screen, v.Entry.SessionRemainingMs = page.ScreenAdmitted, 840_000 },
+		),
+		queue(
+			"sign-in",
+			func(v *page.WaitingRoomView) { v.SignIn, v.Join = true, page.JoinForm{Open: true, NeedsMail: true} },
+		),
+		queue("requeued", func(v *page.WaitingRoomView) {
+			v.Screen, v.Entry.Ahead, v.Entry.Availability = page.ScreenRequeued, 64, page.AvailabilityLikely
+		}),
+		queue("back-of-queue", func(v *page.WaitingRoomView) { v.Screen = page.ScreenBackOfQueue }),
+		queue("purchased", func(v *page.WaitingRoomView) { v.Screen = page.ScreenPurchased }),
+		queue("left", func(v *page.WaitingRoomView) { v.Screen, v.Join = page.ScreenLeft, joinOpen() }),
+		queue(
+			"sale-closed",
+			func(v *page.WaitingRoomView) { v.Screen, v.Sale.State = page.ScreenSaleClosed, holdfast.SaleClosed },
+		),
+		queue("sold-out", func(v *page.WaitingRoomView) {
+			v.Screen, v.Sale = page.ScreenSoldOut, page.Sale{State: holdfast.SaleOpen, Total: 2840}
+		}),
+	}
+}

@@ -1,0 +1,30 @@
+// Derives one visitor's status from the shared queue document. internal/web/queue/document.go has the same formulas.
+
+export const bytes = hex => Uint8Array.from(hex.match(/../g) || [], h => parseInt(h, 16));
+export const join = parts => new Uint8Array(parts.flatMap(p => [...p]));
+
+export async function hmac(key, ...parts) {
+  const k = await crypto.subtle.importKey('raw', key, { name: 'HMAC', hash: 'SHA-256' }, false, ['sign']);
+  return new Uint8Array(await crypto.subtle.sign('HMAC', k, join(parts)));
+}
+
+export async function computePosition({ seed, cohort }, number, key) {
+  if (number >= cohort) return number;
+  const lot = new DataView((await hmac(bytes(seed), bytes(key))).buffer).getBigUint64(0);
+  return Number(lot * BigInt(cohort) >> 64n);
+}
+
+function availability(d, ahead) {
+  const left = d.free * 10 + d.reserved, need = (ahead + 1) * 20;
+  return !left ? 'none' : left >= need * 1.5 ? 'likely' : left * 2 >= need ? 'possible' : 'unlikely';
+}
+
+// outlook returns the fields that a frontend would add for this position.
+export function outlook(d, position) {
+  if (!d.seed) return { ahead: -1, next_poll_ms: d.poll_max_ms, availability: availability(d, d.joined >>> 1) };
+  const ahead = Math.max(position - d.called_up_to, 0), wait = rate => rate && Math.min((ahead + 1) / rate, 86400) * 1000;
+  return {
+    ahead, availability: availability(d, ahead), wait_min_ms: wait(d.calls_max_per_s), wait_max_ms: wait(d.calls_min_per_s),
+    next_poll_ms: Math.min(Math.max(ahead * 1000 / d.poll_step, d.poll_min_ms), d.poll_max_ms),
+  };
+}

@@ -1,0 +1,513 @@
+package page
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/floorplan"
+)
+
+// Challenge is a task that a visitor must solve before joining the queue. Kind is empty if there is none.
+type Challenge struct {
+	// Kind is the kind of bot check: "work" for a proof of work, or "captcha".
+	Kind string
+	// Value and Bits define the proof of work: find a decimal number such that SHA-256(Value + ":" + number) starts
+	// with Bits zero bits. The form sends Value in its "challenge" field, and the number in its "work" field.
+	Value string
+	Bits  int
+	// Other is a link to another way of joining the queue, for visitors without JavaScript. It may be nil.
+	Other *Link
+	// Script is the URL of the captcha provider's script, and SiteKey identifies this site to the provider. The script
+	// shows the captcha in the element whose CSS class is Class.
+	Script, SiteKey, Class string
+}
+
+// JoinForm is the form that adds a visitor to the queue.
+type JoinForm struct {
+	// Open is true if visitors can join now.
+	Open bool
+	// OpensInMs is the time until the queue opens, or 0 if it is already open or no time is set.
+	OpensInMs int64
+	OpensMs   int64 // opening time in Unix milliseconds
+	Zone      *time.Location
+	// NeedsMail is true if joining requires an email address, to which a link is sent. NeedsAccount is true if the
+	// visitor must first sign in at SignIn.
+	NeedsMail, NeedsAccount bool
+	SignIn                  string
+	// NeedsCode is true if visitors need an access code.
+	NeedsCode bool
+	Challenge Challenge
+}
+
+// ListView is the event list on the home page.
+type ListView struct {
+	Frame
+	Shows []ListedShow
+}
+
+// ListedShow groups the events that are performances of the same show, sorted by date. EventHead describes the first
+// performance; its Where field is empty if the venues differ.
+type ListedShow struct {
+	EventHead
+	Dates []ListedEvent
+}
+
+// ListedEvent is one event in the list on the home page.
+type ListedEvent struct {
+	EventHead
+	Sale Sale
+	From holdfast.Money // lowest price
+}
+
+// EventView is an event's page: /e/EVENT.
+type EventView struct {
+	Frame
+	Extras []Extra
+	Event  EventHead
+	// Ends is the time of day at which the event ends. Ends, Performers and the contact fields may be empty.
+	Ends        string
+	Performers  []string
+	ContactName string
+	ContactMail string
+	Calendar    string         // URL of the iCalendar file
+	OtherDates  []ListedEvent  // other dates of the same show
+	Structured  map[string]any // schema.org data for search engines
+	Sale        Sale
+	Tiers       []Tier
+	// HasQueue is true if the event has a waiting room, InQueue if this visitor has joined it, and Admitted if the
+	// visitor may choose seats.
+	HasQueue, InQueue, Admitted bool
+	// Phases are the current and the next phases of the sale. NeedsCode is true if the current phase requires an access
+	// code.
+	Phases    []Phase
+	NeedsCode bool
+	Join      JoinForm
+	Draw      *Draw
+	Hold      *Hold // the visitor's open hold; may be nil
+	// PerBuyer and PerHold are the maximum numbers of seats per person and per hold; 0 means no limit.
+	PerBuyer, PerHold int
+}
+
+// From returns the lowest price at which a ticket is available, or the zero value if there is none.
+func (v EventView) From() (lowest holdfast.Money) {
+	for _, t := range v.Tiers {
+		if t.Free > 0 && (lowest.Currency == "" || t.Price.AmountMinor < lowest.AmountMinor) {
+			lowest = t.Price
+		}
+	}
+	return lowest
+}
+
+// Phase is one stage of the sale, such as a members' presale.
+type Phase struct {
+	Name              string
+	OpensMs, ClosesMs int64 // Unix time in milliseconds; ClosesMs is 0 if there is no end
+	Open              bool
+	Zone              *time.Location // the venue's time zone; nil means UTC
+	// ForCodes is true if only buyers with an access code may buy in the phase. ForInvited is true if only buyers with
+	// an invited email address may.
+	ForCodes, ForInvited bool
+}
+
+// Screen says which screen the waiting room shows to a visitor. The HTTP API returns this value in its "page" field.
+type Screen uint8
+
+// The screens of the waiting room.
+const (
+	ScreenJoin        Screen = 0  // not in the queue: the form to join
+	ScreenBeforeDraw  Screen = 1  // in the queue; the draw or the sale has not started
+	ScreenWaiting     Screen = 2  // in the queue, with a known position
+	ScreenTurn        Screen = 3  // the visitor's turn has come; they must enter within CallRemainingMs
+	ScreenAdmitted    Screen = 4  // may choose seats
+	ScreenRequeued    Screen = 5  // missed their turn, and was moved back a little in the queue
+	ScreenBackOfQueue Screen = 6  // moved to the end: missed several turns, or a hold expired
+	ScreenPurchased   Screen = 7  // has bought tickets
+	ScreenLeft        Screen = 8  // left the queue
+	ScreenSaleClosed  Screen = 9  // the sale has ended
+	ScreenSoldOut     Screen = 10 // no seat is available, held or being paid for
+)
+
+// Availability estimates whether tickets will be left when it is the visitor's turn.
+type Availability uint8
+
+// The possible estimates of whether tickets will be left for a waiting visitor.
+const (
+	AvailabilityUnknown  Availability = 0
+	AvailabilityLikely   Availability = 1
+	AvailabilityPossible Availability = 2
+	AvailabilityUnlikely Availability = 3
+)
+
+// WaitingRoomView is the waiting room: /e/EVENT/queue.
+type WaitingRoomView struct {
+	Frame
+	Event  EventHead
+	Screen Screen
+	Sale   Sale
+	Tiers  []Tier
+	Phases []Phase // the current and upcoming phases of the sale
+	// Paused is true if the organizer has paused the queue.
+	Paused bool
+	Join   JoinForm // shown on ScreenJoin and ScreenLeft, or if SignIn is set
+	// SignIn is true if the visitor reached their queue entry through a link in an email, and must still sign in before
+	// buying.
+	SignIn bool
+	Entry  QueueEntry
+	Wish   WishForm
+	Draw   *Draw
+	// Message is the organizer's announcement to waiting visitors; may be empty.
+	Message string
+}
+
+// Key summarizes the state that the page was rendered for. The page's script builds the same string from each poll
+// response, and reloads the page if the two differ.
+func (v WaitingRoomView) Key() string {
+	return fmt.Sprintf("%s|%t|%t|%s", v.Screen, v.Paused, v.Sale.Leaderless, v.Sale.State)
+}
+
+var screenNames = [...]string{
+	"outside",
+	"before_draw",
+	"waiting",
+	"called",
+	"admitted",
+	"requeued",
+	"session_expired",
+	"finished",
+	"left",
+	"sale_over",
+	"sold_out",
+}
+
+func (s Screen) String() string {
+	if int(s) < len(screenNames) {
+		return screenNames[s]
+	}
+	return "screen_" + strconv.Itoa(int(s))
+}
+
+var availabilityNames = [...]string{"unknown", "likely", "possible", "unlikely"}
+
+func (a Availability) String() string {
+	if int(a) < len(availabilityNames) {
+		return availabilityNames[a]
+	}
+	return "availability_" + strconv.Itoa(int(a))
+}
+
+// QueueEntry is a visitor's entry in the queue.
+type QueueEntry struct {
+	Number uint32 // arrival number, starting at 0
+	// Drawn is true once the lottery has ordered the queue. Position is valid only then.
+	Drawn    bool
+	Position uint32
+	// Ahead is the number of people ahead of the visitor in the queue; -1 means unknown.
+	Ahead int64
+	// CalledUpTo is how far the queue has advanced: all lower positions have had their turn.
+	CalledUpTo uint32
+	HasHold    bool // the visitor has reserved seats
+	// WaitMinMs and WaitMaxMs are the estimated waiting time; both 0 means unknown.
+	WaitMinMs, WaitMaxMs int64
+	Availability         Availability
+	// DelayReason says why the waiting time has grown; may be empty.
+	DelayReason string
+	DelayCode   string // machine-readable form of DelayReason
+	// Key is the visitor's queue key, in hex. The page's script uses it to compute the visitor's position
+	// from the public queue status. It is empty if the position cannot be computed that way.
+	Key string
+	// CallRemainingMs is how long a visitor whose turn has come still has to enter the shop. SessionRemainingMs is how
+	// long an admitted visitor keeps their turn without further activity.
+	CallRemainingMs, SessionRemainingMs int64
+	// NextPollMs is the time until the page's JavaScript polls again.
+	NextPollMs int64
+}
+
+// Draw holds the public data about the lottery that orders the queue.
+type Draw struct {
+	// Commit is the hash of the lottery's secret random input, in hex. It is published in advance, so that the input
+	// cannot be changed later.
+	Commit string
+	// AtInMs is the time until the draw, and AtMs is the Unix time of the draw, in milliseconds. Both are 0 if the
+	// organizer starts the draw manually.
+	AtInMs, AtMs int64
+	Zone         *time.Location
+	// Frozen is true once the participants of the draw are fixed. Drawn is true once their order is known.
+	Frozen, Drawn bool
+	// Entries is the number of participants in the draw, known once joining it has closed (Frozen). Root is a hash over
+	// all participants, and Seed is the draw's random seed. Root and Seed are in hex.
+	Entries    uint32
+	Root, Seed string
+	// Beacon names the source of public randomness, such as "drand quicknet, round 12345"; empty means none.
+	Beacon string
+}
+
+// SeatsView is the seat map: /e/EVENT/seats.
+type SeatsView struct {
+	Frame
+	Event    EventHead
+	Sale     Sale
+	Tiers    []Tier
+	Sections []Section
+	// PriceTypes gives the script the names in the page's language.
+	PriceTypes []PriceType
+	Plan       *floorplan.Plan // the drawing of the hall; may be nil
+	Revision   holdfast.Revision
+	Hold       *Hold // the visitor's open hold; may be nil
+	// PerHold is the maximum number of seats in one hold. RemainingLimit is how many more seats this buyer may take
+	// under the per-person limit, or -1 if there is no such limit.
+	PerHold, RemainingLimit int
+	// Request has the initial values of the form for the best available seats.
+	Request SeatRequest
+	Nearest *Nearest // nil unless the visitor's wish was refused
+	// AcceptsCode is true if some seats need an access code, so the page has a field for it.
+	AcceptsCode bool
+	// Accessible is true if the event has wheelchair spaces. The page then asks whether the buyer needs one.
+	Accessible bool
+	// ReadOnly is true if it is not the visitor's turn, so they cannot choose seats.
+	ReadOnly bool
+}
+
+// SeatRequest is a request for the best available seats.
+type SeatRequest struct {
+	Count   int
+	Tier    holdfast.TierIndex    // holdfast.AnyTier means no preference
+	Section holdfast.SectionIndex // holdfast.AnySection means no preference
+	Code    string
+}
+
+// Section is a part of the venue on the map.
+type Section struct {
+	Index       holdfast.SectionIndex
+	Name        string
+	General     bool           // general admission, without numbered seats
+	From, To    holdfast.Money // lowest and highest price
+	Tier        holdfast.TierIndex
+	Free, Total int
+}
+
+// CheckoutState is the progress of a checkout.
+type CheckoutState uint8
+
+// The states of a checkout.
+const (
+	CheckoutDetails CheckoutState = 0 // the form for contact details and payment
+	CheckoutPaying  CheckoutState = 1 // the payment is in progress; the page polls for the result
+	CheckoutClosing CheckoutState = 2 // the hold's time is up, but the payment's result is not known yet
+)
+
+// CheckoutView is the checkout: /e/EVENT/checkout.
+type CheckoutView struct {
+	Frame
+	NewTab *NewTab // nil outside a frame
+	Event  EventHead
+	State  CheckoutState
+	Hold   Hold
+	Bill
+	Extras    []Extra
+	Questions []QuestionGroup
+	// Mail, Name and Promo are the buyer's input. Errors maps field names to messages.
+	Mail, Name, Promo string
+	PromoOK           bool // the promo code is valid and included in LineItems
+	Errors            map[string]string
+	Pay               Pay
+	// Failure says why the last payment did not go through, and what to try. It may be empty.
+	Failure string
+	// Confirm is the URL that the page polls for the result of the payment. If it is empty, the page polls the hold's
+	// URL.
+	Confirm string
+}
+
+// ExpiredView tells a buyer that their time has run out: /e/EVENT/time.
+type ExpiredView struct {
+	Frame
+	Event     EventHead
+	HadSeats  bool // a hold has expired, and not only the time to choose seats
+	MustQueue bool // the buyer needs another turn in the queue
+}
+
+// Pay is what a checkout page needs to know about the payment and its provider.
+type Pay struct {
+	// Provider is "stripe", "sandbox", or "" if nothing is to be paid.
+	Provider string
+	// PublishableKey is the payment provider's public API key, for use in browsers.
+	PublishableKey string
+	// Slow is true if one of the payment methods takes days to confirm.
+	Slow bool
+	// TestMode is true if no real money is charged. The page then shows a note.
+	TestMode bool
+	// SandboxURL is the base URL of the test payment provider, without a trailing slash. Methods lists its test cards.
+	SandboxURL string
+	Methods    []SandboxMethod
+	// ClientSecret identifies the payment in progress, and is used only in the CheckoutPaying state. If it is set, the
+	// page shows the card form for that payment. If it is empty, the page only polls for the result.
+	ClientSecret string
+	// FormMethods are the payment methods that Stripe's form offers. They must equal the methods with which the
+	// payment was created, or Stripe refuses it.
+	FormMethods []string
+	AtOnce      bool // the money is captured as soon as the buyer confirms
+	// ReturnURL is where the bank's page redirects the buyer after the payment. If it is empty, the buyer returns to
+	// the checkout page.
+	ReturnURL string
+}
+
+// SandboxMethod is a test card and its description. Number is in groups of four, and empty for other payment methods.
+type SandboxMethod struct{ ID, Number, Text string }
+
+// OrderState is the state of an order, as its page shows it.
+type OrderState uint8
+
+// The states of an order.
+const (
+	OrderPaid      OrderState = 0
+	OrderUnpaid    OrderState = 2 // the payment could not be captured
+	OrderRefunded  OrderState = 3
+	OrderCancelled OrderState = 4
+	OrderDisputed  OrderState = 5
+)
+
+// OrderView is an order with its tickets: /o/ORDER.
+type OrderView struct {
+	Frame
+	TicketList
+	Order holdfast.OrderID
+	Code  holdfast.OrderCode
+	State OrderState
+	Bill  // as sold
+	// MovedFrom is the code of the order that has paid for the tickets, if they came from another date. HasMoved is true if
+	// tickets of this order have gone to another date.
+	MovedFrom holdfast.OrderCode
+	HasMoved  bool
+	// Changes lists refunds and the like. With Total they add up to NewTotal.
+	Changes  []Change
+	NewTotal holdfast.Money
+	Refunded holdfast.Money
+	Receipts []Link // the PDFs of the receipt and the credit notes, oldest first
+	// FailedRefund is the amount whose refund failed. The organizer must repay it some other way.
+	FailedRefund  holdfast.Money
+	Mail          string // masked, such as a…@example.org; may be empty
+	MailAgain     string // form action to resend the tickets; empty if unavailable
+	MayChangeMail bool   // the form of MailAgain also takes another address
+	// Return is the URL of the form that returns the tickets of a postponed event, and ReturnUntil is the deadline.
+	// Both are empty if the tickets cannot be returned.
+	Return, ReturnUntil string
+	// PayAgain is the target of the form that starts a new payment for an unpaid order. PayAgainRemainingMs is how long
+	// the buyer can still use it.
+	PayAgain            *Link
+	PayAgainRemainingMs int64
+	BoughtMs            int64 // time of the sale, Unix milliseconds
+}
+
+// Change is a change of an order's amount after the sale, such as a refund.
+type Change struct {
+	AtMs   int64 // Unix milliseconds
+	Text   string
+	Amount holdfast.Money // negative if money went back
+}
+
+// Ticket is one seat of an order.
+type Ticket struct {
+	Seat
+	Name    string     // the order's code and the ticket's number
+	OneOf   string     // such as "1 of 3"; may be empty
+	Holder  string     // may be empty
+	Answers []Question // only Label and Value are set
+	Code    string     // the text of the QR code
+	// QR is an SVG document. The page shows it in an img element, in which scripts do not run.
+	QR []byte
+	// InvalidReason says why the ticket is not valid; empty means it is valid.
+	InvalidReason string
+	// The links that add the ticket to a wallet; empty if that is not offered.
+	ApplePass, GooglePass string
+	Change                *Link // to the page on which it is passed on or returned; may be nil
+}
+
+// TicketList is what the template "tickets" shows. A page with it loads tickets.js.
+type TicketList struct {
+	Event   EventHead
+	Tickets []Ticket
+	PDF     string // the link to the PDF; empty if no ticket is valid
+	// KeepUntilMs is the Unix time in milliseconds until which the browser keeps a copy of the page; 0 means no copy.
+	KeepUntilMs int64
+}
+
+// WaitlistView is the waitlist for returned tickets: /e/EVENT/waitlist.
+type WaitlistView struct {
+	Frame
+	Event EventHead
+	Sale  Sale
+	// ReservedUntilMs is the Unix time in milliseconds by which all current holds will be sold or expired; 0 if
+	// unknown.
+	ReservedUntilMs int64
+	Tiers           []Tier
+	Sections        []Section
+	// Joinable is true if visitors can join the waitlist. Length is the number of people on it.
+	Joinable bool
+	Length   int
+	// Joined is true if this visitor is on the waitlist. Ahead is the number of people ahead, if AheadKnown.
+	Joined, AheadKnown bool
+	Ahead              int
+	Request            SeatRequest
+	PerHold            int
+	NeedsMail          bool
+	// Offer is a hold on returned tickets that this visitor may buy; nil if there is none.
+	Offer *Hold
+}
+
+// FindView is the form that finds orders by email address: /find.
+type FindView struct {
+	Frame
+	Mail string
+	// Sent is true after the form was submitted. A link is mailed only if the address has orders, but the page looks
+	// the same either way.
+	Sent   bool
+	Errors map[string]string
+	// NoMail is true if the shop sends no mail, so there is no form.
+	NoMail bool
+}
+
+// DrawView is the data for /e/EVENT/draw, the page on which the browser verifies the waiting room's lottery.
+type DrawView struct {
+	Frame
+	Event EventHead
+	Draw  Draw
+	// RecordURL is the URL of the lottery's public record, a JSON document.
+	RecordURL string
+	// Own is the data with which the visitor can verify that their queue entry took part in the draw. It may be nil.
+	Own *OwnEntry
+	// Limits lists caveats: what verifying the lottery cannot prove. Each is one sentence.
+	Limits []string
+}
+
+// OwnEntry is what a visitor needs to verify their own queue entry. Key must not be shown to anyone else.
+type OwnEntry struct {
+	Number uint32   // arrival number, starting at 0
+	Key    string   // the visitor's queue key, in hex
+	Path   []string // Merkle proof in hex, from the leaf to the root
+}
+
+// ConfirmView asks the visitor to confirm an action. The button sends the fields to Action.
+type ConfirmView struct {
+	Frame
+	Title, Message string
+	Button, Action string
+	Fields         []Field
+}
+
+// Field is a hidden field of a form.
+type Field struct{ Name, Value string }
+
+// ErrorView is the page for a failed request.
+type ErrorView struct {
+	Frame
+	Status int // HTTP status
+	Title  string
+	// Message tells the buyer whether their seats are still held, whether they were charged, and what to do next.
+	Message string
+	// Code is the error's name in the API, for support requests.
+	Code string
+	// RetryAfterMs is the time after which the page reloads; 0 means never.
+	RetryAfterMs int64
+	Next         *Link
+}

@@ -1,0 +1,229 @@
+package person
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// FindByMail returns the holds and orders of an event whose buyer gave this email address, and the transfers of
+// tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
+// Open holds lack that hash, so their addresses are decrypted and compared.
+func (v *Vault) FindByMail(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	mail string,
+) (found []holdfast.HoldID, err error) {
+	want := v.MailHash(event.ID, mail)
+	if want == (holdfast.MailHash{}) {
+		return nil, invalidField("mail", "not an email address")
+	}
+	hasContact := map[holdfast.HoldID]bool{} // orders with a MailHash, which need not be decrypted
+	for o, err := range c.Orders(ctx, event) {
+		if err != nil {
+			return nil, err
+		}
+		if o.MailHash == want {
+			found = append(found, o.ID.Hold())
+		}
+		for _, t := range o.Transfers {
+			if hasContact[t.ID.Hold()] = t.MailHash != (holdfast.MailHash{}); t.MailHash == want {
+				found = append(found, t.ID.Hold())
+			}
+		}
+		if o.MailHash != (holdfast.MailHash{}) {
+			hasContact[o.ID.Hold()] = true
+		}
+	}
+	holds, complete, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+	if err != nil {
+		return nil, err
+	}
+	if !complete {
+		return nil, &holdfast.Error{
+			Kind:    holdfast.Overloaded,
+			Op:      "find by mail",
+			Message: "too many open holds to search",
+		}
+	}
+	for _, hold := range holds {
+		if hasContact[hold] {
+			continue
+		}
+		p, ok, err := v.Lookup(ctx, plumbing.Of(c), event, hold)
+		if err != nil {
+			return nil, err
+		}
+		if ok && normalizeMail(p.Mail) == normalizeMail(mail) {
+			found = append(found, hold)
+		}
+	}
+	return found, nil
+}
+
+// AbandonedHolds returns the holds whose buyer entered personal data but never bought: the hold has ended without an
+// order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
+// too. It examines at most max holds.
+func AbandonedHolds(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	max int,
+) (abandoned []holdfast.HoldID, err error) {
+	sold, offered := map[holdfast.HoldID]bool{}, map[holdfast.HoldID]holdfast.OrderID{}
+	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+	if err != nil || len(holds) == 0 {
+		return nil, err
+	}
+	for o, err := range c.Orders(ctx, event, client.AllowStale()) {
+		if err != nil {
+			return nil, err
+		}
+		sold[o.ID.Hold()] = true
+		for _, t := range o.Transfers {
+			sold[t.ID.Hold()], offered[t.ID.Hold()] = needsFriend(t), o.ID
+		}
+	}
+	for _, hold := range holds {
+		if sold[hold] {
+			continue
+		}
+		if waits, err := onWaitlist(ctx, c, event, hold); err != nil {
+			return nil, err
+		} else if waits {
+			continue
+		}
+		if max--; max < 0 {
+			break
+		}
+		if hold.IsTransfer() {
+			ended, err := offerHasEnded(ctx, c, event, holdfast.TransferID(hold), offered[hold])
+			if err != nil {
+				return nil, err
+			} else if ended {
+				abandoned = append(abandoned, hold)
+			}
+			continue
+		}
+		// Look for the hold first and then for its order. Both reads are linearizable, so if the hold is sold at this
+		// moment, one of the two reads finds it.
+		_, err := c.GetHold(ctx, event, hold)
+		if errors.Is(err, holdfast.NotFound) {
+			_, err = c.GetOrder(ctx, event, hold.Order())
+		}
+		if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) ||
+			errors.Is(err, holdfast.HoldReleased) {
+			abandoned = append(abandoned, hold)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return withoutPayments(ctx, c, event, abandoned)
+}
+
+// needsFriend reports whether a transfer's personal data must be kept. The margin allows for clocks that differ.
+func needsFriend(t holdfast.Transfer) bool {
+	return !t.AcceptedAt.IsZero() || t.IsOpen(time.Now().Add(-sweepEvery))
+}
+
+// offerHasEnded reports, from linearizable reads, whether the offer of a ticket was refused or has ended without being
+// accepted. order is zero if a stale read did not show the offer.
+func offerHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRef, id holdfast.TransferID,
+	order holdfast.OrderID) (bool, error) {
+	if order == (holdfast.OrderID{}) {
+		blob, err := plumbing.Of(c).Person(ctx, event, id.Hold())
+		return len(blob) == 0 && time.Since(id.CreatedAt()) > sweepEvery, err
+	}
+	o, err := c.GetOrder(ctx, event, order)
+	t, _ := o.Transfer(id)
+	return !needsFriend(t), err
+}
+
+// onWaitlist reports whether the personal data stored under a hold id belongs to a visitor who is still on the
+// waitlist. A visitor who has only just joined always counts, because their waitlist entry may not be stored yet.
+func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, hold holdfast.HoldID) (bool, error) {
+	if !hold.IsMailedOffer() {
+		return false, nil
+	}
+	blob, err := plumbing.Of(c).Person(ctx, event, hold)
+	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
+}
+
+// withoutPayments returns the given holds, except those with a pending payment that may still create an order.
+func withoutPayments(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	holds []holdfast.HoldID,
+) ([]holdfast.HoldID, error) {
+	if len(holds) == 0 {
+		return nil, nil
+	}
+	payments, err := c.Payments(ctx, event)
+	if err != nil {
+		return nil, err
+	}
+	pending := map[holdfast.HoldID]bool{}
+	for _, p := range payments.Payments {
+		if p.State != holdfast.PaymentVoided && p.State != holdfast.PaymentFailed &&
+			p.State != holdfast.PaymentReturned {
+			pending[p.Hold] = true
+		}
+	}
+	return slices.DeleteFunc(holds, func(hold holdfast.HoldID) bool { return pending[hold] }), nil
+}
+
+const (
+	sweepEvery       = 10 * time.Minute
+	holdsPerSweepMax = 1000 // holds checked per event in one sweep
+	// An offloaded event gets no more holds, so the sweeps of its first day are enough.
+	sweepOffloadedFor = 24 * time.Hour
+)
+
+// Sweeper erases the personal data of buyers who did not complete their purchase, some minutes after their hold has
+// ended. Several sweepers in a cluster do no harm.
+type Sweeper struct {
+	Client *client.Client
+	Logger *slog.Logger // required by Run
+}
+
+// Run periodically erases the personal data of abandoned holds (see Sweep), until ctx ends.
+func (s *Sweeper) Run(ctx context.Context) {
+	for range timing.Ticks(ctx, sweepEvery) {
+		if n, err := s.Sweep(ctx); err != nil && ctx.Err() == nil {
+			s.Logger.Warn("personal data of some abandoned holds is not erased yet", "holds", n, "error", err)
+		} else if n > 0 {
+			s.Logger.Info("personal data of abandoned holds erased", "holds", n)
+		}
+	}
+}
+
+// Sweep erases the personal data of abandoned holds in all events, and returns the number of those holds. A cluster
+// member that is unreachable learns of the erasure from the other members later.
+func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
+	events, err := s.Client.Events(ctx, client.AllowStale())
+	if err != nil {
+		return 0, err
+	}
+	var failures []error
+	for _, event := range events {
+		if !event.OffloadedAt.IsZero() && time.Since(event.OffloadedAt) > sweepOffloadedFor {
+			continue
+		}
+		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
+		if err == nil && len(abandoned) > 0 {
+			_, err = plumbing.Of(s.Client).ErasePersons(ctx, abandoned)
+			erased += len(abandoned)
+		}
+		failures = append(failures, err)
+	}
+	return erased, errors.Join(failures...)
+}

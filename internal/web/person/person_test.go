@@ -1,0 +1,285 @@
+package person_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+var (
+	anna  = person.Person{Mail: "Anna@example.org", Name: "Anna Ångström"}
+	event = holdfast.EventID(7)
+	hold  = holdfast.HoldID{1, 2, 3}
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func vault(t *testing.T) (*person.Vault, *client.Client, *testcluster.Cluster) {
+	cluster := testcluster.New(t, testcluster.Config{Members: 3})
+	c := cluster.Client()
+	return person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), c, cluster
+}
+
+func TestEncryptBindsToEventAndHold(t *testing.T) {
+	v, c, _ := vault(t)
+	ctx := t.Context()
+	blob, err := v.Encrypt(ctx, event, hold, anna)
+	must(t, err)
+	if len(blob) > holdfast.PersonBytesMax || bytes.Contains(blob, []byte("example")) {
+		t.Errorf("the ciphertext is %q", blob)
+	}
+	if got, err := v.Decrypt(ctx, event, hold, blob); err != nil || got != anna {
+		t.Errorf("decrypted as %q %q, %v", got.Mail, got.Name, err)
+	}
+	if _, err := v.Decrypt(ctx, event+1, hold, blob); err == nil {
+		t.Error("the data can be decrypted for another event")
+	}
+	if _, err := v.Decrypt(ctx, event, holdfast.HoldID{9}, blob); err == nil {
+		t.Error("the data can be decrypted for another hold")
+	}
+	for i := range blob {
+		changed := bytes.Clone(blob)
+		changed[i] ^= 1
+		if _, err := v.Decrypt(ctx, event, hold, changed); err == nil {
+			t.Fatalf("the data can be decrypted with byte %d changed", i)
+		}
+	}
+	if _, err := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)).
+		Decrypt(ctx, event, hold, blob); err == nil {
+		t.Error("the data can be decrypted with another master key")
+	}
+	second, err := v.Encrypt(ctx, event, hold, anna)
+	if err != nil || bytes.Equal(second, blob) {
+		t.Errorf("encrypting the same data twice gave the same bytes: %v", err)
+	}
+}
+
+func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
+	v, c, _ := vault(t)
+	ctx := t.Context()
+	var copies [][]byte
+	// The buyer corrects a typo, which leaves two encrypted copies for the same hold.
+	for _, mail := range []string{"ana@example.org", "anna@example.org"} {
+		blob, err := v.Encrypt(ctx, event, hold, person.Person{Mail: mail})
+		must(t, err)
+		copies = append(copies, blob)
+	}
+	other, err := v.Encrypt(ctx, event, holdfast.HoldID{8}, anna)
+	must(t, err)
+	if f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
+		t.Fatalf("%+v, %v", f, err)
+	}
+	for _, blob := range copies {
+		if _, err := v.Decrypt(ctx, event, hold, blob); !errors.Is(err, holdfast.ErrErased) {
+			t.Errorf("decrypting a copy of erased data returned %v", err)
+		}
+	}
+	if _, err := v.Encrypt(ctx, event, hold, anna); !errors.Is(err, holdfast.ErrErased) {
+		t.Errorf("encrypting for an erased hold returned %v", err)
+	}
+	if _, err := v.Decrypt(ctx, event, holdfast.HoldID{8}, other); err != nil {
+		t.Errorf("the data of another hold was erased too: %v", err)
+	}
+}
+
+// keyFile writes a master key file. It backdates the file, because a new key is used only after a delay.
+func keyFile(t *testing.T, content string) string {
+	t.Helper()
+	file, spread := filepath.Join(t.TempDir(), "keys"), time.Now().Add(-secretfile.PropagationDelay)
+	must(t, os.WriteFile(file, []byte(content), 0o600))
+	must(t, os.Chtimes(file, spread, spread))
+	return file
+}
+
+func masterKeys(t *testing.T, content string) *person.MasterKeys {
+	t.Helper()
+	m, err := person.ReadMasterKeys(keyFile(t, content))
+	must(t, err)
+	return m
+}
+
+func TestReplaceMasterKey(t *testing.T) {
+	line := func(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
+	cluster := testcluster.New(t, testcluster.Config{})
+	at := func(lines ...string) *person.Vault {
+		return person.NewVault(
+			masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"),
+			plumbing.Of(cluster.Client()),
+		)
+	}
+	old, both, wrong := at(line(1)), at(line(1), line(2)), at(line(2))
+	blob, err := old.Encrypt(t.Context(), event, hold, anna)
+	must(t, err)
+	if got, err := both.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
+		t.Errorf("with the old and the new key decrypting returned %v", err)
+	}
+	newer, err := both.Encrypt(t.Context(), event, hold, anna)
+	must(t, err)
+	if _, err := old.Decrypt(t.Context(), event, hold, newer); err == nil {
+		t.Error("the new key was not used")
+	}
+	if _, err := wrong.Decrypt(t.Context(), event, hold, blob); err == nil {
+		t.Error("the data was decrypted without its master key")
+	}
+	// The same secret must work whether the file holds it in hex or as raw bytes.
+	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
+		v := person.NewVault(masterKeys(t, same), plumbing.Of(cluster.Client()))
+		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
+			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
+		}
+	}
+	if old.MailHash(event, "a@b.c") != both.MailHash(event, "a@b.c") {
+		t.Error("after the key rotation orders are no longer found by email address")
+	}
+	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
+		if _, err := person.ReadMasterKeys(
+			keyFile(t, bad),
+		); err == nil ||
+			(len(bad) > 20 && strings.Contains(err.Error(), bad[:20])) {
+			t.Errorf("%.20q gave %v", bad, err)
+		}
+	}
+}
+
+func TestContactIDDiffersByEvent(t *testing.T) {
+	v := person.NewVault(person.RandomMasterKeys(), nil)
+	c := v.MailHash(event, "anna@example.org")
+	if c != v.MailHash(event, " ANNA@Example.org ") {
+		t.Error("capital letters change the contact ID")
+	}
+	if c == v.MailHash(event+1, "anna@example.org") || c == v.MailHash(event, "anne@example.org") {
+		t.Error("two contacts have the same ID")
+	}
+	if v.MailHash(event, "nobody") != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
+		t.Error("an invalid address has a contact ID, or a valid one has none")
+	}
+	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash(event, "anna@example.org") == c {
+		t.Error("the contact ID does not depend on the master key")
+	}
+}
+
+func TestPersonIsNotPrinted(t *testing.T) {
+	var out strings.Builder
+	log := slog.New(slog.NewTextHandler(&out, nil))
+	log.Info(
+		"x",
+		"person",
+		anna,
+		"pointer",
+		&anna,
+		"inside",
+		struct{ P person.Person }{anna},
+		"masters",
+		person.RandomMasterKeys(),
+	)
+	fmt.Fprintf(
+		&out,
+		"%v %+v %#v %s %q %v %+v\n",
+		anna,
+		anna,
+		anna,
+		anna,
+		&anna,
+		[]person.Person{anna},
+		struct{ P person.Person }{anna},
+	)
+	if b, err := json.Marshal(anna); err == nil {
+		out.Write(b)
+	}
+	if strings.Contains(out.String(), "example") || strings.Contains(out.String(), "Ångström") {
+		t.Errorf("the formatted value contains personal data: %s", out.String())
+	}
+	_, err := person.Clean(person.Person{Mail: "not an address of anna"})
+	if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "anna") {
+		t.Errorf("the error repeats the input: %v", err)
+	}
+}
+
+func TestCleanRefusesInvalidPersons(t *testing.T) {
+	long := strings.Repeat("x", 300)
+	for _, mail := range []string{"", "a", "@b.c", "a@", "a@b@c", "a b@c.d", "a@b\r\nBcc: c@d.e", "a@b..c", ".a@b.c", "a.@b.c", "a,b@c.d",
+		"Anna <a@b.c>", "a@-b.c", long + "@b.c", "a@" + long + ".c", "a@b.c\x00", "a\u202e@b.c"} {
+		if _, err := person.Clean(person.Person{Mail: mail}); err == nil {
+			t.Errorf("%q was accepted", mail)
+		}
+	}
+	for _, mail := range []string{"a@b", "anna+tickets@mail.example.org", "ünï@exämple.org", " a@b.c "} {
+		if p, err := person.Clean(person.Person{Mail: mail}); err != nil || p.Mail != strings.TrimSpace(mail) {
+			t.Errorf("%q was refused: %v", mail, err)
+		}
+	}
+	for _, name := range []string{long, "a\nb", "a\x00b", "a\u202eb"} {
+		if _, err := person.Clean(person.Person{Mail: "a@b.c", Name: name}); err == nil {
+			t.Errorf("name %q was accepted", name)
+		}
+	}
+}
+
+func TestEncryptDecryptRoundTrip(t *testing.T) {
+	v, _, _ := vault(t)
+	hold := holdfast.HoldID{}
+	rapid.Check(t, func(t *rapid.T) {
+		p := person.Person{
+			Mail: rapid.StringN(1, 60, 64).Draw(t, "local") + "@example.org",
+			Name: rapid.StringN(0, 200, 200).Draw(t, "name"),
+		}
+		p, err := person.Clean(p)
+		if err != nil {
+			t.Skip("not a person")
+		}
+		hold[0]++
+		hold[1] += hold[0] / 255
+		blob, err := v.Encrypt(t.Context(), event, hold, p)
+		if err != nil || len(blob) > holdfast.PersonBytesMax {
+			t.Fatalf("%d bytes, %v", len(blob), err)
+		}
+		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != p {
+			t.Fatalf("%q was decrypted as %q, %v", p.Name, got.Name, err)
+		}
+	})
+}
+
+func FuzzOpen(f *testing.F) {
+	v := person.NewVault(person.RandomMasterKeys(), &oneKey{})
+	blob, err := v.Encrypt(f.Context(), event, hold, anna)
+	must(f, err)
+	f.Add(blob)
+	f.Add(blob[:30])
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if p, err := v.Decrypt(t.Context(), event, hold, b); err == nil && p != anna {
+			t.Errorf("%x was decrypted as another person", b)
+		}
+	})
+}
+
+// Copied text may contain unusual spaces and invisible characters.
+func TestCleanAcceptsCopiedText(t *testing.T) {
+	p, err := person.Clean(
+		person.Person{Mail: "\u200banna@example.org\u00a0", Name: "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4"},
+	)
+	if err != nil || p.Mail != "anna@example.org" || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
+		t.Errorf("%q, %q, %v", p.Mail, p.Name, err)
+	}
+}

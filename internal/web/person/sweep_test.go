@@ -1,0 +1,119 @@
+package person_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// The background cleanup must not erase a buyer's personal data while the buyer holds seats, has an order, or has an
+// unfinished payment that could still produce an order.
+func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
+	cluster := testcluster.New(t, testcluster.Config{})
+	c, ctx := cluster.Client(), t.Context()
+	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))
+	event := cluster.LoadEvent(
+		eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
+			HoldRules:    eventspec.HoldRules{SkipCoolDown: true, HoldTTLMs: 120_000, PayWindowMs: 120_000},
+			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox", AllowInvoices: true}},
+	)
+	buyer := byte(0)
+	hold := func() holdfast.Hold {
+		t.Helper()
+		buyer++
+		h, err := c.Hold(
+			ctx,
+			client.HoldRequest{
+				Event:      event,
+				Buyer:      holdfast.BuyerID{buyer},
+				Selections: []client.Selection{client.General{Count: 1}},
+			},
+		)
+		must(t, err)
+		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
+		must(t, err)
+		must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
+		return h
+	}
+	pay := func(h holdfast.Hold) {
+		t.Helper()
+		if _, err := c.BeginPayment(
+			ctx,
+			client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
+		); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expired, released, voiding, failed, sold := hold(), hold(), hold(), hold(), hold()
+	if _, err := c.Sell(
+		ctx,
+		client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount},
+	); err != nil {
+		t.Fatal(err)
+	}
+	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))
+	pay(voiding)
+	pay(failed)
+	cluster.Advance(10 * time.Minute) // let both payment attempts time out, which starts their cancellation
+	must(t, c.ReportPaymentFailure(ctx, client.AttemptRef{Event: event, Hold: failed.ID, Attempt: 1}))
+	open := hold()
+
+	known := func() []holdfast.HoldID {
+		t.Helper()
+		all, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+		must(t, err)
+		return all
+	}
+	if n := len(known()); n != 6 {
+		t.Fatalf("personal data of %d holds is stored, want 6", n)
+	}
+	for _, want := range []int{3, 0} { // the second sweep finds nothing to erase
+		n, err := (&person.Sweeper{Client: c}).Sweep(ctx)
+		if err != nil || n != want {
+			t.Errorf("the data of %d holds was erased, want %d, %v", n, want, err)
+		}
+	}
+	left := known()
+	for name, h := range map[string]holdfast.Hold{"sold": sold, "open": open, "cancelling": voiding} {
+		if !slices.Contains(left, h.ID) {
+			t.Errorf("the data of the %s hold was erased", name)
+		}
+	}
+	for name, h := range map[string]holdfast.Hold{"expired": expired, "released": released, "failed": failed} {
+		if slices.Contains(left, h.ID) {
+			t.Errorf("the data of the %s hold is still stored", name)
+		}
+	}
+}
+
+func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
+	cluster := testcluster.New(t, testcluster.Config{})
+	c, ctx := cluster.Client(), t.Context()
+	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
+	vault, yesterday := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), time.Now().Add(-24*time.Hour)
+	joining, refused := holdfast.NewOfferID(1, time.Now(), [6]byte{1}), holdfast.NewOfferID(1, yesterday, [6]byte{2})
+	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
+		Offer: holdfast.NewOfferID(1, yesterday, [6]byte{3})}
+	var err error
+	for _, id := range []holdfast.HoldID{joining, refused, join.Offer} {
+		if join.Person, err = vault.Encrypt(ctx, event.ID, id, person.Person{Mail: "anna@example.org"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := plumbing.Of(c).Submit(ctx, event, &join); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {
+		t.Errorf("abandoned: %v, %v", got, err)
+	}
+}

@@ -1,0 +1,319 @@
+package person
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
+type KeyStore interface {
+	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
+	PersonKey(
+		ctx context.Context,
+		hold holdfast.HoldID,
+		salt [holdfast.PersonSaltBytes]byte,
+	) (holdfast.PersonKey, error)
+}
+
+// A Vault encrypts and decrypts personal data. It never caches the keys of that data, so erasing a key makes the data
+// unreadable at once. It is safe for concurrent use.
+type Vault struct {
+	masterKeys *MasterKeys
+	keys       KeyStore
+}
+
+// NewVault returns a vault that encrypts data keys with masterKeys and stores them in keys.
+func NewVault(masterKeys *MasterKeys, keys KeyStore) *Vault {
+	return &Vault{masterKeys: masterKeys, keys: keys}
+}
+
+// An encrypted Person has this layout, with sizes in bytes: version [1] | salt [8] | nonce [12] | ciphertext and tag.
+// The authentication tag also covers the event and hold ids, so decryption fails if the data is copied to another hold.
+const (
+	blobVersion   = 1
+	nonceBytes    = 12
+	authTagBytes  = 16
+	blobHeadBytes = 1 + holdfast.PersonSaltBytes + nonceBytes
+	dataKeyBytes  = 32
+)
+
+// Compile-time checks that the largest encrypted Person fits in PersonBytesMax, and an encrypted data key in
+// PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
+const (
+	_ = uint(
+		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+10+2*mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes),
+	)
+	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
+)
+
+// Encrypt encrypts a buyer's personal data with a new data key, and stores that key on a majority of the nodes. It
+// returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
+// unreadable without it.
+func (v *Vault) Encrypt(
+	ctx context.Context,
+	event holdfast.EventID,
+	hold holdfast.HoldID,
+	p Person,
+) (blob []byte, err error) {
+	clean := Clean
+	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
+		clean = cleanWithoutMail
+	}
+	if p, err = clean(p); err != nil {
+		return nil, err
+	}
+	key := make([]byte, dataKeyBytes)
+	rand.Read(key)
+	defer clear(key)
+	stored := holdfast.PersonKey{Event: event, Hold: hold}
+	rand.Read(stored.Salt[:])
+	v.masterKeys.wrap(&stored, key)
+	if err := v.keys.PutPersonKey(ctx, stored); err != nil {
+		return nil, err
+	}
+	aead, err := newGCM(key)
+	if err != nil {
+		return nil, err
+	}
+	blob = append([]byte{blobVersion}, stored.Salt[:]...)
+	blob = append(blob, make([]byte, nonceBytes)...)
+	nonce := blob[len(blob)-nonceBytes:]
+	rand.Read(nonce)
+	return aead.Seal(blob, nonce, p.pack(), associatedData("holdfast person v1", &stored)), nil
+}
+
+// Decrypt decrypts a buyer's personal data. The error wraps holdfast.ErrErased if that data was erased.
+func (v *Vault) Decrypt(
+	ctx context.Context,
+	event holdfast.EventID,
+	hold holdfast.HoldID,
+	blob []byte,
+) (Person, error) {
+	wanted, err := keyRefOf(hold, blob)
+	if err != nil {
+		return Person{}, err
+	}
+	stored, err := v.keys.PersonKey(ctx, hold, wanted.Salt)
+	if err != nil {
+		return Person{}, err
+	}
+	return v.open(event, stored, blob)
+}
+
+// DecryptPage returns the buyer of each order in the page, fetching all keys in one request. An entry is the zero
+// Person if the order has no personal data, or its key was erased or lost in a restore.
+func (v *Vault) DecryptPage(ctx context.Context, c *client.Client, page query.OrderPage) ([]Person, error) {
+	ids := make([]holdfast.HoldID, len(page.Orders))
+	for i := range ids {
+		ids[i] = page.Orders[i].ID.Hold()
+	}
+	return v.decryptAll(ctx, c, page, ids, page.Persons)
+}
+
+// DecryptHolders is like DecryptPage, for the friends who hold tickets of the page's orders.
+func (v *Vault) DecryptHolders(ctx context.Context, c *client.Client,
+	page query.OrderPage) (map[holdfast.TransferID]Person, error) {
+	if len(page.Holders) == 0 {
+		return nil, nil
+	}
+	var ids []holdfast.HoldID
+	var blobs [][]byte
+	for _, h := range page.Holders {
+		ids, blobs = append(ids, h.Transfer.Hold()), append(blobs, h.Person)
+	}
+	persons, err := v.decryptAll(ctx, c, page, ids, blobs)
+	holders := make(map[holdfast.TransferID]Person, len(persons))
+	for i, p := range persons {
+		holders[page.Holders[i].Transfer] = p
+	}
+	return holders, err
+}
+
+// LookupHolders is like Lookup, for the friends who hold tickets of an order.
+func (v *Vault) LookupHolders(ctx context.Context, from CiphertextReader, event holdfast.EventRef,
+	order *holdfast.Order) (holders map[holdfast.TransferID]Person, err error) {
+	holders = map[holdfast.TransferID]Person{}
+	for _, t := range order.Tickets {
+		if !t.Holder.IsZero() && err == nil {
+			holders[t.Holder], _, err = v.Lookup(ctx, from, event, t.Holder.Hold())
+		}
+	}
+	return holders, err
+}
+
+// decryptAll decrypts blobs[i], which belongs to ids[i] and to the event of the page.
+func (v *Vault) decryptAll(ctx context.Context, c *client.Client, page query.OrderPage, ids []holdfast.HoldID,
+	blobs [][]byte) ([]Person, error) {
+	var keys []holdfast.PersonKey
+	var places []int // for each key, the index of its blob
+	for i, blob := range blobs {
+		if len(blob) == 0 {
+			continue
+		}
+		key, err := keyRefOf(ids[i], blob)
+		if err != nil {
+			return nil, err
+		}
+		keys, places = append(keys, key), append(places, i)
+	}
+	persons, err := make([]Person, len(ids)), plumbing.Of(c).FillPersonKeys(ctx, keys)
+	for k, i := range places {
+		if err == nil && keys[k].Event != 0 {
+			persons[i], err = v.open(page.Orders[0].Event.ID, keys[k], blobs[i])
+		}
+	}
+	return persons, err
+}
+
+// keyRefOf returns what is needed to look up blob's encryption key: the hold id and the salt stored in blob.
+func keyRefOf(hold holdfast.HoldID, blob []byte) (holdfast.PersonKey, error) {
+	if len(blob) < blobHeadBytes+authTagBytes || blob[0] != blobVersion {
+		return holdfast.PersonKey{}, unreadable(hold, "the data is not an encrypted person")
+	}
+	return holdfast.PersonKey{Hold: hold, Salt: [holdfast.PersonSaltBytes]byte(blob[1:])}, nil
+}
+
+func unreadable(hold holdfast.HoldID, message string) error {
+	return &holdfast.Error{Kind: holdfast.Internal, Op: "open person", Message: hold.String() + ": " + message}
+}
+
+// open decrypts blob with the given stored key. The caller must first validate blob's format by calling keyRefOf.
+func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []byte) (Person, error) {
+	broken := func(message string) (Person, error) { return Person{}, unreadable(stored.Hold, message) }
+	if stored.Event != event {
+		return broken("the data key belongs to another event")
+	}
+	key, err := v.masterKeys.unwrap(&stored)
+	if err != nil {
+		return broken(err.Error())
+	}
+	defer clear(key)
+	aead, err := newGCM(key)
+	if err != nil {
+		return Person{}, err
+	}
+	plain, err := aead.Open(
+		nil,
+		blob[blobHeadBytes-nonceBytes:blobHeadBytes],
+		blob[blobHeadBytes:],
+		associatedData("holdfast person v1", &stored),
+	)
+	if err != nil {
+		return broken("the ciphertext was modified, or belongs to another hold")
+	}
+	p, err := unpack(plain)
+	if err != nil {
+		return broken(err.Error())
+	}
+	return p, nil
+}
+
+// CiphertextReader reads a hold's encrypted personal data from its shard. The blob is empty if the hold has no personal
+// data. *client.Client implements this interface.
+type CiphertextReader interface {
+	Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error)
+}
+
+// Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
+// was erased.
+func (v *Vault) Lookup(
+	ctx context.Context,
+	from CiphertextReader,
+	event holdfast.EventRef,
+	hold holdfast.HoldID,
+) (p Person, found bool, err error) {
+	blob, err := from.Person(ctx, event, hold)
+	if err != nil || len(blob) == 0 {
+		return Person{}, false, err
+	}
+	p, err = v.Decrypt(ctx, event.ID, hold, blob)
+	if errors.Is(err, holdfast.ErrErased) {
+		return Person{}, false, nil
+	}
+	return p, err == nil, err
+}
+
+// ChangeMail replaces the email address of an order's buyer. It returns the hash of the new address, to be passed to
+// Client.MailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
+// permission to read it.
+func (v *Vault) ChangeMail(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	order holdfast.OrderID,
+	mail string,
+) (contact holdfast.MailHash, err error) {
+	p, err := Clean(Person{Mail: mail})
+	if err != nil {
+		return contact, err
+	}
+	old, _, err := v.Lookup(ctx, plumbing.Of(c), event, order.Hold())
+	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
+		return contact, err
+	}
+	p.Name, p.Language, p.Answers = old.Name, old.Language, old.Answers
+	if p.PreviousMail = old.Mail; normalizeMail(old.Mail) == normalizeMail(p.Mail) {
+		p.PreviousMail = old.PreviousMail // a retry
+	}
+	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)
+	if err != nil {
+		return contact, err
+	}
+	return v.MailHash(event.ID, p.Mail), plumbing.Of(c).PutPerson(ctx, event, order.Hold(), blob)
+}
+
+// MailHash returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
+// events, so that a buyer cannot be tracked across them. It is zero for an invalid address.
+func (v *Vault) MailHash(event holdfast.EventID, mail string) (contact holdfast.MailHash) {
+	if mail = normalizeMail(mail); !plausibleMail(mail) {
+		return contact
+	}
+	mac := hmac.New(sha256.New, v.masterKeys.current().contactKey)
+	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(event)))
+	mac.Write([]byte(mail))
+	copy(contact[:], mac.Sum(nil))
+	return contact
+}
+
+// associatedData returns the AEAD data that binds a ciphertext to its event, hold and salt. Do not change the purpose
+// strings that callers pass: all personal data would become unreadable.
+func associatedData(purpose string, k *holdfast.PersonKey) []byte {
+	b := binary.LittleEndian.AppendUint32([]byte(purpose), uint32(k.Event))
+	return append(append(b, k.Hold[:]...), k.Salt[:]...)
+}
+
+// wrap encrypts a data key into k.Wrapped: master key id [4] | nonce [12] | ciphertext and tag [48].
+func (m *MasterKeys) wrap(k *holdfast.PersonKey, key []byte) {
+	master := m.current().encryptionKey()
+	out := append(k.Wrapped[:0], master.id[:]...)
+	out = out[:4+nonceBytes]
+	rand.Read(out[4:])
+	master.aead.Seal(out, out[4:4+nonceBytes], key, associatedData("holdfast person key v1", k))
+}
+
+func (m *MasterKeys) unwrap(k *holdfast.PersonKey) ([]byte, error) {
+	for _, master := range m.current().keys {
+		if master.id == [4]byte(k.Wrapped[:4]) {
+			key, err := master.aead.Open(
+				nil,
+				k.Wrapped[4:4+nonceBytes],
+				k.Wrapped[4+nonceBytes:],
+				associatedData("holdfast person key v1", k),
+			)
+			if err != nil {
+				return nil, errors.New("the data key was modified, or belongs to another hold")
+			}
+			return key, nil
+		}
+	}
+	return nil, errors.New("the data key is encrypted with a master key that this process does not have")
+}

@@ -1,0 +1,253 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/draw"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+)
+
+// BeaconFetcher supplies public randomness for draws, so that not even the operator can predict their result.
+//
+// A beacon is a public service, such as drand, that publishes a signed random value every few seconds. The values are
+// numbered, and each is called a round. Shortly before its draw, a queue is frozen: later visitors no longer take part
+// in the draw. At that moment the shard picks a round that is not published yet. BeaconFetcher waits for that round and
+// submits it to the shard, which then makes the draw.
+//
+// Frontends do this work because nodes never connect to outside services. Every frontend runs a BeaconFetcher. The
+// shard verifies each round and ignores duplicates.
+type BeaconFetcher struct {
+	Relays       []string  // URLs of drand's HTTP servers (relays); if empty, Run does nothing
+	Fetch        FetchFunc // if nil, rounds are fetched from Relays
+	Client       *client.Client
+	ListEvents   func(context.Context) ([]holdfast.EventSummary, error)
+	Log          *slog.Logger
+	PollInterval time.Duration // 0 means beaconPollInterval
+
+	upcoming map[holdfast.EventID]*upcomingDraw // accessed only by the Run goroutine, so it needs no lock
+	draws    atomic.Uint64                      // see Draws
+	failures atomic.Uint64                      // see Failures
+}
+
+// FetchFunc returns one numbered random value (a round) from a public source of randomness (a beacon). Simulations
+// provide their own to avoid the network.
+type FetchFunc func(ctx context.Context, beacon *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error)
+
+// upcomingDraw is the state of one event's draw.
+type upcomingDraw struct {
+	event    holdfast.EventRef
+	loadedAt time.Time // when the event's settings were last loaded
+	beacon   holdfast.Beacon
+	done     bool      // the draw is over, or needs no round from this frontend
+	loggedAt time.Time // when a failure was last logged
+}
+
+const (
+	// beaconPollInterval is how often drand, a public source of randomness, is polled for a pending draw's value.
+	beaconPollInterval = time.Second
+	// idlePolls is how many intervals pass between two looks for new events while no draw is pending.
+	idlePolls = 10
+	// settingsMaxAge is how often an event's settings are reloaded, in case the draw's source of randomness has
+	// changed.
+	settingsMaxAge = time.Minute
+	beaconTimeout  = 5 * time.Second // for reading settings, or for fetching and submitting a round
+	relayTimeout   = 2 * time.Second // for one request to one relay
+	roundBytesMax  = 4 << 10         // limits the size of a relay's response
+)
+
+// Draws returns the number of draws whose public random value was fetched and submitted by this frontend.
+func (b *BeaconFetcher) Draws() uint64 { return b.draws.Load() }
+
+// Failures returns how often fetching a draw's public random value, or submitting it to the cluster, has failed.
+// Waiting for the value to be published does not count as a failure.
+func (b *BeaconFetcher) Failures() uint64 { return b.failures.Load() }
+
+// Run fetches the public random values that pending draws need, and submits them to the cluster, until ctx ends.
+func (b *BeaconFetcher) Run(ctx context.Context) {
+	if len(b.Relays) == 0 {
+		return
+	}
+	interval := cmp.Or(b.PollInterval, beaconPollInterval)
+	for pause := interval; timing.Sleep(ctx, pause); {
+		b.refresh(ctx)
+		pause = idlePolls * interval
+		for _, d := range b.upcoming {
+			if !d.done {
+				d.done, pause = b.submitRound(ctx, d), interval
+			}
+		}
+	}
+}
+
+// refresh updates the list of upcoming draws. It reloads each event's settings from time to time, because the organizer
+// can change the draw's source of randomness until the queue opens.
+func (b *BeaconFetcher) refresh(ctx context.Context) {
+	events, err := b.ListEvents(ctx)
+	if err != nil {
+		return
+	}
+	now, upcoming := time.Now(), map[holdfast.EventID]*upcomingDraw{}
+	for _, e := range events {
+		d := b.upcoming[e.ID]
+		if d == nil || now.Sub(d.loadedAt) >= settingsMaxAge {
+			ctx, cancel := context.WithTimeout(ctx, beaconTimeout)
+			event, err := b.Client.Event(ctx, e.EventRef, client.AllowStale())
+			cancel()
+			if err == nil {
+				d = b.newUpcomingDraw(&event, now)
+			}
+		}
+		if d != nil {
+			upcoming[e.ID] = d
+		}
+	}
+	b.upcoming = upcoming
+}
+
+func (b *BeaconFetcher) newUpcomingDraw(event *view.Event, now time.Time) *upcomingDraw {
+	d := &upcomingDraw{event: event.EventRef, beacon: event.Spec.Queue.Beacon, loadedAt: now}
+	// The draw gets its random value from a public source (a beacon). Only drand's "quicknet" beacon can be fetched by
+	// default; the BeaconChain kind needs a custom b.Fetch.
+	fetchable := d.beacon.Kind == holdfast.BeaconQuicknet || d.beacon.Kind == holdfast.BeaconChain && b.Fetch != nil
+	drawIsOver := event.Queue != nil && event.Queue.State > holdfast.QueueFrozen
+	d.done = !fetchable || event.Sale == holdfast.SaleClosed || drawIsOver
+	return d
+}
+
+// submitRound fetches the public random value that a draw is waiting for, and submits it to the shard. It returns true
+// once the draw has been made.
+func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done bool) {
+	ctx, cancel := context.WithTimeout(ctx, beaconTimeout)
+	defer cancel()
+	queue, err := b.Client.Queue(ctx, d.event, client.AllowStale())
+	if err != nil || queue.State < holdfast.QueueFrozen {
+		return false
+	}
+	if queue.State > holdfast.QueueFrozen {
+		return true
+	}
+	fetch := b.Fetch
+	if fetch == nil {
+		fetch = func(ctx context.Context, _ *holdfast.Beacon, round uint64) (holdfast.BeaconRound, error) {
+			return fetchRound(ctx, b.Relays, round)
+		}
+	}
+	round, err := fetch(ctx, &d.beacon, queue.BeaconRound)
+	if errors.Is(err, errNotPublished) {
+		return false
+	}
+	if err == nil {
+		err = b.Client.Draw(ctx, d.event, round)
+	}
+	if err == nil {
+		b.draws.Add(1)
+		b.Log.Info("a queue was drawn with a beacon's round", "event", d.event.Name, "round", round.Round)
+		return true
+	}
+	b.failures.Add(1)
+	if now := time.Now(); now.Sub(d.loggedAt) > time.Minute && !errors.Is(ctx.Err(), context.Canceled) {
+		d.loggedAt = now
+		b.Log.Warn(
+			"a draw waits for a beacon's round, and this attempt to bring it failed",
+			"event",
+			d.event.Name,
+			"round",
+			queue.BeaconRound,
+			"err",
+			err,
+		)
+	}
+	return false
+}
+
+// DefaultDrandRelays are the HTTP servers of drand, a public source of randomness for the draw.
+var DefaultDrandRelays = []string{
+	"https://api.drand.sh",
+	"https://api2.drand.sh",
+	"https://api3.drand.sh",
+	"https://drand.cloudflare.com",
+}
+
+// CheckRelay validates the URL of a server of drand, the public source of randomness for the draw.
+func CheckRelay(address string) error {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
+		return fmt.Errorf("%q is not the address of a relay, such as %s", address, DefaultDrandRelays[0])
+	}
+	return nil
+}
+
+var errNotPublished = errors.New("the round is not published yet")
+
+// fetchRound fetches one numbered random value (a round) from drand, a public source of randomness. It tries the given
+// servers in order until one returns a valid value. It returns errNotPublished if the round is still in the future.
+func fetchRound(ctx context.Context, relays []string, round uint64) (holdfast.BeaconRound, error) {
+	var failures []error
+	for _, relay := range relays {
+		r, err := fetchFromRelay(ctx, relay, round)
+		if err == nil {
+			return r, nil
+		}
+		if !errors.Is(err, errNotPublished) {
+			failures = append(failures, fmt.Errorf("%s: %w", relay, err))
+		}
+	}
+	if len(failures) == 0 {
+		return holdfast.BeaconRound{}, errNotPublished
+	}
+	return holdfast.BeaconRound{}, errors.Join(failures...)
+}
+
+func fetchFromRelay(ctx context.Context, relay string, round uint64) (r holdfast.BeaconRound, err error) {
+	ctx, cancel := context.WithTimeout(ctx, relayTimeout)
+	defer cancel()
+	address := strings.TrimSuffix(relay, "/") + "/" + draw.QuicknetChain + "/public/" + strconv.FormatUint(round, 10)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return r, err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return r, err
+	}
+	defer response.Body.Close()
+	switch response.StatusCode {
+	case http.StatusOK:
+	case http.StatusNotFound, http.StatusTooEarly:
+		return r, errNotPublished
+	default:
+		return r, fmt.Errorf("the relay answered with status %d", response.StatusCode)
+	}
+	var published struct {
+		Round     uint64 `json:"round"`
+		Signature string `json:"signature"`
+	}
+	if err := json.NewDecoder(io.LimitReader(response.Body, roundBytesMax)).Decode(&published); err != nil {
+		return r, fmt.Errorf("the relay's answer is not a round: %w", err)
+	}
+	signature, err := hex.DecodeString(published.Signature)
+	r.Round = round
+	copy(r.Signature[:], signature)
+	beacon := holdfast.Quicknet()
+	if err != nil || published.Round != round || len(signature) != draw.QuicknetSignatureBytes ||
+		!draw.ValidRound(&beacon, &r) {
+		return r, errors.New("the relay's answer is not the round, or its signature is invalid")
+	}
+	return r, nil
+}

@@ -1,0 +1,108 @@
+package queue
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/web/mac"
+)
+
+func solve(value string, zeros int) string {
+	for n := 0; ; n++ {
+		if answer := strconv.Itoa(n); ValidProofOfWork(value, answer, zeros) {
+			return answer
+		}
+	}
+}
+
+// The answer to a proof-of-work challenge is valid only for one visitor and one event, and only for a limited time.
+func TestWorkIsBoundToEventEpochAndKey(t *testing.T) {
+	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
+	const zeros = 8
+	value := c.workValue(key(1), epochAt(noon))
+	answer := solve(value, zeros)
+	if !c.checkWork(key(1), value, answer, zeros, noon) ||
+		!c.checkWork(key(1), value, answer, zeros, noon.Add(challengeEpoch)) {
+		t.Fatal("valid work is refused")
+	}
+	for what, ok := range map[string]bool{
+		"another key":     c.checkWork(key(2), value, answer, zeros, noon),
+		"another event":   (&Challenger{Event: 8, MACKeys: challengeKeys(7)}).checkWork(key(1), value, answer, zeros, noon),
+		"too late":        c.checkWork(key(1), value, answer, zeros, noon.Add(2*challengeEpoch)),
+		"own value":       c.checkWork(key(1), "00", solve("00", zeros), zeros, noon),
+		"too little":      c.checkWork(key(1), value, answer, 40, noon),
+		"no number":       c.checkWork(key(1), value, "x"+answer, zeros, noon),
+		"another cluster": (&Challenger{Event: 7, MACKeys: challengeKeys(1)}).checkWork(key(1), value, answer, zeros, noon),
+	} {
+		if ok {
+			t.Errorf("%s is accepted", what)
+		}
+	}
+}
+
+func TestDelayTicketIsValidAfterItsDelay(t *testing.T) {
+	c := &Challenger{Event: 7, MACKeys: challengeKeys(7)}
+	ticket := c.waitToken(key(1), noon.Add(time.Minute))
+	if left, ok := c.CheckWaitToken(key(1), ticket, noon); !ok || left != time.Minute {
+		t.Errorf("before the delay has passed: %v %v", left, ok)
+	}
+	if left, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Minute)); !ok || left != 0 {
+		t.Errorf("after the delay: %v %v", left, ok)
+	}
+	for what, check := range map[string]func() bool{
+		"another key": func() bool { _, ok := c.CheckWaitToken(key(2), ticket, noon.Add(time.Minute)); return ok },
+		"too late":    func() bool { _, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Hour)); return ok },
+		"an earlier time": func() bool {
+			raw, _ := b64.DecodeString(ticket)
+			raw[0]--
+			_, ok := c.CheckWaitToken(key(1), b64.EncodeToString(raw), noon)
+			return ok
+		},
+		"nonsense": func() bool { _, ok := c.CheckWaitToken(key(1), "!", noon); return ok },
+	} {
+		if check() {
+			t.Errorf("%s is accepted", what)
+		}
+	}
+	if delayFor(24) <= delayFor(20) || delayFor(1) < delayMin {
+		t.Error("more work does not give a longer delay")
+	}
+}
+
+func TestCaptchaIsVerified(t *testing.T) {
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.PostFormValue("secret") != "s3" || r.PostFormValue("remoteip") != "192.0.2.7":
+			w.WriteHeader(http.StatusBadRequest)
+		case r.PostFormValue("response") == "human":
+			_, _ = w.Write([]byte(`{"success": true}`))
+		case r.PostFormValue("response") == "broken":
+			w.WriteHeader(http.StatusBadGateway)
+		case r.PostFormValue("response") == "misconfigured":
+			_, _ = w.Write([]byte(`{"success": false, "error-codes": ["invalid-input-secret"]}`))
+		case r.PostFormValue("response") == "used":
+			_, _ = w.Write([]byte(`{"success": false, "error-codes": ["timeout-or-duplicate"]}`))
+		default:
+			_, _ = w.Write([]byte(`{"success": false}`))
+		}
+	}))
+	defer provider.Close()
+	c := &Captcha{VerifyURL: provider.URL, Secret: "s3"}
+	for response, want := range map[string]bool{"human": true, "robot": false, "used": false, "": false} {
+		if ok, err := c.verify(t.Context(), response, "192.0.2.7"); ok != want || err != nil {
+			t.Errorf("%q: %v %v", response, ok, err)
+		}
+	}
+	// If the shop's captcha secret is wrong, visitors are told to retry. Their answers do not count as wrong.
+	for _, response := range []string{"broken", "misconfigured"} {
+		if ok, err := c.verify(t.Context(), response, "192.0.2.7"); ok || !errors.Is(err, ErrChallengeUnavailable) {
+			t.Errorf("%s: %v %v", response, ok, err)
+		}
+	}
+}
+
+func challengeKeys(event byte) func() mac.Keys { return func() mac.Keys { return eventKey(event) } }
