@@ -7,7 +7,7 @@ help: ## this list
 check: ## everything that CI runs
 	.ci/run
 
-format: ## gofmt, and lines wrapped at 120 columns
+format: ## gofmt
 	.ci/format
 
 test: ## all tests, each in its short form
@@ -41,7 +41,7 @@ proto: ## generate the wire code (needs protoc 3.21.12)
 	go generate ./rpc/api
 
 release: ## reproducible archives in dist/: make release VERSION=v0.1.0
-	go run ./internal/release $(VERSION)
+	go run ./cmd/internal/release $(VERSION)
 
 clean: ## what was built
 	rm -rf .tools dist holdfast
