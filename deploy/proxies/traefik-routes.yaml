@@ -7,11 +7,6 @@ http:
       tls: {}
       middlewares: [next-frontend]
       service: frontends
-    holdfast-grpc:
-      rule: Host(`tickets.example.org`) && PathPrefix(`/holdfast.v1.`)
-      entryPoints: [websecure]
-      tls: {}
-      service: grpc
   middlewares:
     next-frontend: # if one refuses the connection
       retry: {attempts: 3}
@@ -20,10 +15,6 @@ http:
       loadBalancer:
         servers: [{url: "http://10.0.0.11:8080"}, {url: "http://10.0.0.12:8080"}]
         healthCheck: {path: /readyz, interval: 1s}
-    grpc: # for the commands of staff after "holdfast login"; list only settlement frontends
-      loadBalancer:
-        servers: [{url: "h2c://10.0.0.11:8080"}, {url: "h2c://10.0.0.12:8080"}]
-        healthCheck: {path: /readyz, scheme: http, interval: 1s}
 tls:
   stores:
     default:

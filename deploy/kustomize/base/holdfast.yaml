@@ -97,7 +97,6 @@ spec:
   selector: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
   ports:
     - {name: http, port: 80, targetPort: http}
-    - {name: grpc, port: 81, targetPort: http, appProtocol: kubernetes.io/h2c} # for the paths /holdfast.v1.*
 ---
 # Source: holdfast/templates/node.yaml
 apiVersion: v1

@@ -1,9 +1,9 @@
-// Package staff signs in the staff of event organizers, and forwards their commands to the cluster.
+// Package staff signs in the staff of event organizers.
 //
 // A user first proves ownership of an email address, either through the OAuth device flow (RFC 8628) or with an emailed
 // code. The cluster knows which organizations that address belongs to, and with which role. The user then gets a
-// session that lasts a working day, and exchanges it for tokens that authorize calls (see identity.SignUser). Nodes
-// look up the role for each call, so a change of role takes effect at once.
+// session that lasts a working day. For each operation the frontend signs a token in the user's name (see
+// identity.SignUser). Nodes look up the role for each call, so a change of role takes effect at once.
 //
 // Frontends store nothing: the client keeps its own sign-in state, protected by a MAC.
 package staff
@@ -44,10 +44,9 @@ type Config struct {
 	Now  func() time.Time
 }
 
-// Service signs in staff and forwards their calls to the cluster. It is safe for concurrent use.
+// Service signs in staff. It is safe for concurrent use.
 type Service struct {
 	Config
-	forwarder http.Handler
 }
 
 const (
@@ -67,11 +66,7 @@ const (
 	purposeDevice  = "staff device"
 )
 
-func New(c Config) *Service {
-	s := &Service{Config: c}
-	s.forwarder = s.newForwarder()
-	return s
-}
+func New(c Config) *Service { return &Service{Config: c} }
 
 var errNotConfigured = apierror.New(
 	http.StatusNotFound,
@@ -151,18 +146,6 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
-// TokenRequest asks for a user token. Organization may be empty if the person works for only one.
-type TokenRequest struct {
-	Session      string `json:"session"`                // or an API key
-	Organization string `json:"organization,omitempty"` // needed by people who work for several
-}
-
-// TokenResponse has a token for the Authorization header of calls to the cluster.
-type TokenResponse struct {
-	Token     string `json:"token"`
-	ExpiresMs int64  `json:"expires_ms"`
-}
-
 var errSession = apierror.New(
 	http.StatusUnauthorized,
 	"session_expired",
@@ -209,24 +192,4 @@ func (s *Service) FinishLink(ctx context.Context, link string) (Session, error) 
 		return Session{}, errLink
 	}
 	return s.NewSession(ctx, state.Mail)
-}
-
-// Token exchanges a session or an API key for a user token, if it still has a role.
-func (s *Service) Token(ctx context.Context, req *TokenRequest) (TokenResponse, error) {
-	roles, err := s.RolesOfToken(ctx, req.Session)
-	if err != nil {
-		return TokenResponse{}, err
-	}
-	if req.Organization != "" {
-		roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != req.Organization })
-	}
-	switch len(roles) {
-	case 0:
-		return TokenResponse{}, errNoRole
-	case 1:
-	default:
-		return TokenResponse{}, apierror.Invalid("organization", "you work for several organizations: name one")
-	}
-	token, expires, err := s.Identity.SignUser(roles[0])
-	return TokenResponse{Token: token, ExpiresMs: expires.UnixMilli()}, err
 }

@@ -217,10 +217,6 @@ var accessTable = map[string]access{
 	"POST /api/v1/login/device/session": everybody(refused(404)),
 	"POST /api/v1/login/mail":           everybody(refused(404)),
 	"POST /api/v1/login/mail/session":   everybody(refused(404)),
-	"POST /api/v1/login/token":          everybody(refused(404)),
-	"POST /holdfast.v1.Claims/":         everybody(refused(404)),
-	"POST /holdfast.v1.Reads/":          everybody(refused(404)),
-	"POST /holdfast.v1.Cluster/":        everybody(refused(404)),
 	// Only ordinary visitors are tested here. The tests in package dashboard cover these routes with each staff role.
 	"GET /dashboard/":  everybody(refused(401)),
 	"POST /dashboard/": everybody(refused(405)),

@@ -81,7 +81,7 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.initLimiters()
 	s.metrics = newMetrics(s)
-	// A proxy that ends TLS forwards the gRPC calls of staff by HTTP/2 without TLS (h2c).
+	// A proxy that ends TLS may go on by HTTP/2 without TLS (h2c).
 	var protocols http.Protocols
 	protocols.SetHTTP1(true)
 	protocols.SetHTTP2(true)

@@ -82,7 +82,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 			newBrowser(t).form(s, "/e/evening/queue", "/e/evening/queue", url.Values{}).want(429)
 		}
 		b.get(s, "/livez").want(200)
-		for _, path := range []string{"/webhooks/stripe", "/dashboard/", clusterPath + "Claims/Stream"} {
+		for _, path := range []string{"/webhooks/stripe", "/dashboard/"} {
 			if a := b.do("POST", s.base+path, nil); a.status == 429 {
 				t.Errorf("%s was shed", path)
 			}

@@ -405,14 +405,6 @@ paths:
       responses:
         "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/StaffSession"}}}}
         default: {$ref: "#/components/responses/Failure"}
-  /api/v1/login/token:
-    post:
-      operationId: getUserToken
-      summary: Exchange a session for a user token, which the cluster accepts for 15 minutes
-      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/UserTokenRequest"}}}}
-      responses:
-        "200": {description: The answer, content: {application/json: {schema: {$ref: "#/components/schemas/UserToken"}}}}
-        default: {$ref: "#/components/responses/Failure"}
 components:
   securitySchemes:
     visitor:
@@ -1109,19 +1101,3 @@ components:
       type: object
       required: [session, expires_ms, mail, roles]
       description: StaffSession is the result of a successful staff sign-in.
-    UserTokenRequest:
-      properties:
-        session: {type: string, description: or an API key}
-        organization: {type: string, description: needed by people who work for several}
-      additionalProperties: false
-      type: object
-      required: [session]
-      description: UserTokenRequest asks for a user token.
-    UserToken:
-      properties:
-        token: {type: string}
-        expires_ms: {type: integer}
-      additionalProperties: false
-      type: object
-      required: [token, expires_ms]
-      description: UserToken has a token for the Authorization header of calls to the cluster.

@@ -63,7 +63,7 @@ var bodies = []namedBody{
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},
-	{"StaffSession", staff.Session{}}, {"UserTokenRequest", staff.TokenRequest{}}, {"UserToken", staff.TokenResponse{}},
+	{"StaffSession", staff.Session{}},
 }
 
 // enums has the values of each enumeration. A field whose Go type has one of these names needs no tag.

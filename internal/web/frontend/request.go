@@ -303,13 +303,10 @@ func (r *request) readJSON(v any) error {
 
 // isPage reports whether the request expects an HTML page rather than an API response.
 func isPage(r *http.Request) bool {
-	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz", clusterPath} {
+	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz"} {
 		if strings.HasPrefix(r.URL.Path, prefix) {
 			return false
 		}
 	}
 	return true
 }
-
-// clusterPath is the prefix of the paths of the cluster's gRPC services.
-const clusterPath = "/holdfast.v1."

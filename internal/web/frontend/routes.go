@@ -27,7 +27,7 @@ type route struct {
 // The routes method lists all HTTP routes. Those under /api are also described in openapi.yaml, and a test checks that
 // the two lists match.
 func (s *Server) routes() []route {
-	return slices.Concat(s.apiRoutes(), s.pageRoutes(), s.clusterRoutes(), []route{
+	return slices.Concat(s.apiRoutes(), s.pageRoutes(), []route{
 		{"GET /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /dashboard/", overload.Staff, s.serveDashboard},
 		{"POST /webhooks/stripe", overload.Internal, s.webhook},
@@ -93,16 +93,7 @@ func (s *Server) apiRoutes() []route {
 		{"POST /api/v1/login/device/session", overload.Staff, loginStep(s, (*staff.Service).FinishDevice)},
 		{"POST /api/v1/login/mail", overload.Staff, loginStep(s, (*staff.Service).BeginMail)},
 		{"POST /api/v1/login/mail/session", overload.Staff, loginStep(s, (*staff.Service).FinishMail)},
-		{"POST /api/v1/login/token", overload.Staff, loginStep(s, (*staff.Service).Token)},
 	}
-}
-
-// clusterRoutes returns the routes that forward gRPC calls of signed-in staff to the cluster.
-func (s *Server) clusterRoutes() (routes []route) {
-	for _, service := range []string{"Claims", "Reads", "Cluster"} {
-		routes = append(routes, route{"POST " + clusterPath + service + "/", overload.Internal, s.forwardToCluster})
-	}
-	return routes
 }
 
 func (s *Server) pageRoutes() []route {
@@ -200,11 +191,6 @@ func (s *Server) handler() http.Handler {
 		}
 		defer s.handlers.leave()
 		limit := bodyBytesMax
-		if strings.HasPrefix(r.URL.Path, clusterPath) {
-			// A forwarded gRPC stream gets no body size limit. The nodes limit the size of each command in it.
-			mux.ServeHTTP(w, r)
-			return
-		}
 		if strings.HasPrefix(r.URL.Path, "/webhooks/") || strings.HasPrefix(r.URL.Path, checkout.SettlementPath) {
 			// Webhooks and payment requests from other frontends may be larger. Their handlers check the size too.
 			limit = max(limit, checkout.MessageBytesMax)

@@ -30,7 +30,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	count := func(name string) { mu.Lock(); defer mu.Unlock(); counts[name]++ }
 	c := g.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(
 		func(ctx context.Context, method string, q, a any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-			count(strings.TrimPrefix(query.CallName(method, q), clusterPath))
+			count(strings.TrimPrefix(query.CallName(method, q), "/holdfast.v1."))
 			return call(ctx, method, q, a, conn, opts...)
 		},
 	)))

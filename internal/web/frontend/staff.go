@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// This file connects organizers' staff to the sign-in, the cluster and the dashboard.
+// This file connects organizers' staff to the sign-in and the dashboard.
 
 // isStaffSignIn reports whether a sign-in is for the staff dashboard, given the URL that the user returns to
 // afterwards.
@@ -37,14 +37,6 @@ func loginStep[In, Out any](s *Server, step func(*staff.Service, context.Context
 		}
 		return r.json(http.StatusOK, out)
 	}
-}
-
-// forwardToCluster proxies a signed-in staff member's gRPC call to the cluster.
-func (s *Server) forwardToCluster(r *request) error {
-	if err := s.staff.Available(); err != nil {
-		return err
-	}
-	return s.staff.Forward(r.w, r.Request)
 }
 
 func (s *Server) serveDashboard(r *request) error {

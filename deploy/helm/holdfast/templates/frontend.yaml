@@ -95,7 +95,6 @@ spec:
   selector: {{ $labels }}
   ports:
     - {name: http, port: 80, targetPort: http}
-    - {name: grpc, port: 81, targetPort: http, appProtocol: kubernetes.io/h2c} # for the paths /holdfast.v1.*
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
