@@ -115,7 +115,9 @@ func withKey(ctx context.Context, site, key string) error {
 		return err
 	}
 	api := &organizer.Client{URL: site, Token: key}
-	page, err := organizer.ListOrders.Call(ctx, api, organizer.OrderListRequest{Event: "recital"})
+	page, err := organizer.ListOrders.Call(ctx, api, organizer.OrderListRequest{
+		EventRef: organizer.EventRef{Event: "recital"},
+	})
 	for _, order := range page.Items {
 		fmt.Println(order.Code, order.Name)
 	}

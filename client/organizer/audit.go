@@ -14,7 +14,7 @@ var ListAudit = define[ListRequest, AuditList](Row{Name: "listAudit", Route: "GE
 
 // EventListRequest asks for a page of one of an event's lists.
 type EventListRequest struct {
-	Event  string `json:"-" path:"event"`
+	EventRef
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
 }

@@ -7,7 +7,8 @@ import (
 
 // The operations of the box office: see docs/organizers/box-office.md.
 var (
-	// Sell takes seats and sells them in one call, past the waiting room and the limits for buyers.
+	// Sell takes seats and sells them in one call, past the waiting room and the limits for buyers. A repeat with the
+	// same idempotency key within 24 hours returns the first order.
 	Sell = define[SellRequest, Order](
 		Row{Name: "sellTickets", Route: "POST /events/{event}/orders", Roles: SeatManagers,
 			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away"},
@@ -43,9 +44,7 @@ type Selection struct {
 
 // SellRequest is a sale at the box office.
 type SellRequest struct {
-	Event string `json:"-" path:"event"`
-	// IdempotencyKey makes a repeat within 24 hours return the first order.
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	EventAction
 
 	Selection
 	// PriceTypes has the price types of the tickets, in the order of seats, best, wheelchair and general. Further

@@ -34,11 +34,9 @@ var (
 
 // ScanRequest reports a ticket that is shown at a door. It has either Code or Ticket.
 type ScanRequest struct {
-	Event string `json:"-" path:"event"`
-	// IdempotencyKey serves as the ID, if that is empty.
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. Without an ID or a
-	// key, every request is a new scan.
+	EventAction
+	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. The idempotency key
+	// serves as the ID, if that is empty. Without either, every request is a new scan.
 	ID   string `json:"id,omitempty"`
 	Code string `json:"code,omitempty"` // the text of the QR code
 	// Alternative is another reading of the same keystrokes of a hand scanner. It is used if Code has no valid signature.
@@ -53,8 +51,8 @@ type ScanRequest struct {
 
 // ScanRef names a scan.
 type ScanRef struct {
-	Event string `json:"-" path:"event"`
-	Scan  string `json:"-" path:"scan"`
+	EventRef
+	Scan string `json:"-" path:"scan"`
 }
 
 // Scan is the answer to a scan. If the verdict is invalid, nothing was recorded, and it has no ID and no time.
@@ -82,7 +80,7 @@ type Scan struct {
 
 // ScansRequest asks for one page of scans.
 type ScansRequest struct {
-	Event     string `json:"-" path:"event"`
+	EventRef
 	Conflicts bool   `json:"-" query:"conflicts"` // only the entries too many
 	After     string `json:"-" query:"after"`     // Scans.Next of the page before
 	Limit     int    `json:"-" query:"limit"`     // at most 10,000; 0 means 100
@@ -114,8 +112,8 @@ type DoorCount struct {
 
 // GuestSearch asks for the tickets of a guest.
 type GuestSearch struct {
-	Event string `json:"-" path:"event"`
-	Text  string `json:"text"` // parts of a name, an order code, or the name of a ticket
+	EventRef
+	Text string `json:"text"` // parts of a name, an order code, or the name of a ticket
 }
 
 // Guests has the first tickets that match.

@@ -10,7 +10,7 @@ var PutCodes = define[CodesRequest, CodeCount](Row{Name: "putCodes", Route: "POS
 
 // CodesRequest has access codes of your choice, and their terms.
 type CodesRequest struct {
-	Event      string   `json:"-" path:"event"`
+	EventRef
 	Codes      []string `json:"codes"`                // each has at least 6 characters; case, spaces and dashes do not matter
 	Uses       *uint32  `json:"uses,omitempty"`       // orders for which each code is good: 1 by default, and 0 for any number
 	Phase      string   `json:"phase,omitempty"`      // the codes are valid only in this phase
@@ -32,7 +32,7 @@ var RevokeCodes = define[CodeRevocation, CodeCount](Row{Name: "revokeCodes", Rou
 
 // CodeRevocation names access codes.
 type CodeRevocation struct {
-	Event string   `json:"-" path:"event"`
+	EventRef
 	Codes []string `json:"codes"` // the codes, or their ids
 }
 

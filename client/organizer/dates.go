@@ -24,10 +24,8 @@ var MoveTickets = define[MoveRequest, Order](
 
 // MoveRequest names tickets and their new date.
 type MoveRequest struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Date           string `json:"date"` // the name or the id of the other date
+	OrderAction
+	Date string `json:"date"` // the name or the id of the other date
 	// Each by its number in the order, its name or its id. By default all valid tickets and extras that the buyer holds.
 	Tickets []string `json:"tickets,omitempty"`
 	// One for each ticket that is no extra, as SECTION/ROW/NUMBER or the name of a standing section. By default the same

@@ -62,8 +62,7 @@ var UpdateEvent = define[EventUpdate, Event](Row{Name: "updateEvent", Route: "PU
 
 // EventUpdate has the whole new description of an event.
 type EventUpdate struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	EventAction
 	EventFile
 	// The version that you have read. If the event has another by now, the request is refused with event_changed. For the
 	// file of a show, take it from the export or the plan.
@@ -95,9 +94,8 @@ var PutPicture = define[PictureRequest, Event](Row{Name: "putPicture", Route: "P
 
 // PictureRequest has a picture.
 type PictureRequest struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Data           []byte `json:"data"` // JPEG, PNG or WebP, of at most 512 KiB
+	EventAction
+	Data []byte `json:"data"` // JPEG, PNG or WebP, of at most 512 KiB
 }
 
 // CheckEvent checks what buyers will need.
@@ -149,13 +147,12 @@ var PostponeEvent = define[Postponement, Event](Row{Name: "postponeEvent", Route
 
 // Postponement has times of the venue, such as 2027-09-18 20:00.
 type Postponement struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Starts         string `json:"starts"`
-	Doors          string `json:"doors,omitempty"`        // by default they move with the start
-	Ends           string `json:"ends,omitempty"`         // by default it moves with the start
-	RefundUntil    string `json:"refund_until,omitempty"` // for returns, or none; by default a day before the start
-	Confirm        bool   `json:"confirm,omitempty"`      // needed if the event has orders
+	EventAction
+	Starts      string `json:"starts"`
+	Doors       string `json:"doors,omitempty"`        // by default they move with the start
+	Ends        string `json:"ends,omitempty"`         // by default it moves with the start
+	RefundUntil string `json:"refund_until,omitempty"` // for returns, or none; by default a day before the start
+	Confirm     bool   `json:"confirm,omitempty"`      // needed if the event has orders
 }
 
 // ChangeVenue moves an event to another venue in the same time zone, and mails every buyer.
@@ -165,11 +162,10 @@ var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "PO
 
 // VenueChange has the new venue.
 type VenueChange struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Name           string `json:"name"`
-	Address        string `json:"address,omitempty"`
-	Confirm        bool   `json:"confirm,omitempty"` // needed if the event has orders
+	EventAction
+	Name    string `json:"name"`
+	Address string `json:"address,omitempty"`
+	Confirm bool   `json:"confirm,omitempty"` // needed if the event has orders
 }
 
 // CancelEvent cancels an event for good: every order is refunded, and every buyer gets a mail.
@@ -179,9 +175,8 @@ var CancelEvent = define[Cancellation, Event](Row{Name: "cancelEvent", Route: "P
 
 // Cancellation cannot be undone.
 type Cancellation struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Confirm        bool   `json:"confirm,omitempty"` // needed if the event has orders
+	EventAction
+	Confirm bool `json:"confirm,omitempty"` // needed if the event has orders
 }
 
 // GetProgress says how far the refunds and mails of a cancelled or changed event are.
@@ -203,9 +198,8 @@ var UnblockSeats = define[SeatsRequest, Event](Row{Name: "unblockSeats", Route: 
 
 // SeatsRequest names seats.
 type SeatsRequest struct {
-	Event          string   `json:"-" path:"event"`
-	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
-	Seats          []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+	EventAction
+	Seats []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
 }
 
 // AllocateSeats moves seats that no buyer has into an allocation: all of them or none.
@@ -215,8 +209,7 @@ var AllocateSeats = define[AllocateRequest, Event](Row{Name: "allocateSeats", Ro
 
 // AllocateRequest names seats and their new allocation.
 type AllocateRequest struct {
-	Event          string   `json:"-" path:"event"`
-	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
-	Seats          []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
-	To             string   `json:"to"`    // the name of an allocation, or public
+	EventAction
+	Seats []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+	To    string   `json:"to"`    // the name of an allocation, or public
 }

@@ -9,12 +9,6 @@ var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events
 	Roles: FigureReaders, Command: "order show",
 	Summary: "Read an order with its buyer, its tickets and its ledger"})
 
-// OrderRef names an order.
-type OrderRef struct {
-	Event string `json:"-" path:"event"`
-	Order string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-}
-
 // ListOrders lists orders, oldest first.
 var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Route: "GET /events/{event}/orders",
 	Roles: OrderReaders, Command: "order list",
@@ -31,7 +25,7 @@ var ListOrderChanges = define[OrderListRequest, OrderList](
 
 // OrderListRequest asks for a page of orders.
 type OrderListRequest struct {
-	Event  string `json:"-" path:"event"`
+	EventRef
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
 }
@@ -49,7 +43,7 @@ var SearchOrders = define[OrderSearch, OrderList](Row{Name: "searchOrders", Rout
 
 // OrderSearch asks for a page of the orders that match.
 type OrderSearch struct {
-	Event  string `json:"-" path:"event"`
+	EventRef
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
 	// Parts of a name or an address, a seat or a row, the code of an order or a ticket, or a payment's reference.
@@ -65,7 +59,7 @@ var ExportOrders = define[OrderExport, File](Row{Name: "exportOrders", Route: "P
 
 // OrderExport asks for the orders that match, as in a search.
 type OrderExport struct {
-	Event  string `json:"-" path:"event"`
+	EventRef
 	Query  string `json:"query,omitempty"`
 	State  string `json:"state,omitempty"`
 	Format string `json:"format,omitempty"` // csv, xlsx, or json with one order a line, which is the default
@@ -85,9 +79,7 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 
 // RefundRequest has one of all, tickets and seats, or only an amount, or owed.
 type RefundRequest struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
+	OrderAction
 
 	All     bool     `json:"all,omitempty"`     // all tickets that are left
 	Tickets []string `json:"tickets,omitempty"` // each by its number in the order, its name or its id
@@ -138,11 +130,9 @@ var MarkRefunded = define[FailedRefundRequest, Order](
 
 // FailedRefundRequest names one of an order's failed refunds.
 type FailedRefundRequest struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Effect         string `json:"effect"`
-	Reference      string `json:"reference,omitempty"` // of your transfer, when you mark the refund as paid
+	OrderAction
+	Effect    string `json:"effect"`
+	Reference string `json:"reference,omitempty"` // of your transfer, when you mark the refund as paid
 }
 
 // Reseat moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices.
@@ -152,26 +142,17 @@ var Reseat = define[ReseatRequest, Order](Row{Name: "reseat", Route: "POST /even
 
 // ReseatRequest has one new seat for each old one.
 type ReseatRequest struct {
-	Event          string   `json:"-" path:"event"`
-	Order          string   `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string   `json:"-" header:"Idempotency-Key"`
-	From           []string `json:"from,omitempty"`    // each as SECTION/ROW/NUMBER, or the name of a standing section
-	Tickets        []string `json:"tickets,omitempty"` // instead of from: each by its number in the order, its name or its id
-	To             []string `json:"to"`
-	Block          bool     `json:"block,omitempty"` // take the old seats off sale
+	OrderAction
+	From    []string `json:"from,omitempty"`    // each as SECTION/ROW/NUMBER, or the name of a standing section
+	Tickets []string `json:"tickets,omitempty"` // instead of from: each by its number in the order, its name or its id
+	To      []string `json:"to"`
+	Block   bool     `json:"block,omitempty"` // take the old seats off sale
 }
 
 // MailOrder sends the buyer the order and the link to its tickets again.
 var MailOrder = define[OrderAction, Order](Row{Name: "mailOrder", Route: "POST /events/{event}/orders/{order}/mail",
 	Roles: OrderEditors, Command: "order resend",
 	Summary: "Mail the tickets to the buyer again"})
-
-// OrderAction names an order that an operation changes.
-type OrderAction struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-}
 
 // ChangeBuyer corrects the buyer and mails the order. A new address makes earlier links and codes invalid.
 var ChangeBuyer = define[BuyerChange, Order](
@@ -182,9 +163,7 @@ var ChangeBuyer = define[BuyerChange, Order](
 
 // BuyerChange has the values to replace.
 type BuyerChange struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Name           string `json:"name,omitempty"`
-	Mail           string `json:"mail,omitempty"`
+	OrderAction
+	Name string `json:"name,omitempty"`
+	Mail string `json:"mail,omitempty"`
 }

@@ -100,17 +100,6 @@ func (o Operation[In, Out]) Call(ctx context.Context, c Caller, in In) (out Out,
 // None is the request or the response of an operation that has none.
 type None struct{}
 
-// EventRef names an event.
-type EventRef struct {
-	Event string `json:"-" path:"event"`
-}
-
-// EventAction names an event that an operation changes.
-type EventAction struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-}
-
 // Paging says how a list goes on. Its request has a Cursor, and a Limit of 1 to 200 items with the default 50.
 type Paging struct {
 	HasMore    bool   `json:"has_more"`

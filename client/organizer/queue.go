@@ -44,9 +44,8 @@ var SetQueueCeiling = define[QueueLimit, Queue](
 
 // QueueLimit is a new limit.
 type QueueLimit struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Value          uint32 `json:"value"` // 0: as in the event file
+	EventAction
+	Value uint32 `json:"value"` // 0: as in the event file
 }
 
 // SetQueueMessage shows one line of text to the visitors who wait.
@@ -58,9 +57,8 @@ var SetQueueMessage = define[QueueMessage, Queue](
 
 // QueueMessage is a message for visitors.
 type QueueMessage struct {
-	Event          string `json:"-" path:"event"`
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Text           string `json:"text"` // at most 255 bytes; empty removes the message
+	EventAction
+	Text string `json:"text"` // at most 255 bytes; empty removes the message
 }
 
 // Queue is the state of a waiting room.

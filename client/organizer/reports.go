@@ -7,7 +7,7 @@ var GetReport = define[ReportRequest, File](Row{Name: "getReport", Route: "GET /
 
 // ReportRequest names a report.
 type ReportRequest struct {
-	Event  string `json:"-" path:"event"`
+	EventRef
 	Report string `json:"-" path:"report"`  // sales, tickets, orders or guests; each is for the roles that need it
 	Format string `json:"-" query:"format"` // csv, xlsx, or json with one object a line, which is the default
 	Dates  string `json:"-" query:"dates"`  // all: every date of the show; also if the path has a show's name that no date has

@@ -13,8 +13,7 @@ var PrintTickets = define[PrintRequest, File](Row{Name: "printOrderTickets",
 
 // PrintRequest names the order whose tickets are printed.
 type PrintRequest struct {
-	Event    string `json:"-" path:"event"`
-	Order    string `json:"-" path:"order"`     // its id, or its short code such as K7M3QXA
+	OrderRef
 	Language string `json:"-" query:"language"` // such as de; by default the buyer's, or else the shop's
 }
 

@@ -8,8 +8,6 @@ var RecallTicket = define[RecallRequest, Order](Row{Name: "recallTicket",
 
 // RecallRequest names one ticket of an order.
 type RecallRequest struct {
-	Event          string `json:"-" path:"event"`
-	Order          string `json:"-" path:"order"` // its id, or its short code such as K7M3QXA
-	IdempotencyKey string `json:"-" header:"Idempotency-Key"`
-	Ticket         int    `json:"ticket"` // its number in the order, from 1
+	OrderAction
+	Ticket int `json:"ticket"` // its number in the order, from 1
 }

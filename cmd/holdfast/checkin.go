@@ -81,7 +81,10 @@ func (a *app) checkinUndo() *cobra.Command {
 		Example: "  holdfast checkin undo hamlet scan_5f0c1e7a9b3d4c68a2e1f09b7c6d5e43",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			scan, err := cli.Call(a.App, cmd, organizer.UndoScan, organizer.ScanRef{Event: args[0], Scan: args[1]})
+			scan, err := cli.Call(a.App, cmd, organizer.UndoScan, organizer.ScanRef{
+				EventRef: organizer.EventRef{Event: args[0]},
+				Scan:     args[1],
+			})
 			if err != nil {
 				return err
 			}
@@ -141,7 +144,7 @@ func (a *app) checkinFind() *cobra.Command {
 				a.App,
 				cmd,
 				organizer.FindGuests,
-				organizer.GuestSearch{Event: args[0], Text: args[1]},
+				organizer.GuestSearch{EventRef: organizer.EventRef{Event: args[0]}, Text: args[1]},
 			)
 			if err != nil {
 				return err

@@ -128,8 +128,15 @@ func (o codeCountOutput) Table(w io.Writer) {
 func (a *app) putCodes(cmd *cobra.Command, event string, f *codeFlags, codes []string) (int, error) {
 	var total organizer.CodeCount
 	for part := range slices.Chunk(codes, organizer.CodesPerRequestMax) {
-		count, err := cli.Call(a.App, cmd, organizer.PutCodes, organizer.CodesRequest{Event: event, Codes: part,
-			Uses: &f.uses, Phase: f.phase, Allocation: f.allocation, PriceType: f.priceType, Seats: f.seats})
+		count, err := cli.Call(a.App, cmd, organizer.PutCodes, organizer.CodesRequest{
+			EventRef:   organizer.EventRef{Event: event},
+			Codes:      part,
+			Uses:       &f.uses,
+			Phase:      f.phase,
+			Allocation: f.allocation,
+			PriceType:  f.priceType,
+			Seats:      f.seats,
+		})
 		if err != nil {
 			return 0, err
 		}
@@ -248,7 +255,7 @@ func (a *app) codeRevoke() *cobra.Command {
 					a.App,
 					cmd,
 					organizer.RevokeCodes,
-					organizer.CodeRevocation{Event: args[0], Codes: part},
+					organizer.CodeRevocation{EventRef: organizer.EventRef{Event: args[0]}, Codes: part},
 				); err != nil {
 					return err
 				}

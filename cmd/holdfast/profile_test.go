@@ -80,8 +80,11 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	must(t, err)
 	file, err := organizer.ExportEvent.Call(ctx, site, organizer.EventRef{Event: exampleEvent})
 	must(t, err)
-	_, err = organizer.UpdateEvent.Call(ctx, site, organizer.EventUpdate{Event: exampleEvent, Version: file.Version,
-		EventFile: organizer.EventFile{File: file.File + "notify: true\n"}})
+	_, err = organizer.UpdateEvent.Call(ctx, site, organizer.EventUpdate{
+		EventAction: organizer.EventAction{Event: exampleEvent},
+		Version:     file.Version,
+		EventFile:   organizer.EventFile{File: file.File + "notify: true\n"},
+	})
 	must(t, err)
 	s.buy(&newSurfer(t).Client, exampleEvent, "ada@example.org")
 	var list organizer.DeliveryList

@@ -103,7 +103,10 @@ func (a *app) queueMessage() *cobra.Command {
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.printQueue(
-				cli.Call(a.App, cmd, organizer.SetQueueMessage, organizer.QueueMessage{Event: args[0], Text: args[1]}),
+				cli.Call(a.App, cmd, organizer.SetQueueMessage, organizer.QueueMessage{
+					EventAction: organizer.EventAction{Event: args[0]},
+					Text:        args[1],
+				}),
 			)
 		},
 	}
@@ -136,7 +139,10 @@ func (a *app) queueLimitCommand(
 			if err != nil || n > eventspec.CeilingMax {
 				return console.Usage(cmd, "%q is not a number up to %d", args[1], eventspec.CeilingMax)
 			}
-			return a.printQueue(cli.Call(a.App, cmd, op, organizer.QueueLimit{Event: args[0], Value: uint32(n)}))
+			return a.printQueue(cli.Call(a.App, cmd, op, organizer.QueueLimit{
+				EventAction: organizer.EventAction{Event: args[0]},
+				Value:       uint32(n),
+			}))
 		},
 	}
 }

@@ -51,7 +51,11 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 	}
 	all, _ := cmd.Flags().GetBool("all-dates")
 	if a.Format != console.FormatTable {
-		request := organizer.ReportRequest{Event: event, Report: kind.Name, Format: a.Format}
+		request := organizer.ReportRequest{
+			EventRef: organizer.EventRef{Event: event},
+			Report:   kind.Name,
+			Format:   a.Format,
+		}
 		if all {
 			request.Dates = "all"
 		}

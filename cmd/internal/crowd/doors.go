@@ -100,8 +100,12 @@ func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (
 					return
 				}
 				var scan organizer.Scan
-				scan, errs[door] = organizer.ScanTicket.Call(ctx, scanner, organizer.ScanRequest{Event: d.event,
-					ID: client.NewScanID().String(), Code: codes[guest], Door: fmt.Sprint("Gate ", door+1)})
+				scan, errs[door] = organizer.ScanTicket.Call(ctx, scanner, organizer.ScanRequest{
+					EventAction: organizer.EventAction{Event: d.event},
+					ID:          client.NewScanID().String(),
+					Code:        codes[guest],
+					Door:        fmt.Sprint("Gate ", door+1),
+				})
 				if verdicts[guest], took[guest] = scan.Verdict, time.Since(start); scan.Passes {
 					d.Admitted.Add(1)
 				} else {

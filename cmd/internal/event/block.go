@@ -15,7 +15,10 @@ func (a *app) eventBlock(
 	op organizer.Operation[organizer.SeatsRequest, organizer.Event],
 ) *cobra.Command {
 	return a.changeSeats(verb, short, func(cmd *cobra.Command, event string, seats []string) (organizer.Event, error) {
-		return cli.Call(a.App, cmd, op, organizer.SeatsRequest{Event: event, Seats: seats})
+		return cli.Call(a.App, cmd, op, organizer.SeatsRequest{
+			EventAction: organizer.EventAction{Event: event},
+			Seats:       seats,
+		})
 	})
 }
 
@@ -61,7 +64,7 @@ func (a *app) eventAllocate() *cobra.Command {
 				a.App,
 				cmd,
 				organizer.AllocateSeats,
-				organizer.AllocateRequest{Event: event, Seats: seats, To: to},
+				organizer.AllocateRequest{EventAction: organizer.EventAction{Event: event}, Seats: seats, To: to},
 			)
 		})
 	cmd.Long = cmd.Short + `.

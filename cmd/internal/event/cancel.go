@@ -27,7 +27,7 @@ undone, and it is safe to repeat.`,
 	}
 	yes, preview := cmd.Flags().Bool("yes", false, "confirm that all orders are refunded"), previewFlag(cmd)
 	return a.withProgress(cmd, preview, func(e *organizer.Event) error {
-		in := organizer.Cancellation{Event: e.Name, Confirm: true}
+		in := organizer.Cancellation{EventAction: organizer.EventAction{Event: e.Name}, Confirm: true}
 		if *preview || !*yes && !e.Cancelled {
 			news, err := cli.Call(a.App, cmd, organizer.PreviewCancellation, in)
 			switch {

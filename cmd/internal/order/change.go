@@ -66,7 +66,12 @@ none. Tickets keep their prices, also in another tier. For general admission, na
 			return r.changeBuyer(fields)
 		}
 		return printOrder(r, organizer.Reseat,
-			organizer.ReseatRequest{Event: r.Event.Name, Order: r.id.String(), From: *from, To: *to, Block: *block})
+			organizer.ReseatRequest{
+				OrderAction: organizer.OrderAction{Event: r.Event.Name, Order: r.id.String()},
+				From:        *from,
+				To:          *to,
+				Block:       *block,
+			})
 	})
 }
 
@@ -80,7 +85,11 @@ func (r *orderRun) changeBuyer(fields []string) error {
 		form[field] = lines.Text()
 	}
 	return printOrder(r, organizer.ChangeBuyer,
-		organizer.BuyerChange{Event: r.Event.Name, Order: r.id.String(), Name: form["name"], Mail: form["mail"]})
+		organizer.BuyerChange{
+			OrderAction: organizer.OrderAction{Event: r.Event.Name, Order: r.id.String()},
+			Name:        form["name"],
+			Mail:        form["mail"],
+		})
 }
 
 func (a *app) orderChangeDate() *cobra.Command {

@@ -105,7 +105,7 @@ func (r *orderRun) personalQuery(mail bool) (string, error) {
 
 // printOrders prints the orders that match, as they arrive.
 func (r *orderRun) printOrders(text, state string) error {
-	request := organizer.OrderExport{Event: r.Event.Name, Query: text, State: state}
+	request := organizer.OrderExport{EventRef: organizer.EventRef{Event: r.Event.Name}, Query: text, State: state}
 	if r.wantsSheet() {
 		request.Format = r.a.Format
 	}

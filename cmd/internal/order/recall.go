@@ -22,6 +22,9 @@ mail.`,
 			return console.Usage(c, "give the ticket's number with --ticket")
 		}
 		return printOrder(r, organizer.RecallTicket,
-			organizer.RecallRequest{Event: r.Event.Name, Order: r.id.String(), Ticket: *ticket})
+			organizer.RecallRequest{
+				OrderAction: organizer.OrderAction{Event: r.Event.Name, Order: r.id.String()},
+				Ticket:      *ticket,
+			})
 	})
 }

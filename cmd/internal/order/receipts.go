@@ -26,7 +26,10 @@ func (a *app) orderReceipts() *cobra.Command {
 			all, err := cli.Call(a.App, cmd, organizer.GetReceipts, organizer.OrderRef{Event: args[0], Order: args[1]})
 			if err == nil && pdf.path != "" {
 				err = pdf.save(cli.Call(a.App, cmd, organizer.PrintReceipts, organizer.ReceiptsPrintRequest{
-					PrintRequest: organizer.PrintRequest{Event: args[0], Order: args[1], Language: pdf.language}}))
+					PrintRequest: organizer.PrintRequest{
+						OrderRef: organizer.OrderRef{Event: args[0], Order: args[1]},
+						Language: pdf.language,
+					}}))
 			}
 			if err != nil {
 				return err

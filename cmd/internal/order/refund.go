@@ -76,9 +76,17 @@ was not paid online; its other tickets stay valid.`,
 
 func (f *refundFlags) request(r *orderRun) (q organizer.RefundRequest, err error) {
 	named := len(f.seats)+len(f.tickets) > 0
-	q = organizer.RefundRequest{Event: r.Event.Name, Order: r.id.String(), Seats: f.seats, Tickets: f.tickets,
-		All: f.all || !named && !f.owed && !r.cmd.Flags().Changed("amount"), KeepSeats: f.keep, Reason: f.reason,
-		ManualReference: f.byHand, Owed: f.owed, CommandID: f.repeat}
+	q = organizer.RefundRequest{
+		OrderAction:     organizer.OrderAction{Event: r.Event.Name, Order: r.id.String()},
+		Seats:           f.seats,
+		Tickets:         f.tickets,
+		All:             f.all || !named && !f.owed && !r.cmd.Flags().Changed("amount"),
+		KeepSeats:       f.keep,
+		Reason:          f.reason,
+		ManualReference: f.byHand,
+		Owed:            f.owed,
+		CommandID:       f.repeat,
+	}
 	if f.reason != holdfast.RefundBuyer.String() && f.reason != holdfast.RefundOrganizer.String() {
 		return q, console.Usage(r.cmd, "--reason is buyer or organizer, not %q", f.reason)
 	}

@@ -61,7 +61,10 @@ func (f *pdfFlags) write(a *app, cmd *cobra.Command, order organizer.OrderRef) e
 		return nil
 	}
 	return f.save(cli.Call(a.App, cmd, organizer.PrintTickets,
-		organizer.PrintRequest{Event: order.Event, Order: order.Order, Language: f.language}))
+		organizer.PrintRequest{
+			OrderRef: organizer.OrderRef{Event: order.Event, Order: order.Order},
+			Language: f.language,
+		}))
 }
 
 // save writes the result of a call into the file.

@@ -65,9 +65,14 @@ func announce[In any](req *request, page announcePage, confirmed bool,
 }
 
 func (d *Dashboard) postpone(req *request) error {
-	in := organizer.Postponement{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
-		Starts: req.PostFormValue("starts"), Doors: req.PostFormValue("doors"), Ends: req.PostFormValue("ends"),
-		RefundUntil: req.PostFormValue("refund-until")}
+	in := organizer.Postponement{
+		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
+		Confirm:     true,
+		Starts:      req.PostFormValue("starts"),
+		Doors:       req.PostFormValue("doors"),
+		Ends:        req.PostFormValue("ends"),
+		RefundUntil: req.PostFormValue("refund-until"),
+	}
 	if req.PostFormValue("returns") == "" {
 		in.RefundUntil = orderdesk.NoReturns
 	}
@@ -78,8 +83,12 @@ func (d *Dashboard) postpone(req *request) error {
 }
 
 func (d *Dashboard) changeVenue(req *request) error {
-	in := organizer.VenueChange{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true,
-		Name: req.PostFormValue("name"), Address: req.PostFormValue("address")}
+	in := organizer.VenueChange{
+		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
+		Confirm:     true,
+		Name:        req.PostFormValue("name"),
+		Address:     req.PostFormValue("address"),
+	}
 	page := announcePage{Path: "venue", Question: "Change the venue?", Button: "Change the venue and inform buyers",
 		Form: req.fields("name", "address")}
 	return announce(req, page, in.IdempotencyKey != "", organizer.PreviewVenueChange, organizer.ChangeVenue, in,
@@ -89,7 +98,10 @@ func (d *Dashboard) changeVenue(req *request) error {
 }
 
 func (d *Dashboard) cancel(req *request) error {
-	in := organizer.Cancellation{Event: req.Event.Name, IdempotencyKey: req.formKey(), Confirm: true}
+	in := organizer.Cancellation{
+		EventAction: organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()},
+		Confirm:     true,
+	}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
 		return req.redirectWithError(

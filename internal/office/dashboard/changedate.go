@@ -88,8 +88,10 @@ func (d *Dashboard) changeDate(req *request) error {
 
 // submit moves the ticked tickets.
 func (p *changeDatePage) submit(req *request, marked []holdfast.SeatIndex) (organizer.Order, error) {
-	move := organizer.MoveRequest{Event: req.Event.Name, Order: p.ID.String(), IdempotencyKey: req.formKey(),
-		Date: p.Date.Event.Name}
+	move := organizer.MoveRequest{
+		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: p.ID.String(), IdempotencyKey: req.formKey()},
+		Date:        p.Date.Event.Name,
+	}
 	var standing []string
 	wanted := 0
 	for _, t := range p.Summary.Tickets { // not only the valid ones, so that a repeated form makes the same request

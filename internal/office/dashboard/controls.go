@@ -73,7 +73,10 @@ func setRate(req *request) (string, error) {
 		return "", apierror.Invalid("rate", "give a whole number of visitors per second; nothing was changed")
 	}
 	return "The admission rate is set.",
-		call(req, organizer.SetQueueRate, organizer.QueueLimit{Event: req.Event.Name, Value: uint32(rate)})
+		call(req, organizer.SetQueueRate, organizer.QueueLimit{
+			EventAction: organizer.EventAction{Event: req.Event.Name},
+			Value:       uint32(rate),
+		})
 }
 
 func setMessage(req *request) (string, error) {
@@ -82,11 +85,14 @@ func setMessage(req *request) (string, error) {
 	if text == "" {
 		message = "The message is removed."
 	}
-	return message, call(req, organizer.SetQueueMessage, organizer.QueueMessage{Event: req.Event.Name, Text: text})
+	return message, call(req, organizer.SetQueueMessage, organizer.QueueMessage{
+		EventAction: organizer.EventAction{Event: req.Event.Name},
+		Text:        text,
+	})
 }
 
 func blockSeats(req *request) (string, error) {
-	seats := organizer.SeatsRequest{Event: req.Event.Name}
+	seats := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: req.Event.Name}}
 	for name := range strings.Lines(req.PostFormValue("seats")) {
 		if name = strings.TrimSpace(name); name != "" {
 			seats.Seats = append(seats.Seats, name)

@@ -30,12 +30,15 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 	if page.Latest, err = organizer.ListScans.Call(
 		ctx,
 		caller,
-		organizer.ScansRequest{Event: event, Limit: 12},
+		organizer.ScansRequest{EventRef: organizer.EventRef{Event: event}, Limit: 12},
 	); err != nil {
 		return err
 	}
 	if page.Conflicts > 0 {
-		page.Surplus, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{Event: event, Conflicts: true})
+		page.Surplus, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{
+			EventRef:  organizer.EventRef{Event: event},
+			Conflicts: true,
+		})
 		if err != nil {
 			return err
 		}

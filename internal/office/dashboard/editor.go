@@ -246,8 +246,12 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 	updated, err := organizer.UpdateEvent.Call(
 		req.Context(),
 		req.caller(),
-		organizer.EventUpdate{Event: req.Event.Name, EventFile: in,
-			Version: plan.Version, Confirm: len(plan.Impacts) > 0},
+		organizer.EventUpdate{
+			EventAction: organizer.EventAction{Event: req.Event.Name},
+			EventFile:   in,
+			Version:     plan.Version,
+			Confirm:     len(plan.Impacts) > 0,
+		},
 	)
 	if errors.Is(err, holdfast.EventChanged) {
 		return nil, errSameMoment

@@ -55,9 +55,14 @@ func (e *editor) createCodes(req *request) {
 		return
 	}
 	random := accesscode.Random(n)
-	stored, err := organizer.PutCodes.Call(req.Context(), req.caller(), organizer.CodesRequest{Event: req.Event.Name,
-		Codes: append(own, random...), Uses: new(uint32(uses)), Phase: e.Typed("access.phase"),
-		Allocation: e.Typed("access.allocation"), PriceType: e.Typed("access.price_type")})
+	stored, err := organizer.PutCodes.Call(req.Context(), req.caller(), organizer.CodesRequest{
+		EventRef:   organizer.EventRef{Event: req.Event.Name},
+		Codes:      append(own, random...),
+		Uses:       new(uint32(uses)),
+		Phase:      e.Typed("access.phase"),
+		Allocation: e.Typed("access.allocation"),
+		PriceType:  e.Typed("access.price_type"),
+	})
 	if err != nil {
 		e.Fail("", req.explain(err).Message)
 		return
@@ -80,7 +85,7 @@ func (e *editor) revokeCodes(req *request) {
 	if err := call(
 		req,
 		organizer.RevokeCodes,
-		organizer.CodeRevocation{Event: req.Event.Name, Codes: codes},
+		organizer.CodeRevocation{EventRef: organizer.EventRef{Event: req.Event.Name}, Codes: codes},
 	); err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
 		return

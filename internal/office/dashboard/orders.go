@@ -114,11 +114,9 @@ func (req *request) orderAction(id holdfast.OrderID) organizer.OrderAction {
 
 func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), organizer.BuyerChange{
-		Event:          req.Event.Name,
-		Order:          id.String(),
-		IdempotencyKey: req.formKey(),
-		Name:           req.PostFormValue("name"),
-		Mail:           req.PostFormValue("mail"),
+		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+		Name:        req.PostFormValue("name"),
+		Mail:        req.PostFormValue("mail"),
 	})
 	if o.Mail == "" {
 		return "The name is saved. The order has no address, so no mail was sent.", err
@@ -132,17 +130,18 @@ func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 		req,
 		organizer.RecallTicket,
 		organizer.RecallRequest{
-			Event:          req.Event.Name,
-			Order:          id.String(),
-			IdempotencyKey: req.formKey(),
-			Ticket:         number,
+			OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+			Ticket:      number,
 		},
 	)
 }
 
 func resolveFailedRefund(req *request, id holdfast.OrderID) (string, error) {
-	refund := organizer.FailedRefundRequest{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey(),
-		Effect: req.PostFormValue("effect"), Reference: strings.TrimSpace(req.PostFormValue("reference"))}
+	refund := organizer.FailedRefundRequest{
+		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+		Effect:      req.PostFormValue("effect"),
+		Reference:   strings.TrimSpace(req.PostFormValue("reference")),
+	}
 	if req.PostFormValue("retry") != "" {
 		return "The refund is tried again.", call(req, organizer.RetryRefund, refund)
 	}

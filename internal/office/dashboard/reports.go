@@ -57,7 +57,12 @@ func (d *Dashboard) download(req *request) error {
 		return apierror.NotFound("report")
 	}
 	file, err := organizer.GetReport.Call(req.Context(), req.caller(),
-		organizer.ReportRequest{Event: req.Event.Name, Report: kind, Format: format, Dates: req.FormValue("dates")})
+		organizer.ReportRequest{
+			EventRef: organizer.EventRef{Event: req.Event.Name},
+			Report:   kind,
+			Format:   format,
+			Dates:    req.FormValue("dates"),
+		})
 	if err != nil {
 		return err
 	}

@@ -71,8 +71,11 @@ func (req *request) renderReseat(refused error) error {
 
 func (d *Dashboard) reseat(req *request) error {
 	marked, err := req.markedSeats(req.Event.Layout)
-	move := organizer.ReseatRequest{Event: req.Event.Name, Order: req.PathValue("order"), IdempotencyKey: req.formKey(),
-		Tickets: req.PostForm["ticket"], Block: req.PostFormValue("block") != ""}
+	move := organizer.ReseatRequest{
+		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: req.PathValue("order"), IdempotencyKey: req.formKey()},
+		Tickets:     req.PostForm["ticket"],
+		Block:       req.PostFormValue("block") != "",
+	}
 	for _, seat := range marked {
 		move.To = append(move.To, req.Event.Layout.Label(seat))
 	}

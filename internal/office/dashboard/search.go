@@ -51,7 +51,12 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	}
 	if format := req.PostFormValue("format"); format != "" && req.Event != nil {
 		file, err := organizer.ExportOrders.Call(req.Context(), req.caller(),
-			organizer.OrderExport{Event: req.Event.Name, Query: page.Query, State: page.State, Format: format})
+			organizer.OrderExport{
+				EventRef: organizer.EventRef{Event: req.Event.Name},
+				Query:    page.Query,
+				State:    page.State,
+				Format:   format,
+			})
 		if err != nil {
 			return err
 		}

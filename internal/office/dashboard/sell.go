@@ -322,9 +322,16 @@ func (d *Dashboard) completeSale(req *request) error {
 		return err
 	}
 	total, _ := strconv.ParseInt(req.PostFormValue("total"), 10, 64)
-	sale := organizer.SellRequest{Event: req.Event.Name, Hold: req.PostFormValue("hold"), By: req.PostFormValue("by"),
-		TotalMinor: &total, Reference: req.PostFormValue("reference"), Name: req.PostFormValue("name"),
-		Mail: req.PostFormValue("mail"), SkipQuestions: req.PostFormValue("skip") != ""}
+	sale := organizer.SellRequest{
+		EventAction:   organizer.EventAction{Event: req.Event.Name},
+		Hold:          req.PostFormValue("hold"),
+		By:            req.PostFormValue("by"),
+		TotalMinor:    &total,
+		Reference:     req.PostFormValue("reference"),
+		Name:          req.PostFormValue("name"),
+		Mail:          req.PostFormValue("mail"),
+		SkipQuestions: req.PostFormValue("skip") != "",
+	}
 	if !sale.SkipQuestions {
 		sale.Answers = map[string][]string{}
 		for _, q := range req.Questions(h) {
@@ -353,7 +360,7 @@ func (d *Dashboard) completeSale(req *request) error {
 // printTickets opens an order's PDF in the browser, where a cashier prints it faster than a download.
 func (d *Dashboard) printTickets(req *request) error {
 	file, err := organizer.PrintTickets.Call(req.Context(), req.caller(),
-		organizer.PrintRequest{Event: req.Event.Name, Order: req.PathValue("order")})
+		organizer.PrintRequest{OrderRef: organizer.OrderRef{Event: req.Event.Name, Order: req.PathValue("order")}})
 	if err != nil {
 		return err
 	}

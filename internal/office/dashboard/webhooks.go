@@ -127,7 +127,11 @@ func (req *request) switchOnWebhooks(event string) error {
 		return err
 	}
 	return call(req, organizer.UpdateEvent,
-		organizer.EventUpdate{Event: event, Version: e.Version, EventFile: organizer.EventFile{File: e.File + line}})
+		organizer.EventUpdate{
+			EventAction: organizer.EventAction{Event: event},
+			Version:     e.Version,
+			EventFile:   organizer.EventFile{File: e.File + line},
+		})
 }
 
 // ownEvents returns the events of req.User's organization, newest first.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -42,7 +41,7 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	}
 	// The hold has the key, and makes the sale happen once. The key is remembered too, to refuse another buyer or way of
 	// payment under it.
-	request, repeated, err := c.lookUpKey(organizer.Sell.Row, reflect.ValueOf(in).Elem())
+	request, repeated, err := c.lookUpKey(organizer.Sell.Row, in)
 	if err != nil {
 		return out, err
 	}

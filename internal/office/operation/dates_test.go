@@ -27,8 +27,15 @@ func TestRefusalsAndChecksOfAShowSayWhatToDo(t *testing.T) {
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "may"})
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "june"})
 	unpaid := do(s, organizer.Sell,
-		organizer.SellRequest{Event: "may", Selection: organizer.Selection{Best: 1}, By: "invoice"})
-	move := stepOf(organizer.MoveTickets, organizer.MoveRequest{Event: "may", Order: unpaid.Code, Date: "june"})
+		organizer.SellRequest{
+			EventAction: organizer.EventAction{Event: "may"},
+			Selection:   organizer.Selection{Best: 1},
+			By:          "invoice",
+		})
+	move := stepOf(organizer.MoveTickets, organizer.MoveRequest{
+		OrderAction: organizer.OrderAction{Event: "may", Order: unpaid.Code},
+		Date:        "june",
+	})
 	says(s.send(s.owner, move), holdfast.OrderNotPaid, "only when their order is paid")
 
 	advised := func() bool {

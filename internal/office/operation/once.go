@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
-	"reflect"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -13,16 +12,16 @@ import (
 )
 
 // handleChange sets the functions of an operation that changes an event or an order: change makes the change, and show
-// returns the response. The request has the field IdempotencyKey, and a repeat with the same key only calls show.
+// returns the response. A repeat with the same idempotency key only calls show.
 //
 // The command that makes the change carries the key, so the shard executes it once, even if the frontend dies or two
 // frontends get the request at once. That is the first command about the call's event whose kind TakesOperationKey. A
 // repeat skips the steps after it. The steps before it, and a change without such a command, may run again: they must set
 // a value, or check a version.
-func handleChange[In, Out any](op organizer.Operation[In, Out], change func(*Call, *In) error,
+func handleChange[In organizer.KeyedRequest, Out any](op organizer.Operation[In, Out], change func(*Call, *In) error,
 	show func(*Call, *In) (Out, error)) {
 	handle(op, func(c *Call, in *In) (out Out, err error) {
-		if err := c.once(op.Row, reflect.ValueOf(in).Elem(), func() error { return change(c, in) }); err != nil {
+		if err := c.once(op.Row, *in, func() error { return change(c, in) }); err != nil {
 			return out, err
 		}
 		if out, err = show(c, in); err != nil { // its kind would claim that nothing was changed
@@ -41,7 +40,7 @@ func (c *Call) key(given string) string {
 	return c.User.Mail + " " + given
 }
 
-func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) error {
+func (c *Call) once(row *organizer.Row, in organizer.KeyedRequest, change func() error) error {
 	request, done, err := c.lookUpKey(row, in)
 	if done || err != nil {
 		return err
@@ -58,13 +57,14 @@ func (c *Call) once(row *organizer.Row, in reflect.Value, change func() error) e
 
 // lookUpKey returns the key and the contents of a request, and whether rememberKey was called for them. It is refused
 // with holdfast.CommandReused if the key was remembered with other contents. The key may be empty.
-func (c *Call) lookUpKey(row *organizer.Row, in reflect.Value) (request plumbing.Request, done bool, _ error) {
-	if request.Key = c.key(in.FieldByName("IdempotencyKey").String()); request.Key == "" {
+func (c *Call) lookUpKey(row *organizer.Row, in organizer.KeyedRequest) (request plumbing.Request, done bool, _ error) {
+	request.Key = c.key(in.Key())
+	if request.Key == "" {
 		return request, false, nil
 	}
-	contents := []any{row.Name, in.Interface()}
-	if order := in.FieldByName("Order"); order.IsValid() {
-		contents = append(contents, order.String())
+	contents := []any{row.Name, in}
+	if order, ok := in.(organizer.OrderRequest); ok {
+		contents = append(contents, order.OrderName())
 	}
 	text, err := json.Marshal(contents)
 	if err != nil {

@@ -93,12 +93,16 @@ func (s *shop) state() string {
 	add(organizer.GetEvent.Call(ctx, s.owner, gala))
 	add(organizer.GetQueue.Call(ctx, s.owner, gala))
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
-	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{Event: "gala"}))
+	add(organizer.ListCodes.Call(ctx, s.owner, organizer.EventListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+	}))
 	add(organizer.ListEvents.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListUsers.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListAPIKeys.Call(ctx, s.owner, organizer.ListRequest{}))
 	add(organizer.ListWebhooks.Call(ctx, s.owner, organizer.None{}))
-	orders, _ := organizer.ListOrders.Call(ctx, s.owner, organizer.OrderListRequest{Event: "gala"})
+	orders, _ := organizer.ListOrders.Call(ctx, s.owner, organizer.OrderListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+	})
 	for _, o := range orders.Items {
 		all = append(all, o, do(s, organizer.GetOrderHistory, organizer.OrderRef{Event: "gala", Order: o.Order}))
 	}
@@ -109,7 +113,10 @@ func (s *shop) state() string {
 
 // changes counts what the shard has executed for staff.
 func (s *shop) changes() int {
-	audited := do(s, organizer.ListEventAudit, organizer.EventListRequest{Event: "gala", Limit: 200})
+	audited := do(s, organizer.ListEventAudit, organizer.EventListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Limit:    200,
+	})
 	return len(audited.Items) + strings.Count(s.state(), "mail_requested") // it has no author here
 }
 
@@ -117,7 +124,11 @@ func (s *shop) changes() int {
 // later steps happen, and the request is repeated at another frontend, where it must succeed and change nothing.
 func (s *shop) interrupt(x step, later ...step) {
 	s.Helper()
-	reflect.ValueOf(x.in).Elem().FieldByName("IdempotencyKey").SetString(x.row.Name)
+	for _, p := range x.row.Parameters() {
+		if p.Name == "Idempotency-Key" {
+			reflect.ValueOf(x.in).Elem().FieldByIndex(p.Field.Index).SetString(x.row.Name)
+		}
+	}
 	before, frozen, ended := s.changes(), s.frontend("acme"), make(chan error, 1)
 	answer := s.cluster.SuspendNext(1, true)
 	go func() { ended <- s.send(frozen, x) }()
@@ -165,47 +176,75 @@ func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
 	file := galaFile + "queue: {}\n"
 	version := do(s, organizer.CreateEvent, organizer.EventFile{File: file}).Version
 	gala := organizer.EventAction{Event: "gala"}
-	s.interrupt(stepOf(organizer.UpdateEvent, organizer.EventUpdate{Event: "gala", Version: version,
-		EventFile: organizer.EventFile{File: strings.Replace(file, "title: Gala", "title: Ball", 1)}}))
+	s.interrupt(stepOf(organizer.UpdateEvent, organizer.EventUpdate{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Version:     version,
+		EventFile:   organizer.EventFile{File: strings.Replace(file, "title: Gala", "title: Ball", 1)},
+	}))
 	var picture bytes.Buffer
 	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	s.interrupt(stepOf(organizer.PutPicture, organizer.PictureRequest{Event: "gala", Data: picture.Bytes()}))
+	s.interrupt(stepOf(organizer.PutPicture, organizer.PictureRequest{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Data:        picture.Bytes(),
+	}))
 	s.interrupt(stepOf(organizer.PublishEvent, gala))
 	s.interrupt(stepOf(organizer.OpenQueue, gala))
 	s.interrupt(stepOf(organizer.PauseQueue, gala), stepOf(organizer.ResumeQueue, gala))
 	s.interrupt(stepOf(organizer.ResumeQueue, gala), stepOf(organizer.PauseQueue, gala))
 	for _, op := range []organizer.Operation[organizer.QueueLimit, organizer.Queue]{organizer.SetQueueRate,
 		organizer.SetQueueCeiling} {
-		s.interrupt(stepOf(op, organizer.QueueLimit{Event: "gala", Value: 5}),
-			stepOf(op, organizer.QueueLimit{Event: "gala", Value: 7}))
+		s.interrupt(stepOf(op, organizer.QueueLimit{EventAction: organizer.EventAction{Event: "gala"}, Value: 5}),
+			stepOf(op, organizer.QueueLimit{EventAction: organizer.EventAction{Event: "gala"}, Value: 7}))
 	}
-	s.interrupt(stepOf(organizer.SetQueueMessage, organizer.QueueMessage{Event: "gala", Text: "Soon"}))
+	s.interrupt(stepOf(organizer.SetQueueMessage, organizer.QueueMessage{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Text:        "Soon",
+	}))
 	s.interrupt(stepOf(organizer.OpenSale, gala), stepOf(organizer.PauseSale, gala))
 	s.interrupt(stepOf(organizer.PauseSale, gala), stepOf(organizer.OpenSale, gala))
-	row := organizer.SeatsRequest{Event: "gala", Seats: []string{"Stalls/C"}}
+	row := organizer.SeatsRequest{EventAction: organizer.EventAction{Event: "gala"}, Seats: []string{"Stalls/C"}}
 	s.interrupt(stepOf(organizer.BlockSeats, row), stepOf(organizer.UnblockSeats, row))
 	s.interrupt(stepOf(organizer.UnblockSeats, row), stepOf(organizer.BlockSeats, row))
 	allocate := func(to string) step {
 		return stepOf(
 			organizer.AllocateSeats,
-			organizer.AllocateRequest{Event: "gala", Seats: []string{"Stalls/B"}, To: to},
+			organizer.AllocateRequest{
+				EventAction: organizer.EventAction{Event: "gala"},
+				Seats:       []string{"Stalls/B"},
+				To:          to,
+			},
 		)
 	}
 	s.interrupt(allocate("press"), allocate("public"))
 
-	s.interrupt(stepOf(organizer.Sell, organizer.SellRequest{Event: "gala", Selection: organizer.Selection{Best: 2},
-		By: "cash", Mail: "ada@example.org"}))
+	s.interrupt(stepOf(organizer.Sell, organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Selection:   organizer.Selection{Best: 2},
+		By:          "cash",
+		Mail:        "ada@example.org",
+	}))
 	postpone := func(starts string) step {
-		return stepOf(organizer.PostponeEvent, organizer.Postponement{Event: "gala", Starts: starts, Confirm: true})
+		return stepOf(organizer.PostponeEvent, organizer.Postponement{
+			EventAction: organizer.EventAction{Event: "gala"},
+			Starts:      starts,
+			Confirm:     true,
+		})
 	}
 	s.interrupt(postpone("2092-01-01 20:00"), postpone("2093-01-01 20:00"))
 	move := func(venue string) step {
-		return stepOf(organizer.ChangeVenue, organizer.VenueChange{Event: "gala", Name: venue, Confirm: true})
+		return stepOf(organizer.ChangeVenue, organizer.VenueChange{
+			EventAction: organizer.EventAction{Event: "gala"},
+			Name:        venue,
+			Confirm:     true,
+		})
 	}
 	s.interrupt(move("Barn"), move("Tent"))
 	s.interrupt(stepOf(organizer.CloseQueue, gala))
 	s.interrupt(stepOf(organizer.CloseSale, gala))
-	s.interrupt(stepOf(organizer.CancelEvent, organizer.Cancellation{Event: "gala", Confirm: true}))
+	s.interrupt(stepOf(organizer.CancelEvent, organizer.Cancellation{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Confirm:     true,
+	}))
 }
 
 func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
@@ -213,32 +252,53 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	do(s, organizer.CreateEvent, organizer.EventFile{File: galaFile})
 	do(s, organizer.OpenSale, organizer.EventAction{Event: "gala"})
 	sell := func(seats ...string) organizer.OrderAction {
-		return organizer.OrderAction{Event: "gala", Order: do(s, organizer.Sell, organizer.SellRequest{Event: "gala",
-			Selection: organizer.Selection{Seats: seats}, By: "invoice", Name: "Ada", Mail: "ada@example.org"}).Code}
+		return organizer.OrderAction{Event: "gala", Order: do(s, organizer.Sell, organizer.SellRequest{
+			EventAction: organizer.EventAction{Event: "gala"},
+			Selection:   organizer.Selection{Seats: seats},
+			By:          "invoice",
+			Name:        "Ada",
+			Mail:        "ada@example.org",
+		}).Code}
 	}
 	order := sell("Stalls/A/1", "Stalls/A/2")
 	s.interrupt(stepOf(organizer.MarkInvoicePaid, order))
 	s.interrupt(stepOf(organizer.CancelInvoice, sell("Stalls/B/1")))
 	s.interrupt(stepOf(organizer.MailOrder, order))
 	address := func(mail string) step {
-		return stepOf(organizer.ChangeBuyer, organizer.BuyerChange{Event: "gala", Order: order.Order, Mail: mail})
+		return stepOf(organizer.ChangeBuyer, organizer.BuyerChange{
+			OrderAction: organizer.OrderAction{Event: "gala", Order: order.Order},
+			Mail:        mail,
+		})
 	}
 	s.interrupt(address("wrong@example.org"), address("right@example.org"))
-	s.interrupt(stepOf(organizer.Reseat, organizer.ReseatRequest{Event: "gala", Order: order.Order,
-		From: []string{"Stalls/A/1"}, To: []string{"Stalls/A/9"}}))
-	refund := organizer.RefundRequest{Event: "gala", Order: order.Order, Tickets: []string{"2"}}
+	s.interrupt(stepOf(organizer.Reseat, organizer.ReseatRequest{
+		OrderAction: organizer.OrderAction{Event: "gala", Order: order.Order},
+		From:        []string{"Stalls/A/1"},
+		To:          []string{"Stalls/A/9"},
+	}))
+	refund := organizer.RefundRequest{
+		OrderAction: organizer.OrderAction{Event: "gala", Order: order.Order},
+		Tickets:     []string{"2"},
+	}
 	s.interrupt(stepOf(organizer.Refund, refund))
 
 	refund.IdempotencyKey, refund.Tickets = organizer.Refund.Name, []string{"1"}
 	if err := s.send(s.owner, stepOf(organizer.Refund, refund)); !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a key with other contents: %v", err)
 	}
-	scan := organizer.ScanRequest{Event: "gala", Ticket: order.Order + "-1", Door: "North", IdempotencyKey: "scan"}
+	scan := organizer.ScanRequest{
+		EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "scan"},
+		Ticket:      order.Order + "-1",
+		Door:        "North",
+	}
 	first := do(s, organizer.ScanTicket, scan)
 	if again := do(s, organizer.ScanTicket, scan); again != first || !again.Passes {
 		t.Errorf("a scan is %+v, and its repeat %+v", first, again)
 	}
-	s.twice(stepOf(organizer.UndoScan, organizer.ScanRef{Event: "gala", Scan: first.ID}))
+	s.twice(stepOf(organizer.UndoScan, organizer.ScanRef{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Scan:     first.ID,
+	}))
 }
 
 // withoutKey has the operations that use POST and take no idempotency key, although they change something.
@@ -249,8 +309,14 @@ var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 	s, codes := newShop(t), []string{"press-01", "press-02"}
 	s.twice(stepOf(organizer.CreateEvent, organizer.EventFile{File: galaFile}))
-	s.twice(stepOf(organizer.PutCodes, organizer.CodesRequest{Event: "gala", Codes: codes}))
-	s.twice(stepOf(organizer.RevokeCodes, organizer.CodeRevocation{Event: "gala", Codes: codes}))
+	s.twice(stepOf(organizer.PutCodes, organizer.CodesRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Codes:    codes,
+	}))
+	s.twice(stepOf(organizer.RevokeCodes, organizer.CodeRevocation{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Codes:    codes,
+	}))
 	s.twice(stepOf(organizer.DeleteEvent, organizer.EventRef{Event: "gala"}))
 	s.twice(stepOf(organizer.PutUser, organizer.UserRequest{Mail: "sam@example.org", Role: holdfast.RoleSupport}))
 	s.twice(stepOf(organizer.RemoveUser, organizer.UserRef{Mail: "sam@example.org"}))
@@ -260,7 +326,7 @@ func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
 
 	onlyReads := regexp.MustCompile(`/(search|export|preview|[a-z-]+-plans)$`)
 	for _, row := range organizer.All() {
-		_, hasKey := row.Request.FieldByName("IdempotencyKey")
+		hasKey := row.Request.Implements(reflect.TypeFor[organizer.KeyedRequest]())
 		if strings.HasPrefix(row.Route, "POST") && !hasKey && !onlyReads.MatchString(row.Route) &&
 			!slices.Contains(withoutKey, row) {
 			t.Errorf("%s needs the header Idempotency-Key, or a test that it can be repeated without", row.Name)

@@ -9,7 +9,6 @@ package operation
 import (
 	"context"
 	"errors"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -136,8 +135,8 @@ var (
 
 func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
-	if strings.Contains(row.Route, "{event}") {
-		name := reflect.ValueOf(in).Elem().FieldByName("Event").String()
+	if request, ok := in.(organizer.EventRequest); ok {
+		name := request.EventName()
 		e, err := a.event(ctx, row, name)
 		if row.TakesShow && (errors.Is(err, holdfast.NotFound) || err == nil && !a.worksFor(e.Spec.Organization)) {
 			if date, showErr := a.firstDateOf(ctx, name); !errors.Is(showErr, holdfast.NotFound) {

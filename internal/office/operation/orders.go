@@ -2,7 +2,6 @@ package operation
 
 import (
 	"errors"
-	"reflect"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -42,9 +41,9 @@ func (c *Call) readingDesk() orderdesk.Desk {
 	return orderdesk.Desk{Event: c.Event, StaffClient: c.Client, DataClient: c.Client}
 }
 
-// showOrder returns the order that the request's field Order names.
-func showOrder[In any](c *Call, in *In) (organizer.Order, error) {
-	o, err := c.orderAt(c.readingDesk(), reflect.ValueOf(in).Elem().FieldByName("Order").String())
+// showOrder returns the order that the request names.
+func showOrder[In organizer.OrderRequest](c *Call, in *In) (organizer.Order, error) {
+	o, err := c.orderAt(c.readingDesk(), (*in).OrderName())
 	if err != nil {
 		return organizer.Order{}, err
 	}

@@ -16,8 +16,13 @@ func (s *shop) sellTo(event string, names ...string) (orders []organizer.Order) 
 	do(s, organizer.CreateEvent, organizer.EventFile{File: strings.Replace(galaFile, "gala", event, 1)})
 	do(s, organizer.OpenSale, organizer.EventAction{Event: event})
 	for _, name := range names {
-		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{Event: event, By: "complimentary",
-			Selection: organizer.Selection{Best: 1}, Name: name, Mail: strings.ToLower(name) + "@example.org"}))
+		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{
+			EventAction: organizer.EventAction{Event: event},
+			By:          "complimentary",
+			Selection:   organizer.Selection{Best: 1},
+			Name:        name,
+			Mail:        strings.ToLower(name) + "@example.org",
+		}))
 	}
 	return orders
 }

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,8 +22,8 @@ func TestEveryOperationIsComplete(t *testing.T) {
 		names[row.Name] = true
 		var inPath []string
 		for _, p := range row.Parameters() {
-			if p.Field.Tag.Get("json") != "-" || p.Name == "event" && p.Field.Name != "Event" {
-				t.Errorf(`%s: %s needs the tag json:"-", and the field of {event} is called Event`, row.Name, p.Name)
+			if p.Field.Tag.Get("json") != "-" {
+				t.Errorf(`%s: %s needs the tag json:"-"`, row.Name, p.Name)
 			}
 			if p.In == "path" {
 				inPath = append(inPath, "{"+p.Name+"}")
@@ -30,6 +31,14 @@ func TestEveryOperationIsComplete(t *testing.T) {
 		}
 		if want := regexp.MustCompile(`{\w+}`).FindAllString(row.Route, -1); !slices.Equal(inPath, want) {
 			t.Errorf("%s: the request has the fields %v, and the route %v", row.Name, inPath, want)
+		}
+		for wildcard, request := range map[string]reflect.Type{
+			"{event}": reflect.TypeFor[organizer.EventRequest](),
+			"{order}": reflect.TypeFor[organizer.OrderRequest](),
+		} {
+			if strings.Contains(row.Route, wildcard) != row.Request.Implements(request) {
+				t.Errorf("%s: the route has %s if, and only if, the request is an %s", row.Name, wildcard, request)
+			}
 		}
 		if row.HasBody() && !strings.HasPrefix(row.Route, "P") {
 			t.Errorf("%s has a body, which needs POST, PUT or PATCH", row.Name)

@@ -110,8 +110,12 @@ func TestAProgramWorksWithAnAPIKey(t *testing.T) {
 
 // makeMistakes checks that an error names the field as the request spells it.
 func (s *site) makeMistakes(owner *organizer.Client) {
-	sale := organizer.SellRequest{Event: "gala", IdempotencyKey: "sale", Selection: organizer.Selection{Best: 1},
-		By: "cash", Name: "Ada"}
+	sale := organizer.SellRequest{
+		EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "sale"},
+		Selection:   organizer.Selection{Best: 1},
+		By:          "cash",
+		Name:        "Ada",
+	}
 	order := do(s, owner, organizer.Sell, sale)
 	s.equal("the repeated sale", do(s, owner, organizer.Sell, sale).Order, order.Order)
 	s.equal("the cashier", order.Cashier[:len(order.Cashier)-len(" (abcdef)")], "acme/API key owner")
@@ -174,7 +178,7 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 	refused(s, rival, organizer.CreateEvent, renamed, holdfast.EventConflict, "name")
 	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.ListRequest{}).Items), 0)
 
-	update := organizer.EventUpdate{Event: "gala", EventFile: renamed}
+	update := organizer.EventUpdate{EventAction: organizer.EventAction{Event: "gala"}, EventFile: renamed}
 	refused(s, owner, organizer.UpdateEvent, update, holdfast.Invalid, "version")
 	update.Version = created.Version
 	s.equal("the title", do(s, owner, organizer.UpdateEvent, update).Title, "Ball")
@@ -183,22 +187,34 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 
 	var picture, stored bytes.Buffer
 	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
-	do(s, owner, organizer.PutPicture, organizer.PictureRequest{Event: "gala", Data: picture.Bytes()})
+	do(s, owner, organizer.PutPicture, organizer.PictureRequest{
+		EventAction: organizer.EventAction{Event: "gala"},
+		Data:        picture.Bytes(),
+	})
 	s.must(do(s, owner, organizer.GetPicture, event).Write(&stored))
 	s.equal("the picture", stored.Bytes(), picture.Bytes())
 	exported := organizer.EventFile{File: do(s, owner, organizer.ExportEvent, event).File}
 	s.equal("the plan of the export", do(s, owner, organizer.PlanEvent, exported).Action, "none")
 
 	codes := organizer.CodesRequest{
-		Event:      "gala",
+		EventRef:   organizer.EventRef{Event: "gala"},
 		Codes:      []string{"press-01", "press-02", "press-03"},
 		Allocation: "press",
 	}
 	do(s, owner, organizer.PutCodes, codes)
-	do(s, owner, organizer.RevokeCodes, organizer.CodeRevocation{Event: "gala", Codes: []string{"PRESS03"}})
+	do(s, owner, organizer.RevokeCodes, organizer.CodeRevocation{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Codes:    []string{"PRESS03"},
+	})
 	s.equal("codes that stay revoked", do(s, owner, organizer.PutCodes, codes).Skipped, 1)
-	first := do(s, owner, organizer.ListCodes, organizer.EventListRequest{Event: "gala", Limit: 2})
-	rest := do(s, owner, organizer.ListCodes, organizer.EventListRequest{Event: "gala", Cursor: first.NextCursor})
+	first := do(s, owner, organizer.ListCodes, organizer.EventListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Limit:    2,
+	})
+	rest := do(s, owner, organizer.ListCodes, organizer.EventListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Cursor:   first.NextCursor,
+	})
 	s.equal(
 		"the pages of codes",
 		[]any{len(first.Items), first.HasMore, len(rest.Items), rest.HasMore, rest.Items[0].State},
@@ -215,7 +231,10 @@ func (s *site) changeOnce(owner *organizer.Client) {
 	s.equal("the sale after a late repeat", do(s, owner, organizer.PauseSale, pause).Sale, "open")
 	refused(s, owner, organizer.CloseSale, pause, holdfast.CommandReused, "")
 
-	seats := organizer.SeatsRequest{Event: "gala", Seats: []string{"Stalls/Z"}, IdempotencyKey: "block"}
+	seats := organizer.SeatsRequest{
+		EventAction: organizer.EventAction{Event: "gala", IdempotencyKey: "block"},
+		Seats:       []string{"Stalls/Z"},
+	}
 	refused(s, owner, organizer.BlockSeats, seats, holdfast.Invalid, "seats")
 	seats.Seats = []string{"Stalls/B"}
 	s.equal("blocked", do(s, owner, organizer.BlockSeats, seats).Total.Blocked, 8)
@@ -244,7 +263,7 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		s.must(err)
 		return o.ID.String()
 	}
-	feed := organizer.OrderListRequest{Event: "gala", Limit: 1}
+	feed := organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "gala"}, Limit: 1}
 	changed := func() (orders []string) {
 		for more := true; more; {
 			page := do(s, owner, organizer.ListOrderChanges, feed)
@@ -258,9 +277,18 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 	s.equal("the empty feed", changed(), "[]")
 	ann, ben := sell("ann"), sell("ben")
 	s.equal("the feed of sales", changed(), []string{ann + " ", ben + " "})
-	do(s, boxOffice, organizer.ChangeBuyer, organizer.BuyerChange{Event: "gala", Order: ben, Name: "Ben Böhm"})
-	credit := organizer.RefundRequest{Event: "gala", Order: ann, AmountMinor: new(int64(5_00)), IdempotencyKey: "r1"}
-	ticket := organizer.RefundRequest{Event: "gala", Order: ann, Tickets: []string{"1"}, IdempotencyKey: "r2"}
+	do(s, boxOffice, organizer.ChangeBuyer, organizer.BuyerChange{
+		OrderAction: organizer.OrderAction{Event: "gala", Order: ben},
+		Name:        "Ben Böhm",
+	})
+	credit := organizer.RefundRequest{
+		OrderAction: organizer.OrderAction{Event: "gala", Order: ann, IdempotencyKey: "r1"},
+		AmountMinor: new(int64(5_00)),
+	}
+	ticket := organizer.RefundRequest{
+		OrderAction: organizer.OrderAction{Event: "gala", Order: ann, IdempotencyKey: "r2"},
+		Tickets:     []string{"1"},
+	}
 	s.equal("the preview", do(s, boxOffice, organizer.PreviewRefund, ticket).Amount.AmountMinor, 20_00)
 	for range 2 {
 		do(s, boxOffice, organizer.Refund, ticket)
@@ -270,7 +298,7 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		s,
 		boxOffice,
 		organizer.Refund,
-		organizer.RefundRequest{Event: "gala", Order: ann},
+		organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: ann}},
 		holdfast.Invalid,
 		"tickets",
 	)
@@ -280,20 +308,28 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		s,
 		owner,
 		organizer.ListOrderChanges,
-		organizer.OrderListRequest{Event: "gala", Cursor: "evt_9.1"},
+		organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "gala"}, Cursor: "evt_9.1"},
 		holdfast.Invalid,
 		"cursor",
 	)
 
-	rest := do(s, owner, organizer.ListOrders, organizer.OrderListRequest{Event: "gala", Cursor: ann})
-	found := do(s, owner, organizer.SearchOrders, organizer.OrderSearch{Event: "gala", Query: "bohm"})
+	rest := do(s, owner, organizer.ListOrders, organizer.OrderListRequest{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Cursor:   ann,
+	})
+	found := do(s, owner, organizer.SearchOrders, organizer.OrderSearch{
+		EventRef: organizer.EventRef{Event: "gala"},
+		Query:    "bohm",
+	})
 	s.equal(
 		"the list and the search",
 		[]any{len(rest.Items), rest.Items[0].Order, len(found.Items), found.Items[0].Order},
 		[]any{1, ben, 1, ben},
 	)
 	var export bytes.Buffer
-	s.must(do(s, viewer, organizer.ExportOrders, organizer.OrderExport{Event: "gala"}).Write(&export))
+	s.must(do(s, viewer, organizer.ExportOrders, organizer.OrderExport{
+		EventRef: organizer.EventRef{Event: "gala"},
+	}).Write(&export))
 	seen := do(s, viewer, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: ben})
 	if seen.Name+seen.Page != "" || strings.Contains(export.String(), "Böhm") ||
 		!strings.Contains(export.String(), ben) {
@@ -306,7 +342,7 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 			s,
 			owner,
 			organizer.ListEventAudit,
-			organizer.EventListRequest{Event: "gala", Cursor: page.NextCursor, Limit: 3},
+			organizer.EventListRequest{EventRef: organizer.EventRef{Event: "gala"}, Cursor: page.NextCursor, Limit: 3},
 		)
 		for _, r := range page.Items {
 			if r.Action == "refund" {
