@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
 
@@ -38,9 +37,6 @@ func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint3
 	if buyerSlot != 0 {
 		b = *m.state.buyers.At(buyerSlot)
 	}
-	if faultinject.Active(faultinject.LimitLate) {
-		b.Tickets = faultTicketsBeforeEntry(m, e, &b)
-	}
 	switch {
 	case b.NewestHold != 0 && !e.rules.ManyOpenHolds:
 		return holdfast.BuyerHasHold
@@ -55,7 +51,7 @@ func (m *Machine) checkMayHold(e *event, buyer holdfast.BuyerID, buyerSlot uint3
 // checkMayChange returns OK if the hold belongs to the buyer, and is neither in payment nor sold.
 func (m *Machine) checkMayChange(h *holdRecord, buyer holdfast.BuyerID) holdfast.Outcome {
 	switch {
-	case m.state.buyers.At(h.Buyer).ID != buyer && !faultinject.Active(faultinject.OwnerUnchecked):
+	case m.state.buyers.At(h.Buyer).ID != buyer:
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldSold:
 		return holdfast.HoldAlreadySold

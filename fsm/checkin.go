@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
@@ -158,9 +157,6 @@ func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Ver
 	o := m.state.orders.At(order)
 	details := m.state.detailsOf(o)
 	t := m.state.doorTicket(o, &details, int(c.Ticket.Number)-1, m.state.tickets.At(slot))
-	if faultinject.Active(faultinject.OldCodeValid) && c.Ticket.Version < t.PassedOnVersion {
-		t.Ref.Version, t.PassedOnVersion = c.Ticket.Version, 0
-	}
 	switch v := t.Verdict(c.Ticket, c.Out, c.Vouchers); {
 	case v == holdfast.ScanUnknown:
 		return v, 0

@@ -3,7 +3,6 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -27,7 +26,7 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 	switch {
 	case e.life.Over && h.State == holdfast.HoldSold && m.state.orders.At(h.Order).State == holdfast.OrderUnpaid:
 		return holdfast.EventClosed // all holds have ended
-	case m.state.buyers.At(h.Buyer).ID != c.Buyer && !faultinject.Active(faultinject.OwnerUnchecked):
+	case m.state.buyers.At(h.Buyer).ID != c.Buyer:
 		return holdfast.HoldNotYours
 	case h.State == holdfast.HoldClosing || h.State == holdfast.HoldCancelling:
 		return holdfast.HoldInPayment

@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -18,8 +17,6 @@ import (
 //
 // A retried command is not executed again. It gets the outcome (OK, or the reason for the refusal) of its first try,
 // from the deduplication table. The other fields of its result, such as a deadline, show the current state.
-//
-// Code behind faultinject.Active is a deliberate bug, with which we check our tests. Normal builds do not contain it.
 
 // handlers maps each kind of command to its handler. A row names the method that executes the command, and optionally
 // one that adds details to the result. See docs/internals/new-command.md.
@@ -280,7 +277,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 		r.Outcome = holdfast.CommandExpired
 	case validUntil > m.state.clock.Add(holdfast.CommandValidityMax):
 		r.Outcome = holdfast.CommandIDInFuture
-	case found && !sameContents && !faultinject.Active(faultinject.ReusedID):
+	case found && !sameContents:
 		r.Outcome = holdfast.CommandReused
 	case found:
 		r.Repeated = true
@@ -296,7 +293,7 @@ func (m *Machine) applyCommand(cmd []byte) {
 			r.Outcome = m.execute(cmd, undecided)
 		}
 		// JoinWaitlist and OfferTicket can answer CommandReused. A snapshot that stored this outcome could not be read.
-		if !r.Outcome.Remembered() || faultinject.Active(faultinject.ForgottenOutcome) && r.Outcome != holdfast.OK {
+		if !r.Outcome.Remembered() {
 			return
 		}
 		if usesKey {

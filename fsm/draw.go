@@ -4,7 +4,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -57,9 +56,6 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	q.drawn = true
 	q.state, q.drawnMs, q.beacon, q.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, withoutBeacon
 	q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
-	if faultinject.Active(faultinject.DrawSteered) {
-		q.seed = draw.Seed(q.secret, draw.EmptyChain(e.id), q.drawSize, q.beaconRound())
-	}
 	m.markQueueChanged(e)
 	return holdfast.OK
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -232,7 +231,7 @@ func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
 	switch {
 	case tickets > uint32(e.rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
-	case tickets > m.remainingLimit(e, m.plan.buyer, others) && !faultinject.Active(faultinject.LimitLate):
+	case tickets > m.remainingLimit(e, m.plan.buyer, others):
 		return holdfast.BuyerOverLimit
 	}
 	return holdfast.OK

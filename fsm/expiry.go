@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
@@ -18,21 +17,12 @@ import (
 //   - An order whose capture failed, and whose buyer has not paid again, is cancelled.
 //   - While sales are suspended after a restore, the deadline moves instead.
 func (m *Machine) expireHolds() {
-	if faultinject.Active(faultinject.IgnoredExpiry) {
-		return
-	}
 	now := m.state.clock
-	if faultinject.Active(faultinject.EarlyExpiry) {
-		now += faultEarlyExpiry
-	}
 	m.expiredSlots = m.holdTimers.Due(
 		now,
 		m.expiredSlots[:0],
 		func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID },
 	)
-	if faultinject.Active(faultinject.MapOrder) {
-		m.expiredSlots = faultShuffle(m.expiredSlots)
-	}
 	for _, slot := range m.expiredSlots {
 		if m.state.pausedAfterRestore {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))

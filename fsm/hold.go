@@ -6,9 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/state/invariant"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
 
@@ -51,9 +49,6 @@ func (m *Machine) hold(c *command.Hold) holdfast.Outcome {
 	}
 	if !e.validSelections(c.Allocation, c.Selections) || seating.SelectedTickets(c.Selections) == 0 {
 		return holdfast.SelectionInvalid
-	}
-	if faultinject.Active(faultinject.PartialHold) {
-		c.Selections = faultKeepFreeSeats(e, c.Selections)
 	}
 	tickets := seating.SelectedTickets(c.Selections)
 	if tickets > uint32(e.rules.SeatsPerHold) {
@@ -231,9 +226,6 @@ func (m *Machine) release(c *command.Release) holdfast.Outcome {
 		return holdfast.EventUnknown
 	}
 	slot, outcome := m.findEventHold(e, c.Hold)
-	if faultinject.Active(faultinject.PoisonEntry) {
-		invariant.Require(slot != 0, "an unknown hold is released")
-	}
 	if outcome != holdfast.OK {
 		return outcome
 	}

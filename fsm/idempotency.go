@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -17,8 +16,7 @@ import (
 // answers with that outcome and returns true, even if the command's id has expired.
 func (m *Machine) answerRepeatedRequest(cmd []byte) bool {
 	first := m.state.requestOutcomes.Find(command.KeyOf(cmd), command.EventOf(cmd))
-	if first == nil ||
-		faultinject.Active(faultinject.ForgottenKey) && !faultSameInterval(command.IDOf(cmd), first.CommandID) {
+	if first == nil {
 		return false
 	}
 	r := &m.output.result

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
@@ -149,9 +148,6 @@ func (m *Machine) voidAttempt(slot uint32) {
 		return
 	}
 	m.setPaymentState(slot, holdfast.PaymentVoidPending)
-	if faultinject.Active(faultinject.VoidForgotten) {
-		return
-	}
 	m.enqueueEffect(slot, holdfast.EffectVoid, false)
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -88,9 +87,6 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 	}
 	if e.audience == eventspec.ForCodes && len(c.Codes) == 0 {
 		return holdfast.CodeRequired
-	}
-	if faultinject.Active(faultinject.QueueEntryLost) && !m.output.wantResults {
-		return holdfast.OK
 	}
 
 	q.listedJoins.Add(batch.Base, newVisitors)

@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
@@ -65,7 +64,7 @@ func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment ui
 		return holdfast.HoldInPayment
 	case paidSale && (!inPayment || c.Attempt != h.Attempt):
 		return holdfast.AttemptStale
-	case promoValid && c.Amount != e.money(due) && !faultinject.Active(faultinject.AmountUnchecked):
+	case promoValid && c.Amount != e.money(due):
 		return holdfast.AmountMismatch
 	case paidSale && !hasPaymentRules && m.findOrderByPayment([]byte(c.Payment)) != 0,
 		paidSale && hasPaymentRules && !m.canAttachRef(payment, c.Payment):

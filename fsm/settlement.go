@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -129,9 +128,6 @@ func (m *Machine) completeEffect(slot uint32) {
 		p.Captured = effect.Amount
 		m.setPaymentState(effect.Payment, holdfast.PaymentCaptured)
 		m.markPaid(p.Order)
-		if faultinject.Active(faultinject.RefundLost) {
-			break
-		}
 		m.enqueueRefund(effect.Payment)
 	case holdfast.EffectVoid:
 		wasAbandoned := p.State == holdfast.PaymentVoidPending

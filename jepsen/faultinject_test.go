@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"os"
@@ -13,63 +14,85 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/jepsen/internal/sim"
 )
 
-func TestEveryFaultHasACase(t *testing.T) {
-	cases := faultCases()
-	for i, d := range faultinject.All() {
-		if i >= len(cases) || cases[i].fault != d.Fault {
-			t.Fatalf("case %d is not for %s", i, d.Fault)
-		}
-	}
-	if len(cases) != len(faultinject.All()) {
-		t.Errorf("%d cases for %d faults", len(cases), len(faultinject.All()))
-	}
-	manual, err := os.ReadFile("../docs/internals/verification.md")
+// Each patch applies to the code as it is now, and its head names tests, plans, workloads and faults that exist.
+func TestEveryBugCanBePlanted(t *testing.T) {
+	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, fc := range cases {
-		if !bytes.Contains(manual, []byte("| `"+string(fc.fault)+"` |")) {
-			t.Errorf("docs/internals/verification.md does not describe %s", fc.fault)
+	bugs, err := loadBugs(root)
+	if err != nil || len(bugs) == 0 {
+		t.Fatalf("%d bugs, %v", len(bugs), err)
+	}
+	for _, b := range bugs {
+		t.Run(b.name, func(t *testing.T) {
+			if !regexp.MustCompile(`^I([1-9]|1[0-8])$`).MatchString(b.invariant) {
+				t.Errorf("there is no invariant %s", b.invariant)
+			}
+			for _, d := range b.detectors {
+				checkDetector(t, d)
+				if d.level != "test" && len(b.checks) == 0 {
+					t.Errorf("%s needs the line Checks", d)
+				}
+			}
+			overlay, err := b.plant(t.Context(), root, t.TempDir())
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkOverlayChangesFiles(t, overlay)
+		})
+	}
+}
+
+func checkOverlayChangesFiles(t *testing.T, path string) {
+	var overlay struct{ Replace map[string]string }
+	content, err := os.ReadFile(path)
+	if err := errors.Join(err, json.Unmarshal(content, &overlay)); err != nil || len(overlay.Replace) == 0 {
+		t.Fatalf("overlay %s: %v", content, err)
+	}
+	for original, patched := range overlay.Replace {
+		before, _ := os.ReadFile(original) // missing if the patch adds the file
+		after, err := os.ReadFile(patched)
+		if err != nil || bytes.Equal(before, after) {
+			t.Errorf("%s is not changed: %v", original, err)
 		}
-		levels := 0
-		for _, level := range testLevels() {
-			if level.covers(&fc) {
-				levels++
+	}
+}
+
+func checkDetector(t *testing.T, d detector) {
+	switch d.level {
+	case "test":
+		for _, name := range d.args[1:] {
+			if !isTest(t, d.args[0], name) {
+				t.Errorf("package %s has no %s", d.args[0], name)
 			}
 		}
-		if levels == 0 || levels > len(fc.tests)/max(len(fc.tests), 1) && len(fc.checks) == 0 {
-			t.Errorf("%s: %d levels, expected checks %v", fc.fault, levels, fc.checks)
+	case "sim":
+		if _, err := sim.NewPlan(d.args[1], 1, simLength); err != nil || d.args[0] != "--plan" {
+			t.Errorf("%s names no plan: %v", d, err)
 		}
-		for _, s := range fc.tests {
-			for _, name := range s.names {
-				if !isTest(t, s.pkg, name) {
-					t.Errorf("%s: package %s has no %s", fc.fault, s.pkg, name)
+	case "run":
+		known := map[string][]string{"--workload": workloadNames(), "--nemesis": append(nemesisNames(), "none")}
+		for flag, names := range known {
+			for name := range strings.SplitSeq(d.args[slices.Index(d.args, flag)+1], ",") {
+				if !slices.Contains(names, name) {
+					t.Errorf("%s: there is no %s %s", d, flag, name)
 				}
 			}
 		}
-		if fc.simPlan != "" {
-			if _, err := sim.NewPlan(fc.simPlan, 1, simLength); err != nil {
-				t.Errorf("%s: %v", fc.fault, err)
-			}
-		}
-		if fc.processes != nil {
-			for _, name := range fc.processes.workloads {
-				if !slices.Contains(workloadNames(), name) {
-					t.Errorf("%s: there is no workload %s", fc.fault, name)
-				}
-			}
-			for _, name := range fc.processes.nemeses {
-				if !slices.Contains(nemesisNames(), name) {
-					t.Errorf("%s: there is no nemesis %s", fc.fault, name)
-				}
-			}
-		}
+	default:
+		t.Errorf("there is no level %s", d.level)
+	}
+}
+
+func TestAPatchThatNoLongerAppliesIsAnError(t *testing.T) {
+	b := bug{name: "stale", diff: "--- a/main.go\n+++ b/main.go\n@@ -1,3 +1,2 @@\n one\n-two\n three\n"}
+	if _, err := b.plant(t.Context(), ".", t.TempDir()); err == nil {
+		t.Error("the patch was accepted")
 	}
 }
 
@@ -93,7 +116,6 @@ func isTest(t *testing.T, pkg, name string) bool {
 // A deliberately injected bug counts as detected only if a check that is meant to find it reports it. A crash, a report
 // from another check, or a wrong exit code does not count.
 func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
-	cases := []faultCase{{fault: faultinject.FeedGap, checks: []string{"feed"}}}
 	for _, c := range []struct {
 		what   string
 		code   int
@@ -109,12 +131,13 @@ func TestOnlyExpectedChecksDetectAFault(t *testing.T) {
 		{"a crash", exitFailed, nil, false, true},
 		{"timeout", -1, nil, false, true},
 	} {
-		res := evaluate(cases, faultinject.FeedGap, c.code, "words", c.found)
+		res := evaluate([]string{"feed"}, programOutput{code: c.code, stderr: "words"}, c.found)
 		if res.Detected != c.caught || (res.Message != "") != c.says || res.Detected && res.Check != "feed" {
 			t.Errorf("%s: %+v", c.what, res)
 		}
 	}
-	if res := evaluate(cases, "", exitViolations, "", []string{"feed: a gap"}); res.Detected || res.Message == "" {
+	res := evaluate(nil, programOutput{code: exitViolations}, []string{"feed: a gap"})
+	if res.Detected || res.Message == "" {
 		t.Errorf("control run: %+v", res)
 	}
 }
@@ -133,55 +156,47 @@ func TestFailureMessage(t *testing.T) {
 	}
 }
 
-// The faultinject command tries several test suites ("levels") to detect an injected bug. This test uses fake suites to
-// check their order. It also checks the control runs, in which no bug is injected.
-func TestLevelOrderAndControlRuns(t *testing.T) {
-	aims := func(*faultCase) bool { return true }
-	level := func(name string, catches ...faultinject.Fault) testLevel {
-		return testLevel{
-			name:   name,
-			covers: aims,
-			run: func(_ context.Context, _ *faultInjector, _ []faultCase, f faultinject.Fault) (res levelResult, err error) {
-				if slices.Contains(catches, f) {
-					res = levelResult{Detected: f != "", Check: "c", Message: "found"}
-				}
-				return res, nil
-			},
+// Fake detectors show the order in which a bug's detectors run, and that each must first pass without a bug.
+func TestDetectorOrderAndControlRuns(t *testing.T) {
+	// A fake detector fails on the bugs that its arguments name.
+	detect := func(_ context.Context, d detector, b *bug) (attempt, error) {
+		name := "control"
+		if b != nil {
+			name = b.name
 		}
-	}
-	play := func(all bool, levels ...testLevel) (*faultInjectResult, error) {
-		inj := &faultInjector{
-			options:     faultInjectOptions{allLevels: all, budget: time.Second, dir: t.TempDir()},
-			cases:       []faultCase{{fault: "a"}, {fault: "b"}, {fault: "c"}},
-			log:         slog.New(slog.DiscardHandler),
-			controlDone: map[string]bool{},
+		if slices.Contains(d.args, name) {
+			return attempt{Detected: true, Check: "c", Message: "found"}, nil
 		}
-		return inj.run(t.Context(), levels)
+		return attempt{}, nil
 	}
-	r, err := play(false, level("x", "a"), level("y", "a", "b"))
-	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []faultinject.Fault{"c"}) ||
+	play := func(all bool, detectors ...detector) (*faultInjectResult, error) {
+		var bugs []bug
+		for _, name := range []string{"a", "b", "c"} {
+			bugs = append(bugs, bug{name: name, detectors: detectors})
+		}
+		search := bugSearch{detect: detect, levels: levels, allDetectors: all, log: slog.New(slog.DiscardHandler)}
+		return search.run(t.Context(), bugs)
+	}
+	first := detector{"test", []string{"a"}}
+	second := detector{"sim", []string{"a", "b"}}
+	r, err := play(false, first, second)
+	if err != nil || r.Injected != 3 || r.Detected != 2 || !slices.Equal(r.Undetected, []string{"c"}) ||
 		len(r.Controls) != 2 {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	if len(r.Faults[0].Levels) != 1 || len(r.Faults[1].Levels) != 2 || len(r.Faults[2].Levels) != 2 {
-		t.Errorf("the first level that detects a fault must be the last to run: %+v", r.Faults)
+	if len(r.Faults[0].Attempts) != 1 || len(r.Faults[1].Attempts) != 2 || len(r.Faults[2].Attempts) != 2 {
+		t.Errorf("the first detector that detects a bug must be the last to run: %+v", r.Faults)
 	}
-	if r, err = play(
-		true,
-		level("x", "a"),
-		level("y", "a", "b"),
-	); err != nil || len(r.Faults[0].Levels) != 2 ||
-		r.Detected != 2 {
-		t.Errorf("with all levels: %+v, %v", r, err)
+	r, err = play(true, first, second)
+	if err != nil || len(r.Faults[0].Attempts) != 2 || r.Detected != 2 {
+		t.Errorf("with all detectors: %+v, %v", r, err)
 	}
 	var out bytes.Buffer
-	if err := r.print(
-		&out,
-	); err != nil ||
-		!strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
+	err = r.print(&out)
+	if err != nil || !strings.Contains(out.String(), "3 faults injected, 2 detected, not detected: [c]") {
 		t.Errorf("%v: %s", err, out.String())
 	}
-	if _, err = play(false, level("x", "a", "")); !errors.Is(err, errFalsePositive) {
-		t.Errorf("level with a false positive: %v", err)
+	if _, err = play(false, detector{"test", []string{"a", "control"}}); !errors.Is(err, errControlFailed) {
+		t.Errorf("a detector with a false positive: %v", err)
 	}
 }

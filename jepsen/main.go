@@ -40,7 +40,7 @@ func commands() []subcommand {
 		{"sim", "the same for whole clusters in virtual time, thousands of times faster", simCommand},
 		{
 			"faultinject",
-			"inject deliberate bugs into the product, and measure which tests detect them",
+			"plant each bug of jepsen/bugs in the product, and check that the tests detect it",
 			faultInjectCommand,
 		},
 		{"check", "check saved histories again, or convert them", checkCommand},

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/tally"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
 )
@@ -133,9 +132,6 @@ func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, ha
 		}
 	}()
 	a.output.Reset()
-	if faultinject.Active(faultinject.SnapshotShort) {
-		savePreviousView(a)
-	}
 	a.machine.Apply(l.Index, l.Data, &a.output)
 	if got, want := len(a.output.Ends), command.CountOf(l.Data); a.output.WantResults && got != want {
 		panic(fmt.Sprintf("%d results for %d commands", got, want))

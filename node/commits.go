@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/holdclock"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -68,9 +67,6 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	p.notify()      // there is room for another entry in flight now
 	if e.answered { // setDiskStalled has already sent an error
 		return
-	}
-	if faultinject.Active(faultinject.EarlyAck) {
-		lastAnswerClocks.Store(p, position.Clock)
 	}
 	// out is reused for the next log entry, so copy the results. Each batch gets its own part of the copy. out.Ends[i]
 	// is the offset at which the result of command i ends.

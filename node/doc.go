@@ -79,7 +79,4 @@
 //	tally       collects statistics, which package metrics exports
 //	raftlog     passes the Raft library's messages to slog
 //	sim         a network and disks in memory, for tests
-//
-// Code guarded by faultinject.Active is a deliberate bug, used to check that the tests would catch it. Only builds with
-// the tag faultinject contain it.
 package node

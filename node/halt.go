@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"sync"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
@@ -43,30 +42,6 @@ func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 
 // haltReportDir is the folder for diagnostic reports about shards that halted on a violated invariant.
 const haltReportDir = "halted"
-
-// The code below implements the deliberate bug faultinject.SnapshotShort, in which a snapshot misses the last entry.
-
-// previousViews maps each applier to its state from before the last log entry. It is a global rather than a field of
-// applier, because only fault-injection builds use it.
-var previousViews sync.Map
-
-// savePreviousView stores the current state in previousViews before an entry is applied. The caller must hold a.mu.
-func savePreviousView(a *applier) {
-	if old, ok := previousViews.Swap(a, a.machine.stateView()); ok {
-		old.(stateView).Release()
-	}
-}
-
-// swapForPreviousView releases current and returns the state from before the last log entry instead, to inject a bug.
-// If savePreviousView has not stored that state, it returns current.
-func swapForPreviousView(a *applier, current stateView) stateView {
-	previous, ok := previousViews.LoadAndDelete(a)
-	if !ok {
-		return current
-	}
-	current.Release()
-	return previous.(stateView)
-}
 
 // halt stops the Raft group after a failed assertion in its state machine. It stops Raft in the background, because
 // halt runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.

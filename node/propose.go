@@ -6,7 +6,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -195,9 +194,6 @@ func (p *proposer) propose(e *entry) {
 	if !sameEpoch {
 		p.failIfInFlight(e, raft.ErrNotLeader)
 		return
-	}
-	if faultinject.Active(faultinject.EarlyAck) {
-		answerEarly(p, e)
 	}
 	e.future = p.raft.Apply(data, 0) // 0: no timeout
 	p.proposed <- e

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/holdclock"
 	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -135,9 +134,6 @@ func newProposer(
 	clock Clock,
 	leaderAddress func() string,
 ) *proposer {
-	if faultinject.Active(faultinject.WallClock) {
-		clock = wallClock{clock}
-	}
 	return &proposer{
 		shard:          shard,
 		limits:         limits,
@@ -390,43 +386,3 @@ func (p *proposer) recordPacked(now time.Duration, e *entry) {
 		e.queuedAt -= max(now-p.queuedSince, 0) / 2
 	}
 }
-
-// The rest of this file implements deliberate bugs, which test the correctness checkers. They run only in builds with
-// the tag faultinject: see package internal/faultinject.
-
-// wallClock is an injected fault that makes the hold clock follow the wall clock, which can jump.
-type wallClock struct{ Clock }
-
-func (c wallClock) Monotonic() time.Duration { return time.Duration(c.Now().UnixNano()) }
-
-// answerEarly is a deliberate bug for tests: it reports success for high-priority batches before they are committed. It
-// does nothing if other entries are in flight, because it could not guess the log position then.
-func answerEarly(p *proposer, e *entry) {
-	p.mu.Lock()
-	alone := len(p.inFlight) == 1
-	p.mu.Unlock()
-	if !alone {
-		return
-	}
-	index, slot, clock := p.raft.LastIndex()+1, uint32(0), holdfast.Clock(e.clockDelta)
-	if before, ok := lastAnswerClocks.Load(p); ok {
-		clock += before.(holdfast.Clock)
-	}
-	for i := range e.batches {
-		b := &e.batches[i]
-		at := holdfast.LogPosition{Shard: p.shard, Term: e.term, Index: index, Slot: slot, Clock: clock}
-		if slot += uint32(b.Count); !b.Priority {
-			continue
-		}
-		var results []byte
-		for range b.Count {
-			results = (&command.Result{Outcome: holdfast.OK}).Append(results)
-		}
-		b.Done(Reply{LogPosition: at, Results: results})
-		b.Done = func(Reply) {}
-	}
-}
-
-// lastAnswerClocks maps each proposer to the hold clock in its latest reply. The deliberate bug in answerEarly needs
-// that clock to fake a reply.
-var lastAnswerClocks sync.Map

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
 )
 
@@ -191,7 +190,7 @@ type linearizedKey struct{ *group }
 // linearize waits until the state machine includes everything that was acknowledged before the call, unless ctx comes
 // from Node.Linearize. The result is as described there.
 func (g *group) linearize(ctx context.Context) (elapsed time.Duration, err error) {
-	if elapsed, done := ctx.Value(linearizedKey{g}).(time.Duration); done || faultinject.Active(faultinject.StaleRead) {
+	if elapsed, done := ctx.Value(linearizedKey{g}).(time.Duration); done {
 		return elapsed, nil
 	}
 	if err := g.applier.haltErr.Load(); err != nil {

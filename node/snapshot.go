@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
@@ -21,9 +20,6 @@ func (a *applier) Snapshot() (raft.FSMSnapshot, error) {
 	var view stateView
 	if _, err := a.withMachineExclusive(func(m machine) { view = m.stateView() }); err != nil {
 		return nil, err
-	}
-	if faultinject.Active(faultinject.SnapshotShort) {
-		view = swapForPreviousView(a, view)
 	}
 	return &snapshot{applier: a, view: view, counts: a.snapshotSchedule.appliedCounts()}, nil
 }

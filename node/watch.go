@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // Watch calls send with an event's changes until ctx ends, send fails, or the shard stops on this node. Each change has
@@ -218,9 +217,6 @@ func (w *watcher) addChange(change *fsm.Change) bool {
 func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 	c := &w.message
 	if i, ok := w.indexInMessage[seat]; ok {
-		if faultinject.Active(faultinject.FeedGap) {
-			return
-		}
 		c.SeatStates[i] = state
 		return
 	}

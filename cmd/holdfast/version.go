@@ -12,7 +12,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/cluster/upgrade"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
 
@@ -87,9 +86,6 @@ func (o versionOutput) Table(w io.Writer) {
 func testTags() (tags []string) {
 	if hasTestHooks {
 		tags = append(tags, "jepsen")
-	}
-	if faultinject.Built {
-		tags = append(tags, "faultinject")
 	}
 	return tags
 }

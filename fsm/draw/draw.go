@@ -35,7 +35,6 @@ import (
 	"math/bits"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // Hash is a SHA-256 hash.
@@ -186,9 +185,6 @@ func Position(
 	key holdfast.QueueKey,
 ) holdfast.QueuePosition {
 	if uint32(number) >= participants {
-		if faultinject.Active(faultinject.Overtaking) {
-			return holdfast.QueuePosition(uint32(number) - participants)
-		}
 		return holdfast.QueuePosition(number)
 	}
 	position, _ := bits.Mul64(lotteryNumber(seed, key), uint64(participants))

@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // Limits on the number of connections. In normal operation, each pair of members uses about four per shard.
@@ -424,9 +423,6 @@ func (t *RaftTransport) AppendEntriesPipeline(
 	id raft.ServerID,
 	address raft.ServerAddress,
 ) (raft.AppendPipeline, error) {
-	if faultinject.Active(faultinject.MinorityWrite) {
-		return nil, raft.ErrPipelineReplicationNotSupported
-	}
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, address))
 	if err != nil {
 		return nil, err
@@ -459,9 +455,6 @@ func (t *RaftTransport) AppendEntriesNow(
 	args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
-	if faultinject.Active(faultinject.MinorityWrite) {
-		return assumeAck(t, id, address, args, resp)
-	}
 	if t.Muted() {
 		return errMuted
 	}

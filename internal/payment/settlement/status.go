@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
@@ -29,10 +28,6 @@ type paymentAttempt struct {
 
 // operation builds the request to the provider for a capture, void or refund.
 func (attempt paymentAttempt) operation(effect holdfast.Effect) payment.Operation {
-	// A deliberate bug, which the tests must detect: every retry gets a new id. Normal builds do not contain it.
-	if faultinject.Active(faultinject.EffectTwice) {
-		effect.ID += holdfast.EffectID(effect.Tries) << 32
-	}
 	// The Provider uses FirstSentAt to judge whether the idempotency key may have expired. It is safe to pass a time
 	// that is too early, so pass the start of the payment attempt.
 	return payment.Operation{

@@ -10,7 +10,6 @@ import (
 	"io"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
 
@@ -203,7 +202,7 @@ func (f *Reader) next() {
 		return
 	}
 	payload, sum := whole[:len(whole)-SumBytes], binary.LittleEndian.Uint32(whole[len(whole)-SumBytes:])
-	if crc32.Checksum(payload, castagnoli) != sum && !faultinject.Active(faultinject.RestoreUnchecked) {
+	if crc32.Checksum(payload, castagnoli) != sum {
 		f.Fail("wrong checksum: the snapshot is damaged")
 		return
 	}
@@ -308,7 +307,7 @@ func (f *Reader) Count(itemName string, max int) int {
 func (f *Reader) Finish() error {
 	f.Begin(End)
 	read, sum := f.U64(), f.U32()
-	if read != uint64(f.read) || sum != f.sum && !faultinject.Active(faultinject.RestoreUnchecked) || len(f.rest) > 0 {
+	if read != uint64(f.read) || sum != f.sum || len(f.rest) > 0 {
 		f.Fail("frames are missing, repeated or out of order")
 	}
 	if f.err == nil {

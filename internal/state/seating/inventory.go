@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
@@ -157,10 +156,7 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 // Blocked. It panics if the seat does not have the expected state and owner, because continuing could sell the seat
 // twice.
 func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
-	if current := inv.units.At(
-		uint32(u),
-	).stateAndOwner; current != pack(from, owner) &&
-		!faultinject.Active(faultinject.DoubleSell) {
+	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) {
 		invariant.Fail(
 			"unit %d is %s with owner %d, expected %s with owner %d",
 			u,
@@ -189,9 +185,6 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	invariant.Require(counts[from] > 0, "a seat counter would become negative")
 	counts[from]--
 	counts[to]++
-	if faultinject.Active(faultinject.CounterOff) && from == holdfast.Paying && to == holdfast.Free {
-		counts[to]--
-	}
 	switch {
 	case from == holdfast.Free:
 		inv.free.clear(uint32(u))
@@ -443,10 +436,4 @@ func (inv *Inventory) Read(f *frame.Reader, spec *eventspec.Spec) {
 			inv.units.Edit(u).priceMinor = int64(f.U64())
 		}
 	}
-}
-
-// requestsOnly is the trigger condition of a deliberate bug that sells seat u twice (see package faultinject). It
-// reports whether req asks for a single seat, and u is the last seat of the hold that has it.
-func requestsOnly(inv *Inventory, u holdfast.SeatIndex, req *Request) bool {
-	return len(req.Selections) == 1 && len(req.Selections[0].Seats) == 1 && inv.Next(u) == noSeat
 }

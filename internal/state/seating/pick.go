@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/invariant"
 )
@@ -137,9 +136,6 @@ func (inv *Inventory) availability(u holdfast.SeatIndex, req *Request) holdfast.
 	case holdfast.Paying:
 		return holdfast.SeatInPayment
 	case holdfast.Held:
-		if faultinject.Active(faultinject.DoubleSell) && requestsOnly(inv, u, req) {
-			return holdfast.OK
-		}
 		return holdfast.SeatHeld
 	case holdfast.Blocked:
 		return holdfast.SeatRestricted

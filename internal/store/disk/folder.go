@@ -12,8 +12,6 @@ import (
 
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
-
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 const (
@@ -92,7 +90,7 @@ func openBolt(path string, create bool) (boltStore, error) {
 		}
 	}
 	opened, err := raftboltdb.New(
-		raftboltdb.Options{Path: path, NoSync: faultinject.Active(faultinject.MissingSync), BoltOptions: &bbolt.Options{
+		raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{
 			Timeout: lockTimeout,
 			// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
 			// option, bbolt instead rebuilds the list by scanning the file when it opens it.

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
@@ -117,9 +116,6 @@ func NodeName(id string) string { return id[:max(0, len(id)-len(idSuffixPlacehol
 func createIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
 	random := make([]byte, len(idSuffixPlaceholder)/2)
 	rand.Read(random)
-	if faultinject.Active(faultinject.WipedVoter) {
-		clear(random)
-	}
 	id := Identity{Format: folderFormat, ID: name + "-" + hex.EncodeToString(random), Shards: shards}
 	return id, saveIdentity(dir, id)
 }

@@ -15,7 +15,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 )
 
@@ -98,11 +97,7 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 
 // Open verifies the checksum of a snapshot and returns a reader for the state in it.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	if err := disk.VerifyChecksum(
-		s.dir,
-		id+snapshotSuffix,
-	); err != nil &&
-		!faultinject.Active(faultinject.RestoreUnchecked) {
+	if err := disk.VerifyChecksum(s.dir, id+snapshotSuffix); err != nil {
 		return nil, nil, err
 	}
 	return s.open(id + snapshotSuffix)

@@ -48,7 +48,7 @@ var importRules = []struct{ pkg, banned, reason string }{
 }
 
 // machines matches the packages whose code runs in a state machine.
-const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|faultinject|testkit/refmodel)`
+const machines = `fsm(/.*)?|internal/(state/.*|protocol/(codec|role|command|query)|input/suggest|testkit/refmodel)`
 
 // frontends matches the packages whose code runs in a frontend, and never in a node.
 const frontends = `internal/(web|office|document)/.*|internal/payment/settlement`
@@ -109,7 +109,6 @@ var bannedInMachines = map[string]string{
 // bannedExcept lists the files and folders that may import a banned package, with the reason.
 var bannedExcept = map[string]string{
 	"internal/state/container/array.go": `"sync/atomic"`, // its copy-on-write views are released from other goroutines
-	"internal/faultinject/on.go":        `"os"`,          // excluded from production builds
 	"fsm/holdfast":                      `"time"`,        // for time.Duration
 	"internal/protocol/query":           `"time"`,        // for time.Duration
 	"fsm/view":                          `"time"`,        // for time.Time

@@ -126,13 +126,14 @@ func ModuleRoot() (string, error) {
 	return strings.TrimSpace(string(root)), nil
 }
 
-// Build compiles the holdfast binary to the given path, with the test hooks and any additional build tags.
-func Build(to string, tags ...string) error {
+// Build compiles the holdfast binary to the given path, with the test hooks and any further flags of go build.
+func Build(to string, flags ...string) error {
 	root, err := ModuleRoot()
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command("go", "build", "-tags", strings.Join(append(tags, "jepsen"), ","), "-o", to, "./cmd/holdfast")
+	args := append([]string{"build", "-tags", "jepsen", "-o", to}, flags...)
+	cmd := exec.Command("go", append(args, "./cmd/holdfast")...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build: %w\n%s", err, out)

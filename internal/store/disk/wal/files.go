@@ -7,8 +7,6 @@ import (
 
 	walfs "github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
-
-	"github.com/holdfast-db/holdfast/internal/faultinject"
 )
 
 // files wraps the file system layer of the raft-wal library. The files that it creates are readable only by their
@@ -61,8 +59,5 @@ func (f *file) WriteAt(b []byte, at int64) (int, error) {
 }
 
 func (f *file) Sync() error {
-	if faultinject.Active(faultinject.MissingSync) {
-		return nil
-	}
 	return syncData(f.File)
 }
