@@ -54,7 +54,7 @@ type Event struct {
 func (e *Event) IsPast() bool { return e.Over || e.Spec.Status == eventspec.StatusCancelled }
 
 // CodesHidden reports whether Spec lacks promotion codes or invited addresses, because the caller's role may not see them.
-// Such a Spec is not valid.
+// Such a Spec is not valid, so that it cannot replace the whole one by mistake.
 func (e *Event) CodesHidden() bool {
 	return e.Spec.PaymentRules.Promo(holdfast.PromoCode{}) != nil || slices.ContainsFunc(e.Spec.Phases,
 		func(p eventspec.Phase) bool { return p.Audience == eventspec.ForAddresses && len(p.Addresses) == 0 })

@@ -113,12 +113,12 @@ func completeRef(ref *holdfast.EventRef, from *Origin) error {
 	return nil
 }
 
+// completeEvent does not validate the description. The shard has done that, and Call.HideHashes may since have removed
+// parts that a valid one needs.
 func completeEvent(e *view.Event, from *Origin) (err error) {
 	e.Shard, e.LogPosition = from.At.Shard, from.At
 	spec := e.Spec // the layout keeps its own copy, because callers change e.Spec to edit the event
-	if err = spec.Validate(); err == nil {
-		e.Layout, err = eventspec.NewLayout(&spec, e.GrowthSteps)
-	}
+	e.Layout, err = eventspec.NewLayout(&spec, e.GrowthSteps)
 	return err
 }
 
