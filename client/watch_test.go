@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -93,5 +94,34 @@ func TestWatchEndsWithContext(t *testing.T) {
 	}
 	if !errors.Is(last, holdfast.NotFound) {
 		t.Errorf("watching an unknown event returned %v", last)
+	}
+}
+
+// A connection carries a limited number of calls at a time, and a watch never ends by itself.
+func TestWatchesDoNotStarveOtherCalls(t *testing.T) {
+	cluster, event, _ := evening(t)
+	c := cluster.Client()
+	watchers := make([]*watcher, 600)
+	for i := range watchers {
+		ctx, cancel := context.WithCancel(t.Context())
+		next, stop := iter.Pull2(c.Watch(ctx, event, 0))
+		t.Cleanup(stop)
+		t.Cleanup(cancel)
+		giveUp := time.AfterFunc(10*time.Second, cancel)
+		changes, err, _ := next()
+		giveUp.Stop()
+		if err != nil {
+			t.Fatalf("watch %d: %v", i+1, err)
+		}
+		watchers[i] = &watcher{t: t, next: next, revision: changes.Revision, states: changes.States}
+	}
+	hold(t, c, event, anna, 3)
+	seats, err := c.Seats(t.Context(), event)
+	must(t, err)
+	for _, w := range watchers {
+		w.until(seats.Revision)
+	}
+	for _, err := range c.OrdersOf(t.Context(), event, holdfast.MailHash{1}) {
+		must(t, err)
 	}
 }

@@ -21,7 +21,6 @@ import (
 const (
 	ConnsMaxDefault      = 1024                           // connections; more are closed at once
 	connsPerPeerDivisor  = 4                              // one IP address may use 1/4 of the connections
-	streamsMax           = 256                            // concurrent calls per connection; more wait in the client
 	receiveBytesMax      = holdfast.BatchBytesMax + 1<<10 // a larger message fails the call
 	sendBytesMax         = 16 << 20                       // fits the largest answers: event lists and 2 MiB seat maps
 	headerBytesMax       = 16 << 10                       // larger headers fail the call
@@ -47,7 +46,7 @@ const reportDurationMax = 20 * time.Minute
 // size, because gRPC would otherwise send pings to estimate the bandwidth and adjust them.
 func limitOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		grpc.MaxConcurrentStreams(streamsMax),
+		grpc.MaxConcurrentStreams(query.CallsPerConnMax),
 		grpc.MaxRecvMsgSize(receiveBytesMax),
 		grpc.MaxSendMsgSize(sendBytesMax),
 		grpc.MaxHeaderListSize(headerBytesMax),

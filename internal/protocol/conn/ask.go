@@ -161,10 +161,15 @@ func readPages[Q, A any](ctx context.Context, c *Conn, event holdfast.EventRef, 
 
 // readPagesOnce asks one member for a list, without retries.
 func readPagesOnce[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q, use func(A) bool) error {
-	address, cc, err := r.nextMember(ctx)
+	address, err := r.nextMember(ctx)
 	if err != nil {
 		return err
 	}
+	cc, release, err := r.c.reserveStream(address)
+	if err != nil {
+		return err
+	}
+	defer release()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	waiting, stopWaiting := context.WithCancel(ctx) // a change of leader matters only until the first page

@@ -49,7 +49,7 @@ type Conn struct {
 	movedEvents atomic.Pointer[map[holdfast.EventID]holdfast.ShardID] // the new shard of each event that has moved
 
 	mu     sync.Mutex
-	conns  map[string]*grpc.ClientConn // connections by member address; they stay open until Close
+	conns  map[string][]*memberConn // connections by member address; they stay open until Close
 	closed bool
 }
 
@@ -86,7 +86,7 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 	if len(endpoints) == 0 {
 		return nil, WithOp("client", Invalid("endpoints", "at least one member's address is required"))
 	}
-	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[string]*grpc.ClientConn{}}
+	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[string][]*memberConn{}}
 	c.dialOptions = []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(receiveBytesMax), grpc.MaxCallSendMsgSize(sendBytesMax)),
@@ -128,8 +128,10 @@ func (c *Conn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var errs []error
-	for address, conn := range c.conns {
-		errs = append(errs, conn.Close())
+	for address, conns := range c.conns {
+		for _, conn := range conns {
+			errs = append(errs, conn.Close())
+		}
 		delete(c.conns, address)
 	}
 	return errors.Join(errs...)

@@ -92,18 +92,17 @@ func (r *readState) consistency() api.Consistency {
 	return api.Consistency_LINEARIZABLE
 }
 
-// nextMember returns the member to ask next.
-func (r *readState) nextMember(ctx context.Context) (address string, conn *grpc.ClientConn, err error) {
-	defer func() { r.asked = true }()
-	if r.stale && r.shared && !r.asked && r.c.pacer.enabled() {
-		address = r.c.routes.currentMember()
-	} else if r.stale {
-		address = r.c.routes.nextMember()
-	} else if address, err = r.c.routes.awaitLeader(ctx, r.shard, r.deadline); err != nil {
-		return "", nil, err
+// nextMember returns the address of the member to ask next.
+func (r *readState) nextMember(ctx context.Context) (string, error) {
+	first := !r.asked
+	r.asked = true
+	switch {
+	case !r.stale:
+		return r.c.routes.awaitLeader(ctx, r.shard, r.deadline)
+	case first && r.shared && r.c.pacer.enabled():
+		return r.c.routes.currentMember(), nil
 	}
-	conn, err = r.c.Member(address)
-	return address, conn, err
+	return r.c.routes.nextMember(), nil
 }
 
 // tryContext returns the context for a call to one member. The context ends on timeout, or as soon as another member is
@@ -195,7 +194,11 @@ func askWithRetries[T any](ctx context.Context, r *readState, op string, ask que
 }
 
 func askMember[T any](ctx context.Context, r *readState, ask question[T]) (answer T, err error) {
-	address, conn, err := r.nextMember(ctx)
+	address, err := r.nextMember(ctx)
+	if err != nil {
+		return answer, err
+	}
+	conn, err := r.c.Member(address)
 	if err != nil {
 		return answer, err
 	}

@@ -293,25 +293,6 @@ func (c *Conn) leaderChanged(shard holdfast.ShardID) {
 	}
 }
 
-// Member returns the connection to a member, creating it on first use.
-func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closed {
-		return nil, errClosed
-	}
-	conn, ok := c.conns[address]
-	if ok {
-		return conn, nil
-	}
-	conn, err := grpc.NewClient("passthrough:///"+address, c.dialOptions...)
-	if err != nil {
-		return nil, Invalid("endpoints", "%s: %v", address, err)
-	}
-	c.conns[address] = conn
-	return conn, nil
-}
-
 // shardConn returns the connection to a shard's leader, creating it on first use.
 func (c *Conn) shardConn(shard holdfast.ShardID) (*shardConn, error) {
 	if conn, ok := (*c.shardConns.Load())[shard]; ok {

@@ -81,10 +81,15 @@ type watchState struct {
 func (w *watchState) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	address, conn, err := w.nextMember(ctx)
+	address, err := w.nextMember(ctx)
 	if err != nil {
 		return false, err
 	}
+	conn, release, err := w.c.reserveStream(address)
+	if err != nil {
+		return false, err
+	}
+	defer release()
 	request := w.envelope(query.Watch.Row, codec.Append(nil, query.WatchRequest{From: w.next}))
 	changes, err := api.NewReadsClient(conn).Stream(ctx, request)
 	for err == nil {

@@ -45,6 +45,9 @@ const (
 // ShortReadsMax is the maximum number of Short reads in one call.
 const ShortReadsMax = 128
 
+// CallsPerConnMax is how many calls a member serves at a time on one connection. More wait in the client.
+const CallsPerConnMax = 256
+
 // Row is what the table says about one read.
 type Row struct {
 	Name  string // on the wire, and in errors, metrics and traces

@@ -1,0 +1,82 @@
+package conn
+
+import (
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file has the connections to the members. A connection carries query.CallsPerConnMax calls at a time, and further
+// calls wait. Watches and downloads stay open for long, so they may take only a small part of the connection that
+// commands use. The rest of them go to additional connections.
+const (
+	sharedStreamsMax = query.CallsPerConnMax / 4 // streamed reads on a member's first connection
+	connsPerMember   = 8                         // room for 1,856 streamed reads
+)
+
+// memberConn is one connection to a member.
+type memberConn struct {
+	*grpc.ClientConn
+	streams int // number of open streamed reads; guarded by Conn.mu
+}
+
+// Member returns the connection to a member that commands and short reads use, creating it on first use.
+func (c *Conn) Member(address string) (*grpc.ClientConn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	conn, err := c.memberConn(address, 0)
+	if err != nil {
+		return nil, err
+	}
+	return conn.ClientConn, nil
+}
+
+// reserveStream returns a connection to a member that has room for one more streamed read. The caller must call release
+// once, when that read has ended. If no connection has room, the error is of kind holdfast.Overloaded.
+func (c *Conn) reserveStream(address string) (_ *grpc.ClientConn, release func(), _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := range connsPerMember {
+		conn, err := c.memberConn(address, i)
+		if err != nil {
+			return nil, nil, err
+		}
+		streamsMax := query.CallsPerConnMax
+		if i == 0 {
+			streamsMax = sharedStreamsMax
+		}
+		if conn.streams == streamsMax {
+			continue
+		}
+		conn.streams++
+		return conn.ClientConn, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			conn.streams--
+		}, nil
+	}
+	return nil, nil, &holdfast.Error{
+		Kind:       holdfast.Overloaded,
+		RetryAfter: time.Second,
+		Message:    "this client has too many watches and downloads open at " + address + "; end some of them",
+	}
+}
+
+// memberConn returns connection i to a member, creating it on first use. The ones before it must exist. The caller must
+// hold c.mu.
+func (c *Conn) memberConn(address string, i int) (*memberConn, error) {
+	if c.closed {
+		return nil, errClosed
+	}
+	if i == len(c.conns[address]) {
+		conn, err := grpc.NewClient("passthrough:///"+address, c.dialOptions...)
+		if err != nil {
+			return nil, Invalid("endpoints", "%s: %v", address, err)
+		}
+		c.conns[address] = append(c.conns[address], &memberConn{ClientConn: conn})
+	}
+	return c.conns[address][i], nil
+}
