@@ -1,5 +1,5 @@
 # The few commands of this project. `make` prints them.
-.PHONY: help check format test soak race fuzz browser screenshots pictures demo bench proto release clean
+.PHONY: help check format test e2e soak race fuzz browser screenshots pictures demo bench proto release clean
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z]+:.*## /{printf "  make %-8s %s\n", $$1, $$2}' Makefile
@@ -10,8 +10,11 @@ check: ## everything that CI runs
 format: ## gofmt
 	.ci/format
 
-test: ## all tests, each in its short form
+test: ## the tests, each in its short form
 	go test ./...
+
+e2e: ## the tests with real processes
+	.ci/e2e
 
 soak: ## the long runs: more seeds, larger sizes, more faults
 	.ci/soak

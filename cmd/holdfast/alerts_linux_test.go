@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -30,10 +32,6 @@ import (
 var previousBuild = flag.String("previous", "", "the binary that .ci/build-commit previous prints")
 
 var prometheusProgram = flag.String("prometheus", "", "the binary of Prometheus")
-
-// faultsEnv is the environment variable that enables fault injection in a node process. The node's disk or clock then
-// misbehaves while a marker file such as n1.slow exists.
-const faultsEnv = "HOLDFAST_TEST_FAULTS"
 
 func init() {
 	if os.Getenv(faultsEnv) != "" {
@@ -253,6 +251,10 @@ func TestAlerts(t *testing.T) {
 		t.Skip("needs -prometheus and -previous: see .ci/deploy")
 	}
 	d := &alertDrill{liveSale: newLiveFolder(t)}
+	// Only this test binary has the faulty machine, so it acts as holdfast.
+	self, err := os.Executable()
+	must(t, err)
+	d.self = self
 	d.env = append(d.env, faultsEnv+"=1")
 	d.open(*previousBuild, "", "")
 	rules, changes := readFile(t, "../../deploy/prometheus/alerts.yaml"),

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/golden"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -23,19 +21,6 @@ import (
 
 // dated is a fragment of an event file with a venue and a start time, which an event needs in order to be published.
 const dated = "venue: {name: Hall, time_zone: Europe/Berlin}\nstarts: 2030-03-12 20:00\n"
-
-// TestMain runs the tests, unless an environment variable marks this process as the child of a test. A child acts as
-// the holdfast program or as simulated buyers instead.
-func TestMain(m *testing.M) {
-	if os.Getenv(buyersEnv) != "" {
-		os.Exit(buyAsChild())
-	}
-	if os.Getenv(localcluster.ChildEnv) != "" {
-		main()
-	}
-	flag.Set("test.parallel", "5")
-	os.Exit(m.Run())
-}
 
 // clubFile is a small event file.
 const clubFile = "testdata/club.yaml"

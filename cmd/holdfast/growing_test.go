@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -19,11 +21,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -42,7 +44,6 @@ func newGuideMachine(t *testing.T) guideMachine {
 		servedir.Dir(filepath.Join(home, string(servedir.Default))),
 		append(
 			os.Environ(),
-			localcluster.ChildEnv+"=1",
 			"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"),
 			"HOLDFAST_LISTEN="+free[0],
 			"HOLDFAST_LISTEN_RAFT="+free[1],
@@ -53,9 +54,7 @@ func newGuideMachine(t *testing.T) guideMachine {
 }
 
 func (m guideMachine) command(t *testing.T, line, input string) *exec.Cmd {
-	self, err := os.Executable()
-	must(t, err)
-	cmd := exec.Command(self, strings.Fields(line)[1:]...)
+	cmd := exec.Command(e2e.Binary(t), strings.Fields(line)[1:]...)
 	cmd.Dir, cmd.Env, cmd.Stdin = m.home, m.env, strings.NewReader(input)
 	return cmd
 }

@@ -2,16 +2,15 @@ package main
 
 import (
 	"bytes"
+	"html"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
-	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
 func must(t testing.TB, err error) {
@@ -66,28 +65,18 @@ func execute(t testing.TB, args ...string) (code int, out, errs string) {
 	return code, o.String(), e.String()
 }
 
-// startsProcesses marks a test with real processes. Such tests mostly wait, so they run side by side.
-func startsProcesses(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes, and takes some seconds")
-	}
-	soak.Parallel(t)
-}
-
 func freeAddresses(t testing.TB, n int) []string {
 	addresses, err := loopback.Reserve(n)
 	must(t, err)
 	return addresses
 }
 
-// startCluster starts nodes as processes that run until the test ends, and connects to them.
-func startCluster(t testing.TB, dir string, nodes int, with ...client.Option) (*localcluster.Cluster, *client.Client) {
-	cluster, err := localcluster.Start(dir, nodes)
-	must(t, err)
-	t.Cleanup(func() { must(t, cluster.Stop()) })
-	c, err := cluster.Connect(t.Context(), with...)
-	must(t, err)
-	t.Cleanup(func() { c.Close() })
-	return cluster, c
+// find returns the first group of a regular expression's first match.
+func find(t *testing.T, pattern, text string) string {
+	t.Helper()
+	match := regexp.MustCompile(pattern).FindStringSubmatch(text)
+	if match == nil {
+		t.Fatalf("%s is not in\n%s", pattern, text)
+	}
+	return html.UnescapeString(match[1])
 }

@@ -1,7 +1,8 @@
+//go:build e2e
+
 package main
 
 import (
-	"flag"
 	"net/http"
 	"testing"
 	"time"
@@ -32,8 +33,7 @@ func BenchmarkIdleCluster(b *testing.B) {
 		"TLS":   localcluster.StartWithTLS,
 	} {
 		b.Run(name, func(b *testing.B) {
-			localcluster.Program = *idleProgram
-			defer func() { localcluster.Program = "" }()
+			chooseProgram(b)
 			cluster, err := start(b.TempDir(), 3)
 			must(b, err)
 			defer cluster.Stop()
@@ -47,8 +47,6 @@ func BenchmarkIdleCluster(b *testing.B) {
 		})
 	}
 }
-
-var idleProgram = flag.String("idle-program", "", "another holdfast binary for BenchmarkIdleCluster")
 
 // percentOfCore waits for d, and returns how much CPU time was used meanwhile.
 func percentOfCore(d time.Duration, used func() time.Duration) float64 {

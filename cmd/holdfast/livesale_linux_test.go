@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -22,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -40,7 +43,7 @@ const (
 type liveSale struct {
 	*testing.T
 	dir              string
-	self             string // path of this test binary
+	self             string // path of the binary under test
 	cli              string // binary used for operator commands
 	env              []string
 	endpoints        []string
@@ -63,10 +66,8 @@ func (s *liveSale) write(name, text string) { writeFile(s, s.dir, name, text) }
 // newLiveFolder returns a liveSale with a temporary folder, but does not start any process.
 func newLiveFolder(t *testing.T) *liveSale {
 	startsProcesses(t)
-	self, err := os.Executable()
-	s := &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: append(os.Environ(), localcluster.ChildEnv+"=1")}
-	must(s, err)
-	return s
+	self := e2e.Binary(t)
+	return &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: os.Environ()}
 }
 
 // open starts the nodes and frontends from the given binary, with the given extra flags, and puts the events on sale.

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -23,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -145,15 +148,12 @@ func browserCertificate(t *testing.T, dir string) {
 // command returns a holdfast command that authenticates with the named user's login session. The user "operator"
 // connects to the node with a certificate instead.
 func (s *site) command(user string, args ...string) *exec.Cmd {
-	program, err := os.Executable()
-	must(s.t, err)
 	if user == "operator" {
 		args = append(args, "--identity", s.file("ca/operator"), "--endpoints", s.cluster.Endpoints()[0])
 	}
-	cmd := exec.Command(program, args...)
+	cmd := exec.Command(e2e.Binary(s.t), args...)
 	cmd.Env = append(
 		os.Environ(),
-		localcluster.ChildEnv+"=1",
 		"SSL_CERT_FILE="+s.file("public.crt"),
 		cli.SessionFileEnv+"="+s.file(user+".json"),
 	)

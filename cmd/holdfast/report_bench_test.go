@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -21,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/store/personkeys"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -40,8 +43,8 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	f.holdTimes(b, idle) // warm up the nodes, which sellMany has just restarted
 	for _, args := range []string{"sales fest", "tickets fest -o csv", "tickets fest -o xlsx"} {
 		b.Run(args, func(b *testing.B) {
-			cmd := exec.Command(os.Args[0], strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
-			cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1", cli.MasterKeysEnv+"="+keys)
+			cmd := exec.Command(e2e.Binary(b), strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
+			cmd.Env = append(os.Environ(), cli.MasterKeysEnv+"="+keys)
 			var addresses addressCounter
 			cmd.Stdout, cmd.Stderr = &addresses, os.Stderr
 			without := f.holdTimes(b, idle)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -21,7 +23,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -31,7 +33,6 @@ type machines struct {
 	t       *testing.T
 	prefix  string
 	dir     string
-	program string
 	env     []string          // added to the environment of each program
 	kills   map[string]func() // for each machine, a function that kills its most recent process
 	running sync.WaitGroup
@@ -45,10 +46,8 @@ func newMachines(t *testing.T, addresses map[string]string) *machines {
 	if os.Geteuid() != 0 || exec.Command("ip", "netns").Run() != nil {
 		t.Skip("needs root and the command ip")
 	}
-	program, err := os.Executable()
-	must(t, err)
 	prefix := fmt.Sprintf("hfg%d.%d-", os.Getpid(), networks.Add(1))
-	m := &machines{t: t, prefix: prefix, dir: t.TempDir(), program: program, kills: map[string]func(){}}
+	m := &machines{t: t, prefix: prefix, dir: t.TempDir(), kills: map[string]func(){}}
 	hub := m.prefix + "hub"
 	m.ip("netns", "add", hub)
 	t.Cleanup(func() { m.ip("netns", "del", hub) })
@@ -77,8 +76,14 @@ func (m *machines) ip(args ...string) {
 
 // command returns a command that runs holdfast on the given machine.
 func (m *machines) command(machine string, args ...string) *exec.Cmd {
-	cmd := exec.Command("ip", append([]string{"netns", "exec", m.prefix + machine, m.program}, args...)...)
-	cmd.Dir, cmd.Env = m.dir, append(append(os.Environ(), m.env...), localcluster.ChildEnv+"=1")
+	return m.commandOf(e2e.Binary(m.t), machine, args...)
+}
+
+// commandOf returns a command that runs any program on the given machine.
+func (m *machines) commandOf(program, machine string, args ...string) *exec.Cmd {
+	cmd := exec.Command("ip", append([]string{"netns", "exec", m.prefix + machine, program}, args...)...)
+	cmd.Dir = m.dir
+	cmd.Env = append(os.Environ(), m.env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd
 }
@@ -290,7 +295,9 @@ type purchases struct {
 // startBuyers starts a process that buys tickets until stop is called. stop checks that there were many
 // purchases and that none failed, and returns their number.
 func (m *machines) startBuyers(frontends string) (stop func() int) {
-	cmd := m.command("office")
+	self, err := os.Executable()
+	must(m.t, err)
+	cmd := m.commandOf(self, "office")
 	cmd.Env = append(cmd.Env, buyersEnv+"="+frontends)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, os.Stderr

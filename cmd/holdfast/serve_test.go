@@ -1,10 +1,10 @@
+//go:build e2e
+
 package main
 
 import (
 	"context"
-	"html"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -18,10 +18,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -37,10 +35,7 @@ type served struct {
 
 func startServe(t *testing.T, dir string, flags ...string) *served {
 	t.Helper()
-	self, err := os.Executable()
-	must(t, err)
-	cmd := exec.Command(self, append([]string{"serve", "--data-dir", dir}, flags...)...)
-	cmd.Env = append(os.Environ(), localcluster.ChildEnv+"=1")
+	cmd := exec.Command(e2e.Binary(t), append([]string{"serve", "--data-dir", dir}, flags...)...)
 	return watchServe(t, cmd)
 }
 
@@ -81,16 +76,6 @@ func (s *served) stop() {
 	s.t.Helper()
 	must(s.t, s.process.Signal(os.Interrupt))
 	must(s.t, s.wait())
-}
-
-// find returns the first group of a regular expression's first match.
-func find(t *testing.T, pattern, text string) string {
-	t.Helper()
-	match := regexp.MustCompile(pattern).FindStringSubmatch(text)
-	if match == nil {
-		t.Fatalf("%s is not in\n%s", pattern, text)
-	}
-	return html.UnescapeString(match[1])
 }
 
 // surfer is a person with a browser that keeps cookies.
@@ -312,54 +297,6 @@ func metricsOf(t *testing.T, dir, address string) string {
 	b := &surfer{t, http.Client{Transport: transport}}
 	b.open(http.StatusOK, "http://"+address+"/readyz")
 	return b.open(http.StatusOK, "http://"+address+"/metrics")
-}
-
-// In test mode, phones in the same network may reach the shop without TLS, and its links must lead them there.
-func TestServeLetsPhonesRehearse(t *testing.T) {
-	a := &app{&cli.App{Console: &console.Console{}}}
-	cmd, _, err := a.rootCommand(nil).Find([]string{"settings", "show"})
-	must(t, err)
-	s, err := a.loadServer(
-		cmd,
-		[]string{"--data-dir", t.TempDir(), "--listen", "0.0.0.0:8080", "--advertise", "192.0.2.7"},
-	)
-	must(t, err)
-	s.frontend.Logger = slog.New(slog.DiscardHandler)
-	s.frontend.Listener, err = net.Listen("tcp", "127.0.0.1:0") // the test itself stays on loopback
-	must(t, err)
-	defer s.frontend.Listener.Close()
-	must(t, s.chooseAddresses(s.settings))
-	must(t, s.frontend.setUpTLS(s.cmd))
-	if got := s.state(
-		s.cmd,
-	); !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") ||
-		got.RaftAddress != "192.0.2.7:7300" {
-		t.Errorf("%+v", got)
-	}
-}
-
-func TestServeRefusesSettingsThatWouldSurprise(t *testing.T) {
-	const live = "--payments stripe --publishable-key pk_live_1 "
-	for _, c := range []struct{ flags, says string }{
-		{"--publishable-key pk_live_1", `"payments: stripe"`},
-		{"--payments stripe", "publishable_key"},
-		{live, "no mail"},
-		{"--payments none", "no mail"},
-		{live + "--mail none --listen 0.0.0.0:0", "--tls-cert"},
-		{"--domain localhost", "--domain"},
-		{"--domain tickets.example.org --tls-cert x", "its own certificate"},
-		{"--listen 8080", "--listen"},
-		{"--backup-every 1s", "--backup-every"},
-	} {
-		dir := t.TempDir()
-		code, _, errs := execute(t, strings.Fields("serve --listen 127.0.0.1:0 --data-dir "+dir+" "+c.flags)...)
-		if code != exitUsage || !strings.Contains(errs, c.says) {
-			t.Errorf("%s: exit code %d, %s", c.flags, code, errs)
-		}
-	}
-	if code, _, errs := execute(t, "event", "list", "--data-dir", t.TempDir()); code != exitUsage {
-		t.Errorf("a folder without a shop: exit code %d, %s", code, errs)
-	}
 }
 
 func TestServeRemembersItsShardsAndSaysWhyItsNodeFails(t *testing.T) {

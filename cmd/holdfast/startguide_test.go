@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -12,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -42,7 +44,7 @@ func TestStartGuide(t *testing.T) {
 		return block
 	}
 	home, bin := t.TempDir(), t.TempDir()
-	env := append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GOBIN="+bin, localcluster.ChildEnv+"=1",
+	env := append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GOBIN="+bin,
 		"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"))
 	shell := func(script string) *exec.Cmd {
 		cmd := exec.Command(bash, "-ec", script)
@@ -63,9 +65,7 @@ func TestStartGuide(t *testing.T) {
 		install.Dir = "../.."
 		run(install)
 	} else {
-		self, err := os.Executable()
-		must(t, err)
-		must(t, os.Symlink(self, filepath.Join(bin, "holdfast")))
+		must(t, os.Symlink(e2e.Binary(t), filepath.Join(bin, "holdfast")))
 	}
 
 	s, owner := watchServe(t, shell("exec "+next("holdfast serve"))), newSurfer(t)

@@ -1,4 +1,4 @@
-//go:build nextversion
+//go:build e2e && nextversion
 
 package main
 
@@ -16,7 +16,7 @@ import (
 )
 
 // This test follows docs/operating/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes. The new
-// build is this test binary, which the tag nextversion makes one cluster version newer than the previous build.
+// build is that of .ci/deploy, which the tag nextversion makes one cluster version newer than the previous build.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	if *previousBuild == "" {
 		t.Skip("needs -previous: see .ci/deploy")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -10,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
@@ -29,10 +31,9 @@ func newGuideReader(t *testing.T, programs ...string) *guideReader {
 		}
 	}
 	r, bin := &guideReader{home: t.TempDir()}, t.TempDir()
-	self, err := os.Executable()
-	must(t, err)
+	self := e2e.Binary(t)
 	must(t, os.Symlink(self, filepath.Join(bin, "holdfast")))
-	r.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), localcluster.ChildEnv+"=1", "no_proxy=127.0.0.1",
+	r.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "no_proxy=127.0.0.1",
 		"HOLDFAST_SESSION_FILE="+filepath.Join(r.home, "no-session"))
 	serve := exec.Command(self, "serve", "--listen", freeAddresses(t, 1)[0])
 	serve.Dir, serve.Env = r.home, r.env

@@ -6,8 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os/exec"
-	"path/filepath"
+	"os"
 	"strconv"
 	"testing"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 )
 
 // This file implements BenchmarkSnapshots. On a cluster with many seats and holds, it measures how much a Raft snapshot
@@ -38,10 +38,9 @@ const snapshotMembers = 3
 // leadership to the shard's preferred node. That briefly delays requests, which would distort the results.
 const leadershipSettleTime = 12 * time.Second
 
-var (
-	snapshotOptions snapshotFlags
-	programFlag     = flag.String("program", "", "the holdfast binary to measure; default: one built from this tree")
-)
+var snapshotOptions snapshotFlags
+
+func TestMain(m *testing.M) { os.Exit(e2e.Run(m)) }
 
 func init() {
 	f := &snapshotOptions
@@ -68,13 +67,7 @@ func BenchmarkSnapshots(b *testing.B) {
 	case f.pace <= 0 || f.duration <= 0 || f.snapshotEntries < 2:
 		b.Fatal("-pace and -duration must be positive, -snapshot-entries at least 2")
 	}
-	if localcluster.Program = *programFlag; localcluster.Program == "" {
-		localcluster.Program = filepath.Join(b.TempDir(), "holdfast")
-		if out, err := exec.Command("go", "build", "-o", localcluster.Program, "../../holdfast").
-			CombinedOutput(); err != nil {
-			b.Fatalf("%v\n%s", err, out)
-		}
-	}
+	localcluster.Program = e2e.Binary(b)
 	var out snapshotsReport
 	for b.Loop() {
 		out = snapshotsReport{Seats: f.seats}

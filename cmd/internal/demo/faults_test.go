@@ -1,3 +1,5 @@
+//go:build e2e
+
 package demo
 
 import (
@@ -8,8 +10,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -31,20 +32,11 @@ var outageFlag = flag.Duration("outage", soak.Pick(2*time.Second, 8*time.Second)
 var killingTime = soak.Pick(8*time.Second, 20*time.Second)
 
 func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "holdfast-test-")
-	if err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(dir)
-	localcluster.Program = filepath.Join(dir, "holdfast")
 	flag.Set("test.parallel", "4")
-	m.Run()
+	os.Exit(e2e.Run(m))
 }
 
-// buildProgram builds localcluster.Program once for all tests.
-var buildProgram = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "build", "-ldflags=-s -w", "-o", localcluster.Program, "../../holdfast").CombinedOutput()
-})
+var programChosen sync.Once
 
 // faultySale runs the demo's sale while a test injects its own faults.
 type faultySale struct {
@@ -56,13 +48,9 @@ type faultySale struct {
 // newFaultySale starts the cluster, the frontends and the test payment provider, and opens the event's queue.
 func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts processes, and takes up to a minute")
-	}
 	soak.Parallel(t)
-	if out, err := buildProgram(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary := e2e.Binary(t)
+	programChosen.Do(func() { localcluster.Program = binary })
 	s := &faultySale{t: t}
 	s.demonstration = &demonstration{
 		demoFlags: demoFlags{

@@ -187,7 +187,6 @@ func (c *Cluster) Start(m *Member) error {
 	}
 	defer log.Close() // safe to close: the child process gets its own file descriptor
 	cmd := exec.Command(program, m.args...)
-	cmd.Env = append(os.Environ(), ChildEnv+"=1")
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = childAttributes()
 	started, ended := make(chan error), make(chan struct{})
@@ -215,9 +214,6 @@ func (c *Cluster) Start(m *Member) error {
 	m.process, m.ended, m.killed = cmd, ended, false
 	return nil
 }
-
-// ChildEnv is set for child processes, so that a test binary runs as holdfast instead of running the tests.
-const ChildEnv = "HOLDFAST_CHILD"
 
 // Kill ends the process with SIGKILL and waits until it has ended.
 func (m *Member) Kill() error {
