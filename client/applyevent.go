@@ -38,7 +38,7 @@ func changeOptionsOf(opts []ChangeOption) (o changeOptions) {
 // change sends a command that changes an event. A value that does not fit the event gives an error of kind
 // holdfast.Invalid, like one that fits no event.
 func (c *Client) change(ctx context.Context, op string, event holdfast.EventRef, cmd command.Command) error {
-	result, err := c.conn().Submit(ctx, op, event, cmd)
+	result, err := c.conn().Submit(ctx, event, cmd)
 	if result.Outcome == holdfast.EventInvalid && result.Field != "" {
 		return conn.WithOp(op, conn.Invalid(result.Field, "%s; nothing was changed", result.Reason))
 	}
@@ -61,14 +61,7 @@ func (c *Client) PlanEvent(ctx context.Context, spec eventspec.Spec) (view.Plan,
 	event, err := c.conn().Resolve(ctx, Named(spec.Name))
 	var plan view.Plan
 	if err == nil {
-		plan, err = conn.Ask(
-			ctx,
-			c.conn(),
-			event,
-			query.Plan,
-			query.PlanRequest{Spec: spec.WithoutRemoved()},
-			conn.Latest,
-		)
+		plan, err = conn.Ask(ctx, c, event, query.Plan, query.PlanRequest{Spec: spec.WithoutRemoved()})
 	}
 	if errors.Is(err, holdfast.NotFound) {
 		c.conn().EvictEvent(event)
@@ -100,7 +93,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec, opts ...Ch
 
 	// Ask shard 0, which lists all events, to assign an id and a shard to this one. If an event with this name already
 	// exists, it returns that event's id and shard instead.
-	assigned, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, &command.AssignEvent{Spec: spec})
+	assigned, err := c.conn().SubmitToShard(ctx, holdfast.Directory, &command.AssignEvent{Spec: spec})
 	if err != nil && (assigned.Outcome != holdfast.EventConflict || assigned.Event == 0) {
 		return Applied{}, err
 	}
@@ -111,8 +104,7 @@ func (c *Client) ApplyEvent(ctx context.Context, spec eventspec.Spec, opts ...Ch
 	// new event from shard 0 and created it.
 	o := changeOptionsOf(opts)
 	put := func(version uint32) (conn.EventResult, error) {
-		return c.conn().
-			Submit(ctx, op, event, &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm})
+		return c.conn().Submit(ctx, event, &command.PutEvent{ExpectedVersion: version, Spec: spec, Confirm: o.confirm})
 	}
 	result, err := put(o.version)
 	if result.Outcome == holdfast.EventChanged && o.version == 0 { // the event exists already

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -107,7 +106,7 @@ func BenchmarkBatches(b *testing.B) {
 							takes[i] = &holds[i]
 						}
 						var err error
-						if results, err = plumbing.Of(c).Do(b.Context(), event, takes, results); err != nil {
+						if results, err = conn.Of(c).SubmitBatch(b.Context(), event, takes, results); err != nil {
 							b.Error(err)
 							return
 						}
@@ -115,7 +114,7 @@ func BenchmarkBatches(b *testing.B) {
 							releases[i] = command.Release{Buyer: buyer(uint64(i)), Hold: results[i].Hold}
 							gives[i] = &releases[i]
 						}
-						if results, err = plumbing.Of(c).Do(b.Context(), event, gives, results); err != nil {
+						if results, err = conn.Of(c).SubmitBatch(b.Context(), event, gives, results); err != nil {
 							b.Error(err)
 							return
 						}

@@ -59,14 +59,14 @@ func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.
 // MarkInvoicePaid records that the money of an open invoice has arrived. It is refused with holdfast.InvoiceNotOpen if
 // the order has none.
 func (c *Client) MarkInvoicePaid(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
-	_, err := c.conn().Submit(ctx, "mark invoice paid", event, &command.MarkInvoicePaid{Order: id})
+	_, err := c.conn().Submit(ctx, event, &command.MarkInvoicePaid{Order: id})
 	return err
 }
 
 // CancelInvoice cancels an order whose invoice is open: its tickets become invalid, and its seats go back on sale. It is
 // refused with holdfast.InvoiceNotOpen if the order has no open invoice.
 func (c *Client) CancelInvoice(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
-	_, err := c.conn().Submit(ctx, "cancel invoice", event, &command.CancelInvoice{Order: id})
+	_, err := c.conn().Submit(ctx, event, &command.CancelInvoice{Order: id})
 	return err
 }
 
@@ -89,7 +89,7 @@ func (c *Client) Takings(ctx context.Context, day time.Time, events ...holdfast.
 	var sum sales.Takings
 	for _, event := range events {
 		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}
-		totals, err := conn.Ask(ctx, c.conn(), event, query.Takings, request, conn.Latest)
+		totals, err := conn.Ask(ctx, c, event, query.Takings, request)
 		if err != nil {
 			return nil, err
 		}

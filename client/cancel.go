@@ -71,7 +71,7 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 // Affected returns whom CancelEvent, PostponeEvent or ChangeVenue would concern now, and what a cancellation would
 // refund. It changes nothing.
 func (c *Client) Affected(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.Affected, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Affected, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Affected, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // Progress returns how many refunds and emails are still pending for an event, for example after its cancellation.
@@ -80,5 +80,5 @@ func (c *Client) Progress(
 	event holdfast.EventRef,
 	opts ...ReadOption,
 ) (holdfast.RefundProgress, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Progress, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Progress, query.None{}, conn.ReadOptions(opts)...)
 }

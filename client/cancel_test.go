@@ -16,10 +16,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -208,12 +211,12 @@ func (q *cancellingCaller) sellSeats() {
 		return o.ID, err
 	})
 	q.plain("put person", event, func(ctx context.Context) error {
-		return plumbing.Of(q.Client).PutPerson(ctx, event, held.ID, []byte("encrypted"))
+		return person.StoreOf(q.Client).PutPerson(ctx, event, held.ID, []byte("encrypted"))
 	})
 	q.plain(
 		"erase person",
 		event,
-		func(ctx context.Context) error { return plumbing.Of(q.Client).ErasePerson(ctx, event, held.ID) },
+		func(ctx context.Context) error { return person.StoreOf(q.Client).ErasePerson(ctx, event, held.ID) },
 	)
 	q.settle(event, held)
 	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
@@ -221,9 +224,8 @@ func (q *cancellingCaller) sellSeats() {
 
 // settle tests cancellation of the calls that payment workers make for an order.
 func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
-	lease, err := plumbing.Of(q.Client).
-		LeaseEffects(q.t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
-			Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
+	lease, err := settlement.Lease(q.t.Context(), q.Client, query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1})
 	if err != nil || len(lease.Effects) != 1 {
 		q.t.Fatalf("leased %+v, %v", lease, err)
 	}
@@ -284,12 +286,11 @@ func (q *cancellingCaller) runWaitingRoom() {
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
 	q.plain("open waiting room", event, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
-	entry := plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+	entry := queue.EntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
 	q.call("join batch", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		result, err := plumbing.Of(q.Client).
-			Submit(ctx, event, &command.JoinBatch{Header: command.Header{ID: id}, Count: 2, Root: draw.Root(leaves)})
+		result, err := conn.Of(q.Client).Submit(ctx, event, &command.JoinBatch{Header: command.Header{ID: id}, Count: 2, Root: draw.Root(leaves)})
 		entry.Number = result.QueueNumber
 		return result.QueueNumber, err
 	})
@@ -303,7 +304,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
-		turn, err := plumbing.Of(q.Client).StartSession(ctx, p)
+		turn, err := queue.StartSession(ctx, q.Client, p)
 		return turn.Until, err
 	})
 	wants := []command.Command{
@@ -314,7 +315,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 	}
 	q.call("do", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		wants[0].Head().ID = id
-		results, err := plumbing.Of(q.Client).Do(ctx, event, wants, nil)
+		results, err := conn.Of(q.Client).SubmitBatch(ctx, event, wants, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -327,13 +328,13 @@ func (q *cancellingCaller) runWaitingRoom() {
 		q.t.Error(err)
 	}
 	q.plain("leave waitlist", event, func(ctx context.Context) error {
-		_, err := plumbing.Of(q.Client).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entry.Key.Buyer()})
+		_, err := conn.Of(q.Client).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entry.Key.Buyer()})
 		return err
 	})
 	q.call("leave waiting room", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry
 		p.CommandID = id
-		return nil, plumbing.Of(q.Client).LeaveQueue(ctx, p)
+		return nil, queue.Leave(ctx, q.Client, p)
 	})
 }
 
@@ -367,8 +368,7 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
 	go func() {
-		_, err := plumbing.Of(cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases)))).
-			LeaseEffects(ctx, ask)
+		_, err := settlement.Lease(ctx, cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(loseLeases))), ask)
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
@@ -398,11 +398,11 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	}
 	other := ask
 	other.Worker, other.Wait = "other", 0
-	if lease, err := plumbing.Of(c).LeaseEffects(t.Context(), other); err != nil || len(lease.Effects) != 0 {
+	if lease, err := settlement.Lease(t.Context(), c, other); err != nil || len(lease.Effects) != 0 {
 		t.Errorf("another worker got %+v, %v", lease.Effects, err)
 	}
 	ask.Sequence++
-	if lease, err := plumbing.Of(c).LeaseEffects(t.Context(), ask); err != nil || len(lease.Effects) != 1 {
+	if lease, err := settlement.Lease(t.Context(), c, ask); err != nil || len(lease.Effects) != 1 {
 		t.Errorf("the worker got %+v, %v", lease.Effects, err)
 	}
 }

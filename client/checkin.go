@@ -52,7 +52,7 @@ func (c *Client) UndoScan(ctx context.Context, event holdfast.EventRef, id holdf
 
 func (c *Client) submitScan(ctx context.Context, op string, event holdfast.EventRef, id holdfast.ScanID,
 	cmd command.Command) (holdfast.Scan, error) {
-	r, err := c.conn().Submit(ctx, op, event, cmd)
+	r, err := c.conn().Submit(ctx, event, cmd)
 	if err != nil || r.Scan == nil {
 		return holdfast.Scan{ID: id}, err
 	}
@@ -66,25 +66,25 @@ func (c *Client) Scans(
 	event holdfast.EventRef,
 	opts ...ReadOption,
 ) iter.Seq2[holdfast.Scan, error] {
-	return conn.Items(ctx, c.conn(), event, query.Scans, query.ScansRequest{}, opts)
+	return conn.Items(ctx, c, event, query.Scans, query.ScansRequest{}, conn.ReadOptions(opts)...)
 }
 
 // Conflicts is like Scans, but returns only the entries too many: the later of two entries of one ticket, and offline
 // entries of tickets that are not valid.
 func (c *Client) Conflicts(ctx context.Context, event holdfast.EventRef,
 	opts ...ReadOption) iter.Seq2[holdfast.Scan, error] {
-	return conn.Items(ctx, c.conn(), event, query.Scans, query.ScansRequest{OnlyConflicts: true}, opts)
+	return conn.Items(ctx, c, event, query.Scans, query.ScansRequest{OnlyConflicts: true}, conn.ReadOptions(opts)...)
 }
 
 // Attendance counts who is in, and the scans of each door. It takes time in proportion to the shard's orders.
 func (c *Client) Attendance(ctx context.Context, event holdfast.EventRef,
 	opts ...ReadOption) (holdfast.Attendance, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Attendance, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Attendance, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // DoorList returns all tickets of an event, also those that are no longer valid, for a scanner that must work without a
 // network: see ticket.List. If the iterator yields an error, it stops, and the list is incomplete.
 func (c *Client) DoorList(ctx context.Context, event holdfast.EventRef,
 	opts ...ReadOption) iter.Seq2[holdfast.DoorTicket, error] {
-	return conn.Items(ctx, c.conn(), event, query.DoorList, query.None{}, opts)
+	return conn.Items(ctx, c, event, query.DoorList, query.None{}, conn.ReadOptions(opts)...)
 }

@@ -19,7 +19,7 @@ func (c *Client) Quote(
 	promo holdfast.PromoCode,
 	opts ...ReadOption,
 ) (holdfast.Quote, error) {
-	q, err := conn.Ask(ctx, c.conn(), event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, opts)
+	q, err := conn.Ask(ctx, c, event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, conn.ReadOptions(opts)...)
 	if q.Refused == holdfast.HoldUnknown {
 		err = &holdfast.Refusal{Op: "quote", Outcome: q.Refused, Hold: hold, LogPosition: q.LogPosition}
 	}
@@ -49,31 +49,29 @@ type PaymentRequest struct {
 // BeginPayment starts a payment attempt and locks in the amount to pay. The first attempt also resets the hold's
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
-	result, err := c.conn().SubmitWithPerson(ctx, "begin payment", req.Event, req.Hold, req.Person,
-		&command.BeginPayment{
-			Header: conn.BuyerHeader(
-				req.CommandID,
-				req.IdempotencyKey,
-				command.KindBeginPayment,
-				req.Buyer,
-				req.Hold,
-			),
-			Buyer:    req.Buyer,
-			Hold:     req.Hold,
-			Attempt:  req.Attempt,
-			Amount:   req.Amount,
-			Capture:  req.CaptureMethod,
-			Promo:    req.Promo,
-			MailHash: req.MailHash,
-		})
+	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.BeginPayment{
+		Header: conn.BuyerHeader(
+			req.CommandID,
+			req.IdempotencyKey,
+			command.KindBeginPayment,
+			req.Buyer,
+			req.Hold,
+		),
+		Buyer:    req.Buyer,
+		Hold:     req.Hold,
+		Attempt:  req.Attempt,
+		Amount:   req.Amount,
+		Capture:  req.CaptureMethod,
+		Promo:    req.Promo,
+		MailHash: req.MailHash,
+	})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldPaying)
 }
 
 // CancelPayment cancels a hold's payment attempt, so that the hold's seats can be changed or released. If the payment
 // goes through anyway, it is refunded. If no payment is in progress, CancelPayment does nothing.
 func (c *Client) CancelPayment(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
-	result, err := c.conn().
-		Submit(ctx, "cancel payment", req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.conn().Submit(ctx, req.Event, &command.CancelPayment{Header: command.Header{ID: req.CommandID}, Buyer: req.Buyer, Hold: req.Hold})
 	return result.AsHold(req.Buyer, holdfast.HoldHeld), err
 }
 
@@ -121,21 +119,20 @@ func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, err
 			req.Hold,
 		)
 	}
-	result, err := c.conn().SubmitWithPerson(ctx, "sell", req.Event, req.Hold, req.Person,
-		&command.Sell{
-			Header:          head,
-			Hold:            req.Hold,
-			SaleKind:        req.SaleKind,
-			Attempt:         req.Attempt,
-			Amount:          req.Amount,
-			Payment:         req.Payment,
-			InvoiceOpen:     req.InvoiceOpen,
-			Mode:            req.Mode,
-			Account:         req.Account,
-			CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),
-			Promo:           req.Promo,
-			MailHash:        req.MailHash,
-		})
+	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.Sell{
+		Header:          head,
+		Hold:            req.Hold,
+		SaleKind:        req.SaleKind,
+		Attempt:         req.Attempt,
+		Amount:          req.Amount,
+		Payment:         req.Payment,
+		InvoiceOpen:     req.InvoiceOpen,
+		Mode:            req.Mode,
+		Account:         req.Account,
+		CaptureBeforeMs: holdfast.WallMs(req.CaptureBefore),
+		Promo:           req.Promo,
+		MailHash:        req.MailHash,
+	})
 	if err != nil {
 		return holdfast.Order{}, err
 	}

@@ -6,8 +6,8 @@ import "github.com/holdfast-db/holdfast/internal/protocol/conn"
 // that it can combine concurrent calls into batches.
 type Client connection
 
-// A connection has the fields of conn.Conn and none of its methods. Packages admin and plumbing convert a *Client to
-// reach the same connection, so no method has to export it.
+// A connection has the fields of conn.Conn and none of its methods. Holdfast's own programs reach it with conn.Of, so no
+// method has to export it.
 type connection conn.Conn
 
 func (c *Client) conn() *conn.Conn { return (*conn.Conn)(c) }

@@ -161,7 +161,7 @@ func (c *Client) putCodes(
 	codes []holdfast.AccessCode,
 ) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
-		if _, err := c.conn().Submit(ctx, op, event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
+		if _, err := c.conn().Submit(ctx, event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
 		}
 	}
@@ -175,7 +175,7 @@ func (c *Client) Codes(
 	event holdfast.EventRef,
 	opts ...ReadOption,
 ) iter.Seq2[holdfast.Code, error] {
-	return conn.Items(ctx, c.conn(), event, query.Codes, query.None{}, opts)
+	return conn.Items(ctx, c, event, query.Codes, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // CheckCode reads one access code. It returns an error of kind holdfast.NotFound if the code does not exist.
@@ -185,5 +185,5 @@ func (c *Client) CheckCode(
 	code holdfast.AccessCode,
 	opts ...ReadOption,
 ) (holdfast.Code, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Code, query.CodeRequest{Code: code}, opts)
+	return conn.Ask(ctx, c, event, query.Code, query.CodeRequest{Code: code}, conn.ReadOptions(opts)...)
 }

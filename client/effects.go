@@ -27,7 +27,7 @@ func (c *Client) Effects(
 			yield(holdfast.Effect{}, conn.WithOp("list effects", err))
 			return
 		}
-		for effect, err := range c.conn().Effects(ctx, current.Shard, conn.ReadOptions(opts)) {
+		for effect, err := range c.conn().Effects(ctx, current.Shard, conn.ReadOptions(opts)...) {
 			if (err != nil || effect.Event.ID == current.ID) && !yield(effect, err) {
 				return
 			}
@@ -48,9 +48,8 @@ type EffectReport struct {
 
 // ReportEffect tells the shard the result of a capture, refund or other Effect that a settlement worker has tried.
 func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
-	_, err := c.conn().
-		Submit(ctx, "acknowledge effect", req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
-			Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
+	_, err := c.conn().Submit(ctx, req.Event, &command.AckEffect{Header: command.Header{ID: req.CommandID}, Effect: req.Effect, Result: req.Result,
+		Payment: req.Payment, Amount: req.Amount, ErrorCode: shortCode(req.Code)})
 	return err
 }
 
@@ -63,6 +62,6 @@ func shortCode(code string) string {
 // RetryEffect restarts a capture, refund or other Effect that the settlement workers have given up on. The event
 // argument only selects the shard.
 func (c *Client) RetryEffect(ctx context.Context, event holdfast.EventRef, id holdfast.EffectID) error {
-	_, err := c.conn().Submit(ctx, "retry effect", event, &command.RetryEffect{Effect: id})
+	_, err := c.conn().Submit(ctx, event, &command.RetryEffect{Effect: id})
 	return err
 }

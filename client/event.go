@@ -38,7 +38,7 @@ func (c *Client) Event(ctx context.Context, event holdfast.EventRef, opts ...Rea
 
 // The event method reads an event's current state, even if the event was deleted.
 func (c *Client) event(ctx context.Context, event holdfast.EventRef, opts []ReadOption) (view.Event, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Event, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Event, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // Dates returns all dates of an event's show, drafts included, ordered by their start. e is one of them, and is the only

@@ -270,3 +270,43 @@ func ExampleClient_Sales() {
 	// seat sold: 0 free: 8 revenue: 0
 	// floor sold: 3 free: 97 revenue: 3000
 }
+
+// To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
+// that a late retry cannot cancel a newer payment by the same buyer.
+func ExampleClient_CancelPaymentBefore() {
+	cluster, ctx, buyer := clienttest.New(clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
+	defer cluster.Close()
+	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	places := func(n int) []client.Selection { return []client.Selection{client.General{Count: n}} }
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: places(1)})
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	const key = "two places instead"
+	for attempt := holdfast.Attempt(1); attempt <= 2; attempt++ {
+		pay := client.PaymentRequest{Event: event, Buyer: buyer, Hold: hold.ID, Attempt: attempt, Amount: hold.Amount}
+		if _, err := c.BeginPayment(ctx, pay); err != nil {
+			log.Fatal(err)
+		}
+		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
+		if _, err := c.CancelPaymentBefore(ctx, client.StepSwap, ref); err != nil &&
+			!errors.Is(err, holdfast.CommandReused) {
+			log.Fatal(err)
+		}
+		swap := client.SwapRequest{
+			IdempotencyKey: key,
+			Event:          event,
+			Buyer:          buyer,
+			Hold:           hold.ID,
+			Selections:     places(2),
+		}
+		if hold, err = c.Swap(ctx, swap); err != nil {
+			log.Fatal(err)
+		}
+		fmt.Println(len(hold.Seats), "places; paying:", hold.State == holdfast.HoldPaying)
+	}
+	// Output:
+	// 2 places; paying: false
+	// 2 places; paying: true
+}

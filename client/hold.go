@@ -132,15 +132,13 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 // Extend postpones the deadline of an open hold by the time set in the event's rules. A hold can be extended only once,
 // and not at all if the rules say so.
 func (c *Client) Extend(ctx context.Context, req HoldRef) (holdfast.Hold, error) {
-	result, err := c.conn().
-		Submit(ctx, "extend", req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
+	result, err := c.conn().Submit(ctx, req.Event, &command.Extend{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindExtend, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Release ends an open hold and makes its units available again.
 func (c *Client) Release(ctx context.Context, req HoldRef) error {
-	_, err := c.conn().
-		Submit(ctx, "release", req.Event, &command.Release{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
+	_, err := c.conn().Submit(ctx, req.Event, &command.Release{Header: conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindRelease, req.Buyer, req.Hold), Buyer: req.Buyer, Hold: req.Hold, CoolDown: req.CoolDown})
 	return err
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -238,8 +238,7 @@ func TestExpiredIDIsReplacedOnce(t *testing.T) {
 		t.Errorf("the hold %+v has Repeated set", h)
 	}
 	cluster.Advance(2 * time.Minute)
-	results, err := plumbing.Of(c).
-		Do(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
+	results, err := conn.Of(c).SubmitBatch(t.Context(), event, []command.Command{&command.Hold{Buyer: holdfast.BuyerID{3}, Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{5}}}}}, nil)
 	if err != nil || results[0].Outcome != holdfast.OK {
 		t.Errorf("a batch returned %+v, %v", results, err)
 	}
@@ -397,7 +396,7 @@ func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
 	}
 	cmds := []command.Command{first, second}
-	results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
+	results, err := conn.Of(c).SubmitBatch(t.Context(), event, cmds, nil)
 	if err != nil || results[0].Outcome != holdfast.OK || results[1].Outcome != holdfast.SeatHeld {
 		t.Fatalf("the batch returned %+v, %v", results, err)
 	}
@@ -405,14 +404,13 @@ func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
 		results[1].LogPosition.Slot != results[0].LogPosition.Slot+1 {
 		t.Errorf("the log positions are %+v and %+v", results[0].LogPosition, results[1].LogPosition)
 	}
-	again, err := plumbing.Of(c).
-		Do(t.Context(), event, cmds, results)
-		// a retry: cmds still carry the ids that the first Do set
+	again, err := conn.Of(c).SubmitBatch(t.Context(), event, cmds, results)
+	// a retry: cmds still carry the ids that the first Do set
 	if err != nil || !again[0].Repeated || again[0].Hold != holdfast.HoldID(first.ID) ||
 		again[1].Outcome != holdfast.SeatHeld {
 		t.Errorf("the repeated batch returned %+v, %v", again, err)
 	}
-	if _, err := plumbing.Of(c).Do(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
+	if _, err := conn.Of(c).SubmitBatch(t.Context(), event, nil, nil); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an empty batch returned %v", err)
 	}
 }

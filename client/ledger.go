@@ -30,7 +30,7 @@ func (c *Client) Ledger(ctx context.Context, r LedgerRequest) (sum sales.Ledger,
 	}
 	read := false
 	for _, e := range events {
-		one, err := conn.Ask(ctx, c.conn(), e.EventRef, query.Ledger, query.PeriodRequest(r), conn.Latest)
+		one, err := conn.Ask(ctx, c, e.EventRef, query.Ledger, query.PeriodRequest(r))
 		if isUnborn(e, err) {
 			continue
 		} else if err != nil {
@@ -58,8 +58,7 @@ func (c *Client) Receipts(ctx context.Context, r LedgerRequest) iter.Seq2[holdfa
 			return
 		}
 		for _, e := range events {
-			for receipt, err := range conn.Items(ctx, c.conn(), e.EventRef, query.Receipts, query.PeriodRequest(r),
-				conn.Latest) {
+			for receipt, err := range conn.Items(ctx, c, e.EventRef, query.Receipts, query.PeriodRequest(r)) {
 				if !isUnborn(e, err) && (!yield(receipt, err) || err != nil) {
 					return
 				}
@@ -99,5 +98,5 @@ func (c *Client) eventsOfPeriod(ctx context.Context, r LedgerRequest) ([]holdfas
 // The error is of kind holdfast.NotFound if the event has no such order.
 func (c *Client) OrderReceipts(ctx context.Context, event holdfast.EventRef, order holdfast.OrderID,
 	opts ...ReadOption) ([]holdfast.Receipt, error) {
-	return conn.Ask(ctx, c.conn(), event, query.OrderReceipts, query.OrderRequest{Order: order}, opts)
+	return conn.Ask(ctx, c, event, query.OrderReceipts, query.OrderRequest{Order: order}, conn.ReadOptions(opts)...)
 }

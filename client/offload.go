@@ -11,6 +11,6 @@ import (
 // after the event's end. Every read and command for the event still works afterwards, only a little slower. It is
 // refused with holdfast.EventNotFinished if the event is not over or has pending work. It is safe to retry.
 func (c *Client) OffloadEvent(ctx context.Context, event holdfast.EventRef) error {
-	_, err := c.conn().Submit(ctx, "offload event", event, &command.OffloadEvent{})
+	_, err := c.conn().Submit(ctx, event, &command.OffloadEvent{})
 	return err
 }

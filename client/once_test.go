@@ -6,8 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // Repeating a request that cancels a payment must not cancel a payment that began later.
@@ -31,13 +29,12 @@ func TestPaymentIsCancelledOnce(t *testing.T) {
 	}
 
 	pay(1, "")
-	if _, err := plumbing.Of(c).
-		CancelPaymentOnce(ctx, command.KindBeginPayment, ref); err != nil ||
+	if _, err := c.CancelPaymentBefore(ctx, client.StepBeginPayment, ref); err != nil ||
 		state() != holdfast.HoldHeld {
 		t.Fatalf("the first request: %v; the hold is %s", err, state())
 	}
 	pay(2, ref.IdempotencyKey)
-	_, err := plumbing.Of(c).CancelPaymentOnce(ctx, command.KindBeginPayment, ref)
+	_, err := c.CancelPaymentBefore(ctx, client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) || state() != holdfast.HoldPaying {
 		t.Errorf("the repeated request: %v; the hold is %s", err, state())
 	}

@@ -17,7 +17,7 @@ func (c *Client) GetOrder(
 	id holdfast.OrderID,
 	opts ...ReadOption,
 ) (holdfast.Order, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Order, query.OrderRequest{Order: id}, opts)
+	return conn.Ask(ctx, c, event, query.Order, query.OrderRequest{Order: id}, conn.ReadOptions(opts)...)
 }
 
 // OrderByCode reads the order that has this short code. It returns an error of kind holdfast.NotFound if the event has
@@ -28,14 +28,14 @@ func (c *Client) OrderByCode(
 	code holdfast.OrderCode,
 	opts ...ReadOption,
 ) (holdfast.Order, error) {
-	return conn.Ask(ctx, c.conn(), event, query.OrderByCode, query.OrderCodeRequest{Code: code}, opts)
+	return conn.Ask(ctx, c, event, query.OrderByCode, query.OrderCodeRequest{Code: code}, conn.ReadOptions(opts)...)
 }
 
 // OrderHistory returns what has happened to an order, oldest first: see holdfast.HistoryMax. It returns an error of kind
 // holdfast.NotFound if the order does not exist.
 func (c *Client) OrderHistory(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID,
 	opts ...ReadOption) ([]holdfast.HistoryEntry, error) {
-	return conn.Ask(ctx, c.conn(), event, query.OrderHistory, query.OrderRequest{Order: id}, opts)
+	return conn.Ask(ctx, c, event, query.OrderHistory, query.OrderRequest{Order: id}, conn.ReadOptions(opts)...)
 }
 
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
@@ -45,7 +45,7 @@ func (c *Client) Orders(
 	event holdfast.EventRef,
 	opts ...ReadOption,
 ) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{}, opts)
+	return conn.Items(ctx, c, event, query.Orders, query.OrdersRequest{}, conn.ReadOptions(opts)...)
 }
 
 // OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
@@ -55,7 +55,7 @@ func (c *Client) OrdersOf(
 	mailHash holdfast.MailHash,
 	opts ...ReadOption,
 ) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c.conn(), event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, opts)
+	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, conn.ReadOptions(opts)...)
 }
 
 // OrdersWithCode is like Orders, but returns only the orders placed with the given access code.
@@ -64,7 +64,7 @@ func (c *Client) OrdersWithCode(
 	event holdfast.EventRef,
 	code holdfast.AccessCode,
 ) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c.conn(), event, query.Orders, query.OrdersRequest{Code: &code}, conn.Latest)
+	return conn.Items(ctx, c, event, query.Orders, query.OrdersRequest{Code: &code})
 }
 
 // MailOrder emails the buyer the current state of the order and a link to the tickets. It is refused with
@@ -78,7 +78,7 @@ func (c *Client) MailOrder(
 	id holdfast.OrderID,
 	mailHash holdfast.MailHash,
 ) error {
-	_, err := c.conn().Submit(ctx, "mail order", event, &command.MailOrder{Order: id, MailHash: mailHash})
+	_, err := c.conn().Submit(ctx, event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err
 }
 
@@ -107,14 +107,13 @@ func (c *Client) ReseatOrder(ctx context.Context, req ReseatRequest) error {
 			),
 		)
 	}
-	_, err := c.conn().Submit(ctx, op, req.Event,
-		&command.ReseatOrder{
-			Header: command.Header{ID: req.CommandID},
-			Order:  req.Order,
-			From:   req.From,
-			To:     req.To,
-			Block:  req.Block,
-		})
+	_, err := c.conn().Submit(ctx, req.Event, &command.ReseatOrder{
+		Header: command.Header{ID: req.CommandID},
+		Order:  req.Order,
+		From:   req.From,
+		To:     req.To,
+		Block:  req.Block,
+	})
 	return err
 }
 
@@ -133,7 +132,6 @@ type MoveTicketsRequest struct {
 // req.To.Order(). Nothing is charged or refunded; a later refund of the new order comes from the payment of the old one.
 // The tickets must be paid, valid and unused. After an error of kind holdfast.Unknown, look for the new order.
 func (c *Client) MoveTickets(ctx context.Context, req MoveTicketsRequest) error {
-	_, err := c.conn().Submit(ctx, "move tickets", req.Event,
-		&command.MoveTickets{Order: req.Order, Tickets: req.Tickets, To: req.To, MailHash: req.MailHash})
+	_, err := c.conn().Submit(ctx, req.Event, &command.MoveTickets{Order: req.Order, Tickets: req.Tickets, To: req.To, MailHash: req.MailHash})
 	return err
 }

@@ -23,26 +23,24 @@ type AttemptRef struct {
 
 // AttachPayment records the provider's payment id for an attempt.
 func (c *Client) AttachPayment(ctx context.Context, req AttemptRef) error {
-	_, err := c.conn().Submit(ctx, "attach payment", req.Event,
-		&command.AttachPayment{
-			Header:  command.Header{ID: req.CommandID},
-			Hold:    req.Hold,
-			Attempt: req.Attempt,
-			Payment: req.Payment,
-		})
+	_, err := c.conn().Submit(ctx, req.Event, &command.AttachPayment{
+		Header:  command.Header{ID: req.CommandID},
+		Hold:    req.Hold,
+		Attempt: req.Attempt,
+		Payment: req.Payment,
+	})
 	return err
 }
 
 // ReportPaymentFailure records that a payment attempt has failed permanently. Leave req.Payment empty if the attempt
 // never created a payment at the provider.
 func (c *Client) ReportPaymentFailure(ctx context.Context, req AttemptRef) error {
-	_, err := c.conn().Submit(ctx, "fail payment", req.Event,
-		&command.FailPayment{
-			Header:  command.Header{ID: req.CommandID},
-			Hold:    req.Hold,
-			Attempt: req.Attempt,
-			Payment: req.Payment,
-		})
+	_, err := c.conn().Submit(ctx, req.Event, &command.FailPayment{
+		Header:  command.Header{ID: req.CommandID},
+		Hold:    req.Hold,
+		Attempt: req.Attempt,
+		Payment: req.Payment,
+	})
 	return err
 }
 
@@ -62,10 +60,9 @@ type UnmatchedPayment struct {
 // hold had expired. The shard sells the hold's seats to the buyer if they are still free, and otherwise cancels or
 // refunds the payment.
 func (c *Client) ReportUnmatchedPayment(ctx context.Context, req UnmatchedPayment) error {
-	_, err := c.conn().
-		Submit(ctx, "report unmatched payment", req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
-			Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account,
-			Purchase: req.Purchase})
+	_, err := c.conn().Submit(ctx, req.Event, &command.ReportUnmatchedPayment{Header: command.Header{ID: req.CommandID}, Hold: req.Hold, Attempt: req.Attempt,
+		Payment: req.Payment, Amount: req.Amount, Captured: req.Captured, Mode: req.Mode, Account: req.Account,
+		Purchase: req.Purchase})
 	return err
 }
 
@@ -83,9 +80,8 @@ type RefundReport struct {
 // failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
 // and call MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
-	_, err := c.conn().
-		Submit(ctx, "report refunds", req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
-			RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
+	_, err := c.conn().Submit(ctx, req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
+		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})
 	return err
 }
 
@@ -103,7 +99,7 @@ type DisputeRequest struct {
 
 // ReportDispute records the state of a chargeback. While it is open, the order's tickets are suspended.
 func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
-	_, err := c.conn().Submit(ctx, "dispute", req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID},
+	_, err := c.conn().Submit(ctx, req.Event, &command.Dispute{Header: command.Header{ID: req.CommandID},
 		Payment: req.Payment, State: req.State, Amount: req.Amount, UnlessWon: req.UnlessWon})
 	return err
 }
@@ -114,7 +110,7 @@ func (c *Client) Payments(
 	event holdfast.EventRef,
 	opts ...ReadOption,
 ) (holdfast.EventPayments, error) {
-	pages, err := conn.AllPages(ctx, c.conn(), event, query.Payments, query.None{}, opts)
+	pages, err := conn.AllPages(ctx, c, event, query.Payments, query.None{}, conn.ReadOptions(opts)...)
 	if err != nil {
 		return holdfast.EventPayments{}, err
 	}

@@ -35,7 +35,7 @@ func (c *Client) DeleteEvent(ctx context.Context, event holdfast.EventRef) error
 		return err
 	}
 	freeName := &command.AssignEvent{Header: command.Header{Event: current.ID}, Spec: current.Spec.Deleted()}
-	_, err = c.conn().SubmitToShard(ctx, op, holdfast.Directory, freeName)
+	err = c.conn().SubmitToDirectory(ctx, freeName)
 	if errors.Is(err, holdfast.EventUnknown) { // the name is free already, or belongs to a newer event
 		return conn.DeletedError(op, current.Name)
 	}

@@ -18,7 +18,7 @@ import (
 func (c *Client) OpenQueue(ctx context.Context, event holdfast.EventRef) error {
 	cmd := &command.OpenQueue{}
 	rand.Read(cmd.Secret[:])
-	_, err := c.conn().Submit(ctx, "open queue", event, cmd)
+	_, err := c.conn().Submit(ctx, event, cmd)
 	// QueueConflict means that an earlier call opened the queue, with a different secret. That counts as success unless
 	// the queue has ended since.
 	if errors.Is(err, holdfast.QueueConflict) {
@@ -33,7 +33,7 @@ func (c *Client) OpenQueue(ctx context.Context, event holdfast.EventRef) error {
 // beacon, pass the beacon's published value as round. A scheduled lottery runs without this call if no beacon is
 // configured, or if the beacon's value is overdue.
 func (c *Client) Draw(ctx context.Context, event holdfast.EventRef, round holdfast.BeaconRound) error {
-	_, err := c.conn().Submit(ctx, "draw", event, &command.Draw{Beacon: round})
+	_, err := c.conn().Submit(ctx, event, &command.Draw{Beacon: round})
 	return err
 }
 
@@ -45,7 +45,7 @@ func (c *Client) SetQueue(
 	change holdfast.QueueChange,
 	value uint32,
 ) error {
-	_, err := c.conn().Submit(ctx, "set queue", event, &command.SetQueue{Change: change, Value: value})
+	_, err := c.conn().Submit(ctx, event, &command.SetQueue{Change: change, Value: value})
 	return err
 }
 
@@ -57,19 +57,19 @@ func (c *Client) SetQueueMessage(ctx context.Context, event holdfast.EventRef, t
 	if len(text) > command.MessageBytesMax {
 		return conn.WithOp(op, conn.Invalid("message", "%d bytes, at most %d", len(text), command.MessageBytesMax))
 	}
-	_, err := c.conn().Submit(ctx, op, event, &command.SetQueue{Change: holdfast.QueueMessage, Message: text})
+	_, err := c.conn().Submit(ctx, event, &command.SetQueue{Change: holdfast.QueueMessage, Message: text})
 	return err
 }
 
 // Queue reads an event's queue. It returns an error of kind holdfast.NotFound if the event has no queue.
 func (c *Client) Queue(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.Queue, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Queue, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Queue, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // DrawRecord downloads the public record of a queue's lottery. Pass it to draw.Verify to check that the lottery was
 // fair.
 func (c *Client) DrawRecord(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (*draw.Record, error) {
-	pages, err := conn.AllPages(ctx, c.conn(), event, query.DrawRecord, query.None{}, opts)
+	pages, err := conn.AllPages(ctx, c, event, query.DrawRecord, query.None{}, conn.ReadOptions(opts)...)
 	if err != nil {
 		return nil, err
 	}

@@ -11,21 +11,21 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
-func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...string) []plumbing.QueueEntryRef {
+func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...string) []queue.EntryRef {
 	t.Helper()
-	entries, leaves := make([]plumbing.QueueEntryRef, len(names)), make([]draw.Hash, len(names))
+	entries, leaves := make([]queue.EntryRef, len(names)), make([]draw.Hash, len(names))
 	for i, name := range names {
-		entries[i] = plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
+		entries[i] = queue.EntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
 		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
 	}
-	first, err := plumbing.Of(c).
-		Submit(t.Context(), event, &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)})
+	first, err := conn.Of(c).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)})
 	if err != nil || first.LogPosition.Index == 0 {
 		t.Fatalf("JoinBatch returned %+v, %v", first.LogPosition, err)
 	}
@@ -67,15 +67,13 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	must(t, c.OpenQueue(ctx, event))
 	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
 	var refused *holdfast.Refusal
-	if _, err := plumbing.Of(c).
-		Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) ||
+	if _, err := conn.Of(c).Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) ||
 		refused.RetryAfter != time.Hour {
 		t.Errorf("joining an hour too early returned %v", err)
 	}
 	cluster.SetWall(start.Add(time.Hour))
 	entries := joined(t, c, event, "ann", "bob", "cid")
-	if p, err := plumbing.Of(c).
-		QueueEntry(ctx, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn ||
+	if p, err := queue.ReadEntry(ctx, c, entries[1]); err != nil || p.State != holdfast.EntryWaiting || p.Drawn ||
 		p.Number != entries[1].Number {
 		t.Errorf("the queue entry before the draw: %+v, %v", p, err)
 	}
@@ -101,8 +99,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		e.Queue.Units.Free != 20 {
 		t.Errorf("the event when its sale opens: %+v, %v", e, err)
 	}
-	if _, err := plumbing.Of(c).
-		StartSession(ctx, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 ||
+	if _, err := queue.StartSession(ctx, c, late); !errors.Is(err, holdfast.TurnPending) || !errors.As(err, &refused) || refused.Entry.Position != 3 ||
 		refused.Entry.CalledUpTo != 0 {
 		t.Errorf("starting a session before the call returned %v, %+v", err, refused.Entry)
 	}
@@ -116,13 +113,12 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 			first, front = p, at
 		}
 	}
-	turn, err := plumbing.Of(c).StartSession(ctx, first)
+	turn, err := queue.StartSession(ctx, c, first)
 	if err != nil || turn.Position != front || turn.CalledUpTo != 3 || turn.Remaining <= 0 {
 		t.Fatalf("starting a session after the call returned %+v, %v", turn, err)
 	}
 	buyer := first.Key.Buyer()
-	if v, err := plumbing.Of(c).
-		Visitor(ctx, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number ||
+	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || v.State != holdfast.EntryAdmitted || v.Number != first.Number ||
 		v.SessionRemaining <= 0 {
 		t.Errorf("the visitor: %+v, %v", v, err)
 	}
@@ -136,7 +132,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("a hold without a session: %v", err)
 	}
 	held := hold(t, c, event, buyer, 1)
-	if v, err := plumbing.Of(c).Visitor(ctx, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
+	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
 	if _, err := c.Sell(
@@ -145,12 +141,12 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := plumbing.Of(c).QueueEntry(ctx, first); err != nil || p.State != holdfast.EntryFinished {
+	if p, err := queue.ReadEntry(ctx, c, first); err != nil || p.State != holdfast.EntryFinished {
 		t.Errorf("the queue entry of a buyer with an order: %+v, %v", p, err)
 	}
 	forged := late
 	forged.Key[0] ^= 1
-	if _, err := plumbing.Of(c).QueueEntry(ctx, forged); !errors.Is(err, holdfast.NotFound) {
+	if _, err := queue.ReadEntry(ctx, c, forged); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("an entry with a wrong proof: %v", err)
 	}
 }
@@ -181,10 +177,10 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 			t.Errorf("after change %d: %+v, %v", s.change, l, err)
 		}
 	}
-	if err := plumbing.Of(c).LeaveQueue(ctx, entries[0]); err != nil {
+	if err := queue.Leave(ctx, c, entries[0]); err != nil {
 		t.Errorf("leaving returned %v", err)
 	}
-	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
+	if _, err := queue.StartSession(ctx, c, entries[0]); !errors.Is(err, holdfast.QueueEntryUsed) {
 		t.Errorf("starting a session after leaving returned %v", err)
 	}
 	request := command.JoinWaitlist{
@@ -193,35 +189,26 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		Section: holdfast.AnySection,
 		Tier:    holdfast.AnyTier,
 	}
-	if _, err := plumbing.Of(c).
-		SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(
-		err,
-		holdfast.WaitlistNotNeeded,
-	) {
+	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.WaitlistNotNeeded) {
 		t.Errorf("joining the waitlist while seats are free returned %v", err)
 	}
 	request.Count = 0
-	if _, err := plumbing.Of(c).
-		SubmitFor(ctx, client.HoldRef{Event: event}, &request); !errors.Is(
-		err,
-		holdfast.Invalid,
-	) {
+	if err := queue.JoinWaitlist(ctx, c, client.HoldRef{Event: event}, &request); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining the waitlist for zero seats returned %v", err)
 	}
-	if _, err := plumbing.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
+	if _, err := conn.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
 	if err := c.SetQueue(ctx, event, holdfast.QueueClose, 0); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
-	if _, err := plumbing.Of(c).
-		Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(
+	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(
 		err,
 		holdfast.QueueEnded,
 	) {
 		t.Errorf("joining a closed queue returned %v", err)
 	}
-	if _, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("joining with 0 entries returned %v", err)
 	}
 }

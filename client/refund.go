@@ -69,7 +69,7 @@ func (c *Client) Refund(ctx context.Context, req RefundRequest) (Refunded, error
 	refund.ID = req.CommandID
 	refund.IdempotencyKey = command.NewIdempotencyKey(req.IdempotencyKey, command.KindOfCommand(refund),
 		holdfast.BuyerID(req.Order), req.Order.Hold())
-	result, err := c.conn().Submit(ctx, "refund", req.Event, refund)
+	result, err := c.conn().Submit(ctx, req.Event, refund)
 	if err != nil {
 		return Refunded{}, err
 	}
@@ -87,14 +87,14 @@ func (c *Client) PreviewRefund(
 	if err != nil {
 		return holdfast.RefundPreview{}, conn.WithOp("preview refund", err)
 	}
-	return conn.Ask(ctx, c.conn(), req.Event, query.RefundPreview, request, opts)
+	return conn.Ask(ctx, c, req.Event, query.RefundPreview, request, conn.ReadOptions(opts)...)
 }
 
 // ReturnOrder lets a buyer return an order after the event was postponed. It refunds the order including fees, and puts
 // the seats back on sale, except for tickets that were passed on or used at a door. It is refused with
 // holdfast.ReturnNotAllowed unless the organizer has offered such refunds: see NewDate.RefundUntil.
 func (c *Client) ReturnOrder(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
-	_, err := c.conn().Submit(ctx, "return order", event, &command.ReturnOrder{Order: id})
+	_, err := c.conn().Submit(ctx, event, &command.ReturnOrder{Order: id})
 	return err
 }
 
@@ -106,6 +106,6 @@ func (c *Client) MarkRefunded(
 	refund holdfast.EffectID,
 	reference string,
 ) error {
-	_, err := c.conn().Submit(ctx, "mark refunded", event, &command.MarkRefunded{Effect: refund, Reference: reference})
+	_, err := c.conn().Submit(ctx, event, &command.MarkRefunded{Effect: refund, Reference: reference})
 	return err
 }

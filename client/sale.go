@@ -26,7 +26,7 @@ func (c *Client) CloseSale(ctx context.Context, event holdfast.EventRef) error {
 }
 
 func (c *Client) setSale(ctx context.Context, op string, event holdfast.EventRef, state holdfast.SaleState) error {
-	_, err := c.conn().Submit(ctx, op, event, &command.SetSale{State: state})
+	_, err := c.conn().Submit(ctx, event, &command.SetSale{State: state})
 	return err
 }
 
@@ -35,5 +35,5 @@ func (c *Client) setSale(ctx context.Context, op string, event holdfast.EventRef
 // holdfast.NotFound.
 func (c *Client) Sales(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (s view.Sales, err error) {
 	slow := append(conn.ReadOptions(opts), conn.MemberTimeout(TimeoutDefault))
-	return conn.Ask(ctx, c.conn(), event, query.Sales, query.None{}, slow)
+	return conn.Ask(ctx, c, event, query.Sales, query.None{}, slow...)
 }

@@ -11,18 +11,18 @@ import (
 
 // Seats returns a consistent snapshot of the states of all seats of an event.
 func (c *Client) Seats(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (holdfast.SeatMap, error) {
-	return conn.Ask(ctx, c.conn(), event, query.Seats, query.None{}, opts)
+	return conn.Ask(ctx, c, event, query.Seats, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // Block takes free seats off sale. If any of the given seats is held or sold, it blocks none.
 func (c *Client) Block(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
-	_, err := c.conn().Submit(ctx, "block", event, &command.Block{Seats: seats})
+	_, err := c.conn().Submit(ctx, event, &command.Block{Seats: seats})
 	return err
 }
 
 // Unblock atomically puts blocked seats back on sale.
 func (c *Client) Unblock(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
-	_, err := c.conn().Submit(ctx, "unblock", event, &command.Block{Unblock: true, Seats: seats})
+	_, err := c.conn().Submit(ctx, event, &command.Block{Unblock: true, Seats: seats})
 	return err
 }
 

@@ -173,5 +173,5 @@ func (c *Client) submitSelections(ctx context.Context, op string, event holdfast
 	if err != nil {
 		return conn.EventResult{}, conn.WithOp(op, err)
 	}
-	return c.conn().Submit(ctx, op, event, build(s))
+	return c.conn().Submit(ctx, event, build(s))
 }

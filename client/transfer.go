@@ -48,7 +48,7 @@ func (c *Client) OfferTicket(ctx context.Context, req OfferRequest) (holdfast.Tr
 	if req.Transfer.IsZero() {
 		req.Transfer = NewTransferID(req.Ticket.Order.Event())
 	}
-	_, err := c.conn().Submit(ctx, "offer ticket", req.Event, &command.OfferTicket{Order: req.Ticket.Order,
+	_, err := c.conn().Submit(ctx, req.Event, &command.OfferTicket{Order: req.Ticket.Order,
 		Ticket: req.Ticket.Number, Version: req.Version, Transfer: req.Transfer, MailHash: req.MailHash,
 		Person: req.Person})
 	return req.Transfer, err
@@ -57,7 +57,7 @@ func (c *Client) OfferTicket(ctx context.Context, req OfferRequest) (holdfast.Tr
 // WithdrawOffer ends an offer. It is refused with holdfast.TransferEnded if the friend has accepted it.
 func (c *Client) WithdrawOffer(ctx context.Context, event holdfast.EventRef, order holdfast.OrderID,
 	transfer holdfast.TransferID) error {
-	_, err := c.conn().Submit(ctx, "withdraw offer", event, &command.WithdrawOffer{Order: order, Transfer: transfer})
+	_, err := c.conn().Submit(ctx, event, &command.WithdrawOffer{Order: order, Transfer: transfer})
 	return err
 }
 
@@ -72,16 +72,14 @@ type AcceptRequest struct {
 // AcceptTicket makes the friend the ticket's holder, and raises its version, so that only a new code is valid. Repeating
 // it changes nothing. It is refused with holdfast.TransferEnded if the offer was withdrawn or has expired.
 func (c *Client) AcceptTicket(ctx context.Context, req AcceptRequest) error {
-	_, err := c.conn().Submit(ctx, "accept ticket", req.Event,
-		&command.AcceptTicket{Order: req.Order, Transfer: req.Transfer, Person: req.Person})
+	_, err := c.conn().Submit(ctx, req.Event, &command.AcceptTicket{Order: req.Order, Transfer: req.Transfer, Person: req.Person})
 	return err
 }
 
 // RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It is for
 // staff, and changes nothing if the buyer has the ticket.
 func (c *Client) RecallTicket(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
-	_, err := c.conn().
-		Submit(ctx, "recall ticket", event, &command.RecallTicket{Order: ticket.Order, Ticket: ticket.Number})
+	_, err := c.conn().Submit(ctx, event, &command.RecallTicket{Order: ticket.Order, Ticket: ticket.Number})
 	return err
 }
 
@@ -89,23 +87,20 @@ func (c *Client) RecallTicket(ctx context.Context, event holdfast.EventRef, tick
 // Transfers are only those by which this address holds a ticket. The holder may see nothing else of the order.
 func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash,
 	opts ...ReadOption) iter.Seq2[holdfast.Order, error] {
-	return conn.Items(ctx, c.conn(), event, query.OrdersOf,
-		query.OrdersOfRequest{MailHash: mailHash, AsHolder: true}, opts)
+	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash, AsHolder: true}, conn.ReadOptions(opts)...)
 }
 
 // ReturnTicket offers a ticket's seat to the waitlist, or else to all buyers. The ticket is no longer valid, and is
 // refunded when the seat is sold again. Repeating it changes nothing. It is refused with holdfast.ReturnNotAllowed unless
 // the event allows resale now, the buyer has the ticket, and it was free or paid through the provider.
 func (c *Client) ReturnTicket(ctx context.Context, req TicketRequest) error {
-	_, err := c.conn().Submit(ctx, "return ticket", req.Event,
-		&command.ReturnTicket{Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
+	_, err := c.conn().Submit(ctx, req.Event, &command.ReturnTicket{Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
 	return err
 }
 
 // WithdrawReturn makes a returned ticket valid again, with its old code. It is refused with holdfast.SeatTaken while
 // another buyer holds or has the seat, and with holdfast.TicketNotValid once the ticket is refunded.
 func (c *Client) WithdrawReturn(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
-	_, err := c.conn().
-		Submit(ctx, "withdraw return", event, &command.WithdrawReturn{Order: ticket.Order, Ticket: ticket.Number})
+	_, err := c.conn().Submit(ctx, event, &command.WithdrawReturn{Order: ticket.Order, Ticket: ticket.Number})
 	return err
 }

@@ -16,39 +16,29 @@ func (c *Client) PutUser(ctx context.Context, u holdfast.User) error {
 	if u.Role == holdfast.NoRole {
 		return conn.WithOp(op, conn.Invalid("role", "it is missing; to remove a user, call RemoveUser"))
 	}
-	_, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, &command.PutUser{User: u})
-	return err
+	return c.conn().SubmitToDirectory(ctx, &command.PutUser{User: u})
 }
 
 // RemoveUser removes the user with this email address from an organization. Each node refuses the user's calls as soon
 // as its replica of the directory has the change.
 func (c *Client) RemoveUser(ctx context.Context, organization, mail string) error {
 	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
-	_, err := c.conn().SubmitToShard(ctx, "remove user", holdfast.Directory, &command.PutUser{User: removed})
-	return err
+	return c.conn().SubmitToDirectory(ctx, &command.PutUser{User: removed})
 }
 
 // Users returns the users of an organization, or of all organizations if the name is empty.
 func (c *Client) Users(ctx context.Context, organization string) ([]holdfast.User, error) {
-	return conn.AskShard(
-		ctx,
-		c.conn(),
-		holdfast.Directory,
-		query.Users,
-		query.UsersRequest{Organization: organization},
-		conn.Latest,
-	)
+	return conn.AskDirectory(ctx, c, query.Users, query.UsersRequest{Organization: organization})
 }
 
 // PutOrganization replaces an organization's quotas and payment accounts. Only operators may call it. The last call wins.
 func (c *Client) PutOrganization(ctx context.Context, o holdfast.Organization) error {
 	cmd := &command.PutOrganization{Organization: o}
-	_, err := c.conn().SubmitToShard(ctx, "put organization", holdfast.Directory, cmd)
-	return err
+	return c.conn().SubmitToDirectory(ctx, cmd)
 }
 
 // Organizations returns the quotas, usage and payment accounts of an organization, or of all if the name is empty.
 func (c *Client) Organizations(ctx context.Context, name string) ([]holdfast.OrganizationUsage, error) {
 	request := query.OrganizationsRequest{Name: name}
-	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Organizations, request, conn.Latest)
+	return conn.AskDirectory(ctx, c, query.Organizations, request)
 }

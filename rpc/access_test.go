@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -208,7 +208,7 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 				t.Errorf("%s: %v", what, err)
 			}
 		}
-		for record, err := range plumbing.Of(operator).Audit(ctx, event) {
+		for record, err := range operation.ReadAudit(ctx, operator, event) {
 			if err != nil || record.Author != "operator/n1" {
 				t.Errorf("the audit log has %+v, %v", record, err)
 			}
@@ -309,7 +309,7 @@ func TestUserTokens(t *testing.T) {
 		)
 		refused := map[string]func() error{
 			"a viewer opens a sale":                 func() error { return viewer.PauseSale(ctx, event.EventRef) },
-			"a viewer reads the audit log":          func() error { return firstError(plumbing.Of(viewer).Audit(ctx, event.EventRef)) },
+			"a viewer reads the audit log":          func() error { return firstError(operation.ReadAudit(ctx, viewer, event.EventRef)) },
 			"another organization reads":            func() error { _, err := other.Event(ctx, event.EventRef); return err },
 			"another organization reads orders":     func() error { return firstError(other.Orders(ctx, event.EventRef)) },
 			"another organization pauses":           func() error { return other.PauseSale(ctx, event.EventRef) },
@@ -324,7 +324,7 @@ func TestUserTokens(t *testing.T) {
 		if all, err := other.Events(ctx); err != nil || len(all) != 0 {
 			t.Errorf("another organization sees %v, %v", all, err)
 		}
-		for record, err := range plumbing.Of(anna).Audit(ctx, event.EventRef) {
+		for record, err := range operation.ReadAudit(ctx, anna, event.EventRef) {
 			if err != nil || record.Author != "acme/anna@example.org" {
 				t.Errorf("the audit log has %+v, %v", record, err)
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // Moving an event to another shard is interrupted, the old shard's leader dies, and two operators retry the move at
@@ -50,8 +50,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return errors.New("it ended")
 		})
 		time.Sleep(time.Second)
-		_, err = plumbing.Of(c).
-			Do(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
+		_, err = conn.Of(c).SubmitBatch(ctx, event, []command.Command{&command.MoveEvent{Step: command.MoveExport, MoveNumber: 1, To: 2}}, nil)
 		must(t, err)
 		s.stop(s.leader(1))
 
@@ -64,8 +63,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			return firstError(c.Orders(ctx, event))
 		})
 		start("batch", func(ctx context.Context, c *client.Client) error {
-			_, err := plumbing.Of(c).
-				Do(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
+			_, err := conn.Of(c).SubmitBatch(ctx, event, []command.Command{&command.Block{Seats: []holdfast.SeatIndex{5}}}, nil)
 			return err
 		})
 		time.Sleep(3 * time.Second)

@@ -38,7 +38,7 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			cmd.Head().Event = event
-			_, err := (*conn.Conn)(other).SubmitToShard(ctx, "send", shard, cmd)
+			_, err := conn.Of(other).SubmitToShard(ctx, shard, cmd)
 			return err
 		}
 

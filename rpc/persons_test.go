@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -22,19 +22,18 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		k := holdfast.PersonKey{Hold: holdfast.HoldID{7}, Salt: [8]byte{1}, Wrapped: [64]byte{2}}
-		if _, err := plumbing.Of(c).
-			PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) ||
+		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) ||
 			errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("an unknown key returned %v", err)
 		}
 		must(t, s.servers[2].Close()) // makes the node unreachable for clients, but does not stop it
-		if err := plumbing.Of(c).PutPersonKey(ctx, k); err != nil {
+		if err := person.StoreOf(c).PutPersonKey(ctx, k); err != nil {
 			t.Fatalf("with two of three members: %v", err)
 		}
-		if got, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt); err != nil || got != k {
+		if got, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); err != nil || got != k {
 			t.Errorf("reading the key returned %v, %v", got, err)
 		}
-		f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
+		f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		if err != nil || f.Complete() {
 			t.Errorf("with an unreachable member the erasure is complete: %+v, %v", f, err)
 		}
@@ -49,16 +48,16 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 		if confirmed != 2 {
 			t.Errorf("%d members confirmed, want 2", confirmed)
 		}
-		if _, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
+		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("after a majority has erased the key, reading it returned %v", err)
 		}
-		if err := plumbing.Of(c).PutPersonKey(ctx, k); !errors.Is(err, holdfast.ErrErased) {
+		if err := person.StoreOf(c).PutPersonKey(ctx, k); !errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("storing an erased key again returned %v", err)
 		}
 		s.serve("n3", s.nodes[2])
 		within, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
-		if f, err := plumbing.Of(c).AwaitErasure(within, []holdfast.HoldID{k.Hold}); err != nil || !f.Complete() {
+		if f, err := person.StoreOf(c).AwaitErasure(within, []holdfast.HoldID{k.Hold}); err != nil || !f.Complete() {
 			t.Errorf("with all members back the erasure is not complete: %+v, %v", f, err)
 		}
 		all, err := admin.Of(c).PersonsSummaries(ctx)
@@ -81,14 +80,13 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		if err := plumbing.Of(c).
-			PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(
+		if err := person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(
 			err,
 			holdfast.Unavailable,
 		) {
 			t.Errorf("one member of three returned %v", err)
 		}
-		if err := plumbing.Of(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
+		if err := person.StoreOf(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
 			t.Error("a key without a hold was stored")
 		}
 	})
@@ -130,21 +128,20 @@ func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 		event := s.onSale(c, concert(10))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
 		must(t, err)
-		if blob, err := plumbing.Of(c).Person(ctx, event, h.ID); err != nil || len(blob) != 0 {
+		if blob, err := person.StoreOf(c).Person(ctx, event, h.ID); err != nil || len(blob) != 0 {
 			t.Errorf("before any data was stored, reading returned %q, %v", blob, err)
 		}
-		must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, []byte("ciphertext")))
-		if blob, err := plumbing.Of(c).Person(ctx, event, h.ID); err != nil || string(blob) != "ciphertext" {
+		must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, []byte("ciphertext")))
+		if blob, err := person.StoreOf(c).Person(ctx, event, h.ID); err != nil || string(blob) != "ciphertext" {
 			t.Errorf("reading the data returned %q, %v", blob, err)
 		}
 		for i, id := range []holdfast.EventID{event.ID, event.ID, event.ID + 1} {
 			must(
 				t,
-				plumbing.Of(c).
-					PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}),
+				person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}),
 			)
 		}
-		holds, all, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+		holds, all, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
 		if err != nil || !all || len(holds) != 1 || holds[0] != (holdfast.HoldID{1}) {
 			t.Errorf("two keys of one hold, and one of another event, list as %v, %v, %v", holds, all, err)
 		}

@@ -14,9 +14,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // If the waiting room has a schedule, the leader opens it, runs the draw and admits visitors without an operator's
@@ -45,10 +46,10 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
-		entry := plumbing.QueueEntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
+		entry := queue.EntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 		other := draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))
 		leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), other}
-		joined, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
+		joined, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +61,7 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || l.State != holdfast.QueueDrawn || l.Joined != 2 || l.CalledUpTo != 2 || l.Ceiling != 10 {
 				t.Errorf("the queue is %+v, %v", l, err)
 			}
-			p, err := plumbing.Of(c).QueueEntry(ctx, entry, opts...)
+			p, err := queue.ReadEntry(ctx, c, entry, opts...)
 			if err != nil || p.State != holdfast.EntryCalled || p.Remaining <= 0 {
 				t.Errorf("the queue entry is %+v, %v", p, err)
 			}
@@ -68,19 +69,17 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
-			if _, err := plumbing.Of(c).
-				Visitor(ctx, event, entry.Key.Buyer(), opts...); !errors.Is(
+			if _, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer(), opts...); !errors.Is(
 				err,
 				holdfast.NotFound,
 			) {
 				t.Errorf("a buyer without a session returned %v", err)
 			}
 		}
-		if _, err := plumbing.Of(c).StartSession(ctx, entry); err != nil {
+		if _, err := queue.StartSession(ctx, c, entry); err != nil {
 			t.Fatal(err)
 		}
-		if v, err := plumbing.Of(c).
-			Visitor(ctx, event, entry.Key.Buyer()); err != nil ||
+		if v, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer()); err != nil ||
 			v.State != holdfast.EntryAdmitted {
 			t.Errorf("the visitor reads %+v, %v", v, err)
 		}
@@ -149,14 +148,14 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			c.Draw(ctx, report.Event, holdfast.BeaconRound{}),
 			c.OpenSale(ctx, report.Event),
 		)
-		if _, failed := plumbing.Of(c).
-			Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil ||
+		if _, failed := conn.Of(c).Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil ||
 			failed != nil {
 			t.Fatal(err, failed)
 		}
 		after := func(seconds int) holdfast.Queue {
 			for range seconds {
-				err = errors.Join(err, plumbing.Of(c).ReportLatency(ctx, report))
+				_, failed := conn.Ask(ctx, c, report.Event, query.ReportLatency, report)
+				err = errors.Join(err, failed)
 				time.Sleep(time.Second)
 			}
 			q, failed := c.Queue(ctx, report.Event)
@@ -173,7 +172,7 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			t.Errorf("with slow holds: %+v", q)
 		}
 		report.Frontend = ""
-		if err := plumbing.Of(c).ReportLatency(ctx, report); !errors.Is(err, holdfast.Invalid) {
+		if _, err := conn.Ask(ctx, c, report.Event, query.ReportLatency, report); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("a report without a name: %v", err)
 		}
 	})

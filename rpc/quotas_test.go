@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -106,7 +106,7 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		// The shard keeps the places of a section that is replaced during the sale.
 		spec := fieldOf("acme", "gala", 40)
 		gala := s.onSale(c, spec)
-		_, err := plumbing.Of(c).Submit(ctx, gala, &command.Block{Seats: []holdfast.SeatIndex{0}})
+		_, err := conn.Of(c).Submit(ctx, gala, &command.Block{Seats: []holdfast.SeatIndex{0}})
 		must(t, err)
 		for i := range 4 {
 			spec.Sections[0].Name = fmt.Sprint("floor-", i)

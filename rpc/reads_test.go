@@ -22,11 +22,11 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	engine "github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -141,7 +141,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		)
 		must(t, err)
 		sold := h.ID
-		must(t, plumbing.Of(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
+		must(t, person.StoreOf(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
 		must(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}))
 		frontend := g.identity(g.authority, identity.Settlement)
 		conn, user := g.conn(
@@ -159,7 +159,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 				t.Errorf("%s of another event: %v", read.Name, err)
 			}
 		}
-		if blob, err := plumbing.Of(c).Person(ctx, own, sold); err != nil || blob != nil {
+		if blob, err := person.StoreOf(c).Person(ctx, own, sold); err != nil || blob != nil {
 			t.Errorf("the person of another event reads %q, %v", blob, err)
 		}
 		if q, err := c.Quote(

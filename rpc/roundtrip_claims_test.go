@@ -10,8 +10,10 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 func head(id holdfast.CommandID, event holdfast.EventRef) command.Header {
@@ -324,19 +326,19 @@ func testPayments(t *testing.T, w *wire) {
 	}), func(q life) command.Command {
 		return &command.SetRestoreEpoch{RestoreEpoch: q.RestoreEpoch, Reconciled: q.Reconciled}
 	}, nothing)
-	type person struct {
+	type personOfHold struct {
 		Event holdfast.EventRef
 		Hold  holdfast.HoldID
 		Blob  []byte
 	}
-	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
-		return plumbing.Of(c).PutPerson(ctx, q.Event, q.Hold, q.Blob)
-	}), func(q person) command.Command {
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q personOfHold) error {
+		return person.StoreOf(c).PutPerson(ctx, q.Event, q.Hold, q.Blob)
+	}), func(q personOfHold) command.Command {
 		return &command.PutPerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold, Ciphertext: q.Blob}
 	}, nothing)
-	claims(t, w, plain(func(c *client.Client, ctx context.Context, q person) error {
-		return plumbing.Of(c).ErasePerson(ctx, q.Event, q.Hold)
-	}), func(q person) command.Command {
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q personOfHold) error {
+		return person.StoreOf(c).ErasePerson(ctx, q.Event, q.Hold)
+	}), func(q personOfHold) command.Command {
 		return &command.ErasePerson{Header: head(holdfast.CommandID{}, q.Event), Hold: q.Hold}
 	}, nothing)
 }
@@ -380,7 +382,7 @@ func testOrganizers(t *testing.T, w *wire) {
 
 // testQueues covers the commands about queues.
 func testQueues(t *testing.T, w *wire) {
-	proof := func(p plumbing.QueueEntryRef) command.Proof {
+	proof := func(p queue.EntryRef) command.Proof {
 		return command.Proof{QueueNumber: p.Number, Key: p.Key, Path: p.Path}
 	}
 	type entered struct {
@@ -395,7 +397,7 @@ func testQueues(t *testing.T, w *wire) {
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q enter) (a entered, err error) {
 		join := &command.JoinBatch{Header: command.Header{ID: q.ID}, Count: uint16(q.Count), Root: q.Root}
-		result, err := plumbing.Of(c).Submit(ctx, q.Event, join)
+		result, err := conn.Of(c).Submit(ctx, q.Event, join)
 		return entered{result.QueueNumber, result.LogPosition}, err
 	}, func(q enter) command.Command {
 		return &command.JoinBatch{Header: head(q.ID, q.Event), Count: uint16(q.Count), Root: q.Root}
@@ -408,7 +410,7 @@ func testQueues(t *testing.T, w *wire) {
 		Codes [2]holdfast.AccessCode
 	}
 	claims(t, w, func(c *client.Client, ctx context.Context, q once) ([]command.JoinedEntry, error) {
-		return plumbing.Of(c).JoinOnce(ctx, q.Event, q.Codes[:], q.Keys[:]...)
+		return queue.JoinOnce(ctx, c, q.Event, q.Codes[:], q.Keys[:]...)
 	}, func(q once) command.Command {
 		return &command.JoinBatch{Header: head(holdfast.CommandID{}, q.Event), Codes: q.Codes[:],
 			Leaves: []draw.Hash{draw.Leaf(q.Event.ID, q.Keys[0]), draw.Leaf(q.Event.ID, q.Keys[1])}}
@@ -422,10 +424,14 @@ func testQueues(t *testing.T, w *wire) {
 	}), func(q round) command.Command {
 		return &command.Draw{Header: head(holdfast.CommandID{}, q.Event), Beacon: q.Round}
 	}, nothing)
-	claims(t, w, viaResult(plumbing.Of, plumbing.Client.StartSession), func(q plumbing.QueueEntryRef) command.Command {
+	start := func(c *client.Client, ctx context.Context, q queue.EntryRef) (holdfast.EntryStatus, error) {
+		return queue.StartSession(ctx, c, q)
+	}
+	leave := func(c *client.Client, ctx context.Context, q queue.EntryRef) error { return queue.Leave(ctx, c, q) }
+	claims(t, w, start, func(q queue.EntryRef) command.Command {
 		return &command.StartSession{Header: head(q.CommandID, q.Event), Proof: proof(q)}
-	}, func(_ plumbing.QueueEntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
-	claims(t, w, plain(via(plumbing.Of, plumbing.Client.LeaveQueue)), func(q plumbing.QueueEntryRef) command.Command {
+	}, func(_ queue.EntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
+	claims(t, w, plain(leave), func(q queue.EntryRef) command.Command {
 		return &command.LeaveQueue{
 			Header: keyed(
 				q.CommandID,
@@ -463,7 +469,7 @@ func testQueues(t *testing.T, w *wire) {
 	}, nothing)
 }
 
-// via turns a method of the admin or plumbing client into a function of the public client.
+// via turns a method of the admin client into a function of the public client.
 func via[C, Q any](
 	of func(*client.Client) C,
 	method func(C, context.Context, Q) error,

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -202,7 +201,7 @@ func testBatches(t *testing.T, w *wire) {
 			}
 			return single(rpc.BatchResult(b, in.LogPosition, in.Results[1].Append(in.Results[0].Append(nil)), nil)), nil
 		})
-		got, err := plumbing.Of(w.client).Do(t.Context(), in.Event, cmds, nil)
+		got, err := conn.Of(w.client).SubmitBatch(t.Context(), in.Event, cmds, nil)
 		must(t, err)
 		w.traced.trace(f, reflect.ValueOf(&in.Results[0]), func() any { return in.Results[0].Append(nil) })
 		next := in.LogPosition

@@ -20,8 +20,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -157,8 +159,8 @@ func (p *shop) sale() {
 		must(p, err)
 		sold = append(sold, h)
 	}
-	must(p, plumbing.Of(c).PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
-	if blob, err := plumbing.Of(c).Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
+	must(p, person.StoreOf(c).PutPerson(ctx, p.event, sold[1].ID, []byte("sealed")))
+	if blob, err := person.StoreOf(c).Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
 		p.Errorf("what is kept about a person reads %q, %v", blob, err)
 	}
 	open, released := hold(3), hold(1)
@@ -296,7 +298,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 			return q
 		})
 	all := view.Effects(1, 100)
-	got, err := collect(plumbing.Of(c).ShardEffects(ctx, p.event.Shard), 100)
+	got, err := collect(conn.Of(c).Effects(ctx, p.event.Shard), 100)
 	must(p, err)
 	for i := range all {
 		all[i].Event.Shard = p.event.Shard
@@ -316,13 +318,13 @@ func (p *shop) queue() {
 		Queue: eventspec.QueueRules{Enabled: true, OpensMs: at(5 * time.Second), DrawMs: at(10 * time.Second),
 			SaleMs: at(15 * time.Second), Ceiling: 10}})
 	time.Sleep(6 * time.Second)
-	entry := plumbing.QueueEntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
+	entry := queue.EntryRef{Event: p.event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
-	first, err := plumbing.Of(c).Submit(ctx, p.event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
+	first, err := conn.Of(c).Submit(ctx, p.event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 	must(p, err)
 	entry.Number, entry.Path = first.QueueNumber+1, draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
-	_, err = plumbing.Of(c).StartSession(ctx, entry)
+	_, err = queue.StartSession(ctx, c, entry)
 	must(p, err)
 
 	same(p, func(o ...client.ReadOption) (holdfast.Queue, error) { return c.Queue(ctx, p.event, o...) },
@@ -334,7 +336,7 @@ func (p *shop) queue() {
 			}), at)
 		})
 	same(p, func(o ...client.ReadOption) (holdfast.QueueEntry, error) {
-		return plumbing.Of(c).QueueEntry(ctx, entry, o...)
+		return queue.ReadEntry(ctx, c, entry, o...)
 	},
 		func(l holdfast.QueueEntry) holdfast.LogPosition { return l.LogPosition },
 		func(at holdfast.LogPosition) holdfast.QueueEntry {
@@ -344,7 +346,7 @@ func (p *shop) queue() {
 			}), at)
 		})
 	same(p, func(o ...client.ReadOption) (holdfast.Visitor, error) {
-		return plumbing.Of(c).Visitor(ctx, p.event, entry.Key.Buyer(), o...)
+		return queue.ReadVisitor(ctx, c, p.event, entry.Key.Buyer(), o...)
 	}, func(v holdfast.Visitor) holdfast.LogPosition { return v.LogPosition },
 		func(at holdfast.LogPosition) holdfast.Visitor {
 			return readAt(p.event, machine(p, func(m *fsm.Machine) holdfast.Visitor {
@@ -368,14 +370,14 @@ func (p *shop) queue() {
 func (p *shop) persons() {
 	ctx, c := p.Context(), p.c
 	k := filled[holdfast.PersonKey](&filler{})
-	must(p, plumbing.Of(c).PutPersonKey(ctx, k))
-	got, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt)
+	must(p, person.StoreOf(c).PutPersonKey(ctx, k))
+	got, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt)
 	must(p, err)
 	p.w.checked(p.T, &filler{}, got, k)
 	filledIn := []holdfast.PersonKey{{Hold: k.Hold, Salt: k.Salt}}
-	must(p, plumbing.Of(c).FillPersonKeys(ctx, filledIn))
+	must(p, person.StoreOf(c).FillPersonKeys(ctx, filledIn))
 	p.w.checked(p.T, &filler{}, filledIn[0], k)
-	holds, all, err := plumbing.Of(c).PersonHolds(ctx, k.Event)
+	holds, all, err := person.StoreOf(c).PersonHolds(ctx, k.Event)
 	if err != nil || !all || !slices.Equal(holds, []holdfast.HoldID{k.Hold}) {
 		p.Errorf("the holds with keys are %v, %v, %v", holds, all, err)
 	}
@@ -395,12 +397,12 @@ func (p *shop) persons() {
 			len(later.Keys)+len(later.Erased) > 0 {
 			p.Errorf("nothing has changed, but the next export is %v, %v", later, err)
 		}
-		f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
+		f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{k.Hold})
 		must(p, err)
-		p.w.checked(p.T, &filler{}, f, plumbing.Erasure{Members: []plumbing.MemberErasure{{ID: me.ID, Name: me.Name,
+		p.w.checked(p.T, &filler{}, f, person.Erasure{Members: []person.MemberErasure{{ID: me.ID, Name: me.Name,
 			Address: "n1"}}})
 	}
-	if _, err := plumbing.Of(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
+	if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.ErrErased) {
 		p.Errorf("a destroyed key reads %v", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -69,7 +69,7 @@ var notSet = []exempt{
 	field(func(v *api.ReadAnswer) any { return &v.Failure }, concurrent),
 	field(func(v *api.PersonKeyResponse) any { return &v.Failure }, "see TestPersonKeyRequestsAreValidated"),
 	field(func(v *api.PersonHoldsResponse) any { return &v.Next }, "only after thousands of keys"),
-	field(func(v *plumbing.MemberErasure) any { return &v.Err }, "no member is away"),
+	field(func(v *person.MemberErasure) any { return &v.Err }, "no member is away"),
 	field(func(v *admin.PersonsSummary) any { return &v.Err }, "no member is away"),
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -59,9 +60,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		lease := func(worker string, wait time.Duration, have ...holdfast.EffectID) query.Lease {
 			t.Helper()
 			number++
-			l, err := plumbing.Of(c).
-				LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
-					Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
+			l, err := settlement.Lease(t.Context(), c, query.LeaseRequest{Shard: event.Shard, Worker: worker, Sequence: number, Account: "acct_1", Mode: holdfast.ModeTest,
+				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, InProgress: have, Wait: wait})
 			must(t, err)
 			return l
 		}
@@ -69,9 +69,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		// A worker that is already waiting in LeaseEffects gets the capture task as soon as a sale creates it.
 		waiting := make(chan query.Lease, 1)
 		go func() {
-			l, _ := plumbing.Of(c).
-				LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
-					Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
+			l, _ := settlement.Lease(t.Context(), c, query.LeaseRequest{Shard: event.Shard, Worker: "a", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
+				Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 10, Wait: 5 * time.Second})
 			waiting <- l
 		}()
 		time.Sleep(time.Second)
@@ -95,7 +94,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 			{Account: "acct_1", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectVoid}}} {
 			other.Shard, other.Worker, other.Max = event.Shard, "c", 10
 			s.sell(c, event, "pi_"+other.Account+other.Mode.String()+other.Kinds[0].String())
-			if l, err := plumbing.Of(c).LeaseEffects(t.Context(), other); err != nil || len(l.Effects) != 0 {
+			if l, err := settlement.Lease(t.Context(), c, other); err != nil || len(l.Effects) != 0 {
 				t.Errorf("a worker for other effects got %+v, %v", l.Effects, err)
 			}
 		}
@@ -108,8 +107,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		number++
 		// A lease request lists the tasks that the worker is still running. This request lists none, so worker b gives
 		// up all its tasks.
-		if _, err := plumbing.Of(c).
-			LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
+		if _, err := settlement.Lease(t.Context(), c, query.LeaseRequest{Shard: event.Shard, Worker: "b", Sequence: number}); err != nil {
 			t.Fatal(err)
 		}
 
@@ -159,7 +157,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 
 		// The captures that are pending in the outbox must agree with the event's list of payments.
 		owed := 0
-		for e, err := range plumbing.Of(c).ShardEffects(t.Context(), event.Shard) {
+		for e, err := range conn.Of(c).Effects(t.Context(), event.Shard) {
 			if owed++; err != nil || e.Kind != holdfast.EffectCapture {
 				t.Errorf("%+v, %v", e, err)
 			}
@@ -184,8 +182,7 @@ func TestProviderBudgetIsShared(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			acts := payment.Permits{payment.PriorityCapture: want}
-			g, err := plumbing.Of(c).
-				RequestPermits(ctx, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Want: acts[:]})
+			g, err := conn.AskDirectory(ctx, c, query.GrantPermits, query.GrantRequest{Account: "acct_1", ReadsPerSecond: 50, WritesPerSecond: 50, Want: acts[:]})
 			must(t, err)
 			return g
 		}

@@ -12,7 +12,7 @@ import (
 // HashState makes every replica of a shard compute the hash of its state at the same log entry, and returns the entry's
 // position. Pass its Index to Digest to compare the replicas.
 func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfast.LogPosition, error) {
-	result, err := c.conn().SubmitToShard(ctx, "hash state", shard, &command.HashState{})
+	result, err := c.conn().SubmitToShard(ctx, shard, &command.HashState{})
 	return result.LogPosition, err
 }
 

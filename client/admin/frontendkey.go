@@ -14,11 +14,10 @@ import (
 // signs. For a key that is already stored, it updates the validity period: to revoke the key, set NotAfterMs to a time
 // in the past. The last call wins, so a retry undoes a revocation that happened in between.
 func (c *Client) PutKey(ctx context.Context, key holdfast.FrontendKey) error {
-	_, err := c.conn().SubmitToShard(ctx, "put key", holdfast.Directory, &command.PutKey{Key: key})
-	return err
+	return c.conn().SubmitToDirectory(ctx, &command.PutKey{Key: key})
 }
 
 // Keys returns the frontends' public keys. Some may have expired already.
 func (c *Client) Keys(ctx context.Context, opts ...client.ReadOption) ([]holdfast.FrontendKey, error) {
-	return conn.AskShard(ctx, c.conn(), holdfast.Directory, query.Keys, query.None{}, opts)
+	return conn.AskDirectory(ctx, c, query.Keys, query.None{}, conn.ReadOptions(opts)...)
 }

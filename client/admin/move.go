@@ -68,7 +68,7 @@ func (c *Client) continueMove(
 	}
 	export := &command.MoveEvent{Step: command.MoveExport, MoveNumber: source.Number + 1, To: to}
 	export.Event = event.ID
-	_, err = c.conn().SubmitToShard(ctx, opMove, event.Shard, export)
+	_, err = c.conn().SubmitToShard(ctx, event.Shard, export)
 	return false, err
 }
 
@@ -102,7 +102,7 @@ func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, mov
 	head, number, to := command.Header{Event: source.ID}, move.Number, move.To
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
 		step.Header, step.MoveNumber, step.To = head, number, to
-		_, err := c.conn().SubmitToShard(ctx, opMove, shard, &step)
+		_, err := c.conn().SubmitToShard(ctx, shard, &step)
 		return err
 	}
 	for offset := uint32(0); len(move.Data) > 0 && move.Number == number; {
@@ -120,8 +120,7 @@ func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, mov
 	if err := send(source.Shard, command.MoveEvent{Step: command.MoveFinish}); err != nil {
 		return err
 	}
-	_, err = c.conn().
-		SubmitToShard(ctx, opMove, holdfast.Directory, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
+	err = c.conn().SubmitToDirectory(ctx, &command.ReassignEvent{Header: head, MoveNumber: number, To: to})
 	return err
 }
 
@@ -132,7 +131,7 @@ func (c *Client) readMove(
 	offset uint32,
 ) (query.MoveState, error) {
 	q := query.MoveRequest{Event: event, Offset: offset}
-	return conn.AskShard(ctx, c.conn(), shard, query.Move, q, conn.Latest)
+	return conn.AskShard(ctx, c, shard, query.Move, q)
 }
 
 // MoveProgress returns a number that grows whenever the shard exports or imports an event, or finishes a move. Backups

@@ -17,8 +17,7 @@ func (c *Client) SetRestoreEpoch(
 	restoreEpoch holdfast.RestoreEpoch,
 	reconciled bool,
 ) error {
-	_, err := c.conn().
-		SubmitToShard(ctx, "set restore epoch", shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
+	_, err := c.conn().SubmitToShard(ctx, shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
 	return err
 }
 

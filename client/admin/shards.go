@@ -46,7 +46,7 @@ func (c *Client) AddShard(ctx context.Context) (holdfast.ShardID, error) {
 	if err != nil {
 		return 0, conn.WithOp(op, err)
 	}
-	if _, err := c.conn().SubmitToShard(ctx, op, holdfast.Directory, add); err != nil {
+	if err := c.conn().SubmitToDirectory(ctx, add); err != nil {
 		return 0, err
 	}
 	return add.Shard, c.copyRestoreEpoch(ctx, add.Shard)

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 func (a *app) auditCommand() *cobra.Command {
@@ -137,7 +136,7 @@ func (a *app) eachAuditRecord(cmd *cobra.Command, args []string, each func(audit
 	if len(args) > 0 {
 		event = cli.ParseEventRef(args[0])
 	}
-	for r, err := range plumbing.Of(c).Audit(cmd.Context(), event) {
+	for r, err := range operation.ReadAudit(cmd.Context(), c, event) {
 		if err != nil {
 			return err
 		}

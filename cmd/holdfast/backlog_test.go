@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -86,7 +85,7 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventRef, from, count int) {
 	b.Helper()
 	do := func(cmds []command.Command) []conn.Result {
-		results, err := plumbing.Of(c).Do(b.Context(), event, cmds, nil)
+		results, err := conn.Of(c).SubmitBatch(b.Context(), event, cmds, nil)
 		must(b, err)
 		for _, r := range results {
 			if r.Outcome != holdfast.OK {

@@ -10,8 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -30,8 +31,7 @@ func (s *shell) applies(file string, want int, text string) {
 func (s *shell) work() {
 	s.t.Helper()
 	c := s.cluster.Client()
-	if _, err := plumbing.Of(c).
-		LeaseEffects(s.t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := settlement.Lease(s.t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "acct_sandbox", Mode: holdfast.ModeTest}); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -228,8 +228,7 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 		Hold:  id,
 		Seats: []command.SeatPriceType{{Seat: h.Seats[0], Type: 1}},
 	}
-	if _, err := plumbing.Of(s.cluster.Client()).
-		Submit(t.Context(), h.Event, removed); !errors.Is(
+	if _, err := conn.Of(s.cluster.Client()).Submit(t.Context(), h.Event, removed); !errors.Is(
 		err,
 		holdfast.PriceTypeLimit,
 	) {

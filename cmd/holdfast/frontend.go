@@ -33,7 +33,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/process/reload"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
@@ -391,7 +390,7 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 			return nil, err
 		}
 	}
-	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), plumbing.Of(c))
+	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), person.StoreOf(c))
 	sender, err := f.openMailSender(cmd)
 	if err != nil {
 		return nil, err
@@ -566,7 +565,7 @@ func (f *frontendFlags) effectHandlers(
 	receipts, err := mail.NewReceipts(
 		mail.ReceiptsConfig{
 			Orders:       orders,
-			PersonalData: plumbing.Of(c),
+			PersonalData: person.StoreOf(c),
 			Vault:        f.Persons,
 			Sender:       sender,
 			Signer:       signer,
@@ -592,7 +591,7 @@ func (f *frontendFlags) effectHandlers(
 			Config:       f.Webhooks,
 			Client:       c,
 			Orders:       orders,
-			PersonalData: plumbing.Of(c),
+			PersonalData: person.StoreOf(c),
 			Vault:        f.Persons,
 			Logger:       f.Logger,
 		},

@@ -9,7 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -69,7 +69,7 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 		t.Errorf("%s", out)
 	}
 	receipts := 0
-	for e, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
+	for e, err := range conn.Of(s.client).Effects(t.Context(), s.event.Shard) {
 		must(t, err)
 		if e.Kind == holdfast.EffectReceipt && e.Reason == holdfast.NotificationPaid &&
 			e.Hold.Order().String() == order {
@@ -82,8 +82,8 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
-	if p, found, err := person.NewVault(masters, plumbing.Of(s.client)).
-		Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
+	if p, found, err := person.NewVault(masters, person.StoreOf(s.client)).
+		Lookup(t.Context(), person.StoreOf(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
@@ -91,8 +91,8 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
-	if p, _, err := person.NewVault(masters, plumbing.Of(s.client)).
-		Lookup(t.Context(), plumbing.Of(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" ||
+	if p, _, err := person.NewVault(masters, person.StoreOf(s.client)).
+		Lookup(t.Context(), person.StoreOf(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
@@ -135,7 +135,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	_, err = s.client.BeginPayment(
 		t.Context(),
 		client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-			MailHash: person.NewVault(masters, plumbing.Of(s.client)).MailHash(s.event.ID, "ann@example.org")},
+			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash(s.event.ID, "ann@example.org")},
 	)
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,

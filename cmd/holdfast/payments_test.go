@@ -23,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -219,7 +219,7 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 func deadLetterCapture(t testing.TB, c *client.Client, shard holdfast.ShardID) {
 	for {
 		var capture holdfast.Effect
-		for e, err := range plumbing.Of(c).ShardEffects(t.Context(), shard) {
+		for e, err := range conn.Of(c).Effects(t.Context(), shard) {
 			if must(t, err); e.Kind == holdfast.EffectCapture && capture.ID == 0 {
 				capture = e
 			}
@@ -256,15 +256,14 @@ func TestSuspensionIsShownAndResumed(t *testing.T) {
 			t.Errorf("%s: exit code %d\n%s%s", line, code, out, errs)
 		}
 	}
-	lease, err := plumbing.Of(s.client).
-		LeaseEffects(t.Context(), query.LeaseRequest{
-			Shard:   s.event.Shard,
-			Worker:  "test",
-			Max:     1,
-			Kinds:   []holdfast.EffectKind{holdfast.EffectCapture},
-			Mode:    holdfast.ModeTest,
-			Account: s.account(),
-		})
+	lease, err := settlement.Lease(t.Context(), s.client, query.LeaseRequest{
+		Shard:   s.event.Shard,
+		Worker:  "test",
+		Max:     1,
+		Kinds:   []holdfast.EffectKind{holdfast.EffectCapture},
+		Mode:    holdfast.ModeTest,
+		Account: s.account(),
+	})
 	if err != nil || len(lease.Effects) > 0 {
 		t.Errorf("leased while suspended: %+v, %v", lease.Effects, err)
 	}

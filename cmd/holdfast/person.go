@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -105,11 +104,11 @@ func (f eraseFlags) find(
 		if err != nil {
 			return nil, err
 		}
-		return person.NewVault(masters, plumbing.Of(c)).FindByMail(ctx, c, event, mail)
+		return person.NewVault(masters, person.StoreOf(c)).FindByMail(ctx, c, event, mail)
 	case f.abandoned:
-		return person.AbandonedHolds(ctx, c, event, plumbing.PersonHoldsMax)
+		return person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
 	case f.all:
-		holds, complete, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+		holds, complete, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
 		if err == nil && !complete {
 			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
 		}
@@ -147,7 +146,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventR
 		Members:  []erasedMember{},
 	}
 	for batch := range slices.Chunk(holds, eraseBatchSize) {
-		erasure, err := plumbing.Of(c).ErasePersons(ctx, batch)
+		erasure, err := person.StoreOf(c).ErasePersons(ctx, batch)
 		if err != nil {
 			return err
 		}
@@ -187,7 +186,7 @@ func deleteCiphertexts(
 		slots <- struct{}{}
 		deleting.Go(func() {
 			defer func() { <-slots }()
-			if err := plumbing.Of(c).ErasePerson(ctx, event, hold); err != nil {
+			if err := person.StoreOf(c).ErasePerson(ctx, event, hold); err != nil {
 				once.Do(func() { failure = err })
 			}
 		})
@@ -215,7 +214,7 @@ type erasedMember struct {
 
 // addBatch merges the result of erasing one batch of holds into o. A node is marked Confirmed only if it has confirmed
 // the erasure of every batch.
-func (o *erasedOutput) addBatch(erasure plumbing.Erasure) {
+func (o *erasedOutput) addBatch(erasure person.Erasure) {
 	for i, m := range erasure.Members {
 		if i == len(o.Members) {
 			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})

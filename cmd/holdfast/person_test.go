@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -38,7 +37,7 @@ func createPerson(
 	must(t, err)
 	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
 	must(t, err)
-	must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
+	must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {
 		_, err = c.Sell(
 			ctx,
@@ -58,7 +57,7 @@ func TestPersonErase(t *testing.T) {
 	keys := secretFile(t, 0o600)
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
-	v := person.NewVault(masters, plumbing.Of(s.cluster.Client()))
+	v := person.NewVault(masters, person.StoreOf(s.cluster.Client()))
 	anna, ben, anna2 := createPerson(
 		t,
 		s,
@@ -84,7 +83,7 @@ func TestPersonErase(t *testing.T) {
 	gone := createPerson(t, s, v, 3, "dora@example.org", false)
 
 	known := func(hold holdfast.HoldID) bool {
-		holds, _, err := plumbing.Of(s.cluster.Client()).PersonHolds(t.Context(), 1)
+		holds, _, err := person.StoreOf(s.cluster.Client()).PersonHolds(t.Context(), 1)
 		must(t, err)
 		return slices.Contains(holds, hold)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // withQueue creates an event whose waiting room is controlled by hand rather than by a schedule, and opens its sale.
@@ -27,8 +27,7 @@ func (s *shell) join(names ...string) {
 	for _, name := range names {
 		leaves = append(leaves, draw.Leaf(1, sha256.Sum256([]byte(name))))
 	}
-	if _, err := plumbing.Of(s.cluster.Client()).
-		Submit(s.t.Context(), client.Named("club"), &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)}); err != nil {
+	if _, err := conn.Of(s.cluster.Client()).Submit(s.t.Context(), client.Named("club"), &command.JoinBatch{Count: uint16(len(names)), Root: draw.Root(leaves)}); err != nil {
 		s.t.Fatal(err)
 	}
 }

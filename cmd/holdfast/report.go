@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/office/report"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -79,7 +78,7 @@ func (a *app) printReport(cmd *cobra.Command, kind report.Kind, event, keys stri
 		if err != nil {
 			return err
 		}
-		vault = person.NewVault(masters, plumbing.Of(c))
+		vault = person.NewVault(masters, person.StoreOf(c))
 	}
 	table, err := open(cmd.Context(), c, vault, &e, kind.Name)
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -36,7 +37,7 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
 		Sections: []eventspec.Section{{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}}})
 	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
-	return &festival{client: c, vault: person.NewVault(masters, plumbing.Of(c)), event: e.EventRef}
+	return &festival{client: c, vault: person.NewVault(masters, person.StoreOf(c)), event: e.EventRef}
 }
 
 func (f *festival) hold(ctx context.Context) (holdfast.Hold, error) {
@@ -58,7 +59,7 @@ func (f *festival) sell(ctx context.Context) error {
 			h.ID,
 			person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"},
 		); err == nil {
-			err = plumbing.Of(f.client).PutPerson(ctx, f.event, h.ID, blob)
+			err = person.StoreOf(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}
 	}
 	if err == nil {
@@ -128,9 +129,14 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		must(t, s.client.PutUser(ctx, eve))
 		token, _, err := signer.SignUser(eve)
 		must(t, err)
-		c, err := plumbing.Of(frontend).As(token)
+		user, err := conn.Of(frontend).As(token)
 		must(t, err)
-		for _, err = range plumbing.Of(c).OrderPages(ctx, f.event, persons) {
+		c := (*client.Client)(user)
+		read := query.Report
+		if persons {
+			read = query.ReportWithPersons
+		}
+		for _, err = range conn.Pages(ctx, c, f.event, read, query.None{}) {
 			break
 		}
 		_, salesErr := c.Sales(ctx, f.event)

@@ -28,7 +28,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -175,7 +174,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 			Secret: frontend.NewSecrets(
 				secretfile.Secret{1},
 			),
-			Persons: person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+			Persons: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
 			Payments: checkout.NewDirectPayments(
 				c,
 				provider,

@@ -32,10 +32,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -227,7 +227,7 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	case f.monitored:
 		collector := httptest.NewServer(http.HandlerFunc(discardSpans))
 		defer collector.Close()
-		options = append(options, plumbing.WithTracer(tracing.New(noop.NewTracerProvider(), 0)))
+		options = append(options, client.Option(conn.WithTracer(tracing.New(noop.NewTracerProvider(), 0))))
 		cluster, err = localcluster.Start(dir, f.nodes, "--otlp-endpoint", collector.URL)
 	default:
 		cluster, err = localcluster.Start(dir, f.nodes)

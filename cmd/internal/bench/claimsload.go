@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -304,7 +303,7 @@ func (c *caller) doAll(ctx context.Context, event *benchEvent, what string) erro
 // do sends the commands in c.commands. If their outcome is unknown, it retries with the same ids.
 func (c *caller) do(ctx context.Context, event *benchEvent) (err error) {
 	for range 3 {
-		c.results, err = plumbing.Of(c.client).Do(ctx, event.ref, c.commands, c.results)
+		c.results, err = conn.Of(c.client).SubmitBatch(ctx, event.ref, c.commands, c.results)
 		if !errors.Is(err, holdfast.Unknown) {
 			return err
 		}

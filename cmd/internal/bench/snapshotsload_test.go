@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -86,7 +86,7 @@ func (s *steadyLoad) hold(ctx context.Context, seats []uint32) error {
 	for i, seat := range seats {
 		commands[i] = &command.Hold{Buyer: benchBuyer(seat + 1), Selections: selectSeat(seat)}
 	}
-	results, err := plumbing.Of(s.client).Do(ctx, s.event, commands, nil)
+	results, err := conn.Of(s.client).SubmitBatch(ctx, s.event, commands, nil)
 	if err != nil {
 		return err
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -57,7 +57,7 @@ func (a *App) Connect(extra ...client.Option) (*client.Client, error) {
 		}
 	}
 	if a.Tracer != nil {
-		options = append(options, plumbing.WithTracer(a.Tracer))
+		options = append(options, client.Option(conn.WithTracer(a.Tracer)))
 	}
 	options = append(options, extra...)
 	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)

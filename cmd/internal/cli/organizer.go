@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -63,7 +62,7 @@ func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Ca
 		if err != nil {
 			return nil, err
 		}
-		cfg.Vault = person.NewVault(masters, plumbing.Of(c))
+		cfg.Vault = person.NewVault(masters, person.StoreOf(c))
 	}
 	if f := cmd.Flags().Lookup("secret-file"); f != nil && f.Value.String()+os.Getenv(frontend.SecretEnv) != "" {
 		secrets, err := frontend.ReadSecrets(f.Value.String(), slog.New(slog.DiscardHandler))

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // This file runs the sale, from the first buyer to the audit.
@@ -169,7 +169,7 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 
 // pendingPayments counts the pending effects, except for emails and webhooks, which do not affect the audit.
 func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err error) {
-	for effect, err := range plumbing.Of(d.client).ShardEffects(ctx, d.event.Shard) {
+	for effect, err := range conn.Of(d.client).Effects(ctx, d.event.Shard) {
 		if err != nil {
 			return 0, err
 		}

@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/office/report"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -103,7 +102,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 			if err != nil {
 				return err
 			}
-			r.Vault = person.NewVault(masters, plumbing.Of(r.StaffClient))
+			r.Vault = person.NewVault(masters, person.StoreOf(r.StaffClient))
 		}
 		return run(r, args)
 	}

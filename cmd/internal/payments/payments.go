@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 type app struct{ *cli.App }
@@ -111,7 +111,7 @@ func countEffects(
 ) (out paymentsStatusOutput, err error) {
 	byKind := map[holdfast.EffectKind]*effectCounts{}
 	for _, shard := range distinctShards(events) {
-		for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
+		for e, err := range conn.Of(c).Effects(cmd.Context(), shard) {
 			if err != nil {
 				return out, err
 			}
@@ -275,7 +275,7 @@ func (a *app) paymentsEffects() *cobra.Command {
 			}
 			out := effectListOutput{Items: []effectOutput{}}
 			for _, shard := range distinctShards(events) {
-				for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), shard) {
+				for e, err := range conn.Of(c).Effects(cmd.Context(), shard) {
 					if err != nil {
 						return err
 					}
@@ -467,7 +467,7 @@ func parseEffects(
 	if len(args) > 0 {
 		return ids, nil
 	}
-	for e, err := range plumbing.Of(c).ShardEffects(cmd.Context(), event.Shard) {
+	for e, err := range conn.Of(c).Effects(cmd.Context(), event.Shard) {
 		if err != nil {
 			return nil, err
 		}

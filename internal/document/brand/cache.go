@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
@@ -44,7 +44,10 @@ type state struct {
 
 // NewCache returns an empty cache for a site with this theme.
 func NewCache(c *client.Client, theme Theme) *Cache {
-	return &Cache{read: plumbing.Of(c).Profile, theme: theme, site: New(theme, organization.Public{}),
+	read := func(ctx context.Context, q query.ProfileRequest, opts ...client.ReadOption) (organization.Public, error) {
+		return conn.AskDirectory(ctx, c, query.Profile, q, conn.ReadOptions(opts)...)
+	}
+	return &Cache{read: read, theme: theme, site: New(theme, organization.Public{}),
 		entries: map[string]*entry{}}
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
@@ -41,7 +41,7 @@ func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 		&command.PutTranslations{Organization: "rival",
 			Translations: []organization.Translation{{Language: "de", Original: "Your team", Text: "Rival"}}},
 	} {
-		must(t, plumbing.Of(s.client).SubmitToDirectory(t.Context(), c))
+		must(t, conn.Of(s.client).SubmitToDirectory(t.Context(), c))
 	}
 	must(t, s.receipts.Send(t.Context(), s.cause))
 	header := s.server.Mails()[0].Message(t).Header

@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -41,7 +40,7 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
-	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
+	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
 	ctx := t.Context()
 	event := cluster.LoadEvent(
 		eventspec.Spec{
@@ -67,7 +66,7 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
 		must(t, err)
-		must(t, plumbing.Of(s.client).PutPerson(ctx, event, h.ID, blob))
+		must(t, person.StoreOf(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
 	if _, err := s.client.Sell(
 		ctx,
@@ -78,7 +77,7 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 	s.receipts, err = mail.NewReceipts(
 		mail.ReceiptsConfig{
 			Orders:       ordersummary.NewOrderReader(s.client),
-			PersonalData: plumbing.Of(s.client),
+			PersonalData: person.StoreOf(s.client),
 			Vault:        s.vault,
 			Signer:       signer,
 			Brands:       brand.NewCache(s.client, brand.Theme{}),
@@ -262,8 +261,7 @@ func TestNoReceiptWithoutAddress(t *testing.T) {
 		t.Errorf("an order without an email address returned %v", err)
 	}
 	s = newShop(t, anna)
-	if f, err := plumbing.Of(s.client).
-		ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil ||
+	if f, err := person.StoreOf(s.client).ErasePersons(t.Context(), []holdfast.HoldID{s.cause.Order.Hold()}); err != nil ||
 		!f.Complete() {
 		t.Fatal(f, err)
 	}

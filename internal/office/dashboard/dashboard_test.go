@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const (
@@ -176,7 +176,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 	stream := s.as(holdfast.RoleViewer).get(gala + "/stream").streamUntil("€0.00").lacks("Mails refused")
 	s.sell(0, 1, 2)
 	stream.streamUntil("€75.00")
-	for mail, err := range plumbing.Of(s.client).ShardEffects(t.Context(), s.event.Shard) {
+	for mail, err := range conn.Of(s.client).Effects(t.Context(), s.event.Shard) {
 		s.must(err)
 		s.must(s.client.ReportEffect(t.Context(), client.EffectReport{Event: s.event, Effect: mail.ID,
 			Amount: mail.Amount, Result: holdfast.EffectFailed}))

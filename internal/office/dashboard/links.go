@@ -9,7 +9,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -92,7 +93,7 @@ func (d *Dashboard) openLink(req *request) (page overview, err error) {
 		return page, errLink
 	}
 	l := d.linkOf(string(address))
-	users, err := plumbing.Of(d.Client).UsersByMail(req.Context(), l.Address)
+	users, err := conn.AskDirectory(req.Context(), d.Client, query.Users, query.UsersRequest{Mail: l.Address})
 	if err != nil {
 		return page, err
 	}

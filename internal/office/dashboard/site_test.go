@@ -22,7 +22,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/notify"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -84,7 +83,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		secrets: frontend.NewSecrets(secretfile.Secret{1}),
 	}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
-	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
+	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
 	s.url = "http://" + listener.Addr().String()
@@ -114,7 +113,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.must(err)
 	blob, err := s.vault.Encrypt(ctx, s.event.ID, h.ID, buyer)
 	s.must(err)
-	s.must(plumbing.Of(s.client).PutPerson(ctx, s.event, h.ID, blob))
+	s.must(person.StoreOf(s.client).PutPerson(ctx, s.event, h.ID, blob))
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Total(), Payment: "invoice-7", MailHash: s.vault.MailHash(s.event.ID, buyer.Mail)})
 	s.must(err)

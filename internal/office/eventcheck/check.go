@@ -20,7 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // Result is the result of one check.
@@ -196,7 +196,7 @@ func MailServer(ctx context.Context, sender mail.Sender) Result {
 // shard, because they use the same mail server.
 func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
 	r, failed, code := Result{Check: "mail"}, 0, ""
-	for effect, err := range plumbing.Of(c).ShardEffects(ctx, e.Shard) {
+	for effect, err := range conn.Of(c).Effects(ctx, e.Shard) {
 		switch {
 		case errors.Is(err, holdfast.Denied):
 			r.Advice = needsOperator

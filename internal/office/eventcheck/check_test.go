@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
@@ -81,8 +82,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "payment account" {
 		t.Errorf("problems without a frontend: %s", got)
 	}
-	if _, err := plumbing.Of(c).
-		LeaseEffects(t.Context(), query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
+	if _, err := settlement.Lease(t.Context(), c, query.LeaseRequest{Shard: 1, Worker: "w", Sequence: 1, Account: "main", Mode: holdfast.ModeTest}); err != nil {
 		t.Fatal(err)
 	}
 	if got := problems(); got != "" {
@@ -144,7 +144,7 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 	for i, terms := range []holdfast.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
 		e, err := c.Event(t.Context(), client.Named("gala"))
 		put := &command.PutCodes{CodeTerms: terms, Codes: []holdfast.AccessCode{{1}}}
-		_, failed := plumbing.Of(c).Submit(t.Context(), e.EventRef, put)
+		_, failed := conn.Of(c).Submit(t.Context(), e.EventRef, put)
 		if err := cmp.Or(err, failed); err != nil {
 			t.Fatal(err)
 		}

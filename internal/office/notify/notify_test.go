@@ -24,7 +24,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -120,7 +119,7 @@ func newShop(t *testing.T) *shop {
 	}
 	s := &shop{
 		book:   ordersummary.NewOrderReader(c),
-		vault:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		vault:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
 		people: people{},
 	}
 	s.cause = ordersummary.Notification{

@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -61,7 +61,7 @@ func (w *Webhooks) sendToOrganization(ctx context.Context, n ordersummary.Notifi
 	if name == "" || w.cfg.Client == nil {
 		return nil
 	}
-	all, err := plumbing.Of(w.cfg.Client).Webhooks(ctx, query.WebhooksRequest{Organization: name, Deliveries: isRepeat})
+	all, err := conn.AskDirectory(ctx, w.cfg.Client, query.Webhooks, query.WebhooksRequest{Organization: name, Deliveries: isRepeat})
 	if err != nil {
 		return []error{err}
 	}
@@ -105,7 +105,7 @@ func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id stri
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
 	defer cancel()
 	record := &command.RecordDelivery{Organization: s.Spec.Organization, Webhook: e.Webhook.ID, Delivery: d}
-	if err := plumbing.Of(w.cfg.Client).SubmitToDirectory(ctx, record); err != nil { // no reason to send it again
+	if err := conn.Of(w.cfg.Client).SubmitToDirectory(ctx, record); err != nil { // no reason to send it again
 		w.cfg.Logger.Warn("a webhook's delivery was not recorded", "message", id, "err", err)
 	}
 	return d, err
@@ -114,7 +114,7 @@ func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id stri
 // Resend posts a recorded message again, with the order as it is now, and returns the result. A receiver's failure is not
 // an error.
 func (w *Webhooks) Resend(ctx context.Context, name, webhook, message string) (none organization.Delivery, _ error) {
-	all, err := plumbing.Of(w.cfg.Client).Webhooks(ctx, query.WebhooksRequest{Organization: name, Deliveries: true})
+	all, err := conn.AskDirectory(ctx, w.cfg.Client, query.Webhooks, query.WebhooksRequest{Organization: name, Deliveries: true})
 	for _, e := range all {
 		at := slices.IndexFunc(e.Deliveries, func(d organization.Delivery) bool { return d.Message == message })
 		if e.Webhook.ID != webhook || at < 0 {

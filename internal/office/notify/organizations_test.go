@@ -14,8 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -46,7 +46,7 @@ func newAcme(t *testing.T) *acme {
 }
 
 func (a *acme) add(name, id, url string, topics ...string) {
-	must(a, plumbing.Of(a.client).SubmitToDirectory(a.Context(), &command.PutWebhook{Organization: name,
+	must(a, conn.Of(a.client).SubmitToDirectory(a.Context(), &command.PutWebhook{Organization: name,
 		Webhook: organization.Webhook{ID: id, URL: url, Topics: topics}, Secret: organization.Secret{1}}))
 }
 
@@ -74,8 +74,7 @@ func (a *acme) effect(topic holdfast.NotificationReason) holdfast.Effect {
 
 // deliveries describes those of acme's webhooks.
 func (a *acme) deliveries() string {
-	all, err := plumbing.Of(a.client).
-		Webhooks(a.Context(), query.WebhooksRequest{Organization: "acme", Deliveries: true})
+	all, err := conn.AskDirectory(a.Context(), a.client, query.Webhooks, query.WebhooksRequest{Organization: "acme", Deliveries: true})
 	must(a, err)
 	var lines []string
 	for _, e := range all {
@@ -103,7 +102,7 @@ func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
 		{holdfast.NotificationReturnWithdrawn, []command.Command{&command.WithdrawReturn{Order: order, Ticket: 1}}, "1 valid 0"},
 	} {
 		for _, c := range step.commands {
-			_, err := plumbing.Of(a.client).Submit(t.Context(), a.event, c)
+			_, err := conn.Of(a.client).Submit(t.Context(), a.event, c)
 			must(t, err)
 		}
 		must(t, w.Handle(t.Context(), a.effect(step.topic)))

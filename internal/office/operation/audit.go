@@ -1,19 +1,25 @@
 package operation
 
 import (
+	"context"
 	"fmt"
+	"iter"
 	"reflect"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
 func init() {
@@ -27,15 +33,15 @@ func init() {
 
 // auditPage has cursors of a time and a count of the records at that time. Log indexes change when an event moves.
 func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (organizer.AuditList, error) {
-	own := func(yield func(plumbing.AuditRecord, error) bool) {
-		for r, err := range plumbing.Of(c.Client).Audit(c, event) {
+	own := func(yield func(AuditRecord, error) bool) {
+		for r, err := range ReadAudit(c, c.Client, event) {
 			if (err != nil || c.Event != nil || c.owns(command.OrganizationOf(r.Command))) && !yield(r, err) {
 				return
 			}
 		}
 	}
 	var lastMs, count int64
-	records, paging, err := pageOf(own, cursor, limit, timeCursor, func(r plumbing.AuditRecord) string {
+	records, paging, err := pageOf(own, cursor, limit, timeCursor, func(r AuditRecord) string {
 		if count++; r.Time.UnixMilli() != lastMs {
 			lastMs, count = r.Time.UnixMilli(), 0
 		}
@@ -55,7 +61,7 @@ func (c *Call) owns(organization string) bool {
 }
 
 // NewAuditRecord returns the JSON form of an audit record.
-func NewAuditRecord(r plumbing.AuditRecord) (out organizer.AuditRecord, err error) {
+func NewAuditRecord(r AuditRecord) (out organizer.AuditRecord, err error) {
 	out = organizer.AuditRecord{
 		Time:     r.Time.UTC(),
 		Author:   apikey.AuthorLabel(r.Author),
@@ -102,4 +108,50 @@ func describeChange(c command.Command) (map[string]any, error) {
 		}
 	}
 	return shown, nil
+}
+
+// AuditRecord describes one change made by an organizer or operator.
+type AuditRecord struct {
+	Time time.Time // when the change was made, by the shard's wall clock
+	// Author is who made the change, such as operator/anna. In a cluster without certificates it is "local".
+	Author  string
+	Outcome holdfast.Outcome
+	// Command is the change that the author made. Before holds the values that the change replaced, in the form of a
+	// command of the same kind. Before is nil if there were no previous values, or if they are not needed to understand
+	// the change.
+	Command, Before command.Command
+	LogPosition     holdfast.LogPosition // where the command is in the log
+}
+
+// ReadAudit returns the recent changes that organizers and operators made to an event, oldest first. A shard usually keeps
+// the last 10,000 changes of each organization; older ones remain only in the nodes' log archives. Pass the zero
+// EventRef to get the changes to users and quotas instead. The iterator stops after yielding an error.
+func ReadAudit(ctx context.Context, c *client.Client, event holdfast.EventRef) iter.Seq2[AuditRecord, error] {
+	return func(yield func(AuditRecord, error) bool) {
+		read := query.Audit
+		if event == (holdfast.EventRef{}) {
+			read = query.DirectoryAudit
+		}
+		pages, err := conn.AllPages(ctx, c, event, read, query.None{})
+		if err != nil {
+			yield(AuditRecord{}, err)
+		}
+		for _, page := range pages {
+			for _, a := range page.Records {
+				record, err := auditRecordOf(page.LogPosition.Shard, a)
+				if !yield(record, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+func auditRecordOf(shard holdfast.ShardID, a *auditlog.Record) (r AuditRecord, err error) {
+	r = AuditRecord{Time: time.UnixMilli(a.WallMs), Author: a.Author, Outcome: a.Outcome,
+		LogPosition: holdfast.LogPosition{Shard: shard, Index: a.Index}}
+	if r.Command, err = command.Decode(a.Command); err == nil && len(a.Before) > 0 {
+		r.Before, err = command.Decode(a.Before)
+	}
+	return r, err
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -136,7 +135,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 	if customer != (person.Person{}) && !isSold {
 		blob, err := c.Vault.Encrypt(c, c.Event.ID, h.ID, customer)
 		if err == nil {
-			err = plumbing.Of(c.DataClient).PutPerson(c, c.Event.EventRef, h.ID, blob)
+			err = person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, h.ID, blob)
 		}
 		if err != nil {
 			return err

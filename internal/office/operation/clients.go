@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const (
@@ -57,10 +57,11 @@ func (s *Service) ClientOf(user holdfast.User) (_ *client.Client, release func()
 		if err != nil {
 			return nil, nil, err
 		}
-		c = &userClient{expires: now.Add(clientLife), uses: 1}
-		if c.Client, err = plumbing.Of(s.DataClient).As(token); err != nil {
+		asUser, err := conn.Of(s.DataClient).As(token)
+		if err != nil {
 			return nil, nil, err
 		}
+		c = &userClient{Client: (*client.Client)(asUser), expires: now.Add(clientLife), uses: 1}
 		if p.byUser == nil {
 			p.byUser = map[holdfast.User]*userClient{}
 		}

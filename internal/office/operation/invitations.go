@@ -8,9 +8,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
@@ -22,7 +22,7 @@ const invitationDaysDefault, invitationDaysMax = 7, 30
 func init() {
 	handleOrganization(organizer.Invite, invite)
 	handleOrganization(organizer.ListInvitations, func(c *Call, _ *organizer.None) (organizer.InvitationList, error) {
-		all, err := plumbing.Of(c.Client).Invitations(c, query.UsersRequest{Organization: c.User.Organization})
+		all, err := conn.AskDirectory(c, c.Client, query.Invitations, query.UsersRequest{Organization: c.User.Organization})
 		list := organizer.InvitationList{Items: []organizer.Invitation{}}
 		for _, i := range all {
 			list.Items = append(list.Items, c.invitationOf(i))
@@ -31,7 +31,7 @@ func init() {
 	})
 	handleOrganization(organizer.RevokeInvitation, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
 		user := holdfast.User{Organization: c.User.Organization, Mail: strings.ToLower(in.Mail)}
-		return organizer.None{}, plumbing.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
+		return organizer.None{}, conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user})
 	})
 }
 
@@ -69,8 +69,7 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 	invitation := organization.Invitation{User: user, Author: c.User.Organization + "/" + c.User.Mail,
 		ExpiresMs: c.now().AddDate(0, 0, cmp.Or(in.Days, invitationDaysDefault)).UnixMilli()}
 	if err = m.err(); err == nil {
-		err = plumbing.Of(c.Client).
-			SubmitToDirectory(c, &command.PutInvitation{User: user, ExpiresMs: invitation.ExpiresMs})
+		err = conn.Of(c.Client).SubmitToDirectory(c, &command.PutInvitation{User: user, ExpiresMs: invitation.ExpiresMs})
 	}
 	if err != nil {
 		return out, err

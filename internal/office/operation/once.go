@@ -8,7 +8,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 )
 
 // handleChange sets the functions of an operation that changes an event or an order: change makes the change, and show
@@ -57,7 +56,7 @@ func (c *Call) once(row *organizer.Row, in organizer.KeyedRequest, change func()
 
 // lookUpKey returns the key and the contents of a request, and whether rememberKey was called for them. It is refused
 // with holdfast.CommandReused if the key was remembered with other contents. The key may be empty.
-func (c *Call) lookUpKey(row *organizer.Row, in organizer.KeyedRequest) (request plumbing.Request, done bool, _ error) {
+func (c *Call) lookUpKey(row *organizer.Row, in organizer.KeyedRequest) (request keyedRequest, done bool, _ error) {
 	request.Key = c.key(in.Key())
 	if request.Key == "" {
 		return request, false, nil
@@ -72,21 +71,21 @@ func (c *Call) lookUpKey(row *organizer.Row, in organizer.KeyedRequest) (request
 	}
 	hash := sha256.Sum256(text)
 	request.Contents = [16]byte(hash[:])
-	done, err = plumbing.Of(c.DataClient).RequestRemembered(c, c.Event.EventRef, request)
+	done, err = requestRemembered(c, c.DataClient, c.Event.EventRef, request)
 	return request, done, err
 }
 
 // rememberKey makes the shard refuse the key for other contents. It ignores errors, because the change is made.
-func (c *Call) rememberKey(request plumbing.Request) {
+func (c *Call) rememberKey(request keyedRequest) {
 	if request.Key != "" {
-		_ = plumbing.Of(c.DataClient).RememberRequest(context.WithoutCancel(c), c.Event.EventRef, request)
+		_ = rememberRequest(context.WithoutCancel(c), c.DataClient, c.Event.EventRef, request)
 	}
 }
 
 // changeOnce calls change, unless the shard has the outcome of an earlier try.
-func (c *Call) changeOnce(request plumbing.Request, change func() error) error {
-	shard, outer := plumbing.Of(c.DataClient), c.Context
-	if first, err := shard.RequestOutcome(c, c.Event.EventRef, request); first == holdfast.OK || err != nil {
+func (c *Call) changeOnce(request keyedRequest, change func() error) error {
+	outer := c.Context
+	if first, err := requestOutcome(c, c.DataClient, c.Event.EventRef, request); first == holdfast.OK || err != nil {
 		return err
 	}
 	c.Context = request.In(outer, c.Event.ID)
@@ -95,7 +94,7 @@ func (c *Call) changeOnce(request plumbing.Request, change func() error) error {
 		return err
 	}
 	// Another frontend may have been faster. Then change has found its work done, or has built another command.
-	switch first, _ := shard.RequestOutcome(c, c.Event.EventRef, request); {
+	switch first, _ := requestOutcome(c, c.DataClient, c.Event.EventRef, request); {
 	case first == holdfast.OK:
 		return nil
 	case first != 0 && errors.Is(err, holdfast.CommandReused):

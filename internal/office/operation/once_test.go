@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -44,7 +43,7 @@ type shop struct {
 func newShop(t *testing.T) *shop {
 	s := &shop{T: t, cluster: testcluster.New(t, testcluster.Config{})}
 	s.client = s.cluster.Client()
-	s.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client))
+	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
 	s.owner = s.frontend("acme")
 	return s
 }

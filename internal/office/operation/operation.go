@@ -22,7 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -181,7 +182,7 @@ func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (v
 		if e, err := read(); !errors.Is(err, holdfast.NotFound) {
 			return e, err
 		}
-		return plumbing.Of(s.DataClient).EventEvenIfDeleted(ctx, ParseEventRef(name))
+		return conn.Ask(ctx, s.DataClient, ParseEventRef(name), query.Event, query.None{})
 	}
 	return read()
 }

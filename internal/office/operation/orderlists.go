@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/office/report"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -55,7 +55,7 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 		return list, 0, err
 	}
 	q.Limit = uint32(limit)
-	page, err := plumbing.Of(c.DataClient).OrderFeed(c, c.Event.EventRef, q)
+	page, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderFeed, q)
 	if err != nil {
 		return list, 0, err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/photo"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -96,7 +96,7 @@ func (m *mistakes) mail(field, typed string) string {
 }
 
 func (c *Call) profile() (organization.Public, error) {
-	return plumbing.Of(c.Client).Profile(c, query.ProfileRequest{Organization: c.User.Organization})
+	return conn.AskDirectory(c, c.Client, query.Profile, query.ProfileRequest{Organization: c.User.Organization})
 }
 
 func showProfile(c *Call, _ *organizer.None) (organizer.Profile, error) {
@@ -121,7 +121,7 @@ func updateProfile(c *Call, in *organizer.ProfileUpdate) (organizer.Profile, err
 		cmd.Version = *in.Version
 	}
 	if err = editProfile(cmd, in); err == nil {
-		err = plumbing.Of(c.Client).SubmitToDirectory(c, cmd)
+		err = conn.Of(c.Client).SubmitToDirectory(c, cmd)
 	}
 	if err != nil {
 		return organizer.Profile{}, err
@@ -249,7 +249,7 @@ func updateTranslations(c *Call, in *organizer.TranslationsUpdate) (none organiz
 		cmd.Translations = append(cmd.Translations, t)
 	}
 	if err = m.err(); err == nil {
-		err = plumbing.Of(c.Client).SubmitToDirectory(c, cmd)
+		err = conn.Of(c.Client).SubmitToDirectory(c, cmd)
 	}
 	if err == nil {
 		c.Brands.Refresh(c, c.User.Organization)

@@ -11,11 +11,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/notify"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file has the operations on an organization's webhooks. Package notify sends to them.
@@ -56,8 +57,7 @@ func init() {
 			if _, err := c.webhook(in.Webhook); err != nil {
 				return none, err
 			}
-			return none, plumbing.Of(c.Client).SubmitToDirectory(c,
-				&command.PutWebhook{Organization: c.User.Organization, Webhook: organization.Webhook{ID: in.Webhook}})
+			return none, conn.Of(c.Client).SubmitToDirectory(c, &command.PutWebhook{Organization: c.User.Organization, Webhook: organization.Webhook{ID: in.Webhook}})
 		},
 	)
 	handleOrganization(
@@ -75,7 +75,7 @@ func init() {
 }
 
 func (c *Call) webhooks() ([]organization.Endpoint, error) {
-	return plumbing.Of(c.Client).Webhooks(c, query.WebhooksRequest{Organization: c.User.Organization, Deliveries: true})
+	return conn.AskDirectory(c, c.Client, query.Webhooks, query.WebhooksRequest{Organization: c.User.Organization, Deliveries: true})
 }
 
 func (c *Call) webhook(id string) (none organization.Endpoint, _ error) {
@@ -139,8 +139,7 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 	}
 	err := m.err()
 	if err == nil {
-		err = plumbing.Of(c.Client).SubmitToDirectory(c,
-			&command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
+		err = conn.Of(c.Client).SubmitToDirectory(c, &command.PutWebhook{Organization: c.User.Organization, Webhook: w, Secret: secret})
 	}
 	if errors.Is(err, holdfast.NameTaken) {
 		m.add("url", "another webhook has this address")
@@ -160,7 +159,7 @@ func redeliver(c *Call, in *organizer.DeliveryRef) (none organizer.Delivery, _ e
 	defer free()
 	hooks, err := notify.New(notify.Options{Client: c.DataClient, Orders: ordersummary.NewOrderReader(c.DataClient),
 		Config: notify.Config{Timeout: c.Webhooks.Timeout, AllowPrivate: c.Webhooks.AllowPrivate},
-		Vault:  c.Vault, PersonalData: plumbing.Of(c.DataClient)})
+		Vault:  c.Vault, PersonalData: person.StoreOf(c.DataClient)})
 	if err != nil {
 		return none, err
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -43,9 +42,9 @@ var errNoVault = invalid("master-keys-file", "names, addresses and answers need 
 // returns an error of kind holdfast.NotFound.
 func (d Desk) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
 	if o.Order, err = d.DataClient.GetOrder(ctx, d.Event.EventRef, id); err == nil && d.Vault != nil {
-		o.Person, _, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, id.Hold())
+		o.Person, _, err = d.Vault.Lookup(ctx, person.StoreOf(d.DataClient), d.Event.EventRef, id.Hold())
 		if err == nil {
-			o.Holders, err = d.Vault.LookupHolders(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, &o.Order)
+			o.Holders, err = d.Vault.LookupHolders(ctx, person.StoreOf(d.DataClient), d.Event.EventRef, &o.Order)
 		}
 	}
 	return o, err
@@ -152,7 +151,7 @@ func (d Desk) storeBuyer(ctx context.Context, id holdfast.OrderID, buyer person.
 	if err != nil {
 		return err
 	}
-	return plumbing.Of(d.DataClient).PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
+	return person.StoreOf(d.DataClient).PutPerson(ctx, d.Event.EventRef, id.Hold(), blob)
 }
 
 // Seats converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast

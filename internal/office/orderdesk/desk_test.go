@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -51,7 +50,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 		Event:       &e,
 		StaffClient: c,
 		DataClient:  c,
-		Vault:       person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		Vault:       person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
 	}
 	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
@@ -59,7 +58,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 		buyer := holdfast.BuyerID{byte(1 + i)}
 		h := must(c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Code: code,
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(i)}}}))
-		must(0, plumbing.Of(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
+		must(0, person.StoreOf(c).PutPerson(ctx, event, h.ID, must(d.Vault.Encrypt(ctx, event.ID, h.ID, p))))
 		sale := client.SellRequest{
 			Event:    event,
 			Hold:     h.ID,
@@ -120,7 +119,7 @@ func TestFind(t *testing.T) {
 	finds(t, d, orders, "", "Stalls/A")
 	finds(t, d, nil, "zoe grossmann", "Stalls/A/3", "pi_0", ",", "eff_99", holdfast.OrderID{1}, holdfast.PromoCode{})
 
-	must(plumbing.Of(d.StaffClient).ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
+	must(person.StoreOf(d.StaffClient).ErasePersons(t.Context(), []holdfast.HoldID{o.ID.Hold()}))
 	finds(t, d, nil, "jurgen", "jg@exmaple.org")
 	// Searching in a different event must not find these orders, because that event may belong to another organization.
 	d.Event = &other
@@ -195,7 +194,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		h := must(c.Hold(ctx, client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerID{1},
 			Selections: []client.Selection{client.SeatIndexes{0}}}))
 		buyer := person.Person{Mail: "a@example.org", Language: "de"}
-		must(0, plumbing.Of(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
+		must(0, person.StoreOf(c).PutPerson(ctx, e.EventRef, h.ID, must(d.Vault.Encrypt(ctx, e.ID, h.ID, buyer))))
 		// Simulate an order whose email hash was computed with a master key that has since been removed.
 		id := must(c.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID

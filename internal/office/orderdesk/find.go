@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -121,7 +121,7 @@ func (d Desk) findByAddress(ctx context.Context, text string, yield func(Match, 
 	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
 		o, hasPerson := report.Order{Order: order}, false
 		if err == nil {
-			o.Person, hasPerson, err = d.Vault.Lookup(ctx, plumbing.Of(d.DataClient), d.Event.EventRef, o.ID.Hold())
+			o.Person, hasPerson, err = d.Vault.Lookup(ctx, person.StoreOf(d.DataClient), d.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue
@@ -224,7 +224,7 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 // pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
 func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
-		for e, err := range plumbing.Of(d.DataClient).ShardEffects(ctx, d.Event.Shard) {
+		for e, err := range conn.Of(d.DataClient).Effects(ctx, d.Event.Shard) {
 			if err != nil || e.ID == id {
 				q.orders[e.Hold.Order()] = err == nil
 				return err

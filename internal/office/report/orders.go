@@ -20,9 +20,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/pace"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -45,7 +46,11 @@ func Orders(
 ) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
-		for page, err := range plumbing.Of(c).OrderPages(ctx, event, vault != nil) {
+		read := query.Report
+		if vault != nil {
+			read = query.ReportWithPersons
+		}
+		for page, err := range conn.Pages(ctx, c, event, read, query.None{}) {
 			persons := make([]person.Person, len(page.Orders))
 			if err == nil && vault != nil {
 				persons, err = vault.DecryptPage(ctx, c, page)

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -70,7 +69,7 @@ func newTheatre(t *testing.T) *theatre {
 		T:       t,
 		cluster: cluster,
 		client:  c,
-		vault:   person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)),
+		vault:   person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
 		event:   cluster.LoadEvent(spec),
 	}
 }
@@ -98,8 +97,7 @@ func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) h
 	p.Answers, _ = person.NewAnswers(answers)
 	must(
 		0,
-		plumbing.Of(s.client).
-			PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))),
+		person.StoreOf(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))),
 	)
 	return must(
 		s.client.Sell(s.Context(), client.SellRequest{
@@ -157,7 +155,7 @@ func TestReportsOfASale(t *testing.T) {
 				ReturnSeats: back, Reason: holdfast.RefundBuyer}),
 		)
 	}
-	must(plumbing.Of(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
+	must(person.StoreOf(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
 	s.invoice(s.hold(pit))
 
 	s.shows(
@@ -249,7 +247,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	if count != orders {
 		t.Error(count)
 	}
-	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)), s.event) {
+	for _, err := range Orders(t.Context(), s.client, person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)), s.event) {
 		if err == nil {
 			t.Fatal("the wrong master key gives a list without names instead of an error")
 		}

@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -58,7 +58,7 @@ func (s *Service) invitationsOf(ctx context.Context, mail string) ([]organizatio
 	if mail == "" { // which would match all
 		return nil, nil
 	}
-	all, err := plumbing.Of(s.Client).Invitations(ctx, query.UsersRequest{Mail: mail})
+	all, err := conn.AskDirectory(ctx, s.Client, query.Invitations, query.UsersRequest{Mail: mail})
 	now := s.Now().UnixMilli()
 	return slices.DeleteFunc(all, func(i organization.Invitation) bool { return i.ExpiresMs <= now }), err
 }
@@ -80,6 +80,5 @@ func (s *Service) Answer(ctx context.Context, session, name string, accept bool)
 	if at < 0 {
 		return errNoInvitation
 	}
-	return plumbing.Of(s.Client).SubmitToDirectory(ctx,
-		&command.AnswerInvitation{Organization: name, Mail: open[at].User.Mail, Accept: accept})
+	return conn.Of(s.Client).SubmitToDirectory(ctx, &command.AnswerInvitation{Organization: name, Mail: open[at].User.Mail, Accept: accept})
 }

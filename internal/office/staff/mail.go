@@ -6,7 +6,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -36,7 +37,7 @@ func (s *Service) BeginMail(ctx context.Context, req *MailRequest) (MailResponse
 		return MailResponse{}, errNotConfigured
 	}
 	mail := strings.ToLower(strings.TrimSpace(req.Mail))
-	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, mail)
+	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
 	if err != nil {
 		return MailResponse{}, err
 	}

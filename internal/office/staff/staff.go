@@ -23,8 +23,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -135,7 +136,7 @@ var errNoRole = apierror.New(
 // NewSession returns a session for a person whose mail address is verified.
 func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
 	mail = strings.ToLower(mail)
-	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, mail)
+	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
 	if err != nil {
 		return Session{}, err
 	}
@@ -158,7 +159,7 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	if !ok {
 		return nil, errSession
 	}
-	return plumbing.Of(s.Client).UsersByMail(ctx, state.Mail)
+	return conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: state.Mail})
 }
 
 var errKey = apierror.New(http.StatusUnauthorized, "key_invalid", "this API key does not exist, or has been revoked")
@@ -169,7 +170,7 @@ func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.Us
 	if !isKey {
 		return s.Roles(ctx, token)
 	}
-	roles, err := plumbing.Of(s.Client).UsersByMail(ctx, address)
+	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: address})
 	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != organization })
 	if err == nil && len(roles) == 0 {
 		err = errKey

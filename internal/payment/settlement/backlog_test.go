@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
@@ -176,7 +175,7 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 	t.Helper()
 	const size = 1000
 	do := func(cmds []command.Command) []conn.Result {
-		results, err := plumbing.Of(c).Do(t.Context(), event, cmds, nil)
+		results, err := conn.Of(c).SubmitBatch(t.Context(), event, cmds, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -19,7 +19,7 @@ const keysForgotten = 25 * time.Hour
 // deadLettered counts the effects, such as refunds, that have failed for good and are left to an operator.
 func (w *world) deadLettered() (n int) {
 	w.t.Helper()
-	for e, err := range plumbing.Of(w.client).ShardEffects(w.ctx, w.event.Shard) {
+	for e, err := range conn.Of(w.client).Effects(w.ctx, w.event.Shard) {
 		w.must(err)
 		if e.DeadLettered() {
 			n++

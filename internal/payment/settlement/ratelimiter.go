@@ -10,8 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -243,7 +243,7 @@ func (limiter *RateLimiter) requestPermits(request query.GrantRequest) (query.Gr
 	defer cancel()
 	request.ReadsPerSecond, request.WritesPerSecond = limiter.limits.ReadsPerSecond, limiter.limits.WritesPerSecond
 	request.TotalPerSecond = limiter.limits.TotalPerSecond
-	return plumbing.Of(limiter.client).RequestPermits(ctx, request)
+	return conn.AskDirectory(ctx, limiter.client, query.GrantPermits, request)
 }
 
 var errNoAccount = errors.New("the account is not known yet")

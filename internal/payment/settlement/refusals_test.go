@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // refusingProvider fails every capture, void and refund with an error of the stored kind, unless that kind is 0.
@@ -130,7 +130,7 @@ func TestFinalRefusalIsDeadLetteredAtOnce(t *testing.T) {
 		unpaid := w.begin(2, 1, manual)
 		w.await("both effects are dead-lettered", 10*time.Minute, func() bool {
 			dead := map[holdfast.EffectKind]bool{}
-			for e, err := range plumbing.Of(w.client).ShardEffects(w.ctx, w.event.Shard) {
+			for e, err := range conn.Of(w.client).Effects(w.ctx, w.event.Shard) {
 				dead[e.Kind] = dead[e.Kind] || err == nil && e.DeadLettered()
 			}
 			return dead[holdfast.EffectRefund] && dead[holdfast.EffectVoid]

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
@@ -200,7 +200,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		w.must(w.refundAll(b, holdfast.RefundOrganizer))
 		var deadLettered holdfast.Effect
 		w.await("the refund is dead-lettered", 10*time.Minute, func() bool {
-			for e, err := range plumbing.Of(w.client).ShardEffects(w.ctx, w.event.Shard) {
+			for e, err := range conn.Of(w.client).Effects(w.ctx, w.event.Shard) {
 				if err == nil && e.DeadLettered() && e.Kind == holdfast.EffectRefund {
 					deadLettered = e
 				}

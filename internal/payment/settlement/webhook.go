@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -89,8 +88,7 @@ func (w *Worker) ClusterIdentity(ctx context.Context, shard holdfast.ShardID) (h
 	}
 	// Use a lease request to learn the cluster's identity, which is part of every response. With Max left at 0, the
 	// request takes no tasks from the outbox.
-	lease, err := plumbing.Of(w.cfg.Client).
-		LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
+	lease, err := Lease(ctx, w.cfg.Client, query.LeaseRequest{Shard: shard, Worker: w.name + "/identity"})
 	if err != nil {
 		return holdfast.ClusterIdentity{}, err
 	}

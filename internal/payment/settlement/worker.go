@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -414,9 +414,8 @@ func (w *Worker) lease(
 		}
 	}()
 	w.stats.LeaseRequests.Add(1)
-	lease, err := plumbing.Of(w.cfg.Client).
-		LeaseEffects(pollCtx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
-			Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
+	lease, err := Lease(pollCtx, w.cfg.Client, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Kinds: service.kinds, Account: w.cachedAccountID(), Mode: w.mode,
+		Max: free, InProgress: inFlight.ids(), Wait: longPollWait})
 	if err != nil && errors.Is(context.Cause(pollCtx), errEffectFinished) {
 		return query.Lease{}, nil
 	}
@@ -432,8 +431,7 @@ var errEffectFinished = errors.New("an effect has finished")
 func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, inFlight *inFlightEffects) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = plumbing.Of(w.cfg.Client).
-		LeaseEffects(ctx, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
+	_, _ = Lease(ctx, w.cfg.Client, query.LeaseRequest{Shard: shard, Worker: service.workerName, Sequence: inFlight.nextSequence(), Account: w.cachedAccountID(), Mode: w.mode, InProgress: inFlight.ids()})
 }
 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect from
@@ -524,4 +522,10 @@ func (w *Worker) sendCommand(ctx context.Context, step string, send func(context
 		return stepErr
 	}
 	return err
+}
+
+// Lease assigns effects that are due, such as captures and refunds, to a worker for a limited time. The most urgent come
+// first. Call it again whenever the worker has room for more.
+func Lease(ctx context.Context, c *client.Client, req query.LeaseRequest) (query.Lease, error) {
+	return conn.AskShard(ctx, c, req.Shard, query.LeaseEffects, req, conn.Blocking(req.Wait))
 }

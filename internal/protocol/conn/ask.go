@@ -17,26 +17,28 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
-// This file sends the reads of package query. opts are ReadOption values or their public form.
+// This file sends the reads of package query. Without options, a read is linearizable.
 
 // Ask makes a read that is about one event and has one answer.
-func Ask[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A],
-	q Q, opts []O) (none A, _ error) {
-	r, err := c.newEventRead(ctx, &event, ReadOptions(opts))
+func Ask[Q, A any](ctx context.Context, c Client, event holdfast.EventRef, read query.Read[Q, A], q Q,
+	opts ...ReadOption) (none A, _ error) {
+	r, err := Of(c).newEventRead(ctx, &event, opts)
 	if err != nil {
 		return none, WithOp(opOf(read.Row), err)
 	}
 	return ask(ctx, r, read, q)
 }
 
-// AskShard makes a read that is about a shard or the directory and has one answer.
-func AskShard[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, shard holdfast.ShardID,
-	read query.Read[Q, A], q Q, opts []O) (A, error) {
-	return ask(ctx, c.newRead(ctx, shard, ReadOptions(opts)), read, q)
+// AskShard makes a read that is about a whole shard and has one answer.
+func AskShard[Q, A any](ctx context.Context, c Client, shard holdfast.ShardID, read query.Read[Q, A], q Q,
+	opts ...ReadOption) (A, error) {
+	return ask(ctx, Of(c).newRead(ctx, shard, opts), read, q)
 }
 
-// Latest is the options of a linearizable read.
-var Latest []ReadOption
+// AskDirectory makes a read that is about the directory and has one answer.
+func AskDirectory[Q, A any](ctx context.Context, c Client, read query.Read[Q, A], q Q, opts ...ReadOption) (A, error) {
+	return AskShard(ctx, c, holdfast.Directory, read, q, opts...)
+}
 
 func ask[Q, A any](ctx context.Context, r *readState, read query.Read[Q, A], q Q) (none A, _ error) {
 	encoded := codec.Append(nil, &q)
@@ -85,11 +87,11 @@ type readGroup struct {
 
 // Pages makes a read that answers in pages. Failures are retried only until the first page has arrived. If the iterator
 // yields an error, it stops, and the listing is incomplete. For a read of the directory, pass the zero event.
-func Pages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef, read query.Read[Q, A],
-	q Q, opts []O) iter.Seq2[A, error] {
+func Pages[Q, A any](ctx context.Context, c Client, event holdfast.EventRef, read query.Read[Q, A],
+	q Q, opts ...ReadOption) iter.Seq2[A, error] {
 	return func(yield func(A, error) bool) {
 		begun := false
-		err := readPages(ctx, c, event, read, q, ReadOptions(opts), func() bool { return !begun }, func(page A) bool {
+		err := readPages(ctx, Of(c), event, read, q, opts, func() bool { return !begun }, func(page A) bool {
 			begun = true
 			return yield(page, nil)
 		})
@@ -100,10 +102,10 @@ func Pages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event ho
 }
 
 // Items is like Pages, for a read whose pages are lists. It yields their items.
-func Items[Q, T any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef,
-	read query.Read[Q, []T], q Q, opts []O) iter.Seq2[T, error] {
+func Items[Q, T any](ctx context.Context, c Client, event holdfast.EventRef,
+	read query.Read[Q, []T], q Q, opts ...ReadOption) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		for page, err := range Pages(ctx, c, event, read, q, opts) {
+		for page, err := range Pages(ctx, c, event, read, q, opts...) {
 			if err != nil {
 				yield(*new(T), err)
 			}
@@ -122,10 +124,10 @@ const pagesMax = 2*holdfast.UnitsPerEventMax/1000 + 1
 
 // AllPages returns all pages of a read, at least one. It starts again if the read fails halfway. A read of a
 // whole shard goes to event.Shard.
-func AllPages[Q, A any, O ~func(*readState)](ctx context.Context, c *Conn, event holdfast.EventRef,
-	read query.Read[Q, A], q Q, opts []O) (pages []A, _ error) {
+func AllPages[Q, A any](ctx context.Context, c Client, event holdfast.EventRef,
+	read query.Read[Q, A], q Q, opts ...ReadOption) (pages []A, _ error) {
 	restart := func() bool { pages = nil; return true }
-	err := readPages(ctx, c, event, read, q, ReadOptions(opts), restart, func(page A) bool {
+	err := readPages(ctx, Of(c), event, read, q, opts, restart, func(page A) bool {
 		pages = append(pages, page)
 		return len(pages) <= pagesMax
 	})

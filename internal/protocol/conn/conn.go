@@ -1,6 +1,10 @@
 // Package conn is the engine of the Go client: it finds each event's shard and each shard's leader, packs commands into
-// batches, and retries commands and reads. Packages client, client/admin and internal/plumbing are three sets of methods
-// on one Conn.
+// batches, and retries commands and reads. Packages client and client/admin are two sets of methods on one Conn.
+//
+// Holdfast's own programs send any command and make any read with it, on the connection of a *client.Client:
+//
+//	result, err := conn.Of(c).Submit(ctx, event, &command.Block{Seats: seats})
+//	sales, err := conn.Ask(ctx, c, event, query.Sales, query.None{})
 //
 // For each shard a Conn has one stream with a bounded queue: a goroutine packs the queued commands of all callers into
 // batches for the shard's leader, so concurrent calls share round trips. Another goroutine receives the results. Close
@@ -26,6 +30,8 @@ import (
 
 // Conn is a connection to one cluster. It is safe for concurrent use.
 type Conn struct {
+	handle
+
 	timeout     time.Duration
 	dialOptions []grpc.DialOption
 	log         *slog.Logger
@@ -52,6 +58,18 @@ type Conn struct {
 	conns  map[string][]*memberConn // connections by member address; they stay open until Close
 	closed bool
 }
+
+// Client is a *Conn, or a type that is defined as one: *client.Client or *admin.Client.
+type Client interface{ connection() *Conn }
+
+// Of returns the connection of a client.
+func Of(c Client) *Conn { return c.connection() }
+
+// A handle is embedded in Conn. A type that is defined as a Conn keeps the method of this field, and none of Conn's own,
+// so it is a Client and exports nothing of this package.
+type handle struct{ self *Conn }
+
+func (h *handle) connection() *Conn { return h.self }
 
 // gRPC settings.
 const (
@@ -87,6 +105,7 @@ func New(endpoints []string, opts ...Option) (*Conn, error) {
 		return nil, WithOp("client", Invalid("endpoints", "at least one member's address is required"))
 	}
 	c := &Conn{timeout: TimeoutDefault, log: slog.New(slog.DiscardHandler), conns: map[string][]*memberConn{}}
+	c.self = c
 	c.dialOptions = []grpc.DialOption{
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(receiveBytesMax), grpc.MaxCallSendMsgSize(sendBytesMax)),

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -18,15 +19,20 @@ import (
 )
 
 // refusal returns a *Refusal if the shard refused cmd, and nil if it executed it.
-func (r *Result) refusal(op string, cmd command.Command) error {
+func (r *Result) refusal(cmd command.Command) error {
 	if r.Outcome == holdfast.OK {
 		return nil
 	}
-	return &holdfast.Refusal{Op: op, Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
+	return &holdfast.Refusal{Op: opOfCommand(cmd), Outcome: r.Outcome, Command: cmd.Head().ID, LogPosition: r.LogPosition,
 		Hold: r.Hold, Unavailable: r.Unavailable, Alternatives: r.Alternatives, Choices: r.Choices,
 		RemainingLimit: int(r.RemainingLimit),
 		RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond, Version: r.Version, Entry: r.EntryStatus(),
 		Field: r.Field, Reason: r.Reason}
+}
+
+// opOfCommand returns what errors call a command, such as "begin payment".
+func opOfCommand(cmd command.Command) string {
+	return strings.ReplaceAll(command.KindOfCommand(cmd).String(), "_", " ")
 }
 
 // FailureError converts the failure in an answer to a *holdfast.Error.

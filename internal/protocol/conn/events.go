@@ -73,7 +73,7 @@ func (c *Conn) FindListed(ctx context.Context, event holdfast.EventRef) (holdfas
 
 // Events returns all events of the cluster, ordered by id. It caches their shards.
 func (c *Conn) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
-	events, err := AskShard(ctx, c, holdfast.Directory, query.Events, query.None{}, opts)
+	events, err := AskDirectory(ctx, c, query.Events, query.None{}, opts...)
 	if err == nil {
 		c.CacheEvents(events...)
 	}

@@ -15,7 +15,7 @@ func (c *Conn) GetHold(
 	id holdfast.HoldID,
 	opts []ReadOption,
 ) (holdfast.Hold, error) {
-	a, err := Ask(ctx, c, event, query.Hold, query.HoldRequest{Hold: id}, opts)
+	a, err := Ask(ctx, c, event, query.Hold, query.HoldRequest{Hold: id}, opts...)
 	if a.Ended != 0 {
 		return holdfast.Hold{}, &holdfast.Refusal{
 			Op:          "get hold",

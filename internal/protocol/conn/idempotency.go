@@ -75,9 +75,9 @@ func (c *Conn) ProbeKey(ctx context.Context, event holdfast.EventRef,
 		id = newID(validUntil.Add(24 * time.Hour))
 	}
 	probe := build(id)
-	result, err := c.Submit(ctx, op, event, probe)
+	result, err := c.Submit(ctx, event, probe)
 	if errors.Is(err, holdfast.Unknown) { // submit does not retry an expired id
-		result, err = c.Submit(ctx, op, event, probe)
+		result, err = c.Submit(ctx, event, probe)
 	}
 	switch {
 	case retry.OutsideValidity(result.Outcome):

@@ -79,7 +79,7 @@ func (d *description) after(ctx context.Context, c *Conn, event holdfast.EventRe
 	}
 	fresh := &described{read: d.started.Add(1)}
 	var err error
-	if fresh.event, err = Ask(ctx, c, event, query.Event, query.None{}, Latest); err != nil {
+	if fresh.event, err = Ask(ctx, c, event, query.Event, query.None{}); err != nil {
 		return nil, err
 	}
 	if fresh.event.Spec.Status == eventspec.StatusDeleted {
@@ -113,7 +113,7 @@ func (c *Conn) SubmitNamed(ctx context.Context, op string, event holdfast.EventR
 			outdated = earlier // the name may have been added since the description was read
 			continue
 		}
-		if result, err = c.Submit(ctx, op, event, cmd); !errors.Is(err, holdfast.EventChanged) {
+		if result, err = c.Submit(ctx, event, cmd); !errors.Is(err, holdfast.EventChanged) {
 			break
 		}
 		outdated = known.read

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -28,62 +29,81 @@ type EventResult struct {
 }
 
 // Submit sends one command about an event. A refusal is returned as a *Refusal, together with the result.
-func (c *Conn) Submit(
-	ctx context.Context,
-	op string,
-	event holdfast.EventRef,
-	cmd command.Command,
-) (EventResult, error) {
+func (c *Conn) Submit(ctx context.Context, event holdfast.EventRef, cmd command.Command) (EventResult, error) {
 	var results [1]Result
 	if key, ok := ctx.Value(operationKeyName{}).(*operationKey); ok {
 		key.giveTo(event.ID, cmd)
 	}
-	if err := c.SendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
-		return EventResult{}, WithOp(op, err)
+	if err := c.sendToEvent(ctx, &event, []command.Command{cmd}, results[:]); err != nil {
+		return EventResult{}, WithOp(opOfCommand(cmd), err)
 	}
-	return EventResult{results[0], event}, results[0].refusal(op, cmd)
+	return EventResult{results[0], event}, results[0].refusal(cmd)
 }
 
 // SubmitWithPerson is like Submit, for a command about a hold. Unless person is empty, it first stores these encrypted
 // personal data for the hold, in the same log entry. If the shard knows cmd's idempotency key, it stores nothing,
 // because the buyer may have entered newer data since.
-func (c *Conn) SubmitWithPerson(ctx context.Context, op string, event holdfast.EventRef, hold holdfast.HoldID,
+func (c *Conn) SubmitWithPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID,
 	person []byte, cmd command.Command) (EventResult, error) {
 	if len(person) == 0 {
-		return c.Submit(ctx, op, event, cmd)
+		return c.Submit(ctx, event, cmd)
 	}
 	if cmd.Head().ID != (holdfast.CommandID{}) {
-		return EventResult{}, WithOp(op, Invalid("command_id", "a request with personal data takes no command id"))
+		return EventResult{}, WithOp(opOfCommand(cmd), Invalid("command_id", "a request with personal data takes no command id"))
 	}
 	put := &command.PutPerson{Header: command.Header{IdempotencyKey: cmd.Head().IdempotencyKey}, Hold: hold,
 		Ciphertext: person}
 	var results [2]Result
-	if err := c.SendToEvent(ctx, &event, []command.Command{put, cmd}, results[:]); err != nil {
-		return EventResult{}, WithOp(op, err)
+	if err := c.sendToEvent(ctx, &event, []command.Command{put, cmd}, results[:]); err != nil {
+		return EventResult{}, WithOp(opOfCommand(cmd), err)
 	}
 	// The shard refuses the personal data only if it refuses or repeats cmd too.
-	return EventResult{results[1], event}, results[1].refusal(op, cmd)
+	return EventResult{results[1], event}, results[1].refusal(cmd)
 }
 
 // SubmitToShard sends one command to the given shard and returns its result. If the shard refuses the command, it
 // returns an error.
-func (c *Conn) SubmitToShard(
-	ctx context.Context,
-	op string,
-	shard holdfast.ShardID,
-	cmd command.Command,
-) (Result, error) {
+func (c *Conn) SubmitToShard(ctx context.Context, shard holdfast.ShardID, cmd command.Command) (Result, error) {
 	var results [1]Result
 	if err := c.sendToShard(ctx, shard, c.Deadline(ctx), []command.Command{cmd}, results[:]); err != nil {
-		return Result{}, WithOp(op, err)
+		return Result{}, WithOp(opOfCommand(cmd), err)
 	}
-	return results[0], results[0].refusal(op, cmd)
+	return results[0], results[0].refusal(cmd)
 }
 
-// SendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
+// SubmitToDirectory sends one command to the directory. A refusal is returned as a *Refusal.
+func (c *Conn) SubmitToDirectory(ctx context.Context, cmd command.Command) error {
+	_, err := c.SubmitToShard(ctx, holdfast.Directory, cmd)
+	return err
+}
+
+// SubmitBatch sends several commands about one event. The shard executes them in order and in one log entry. There is
+// one Result for each command; a refusal is reported in the Result, not as an error.
+//
+// An error applies to the whole batch. If its kind is holdfast.Unknown, the commands may have been executed: send the
+// same cmds again to get their results. After any other kind of error, no command was executed.
+//
+// It writes the event's id into each command's header. If the first command has no command id, it also gives every
+// command a new one; otherwise each must already have its own. A batch has 1 to holdfast.BatchCommandsMax commands and
+// at most holdfast.BatchBytesMax bytes. The results argument is an optional buffer to reuse.
+func (c *Conn) SubmitBatch(ctx context.Context, event holdfast.EventRef, cmds []command.Command,
+	results []Result) ([]Result, error) {
+	const op = "submit batch"
+	if len(cmds) == 0 || len(cmds) > holdfast.BatchCommandsMax {
+		return nil, WithOp(op,
+			Invalid("commands", "%d commands; a batch has 1 to %d", len(cmds), holdfast.BatchCommandsMax))
+	}
+	results = slices.Grow(results[:0], len(cmds))[:len(cmds)]
+	if err := c.sendToEvent(ctx, &event, cmds, results); err != nil {
+		return nil, WithOp(op, err)
+	}
+	return results, nil
+}
+
+// sendToEvent sends commands to the shard that stores the event, and fills in event.ID and event.Shard. If the event
 // has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
 // replaced, so the commands get the outcome holdfast.EventMoved instead.
-func (c *Conn) SendToEvent(
+func (c *Conn) sendToEvent(
 	ctx context.Context,
 	event *holdfast.EventRef,
 	cmds []command.Command,

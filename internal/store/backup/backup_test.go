@@ -23,9 +23,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -117,7 +117,7 @@ func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast
 	); err != nil {
 		t.Fatal(err)
 	}
-	must(t, plumbing.Of(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))
+	must(t, person.StoreOf(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))
 	return hold.ID
 }
 
@@ -188,7 +188,7 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	erased := s.sell(t, 2, 7)
 	m, err := backup.Create(t.Context(), s.Client, to, options)
 	must(t, err)
-	if _, err := plumbing.Of(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
+	if _, err := person.StoreOf(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased}); err != nil {
 		t.Fatal(err)
 	}
 	// A later backup records the erasure, which holds for the earlier ones too.
@@ -334,10 +334,10 @@ func checkRestored(t *testing.T, s server, want []holdfast.SeatIndex, kept, eras
 	must(t, err)
 	must(t, admin.Of(s.Client).SetRestoreEpoch(t.Context(), 1, payments.RestoreEpoch, true))
 	s.sell(t, 9, 9) // seat 9 is free again, because it was sold after the last backup
-	if got, err := plumbing.Of(s.Client).PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
+	if got, err := person.StoreOf(s.Client).PersonKey(t.Context(), kept, [8]byte{1}); err != nil || got != keyOf(kept) {
 		t.Errorf("the key to personal data: %v, %v", got, err)
 	}
-	if _, err := plumbing.Of(s.Client).PersonKey(t.Context(), erased, [8]byte{1}); !errors.Is(err, holdfast.ErrErased) {
+	if _, err := person.StoreOf(s.Client).PersonKey(t.Context(), erased, [8]byte{1}); !errors.Is(err, holdfast.ErrErased) {
 		t.Errorf("the key that was erased after the backup: %v", err)
 	}
 }

@@ -112,7 +112,7 @@ func newColdCopier(ctx context.Context, c *client.Client, to Location, name stri
 // the shards are copied, so call it before and after that.
 func (b *coldCopier) copyCurrent(ctx context.Context) error {
 	for shard := holdfast.ShardID(1); int(shard) < b.shards; shard++ {
-		all, err := conn.AskShard(ctx, (*conn.Conn)(b.client), shard, query.ColdFiles, query.None{}, conn.Latest)
+		all, err := conn.AskShard(ctx, b.client, shard, query.ColdFiles, query.None{})
 		if err != nil {
 			return err
 		}
@@ -136,14 +136,7 @@ func (b *coldCopier) copyFile(
 	shard holdfast.ShardID,
 	id query.ColdFileID,
 ) (f coldFile, err error) {
-	parts, err := conn.AllPages(
-		ctx,
-		(*conn.Conn)(b.client),
-		holdfast.EventRef{Shard: shard},
-		query.ColdFile,
-		id,
-		conn.Latest,
-	)
+	parts, err := conn.AllPages(ctx, b.client, holdfast.EventRef{Shard: shard}, query.ColdFile, id)
 	if err != nil {
 		return f, err
 	}

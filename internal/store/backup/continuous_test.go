@@ -15,8 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // run calls backup.Run until stop is called.
@@ -86,7 +86,7 @@ func TestCopiedLogIsRestored(t *testing.T) {
 		s.sell(t, 10+byte(seat), 10+seat)
 		time.Sleep(50 * time.Millisecond)
 	}
-	_, err = plumbing.Of(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased})
+	_, err = person.StoreOf(s.Client).ErasePersons(t.Context(), []holdfast.HoldID{erased})
 	must(t, err)
 	if _, copied := s.node.LastBackup(); copied.After(s.soldAt(t, 10)) {
 		t.Errorf("the store is down since %s, but the node reports a copy at %s", wentDown, copied)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -21,7 +20,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	t.Parallel()
 	ctx, dir, key, personal, masterKeys := t.Context(), t.TempDir(), newKey(t), newKey(t), person.RandomMasterKeys()
 	s := start(t, nodeConfig(t, filepath.Join(dir, "original")))
-	vault, events := person.NewVault(masterKeys, plumbing.Of(s.Client)), map[string]holdfast.EventRef{}
+	vault, events := person.NewVault(masterKeys, person.StoreOf(s.Client)), map[string]holdfast.EventRef{}
 	for _, organization := range []string{"acme", "rival"} {
 		spec := hall
 		spec.Name, spec.Organization = organization, organization
@@ -41,7 +40,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	store := func(organization, mail string, hold holdfast.HoldID) {
 		blob, err := vault.Encrypt(ctx, events[organization].ID, hold, person.Person{Mail: mail})
 		must(t, err)
-		must(t, plumbing.Of(s.Client).PutPerson(ctx, events[organization], hold, blob))
+		must(t, person.StoreOf(s.Client).PutPerson(ctx, events[organization], hold, blob))
 		erased[record{organization, mail, hold, string(blob)}] = false
 	}
 	buy := func(organization, mail string) holdfast.HoldID {
@@ -62,7 +61,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		if err != nil || len(holds) != orders {
 			t.Fatalf("%s has the holds %v at %s: %v", mail, holds, organization, err)
 		}
-		_, err = plumbing.Of(s.Client).ErasePersons(ctx, holds)
+		_, err = person.StoreOf(s.Client).ErasePersons(ctx, holds)
 		must(t, err)
 		for r := range erased {
 			erased[r] = erased[r] || slices.Contains(holds, r.hold)
@@ -110,7 +109,7 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		cfg := nodeConfig(t, filepath.Join(dir, name))
 		must(t, restore(t, from, b.manifest, backup.RestoreOptions{Key: key, PersonalKey: personal}, cfg))
 		restored := start(t, cfg)
-		vault := person.NewVault(masterKeys, plumbing.Of(restored.Client))
+		vault := person.NewVault(masterKeys, person.StoreOf(restored.Client))
 		for r := range b.has {
 			event := events[r.organization].ID
 			p, err := vault.Decrypt(ctx, event, r.hold, []byte(r.blob))

@@ -25,7 +25,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -61,7 +60,7 @@ func newVenue(t *testing.T) *venue {
 	}
 	v.cluster.SetWall(time.Now())
 	v.event, v.client = v.cluster.LoadEvent(spec), v.cluster.Client()
-	v.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(v.client))
+	v.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(v.client))
 	must(t, v.client.PutUser(t.Context(),
 		holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -83,7 +82,7 @@ func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, 
 	must(v, err)
 	blob, err := v.vault.Encrypt(ctx, v.event.ID, h.ID, person.Person{Name: name, Mail: "buyer@example.org"})
 	must(v, err)
-	must(v, plumbing.Of(v.client).PutPerson(ctx, v.event, h.ID, blob))
+	must(v, person.StoreOf(v.client).PutPerson(ctx, v.event, h.ID, blob))
 	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Amount, MailHash: v.vault.MailHash(v.event.ID, "buyer@example.org")})
 	must(v, err)

@@ -19,7 +19,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
@@ -69,7 +68,7 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 	cfg := frontend.Config{
 		Client:   s.client,
 		Secret:   frontend.NewSecrets(secret),
-		Persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(s.client)),
+		Persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 		Payments: s.payments(options),
 	}
 	if proxy == "" {

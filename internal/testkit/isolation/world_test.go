@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -49,7 +48,7 @@ func newWorld(t *testing.T) *world {
 	w.cluster = testcluster.New(t, testcluster.Config{Identity: w.identity(identity.Member), Loopback: true})
 	w.client = w.cluster.Client(client.WithCredentials(w.identity(identity.Operator).ClientCredentials()))
 	w.operator, w.frontend = w.program(identity.Operator), w.identity(identity.Settlement)
-	w.vault = person.NewVault(person.RandomMasterKeys(), plumbing.Of(w.client))
+	w.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.client))
 	return w
 }
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // This file releases or changes holds, including those with a payment in progress.
@@ -16,15 +16,15 @@ import (
 //
 // Release, Swap and SetPriceTypes may send several commands, each with its own id, so the CommandID must be zero.
 func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
-	return s.changeHold(ctx, command.KindRelease, request, func(ref client.HoldRef) error {
+	return s.changeHold(ctx, client.StepRelease, request, func(ref client.HoldRef) error {
 		return s.Client.Release(ctx, ref)
 	})
 }
 
 // Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change.
 func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Swap) (h holdfast.Hold, err error) {
-	err = s.changeHold(ctx, command.KindSwap, ref, func(ref client.HoldRef) (err error) {
-		h, err = plumbing.Of(s.Client).Claim(ctx, ref, swap)
+	err = s.changeHold(ctx, client.StepSwap, ref, func(ref client.HoldRef) (err error) {
+		h, err = s.Claim(ctx, ref, swap)
 		return err
 	})
 	return h, err
@@ -38,8 +38,8 @@ func (s *Service) SetPriceTypes(
 	seats []command.SeatPriceType,
 ) (holdfast.Hold, error) {
 	cmd := &command.SetPriceTypes{Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
-	err := s.changeHold(ctx, command.KindOfCommand(cmd), ref, func(ref client.HoldRef) error {
-		_, err := plumbing.Of(s.Client).Claim(ctx, ref, cmd)
+	err := s.changeHold(ctx, client.StepSetPriceTypes, ref, func(ref client.HoldRef) error {
+		_, err := s.Claim(ctx, ref, cmd)
 		return err
 	})
 	if err != nil {
@@ -52,11 +52,11 @@ func (s *Service) SetPriceTypes(
 // different versions must derive the same key.
 const secondTrySuffix = " after the payment"
 
-// changeHold calls send, which must send a command of the given kind with the idempotency key of its argument. The shard refuses
+// changeHold calls send, which must make the call step with the idempotency key of its argument. The shard refuses
 // to change a hold while a payment is in progress. In that case changeHold cancels the payment and calls send again.
 func (s *Service) changeHold(
 	ctx context.Context,
-	kind command.Kind,
+	step client.Step,
 	ref client.HoldRef,
 	send func(client.HoldRef) error,
 ) error {
@@ -69,10 +69,16 @@ func (s *Service) changeHold(
 	}
 	// If this request is a repeat, the cancellation fails with CommandReused. That is harmless: the buyer's newer
 	// payment continues, and send returns the stored result of the original request.
-	if _, err := plumbing.Of(s.Client).
-		CancelPaymentOnce(ctx, kind, ref); err != nil &&
+	if _, err := s.Client.CancelPaymentBefore(ctx, step, ref); err != nil &&
 		!errors.Is(err, holdfast.CommandReused) {
 		return err
 	}
 	return send(ref)
+}
+
+// Claim sends a command that makes or changes an open hold, with the command id and the idempotency key from ref.
+func (s *Service) Claim(ctx context.Context, ref client.HoldRef, cmd command.Command) (holdfast.Hold, error) {
+	*cmd.Head() = conn.BuyerHeader(ref.CommandID, ref.IdempotencyKey, command.KindOfCommand(cmd), ref.Buyer, ref.Hold)
+	result, err := conn.Of(s.Client).Submit(ctx, ref.Event, cmd)
+	return conn.Of(s.Client).HoldFromResult(ctx, &result, err, ref.Buyer, holdfast.HoldHeld)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -108,7 +107,7 @@ func (s *Service) encryptDetails(
 	if h.Quote == nil || h.HasPerson {
 		if stored, found, err := s.Vault.Lookup(
 			ctx,
-			plumbing.Of(s.Client),
+			person.StoreOf(s.Client),
 			e.EventRef,
 			h.ID,
 		); err == nil && found &&

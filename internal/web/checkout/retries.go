@@ -7,8 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file makes a checkout request safe to repeat. A copy of a request can arrive minutes after the original, when
@@ -57,7 +55,7 @@ func (p *purchase) checkNotAlreadyFailed(ctx context.Context) error {
 	if p.result.Hold.Attempt == 0 {
 		return nil
 	}
-	used, err := plumbing.Of(p.Client).IdempotencyKeyUsed(ctx, nextCommand, p.holdRef())
+	used, err := p.Client.IdempotencyKeyUsed(ctx, nextCommand, p.holdRef())
 	if err == nil && used {
 		return ErrAttemptFailed
 	}
@@ -76,13 +74,13 @@ func explainReusedKey(err error) error {
 // cancelAttempt cancels the payment attempt in progress, unless this request is a retry. A retry must cancel nothing:
 // the attempt in progress was started by the request's first try, or by a later request.
 func (p *purchase) cancelAttempt(ctx context.Context) (err error) {
-	p.result.Hold, err = plumbing.Of(p.Client).CancelPaymentOnce(ctx, nextCommand, p.holdRef())
+	p.result.Hold, err = p.Client.CancelPaymentBefore(ctx, nextCommand, p.holdRef())
 	return err
 }
 
 // nextCommand is the command with which a checkout records its idempotency key on the shard. Earlier steps of the
 // checkout detect a retry by asking whether the shard has already seen this command with that key.
-const nextCommand = command.KindBeginPayment
+const nextCommand = client.StepBeginPayment
 
 func (p *purchase) holdRef() client.HoldRef {
 	r := &p.request

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -82,7 +82,7 @@ func (c *Cache) ReportLatencies(
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()
 				// Errors are ignored because the next report follows in a second.
-				_ = plumbing.Of(c.cfg.Client).ReportLatency(ctx, r)
+				_, _ = conn.Ask(ctx, c.cfg.Client, r.Event, query.ReportLatency, r)
 			})
 		}
 	}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -59,7 +59,7 @@ func TestAccessTableHasNoOldRoutes(t *testing.T) {
 type seatOwner struct {
 	what    string // describes the owner in failure messages, such as "paid order"
 	browser *browser
-	entry   plumbing.QueueEntryRef
+	entry   queue.EntryRef
 	hold    holdfast.HoldID   // zero means none
 	paths   map[string]string // the values of wildcards in route patterns
 	secrets map[string]string // values that must not leak, keyed by a label such as mailOfOwner
@@ -108,7 +108,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 		T:        t,
 		identity: identity,
 		money:    newBank(g),
-		persons:  person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.cluster.Client())),
+		persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.cluster.Client())),
 	}
 	a.s = g.serve(a.money.payments, withMail(&mailbox{}), func(c *Config) {
 		c.Persons = a.persons
@@ -140,8 +140,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 
 func (a *accessTest) enter(count int) {
 	a.Helper()
-	_, err := plumbing.Of(a.s.g.client).
-		Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
+	_, err := conn.Of(a.s.g.client).Submit(a.Context(), a.s.g.event, &command.JoinBatch{Count: uint16(count), Root: [32]byte{1}})
 	must(a, err)
 }
 
@@ -280,10 +279,10 @@ type owned struct {
 func (a *accessTest) read(o *seatOwner) (now owned) {
 	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
 	now.payments = len(a.money.Payments())
-	now.entry, now.errs[0] = plumbing.Of(c).QueueEntry(ctx, o.entry)
+	now.entry, now.errs[0] = queue.ReadEntry(ctx, c, o.entry)
 	if !o.hold.IsZero() {
 		now.hold, now.errs[1] = c.GetHold(ctx, event, o.hold)
-		now.person, _, now.errs[2] = a.persons.Lookup(ctx, plumbing.Of(c), event, o.hold)
+		now.person, _, now.errs[2] = a.persons.Lookup(ctx, person.StoreOf(c), event, o.hold)
 	}
 	if o.paths["{order}"] != "" {
 		now.order, now.errs[3] = c.GetOrder(ctx, event, o.hold.Order())

@@ -10,7 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 )
@@ -83,9 +84,10 @@ func (s *Server) checkAudience(r *request, code string) error {
 		return refused(holdfast.CodeRequired)
 	case phase.Audience == eventspec.ForAddresses:
 		index := slices.IndexFunc(r.event.Spec().Phases, func(p eventspec.Phase) bool { return p.Name == phase.Name })
-		if invited, err := plumbing.Of(s.cfg.Client).
-			Invited(r.Context(), r.event.Ref, index, proof); invited ||
-			err != nil {
+		// The answer may be stale; the shard checks the address again for each hold.
+		request := query.InvitedRequest{Phase: uint8(index), Address: proof}
+		invited, err := conn.Ask(r.Context(), s.cfg.Client, r.event.Ref, query.Invited, request, conn.AllowStale())
+		if invited || err != nil {
 			return err
 		}
 		return refused(holdfast.CodeInvalid)

@@ -23,8 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
@@ -136,7 +136,7 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 		}
 	})
 	f.money = newBank(f.g)
-	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(f.g.client))
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.client))
 	for range 2 {
 		f.frontends = append(
 			f.frontends,
@@ -583,7 +583,7 @@ func (f *shopFuzzer) aim(e *fuzzedEvent, v reflect.Value) {
 
 func (f *shopFuzzer) submit(e *fuzzedEvent, c command.Command) {
 	f.trace = append(f.trace, fmt.Sprintf("%s %T %.400s", e.ref.Name, c, fmt.Sprint(command.AuditValues(c))))
-	_, err := plumbing.Of(f.g.client).Submit(f.t.Context(), e.ref, c)
+	_, err := conn.Of(f.g.client).Submit(f.t.Context(), e.ref, c)
 	f.survive(command.KindOfCommand(c).String(), err)
 }
 

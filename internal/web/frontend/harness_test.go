@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -147,7 +147,7 @@ func (g *testCluster) queue(options ...client.ReadOption) holdfast.Queue {
 func (g *testCluster) putCode(code string, terms holdfast.CodeTerms) {
 	g.t.Helper()
 	put := &command.PutCodes{CodeTerms: terms, Codes: []holdfast.AccessCode{eventspec.AccessCodeOf(code)}}
-	_, err := plumbing.Of(g.client).Submit(g.t.Context(), g.event, put)
+	_, err := conn.Of(g.client).Submit(g.t.Context(), g.event, put)
 	must(g.t, err)
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -153,7 +152,7 @@ func (s *Server) holdSeats(r *request, ref client.HoldRef, body *createHoldReque
 func (s *Server) sendClaim(r *request, ref client.HoldRef, claim command.Hold) (hold holdfast.Hold, err error) {
 	began := time.Now()
 	if ref.Hold.IsZero() {
-		hold, err = plumbing.Of(s.cfg.Client).Claim(r.Context(), ref, &claim)
+		hold, err = s.checkout.Claim(r.Context(), ref, &claim)
 	} else {
 		hold, err = s.checkout.Swap(r.Context(), ref, swapOf(ref.Hold, claim))
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -256,7 +255,7 @@ type queueEntry struct {
 	justCreated bool   // true if the current request created the entry
 }
 
-func (entry *queueEntry) entryRef(r *request) plumbing.QueueEntryRef {
+func (entry *queueEntry) entryRef(r *request) queue.EntryRef {
 	ref := entry.token.EntryRef(r.event.Ref)
 	ref.IdempotencyKey = r.idempotencyKey
 	return ref
@@ -281,9 +280,9 @@ func (s *Server) queueEntry(r *request) (entry queueEntry, err error) {
 // readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
 // asks the leader.
 func (s *Server) readEntry(r *request, entry *queueEntry) (holdfast.QueueEntry, error) {
-	stored, err := plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r), client.AllowStale())
+	stored, err := queue.ReadEntry(r.Context(), s.cfg.Client, entry.entryRef(r), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
-		return plumbing.Of(s.cfg.Client).QueueEntry(r.Context(), entry.entryRef(r))
+		return queue.ReadEntry(r.Context(), s.cfg.Client, entry.entryRef(r))
 	}
 	return stored, err
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -144,7 +143,7 @@ func (s *Server) findEarlierEntry(r *request, entry *queueEntry) (holdfast.Visit
 		return holdfast.Visitor{}, nil // an anonymous visitor cannot be recognised without the cookie
 	}
 	// Read from the leader: an outdated answer from a follower could cost the visitor their place in the queue.
-	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer())
 	if errors.Is(err, holdfast.NotFound) {
 		return holdfast.Visitor{}, nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -51,7 +51,7 @@ func withMail(box *mailbox) func(*Config) {
 
 // withPersons makes the frontend store names and mail addresses.
 func withPersons(c *Config) {
-	c.Persons = person.NewVault(person.RandomMasterKeys(), plumbing.Of(c.Client))
+	c.Persons = person.NewVault(person.RandomMasterKeys(), person.StoreOf(c.Client))
 }
 
 // The "find my orders" form mails a link to each order, and its response does not reveal whether any exist. The cluster
@@ -151,7 +151,7 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 	at := "/o/" + id.String()
 	wantAddress := func(mail, previous string) {
 		t.Helper()
-		p, _, err := s.cfg.Persons.Lookup(t.Context(), plumbing.Of(g.client), g.event, id.Hold())
+		p, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, id.Hold())
 		if must(t, err); p.Mail != mail || p.PreviousMail != previous {
 			t.Errorf("the order has %q after %q, want %q after %q", p.Mail, p.PreviousMail, mail, previous)
 		}
@@ -178,7 +178,7 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 			notices++
 		}
 	}
-	for record, err := range plumbing.Of(g.client).Audit(t.Context(), g.event) {
+	for record, err := range operation.ReadAudit(t.Context(), g.client, g.event) {
 		if must(t, err); command.AuditValues(record.Command)["new_address"] == true {
 			entries++
 		}

@@ -33,7 +33,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -129,9 +128,9 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 		w.events = append(w.events, e)
 	}
 
-	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(w.g.client))
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.g.client))
 	orders := ordersummary.NewOrderReader(w.g.client)
-	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: plumbing.Of(w.g.client),
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: person.StoreOf(w.g.client),
 		Vault: vault, Sender: w, OrderLink: testSecrets.OrderPath})
 	must(t, err)
 	receiver, secret := httptest.NewServer(w), filepath.Join(t.TempDir(), "secret")

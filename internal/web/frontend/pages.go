@@ -14,9 +14,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // page wraps a function that renders an HTML page, so that it can be used as a handler.
@@ -255,7 +255,7 @@ func (p *pageRequest) openHold() (holdfast.Hold, bool) {
 	if p.sessionRecord != nil && p.sessionRecord.Buyer == key.Buyer() {
 		record = *p.sessionRecord
 	} else {
-		record, err = plumbing.Of(p.s.cfg.Client).Visitor(p.Context(), p.event.Ref, key.Buyer(), client.AllowStale())
+		record, err = queue.ReadVisitor(p.Context(), p.s.cfg.Client, p.event.Ref, key.Buyer(), client.AllowStale())
 	}
 	if err != nil || len(record.Holds) == 0 {
 		return holdfast.Hold{}, false

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -266,13 +265,13 @@ func TestPaymentPollsCreateNoPayments(t *testing.T) {
 
 // countedKeys wraps a client to count how many encryption keys for personal data are stored.
 type countedKeys struct {
-	plumbing.Client
+	person.Store
 	put atomic.Int64
 }
 
 func (k *countedKeys) PutPersonKey(ctx context.Context, key holdfast.PersonKey) error {
 	k.put.Add(1)
-	return k.Client.PutPersonKey(ctx, key)
+	return k.Store.PutPersonKey(ctx, key)
 }
 
 // A hold has a limited number of payment attempts and encryption keys. Retrying the checkout while the provider is down
@@ -280,7 +279,7 @@ func (k *countedKeys) PutPersonKey(ctx context.Context, key holdfast.PersonKey) 
 func TestCheckoutRetriesWhileTheProviderIsDown(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	money := newBank(g)
-	keys := &countedKeys{Client: plumbing.Of(g.cluster.Client())}
+	keys := &countedKeys{Store: person.StoreOf(g.cluster.Client())}
 	s := g.serve(money.payments, failedPaymentsPerHour(1000), func(c *Config) {
 		c.Persons = person.NewVault(person.RandomMasterKeys(), keys)
 	})

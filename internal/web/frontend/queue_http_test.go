@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -290,7 +289,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
 	const crowd = 12
-	people, proofs := make([]*browser, crowd), make([]plumbing.QueueEntryRef, crowd)
+	people, proofs := make([]*browser, crowd), make([]queue.EntryRef, crowd)
 	for i := range people {
 		people[i] = newBrowser(t)
 		proofs[i] = g.proof(t, people[i].join(one))
@@ -298,10 +297,10 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	gone := newBrowser(t) // this visitor leaves the queue, but keeps the token
 	left := gone.join(one)
 	text := left.Token
-	must(t, plumbing.Of(g.client).LeaveQueue(t.Context(), g.proof(t, left)))
+	must(t, queue.Leave(t.Context(), g.client, g.proof(t, left)))
 	g.draw()
 	truth := func(i int) holdfast.QueueEntryState {
-		entry, err := plumbing.Of(g.client).QueueEntry(t.Context(), proofs[i])
+		entry, err := queue.ReadEntry(t.Context(), g.client, proofs[i])
 		must(t, err)
 		return entry.State
 	}
@@ -360,9 +359,9 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 
 // The proof method converts the HTTP response for joining a queue into a QueueEntryRef, including the Merkle proof that
 // the shard verifies.
-func (g *testCluster) proof(t *testing.T, p queueEntryResponse) plumbing.QueueEntryRef {
+func (g *testCluster) proof(t *testing.T, p queueEntryResponse) queue.EntryRef {
 	t.Helper()
-	ref := plumbing.QueueEntryRef{
+	ref := queue.EntryRef{
 		Event:  g.event,
 		Number: holdfast.QueueNumber(p.Number),
 		Key:    holdfast.QueueKey(decodeHex(t, p.Key)),

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -219,7 +218,7 @@ func (s *Server) finalStatus(r *request, entry *queueEntry, status queue.Status)
 
 // startSession asks the shard to admit a visitor whose turn has come.
 func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	turn, err := plumbing.Of(s.cfg.Client).StartSession(r.Context(), entry.entryRef(r))
+	turn, err := queue.StartSession(r.Context(), s.cfg.Client, entry.entryRef(r))
 	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
@@ -243,7 +242,7 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 	case holdfast.SessionsFull, holdfast.QueuePaused:
 		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
 	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
-		record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+		record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer())
 		if err == nil {
 			status.State = record.State
 		}
@@ -259,12 +258,11 @@ func (s *Server) startSession(r *request, entry *queueEntry, status queue.Status
 // sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
 // only a limited number of visitors are admitted at a time.
 func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := plumbing.Of(s.cfg.Client).
-		Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) ||
 		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
 		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
-		record, err = plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+		record, err = queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer())
 	}
 	if err != nil {
 		return status, err
@@ -283,8 +281,7 @@ func (s *Server) sessionStatus(r *request, entry *queueEntry, status queue.Statu
 
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
 func (s *Server) findOffer(r *request, entry *queueEntry, status queue.Status) (queue.Status, error) {
-	record, err := plumbing.Of(s.cfg.Client).
-		Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer(), client.AllowStale())
 	if errors.Is(err, holdfast.NotFound) {
 		return status, nil
 	}
@@ -406,7 +403,7 @@ func (s *Server) leave(r *request, entry *queueEntry) error {
 	shardHasRecord := !entry.isStillWaiting(r.event) || audience(r.event) == eventspec.ForCodes
 	err := s.verifyToken(r, entry)
 	if err == nil && shardHasRecord {
-		err = plumbing.Of(s.cfg.Client).LeaveQueue(r.Context(), entry.entryRef(r))
+		err = queue.Leave(r.Context(), s.cfg.Client, entry.entryRef(r))
 	}
 	if errors.Is(err, holdfast.QueueEntryUsed) {
 		err = nil

@@ -20,8 +20,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -67,7 +65,7 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 			AddressFailedPaymentsPerHour: 1e6}
 		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(
 			person.NewMasterKeys(testSecrets.Set),
-			plumbing.Of(c.Client),
+			person.StoreOf(c.Client),
 		)
 	}
 	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
@@ -289,7 +287,7 @@ func (w *repeatWorld) state() (all []any) {
 	})
 	for _, name := range w.holds {
 		id, _ := holdfast.ParseHoldID(name)
-		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), plumbing.Of(w.client), w.event, id)
+		buyer, _, _ := w.frontends[0].cfg.Persons.Lookup(w.t.Context(), person.StoreOf(w.client), w.event, id)
 		all = append(all, buyer)
 	}
 	return all
@@ -390,7 +388,7 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)
 	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
-	_, err = plumbing.Of(w.client).CancelPaymentOnce(t.Context(), command.KindBeginPayment, ref)
+	_, err = w.client.CancelPaymentBefore(t.Context(), client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a late cancellation returned %v", err)
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -183,8 +183,7 @@ func TestQueuesShareThePollBudget(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	other := g.load(queuedSpec("matinee"))
 	for event, visitors := range map[holdfast.EventRef]int{g.event: 1000, other: 3000} {
-		if _, err := plumbing.Of(g.client).
-			Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
+		if _, err := conn.Of(g.client).Submit(t.Context(), event, &command.JoinBatch{Count: uint16(visitors)}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -42,7 +41,7 @@ func TestCheckoutIsShort(t *testing.T) {
 	must(t, err)
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
-		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), plumbing.Of(c))
+		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c))
 		cfg.Payments = checkout.NewDirectPayments(
 			c,
 			money.provider,

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -69,8 +68,7 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 	club.Queue, crowd.Queue.Identity = who, eventspec.ByLink
 	g.load(club)
 	g.load(crowd)
-	_, err := (*conn.Conn)(g.cluster.Client()).SubmitToShard(t.Context(), "salt", holdfast.Directory,
-		&command.PutTicketSalt{Salt: [32]byte{1}})
+	_, err := conn.Of(g.cluster.Client()).SubmitToShard(t.Context(), holdfast.Directory, &command.PutTicketSalt{Salt: [32]byte{1}})
 	must(t, err)
 	if *rewrite {
 		writeStored(t, g)
@@ -120,8 +118,7 @@ func (f *stored) prepare(t *testing.T, g *testCluster) {
 		must(t, err)
 	}
 	root := draw.Leaf(3, holdfast.QueueKey(f.PlaceKey))
-	_, err := plumbing.Of(g.client).
-		Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
+	_, err := conn.Of(g.client).Submit(t.Context(), holdfast.EventRef{ID: 3}, &command.JoinBatch{Count: 1, Root: root})
 	must(t, err)
 	must(t, admin.Of(g.client).PutKey(t.Context(), holdfast.FrontendKey{Frontend: "earlier", Public: [32]byte(f.Signer),
 		NotBeforeMs: f.At.Add(-time.Hour).UnixMilli(), NotAfterMs: f.At.Add(time.Hour).UnixMilli()}))

@@ -18,7 +18,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -186,7 +185,7 @@ func (s *Server) holderOf(r *request, link ticketLink) person.Person {
 // personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
 func (s *Server) personOf(r *request, id holdfast.HoldID) (p person.Person) {
 	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
-		p, _, _ = s.cfg.Persons.Lookup(r.Context(), plumbing.Of(s.cfg.Client), r.event.Ref, id)
+		p, _, _ = s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.event.Ref, id)
 	}
 	return p
 }
@@ -195,7 +194,7 @@ func (s *Server) personOf(r *request, id holdfast.HoldID) (p person.Person) {
 // from the cluster secret and from a salt in the directory. Edge frontends may not read the salt, and nodes lack the
 // secret, so neither can sign. c must be the client of a settlement frontend or of an operator.
 func (s *Secrets) TicketSigner(ctx context.Context, c *client.Client) (*ticketcode.Signer, error) {
-	salt, err := plumbing.Of(c).TicketSalt(ctx)
+	salt, err := ticket.Salt(ctx, c)
 	if err != nil {
 		return nil, err
 	}

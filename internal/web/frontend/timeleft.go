@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -61,7 +60,7 @@ func (s *Server) reportActivity(r *request) (entry queueEntry, status queue.Stat
 	if status, err = s.sessionStatus(r, &entry, status); err != nil || !status.Extendable {
 		return entry, status, err
 	}
-	session, err := plumbing.Of(s.cfg.Client).StartSession(r.Context(), entry.entryRef(r))
+	session, err := queue.StartSession(r.Context(), s.cfg.Client, entry.entryRef(r))
 	status.Remaining, status.Extendable = session.Remaining, session.Until < r.sessionRecord.SessionLimit
 	return entry, status, err
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -40,12 +39,12 @@ func newHandoverShop(t *testing.T) *handoverShop {
 	spec.Transfers.Enabled, spec.Resale.Enabled, spec.PaymentRules.KeepFees = true, true, true
 	g := newTestCluster(t, spec)
 	w := &handoverShop{T: t, money: newBank(g), found: &mailbox{},
-		vault: person.NewVault(person.RandomMasterKeys(), plumbing.Of(g.client))}
+		vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.client))}
 	g.clock.advance(time.Since(g.clock.now()))
 	signer, err := testSecrets.TicketSigner(t.Context(), g.client)
 	must(t, err)
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: ordersummary.NewOrderReader(g.client), Signer: signer,
-		PersonalData: plumbing.Of(g.client), Vault: w.vault, Sender: w, OrderLink: testSecrets.OrderPath,
+		PersonalData: person.StoreOf(g.client), Vault: w.vault, Sender: w, OrderLink: testSecrets.OrderPath,
 		FriendLinks: testSecrets})
 	must(t, err)
 	w.money.handlers = map[holdfast.EffectKind]settlement.EffectHandler{holdfast.EffectReceipt: receipts.Handle}
@@ -193,7 +192,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		Reason: holdfast.RefundOrganizer})
 	must(t, err)
 	w.mailTo("eve@example.org", "no longer valid")
-	_, err = plumbing.Of(s.g.client).ErasePersons(t.Context(), eve)
+	_, err = person.StoreOf(s.g.client).ErasePersons(t.Context(), eve)
 	must(t, err)
 	b.get(s, strings.TrimPrefix(eves.URL, "http://shop.test")).wantText("Refunded").wantNoText("<bdi>Eve")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // A visitor is admitted from the queue a second time after their hold has expired. Their queue token still says
@@ -32,8 +32,7 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 2)
 	for _, b := range both {
 		until(t, "called again", func() bool {
-			v, err := plumbing.Of(g.client).
-				Visitor(t.Context(), g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
+			v, err := queue.ReadVisitor(t.Context(), g.client, g.event, anonymousKeyOf(t, s, b).Buyer(), client.AllowStale())
 			return err == nil && v.State == holdfast.EntryCalled
 		})
 	}

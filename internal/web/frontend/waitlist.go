@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -127,7 +127,7 @@ func (s *Server) addToWaitlist(r *request, entry *queueEntry,
 		}
 		response.Token = s.issueToken(r, entry)
 	}
-	record, err := plumbing.Of(s.cfg.Client).Visitor(r.Context(), r.event.Ref, entry.token.Key.Buyer())
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.event.Ref, entry.token.Key.Buyer())
 	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
 	// have been removed from the waitlist since the first try.
 	if errors.Is(err, holdfast.NotFound) {
@@ -174,8 +174,7 @@ func (s *Server) submitWish(r *request, entry *queueEntry, wish waitlistWish) (e
 			return err
 		}
 	}
-	_, err = plumbing.Of(s.cfg.Client).SubmitFor(r.Context(), entry.buyerRef(r), &join)
-	return err
+	return queue.JoinWaitlist(r.Context(), s.cfg.Client, entry.buyerRef(r), &join)
 }
 
 func (s *Server) leaveWaitlist(r *request) error {
@@ -197,7 +196,7 @@ func (s *Server) removeFromWaitlist(r *request, entry *queueEntry) error {
 		}
 	}
 	ref := entry.buyerRef(r)
-	_, err := plumbing.Of(s.cfg.Client).SubmitFor(r.Context(), ref, &command.LeaveWaitlist{Buyer: ref.Buyer})
+	err := queue.LeaveWaitlist(r.Context(), s.cfg.Client, ref)
 	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
 	if errors.Is(err, holdfast.QueueNotOpen) {
 		return nil
@@ -228,8 +227,7 @@ func (s *Server) waitlistPage(p *pageRequest) error {
 	entry, err := p.waitlistVisitor()
 	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.tokenText != "")
 	if err == nil && !p.isFirstVisit {
-		if record, err := plumbing.Of(s.cfg.Client).
-			Visitor(p.Context(), p.event.Ref, entry.token.Key.Buyer()); err == nil {
+		if record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.event.Ref, entry.token.Key.Buyer()); err == nil {
 			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
 			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
 				if h, ok := p.openHold(); ok {
@@ -304,8 +302,7 @@ func (s *Server) offerForm(p *pageRequest) error {
 	if err != nil {
 		return p.redirectError(err, "/queue")
 	}
-	if _, err := plumbing.Of(s.cfg.Client).
-		Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
+	if _, err := conn.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
 		return p.redirectError(err, "/waitlist")
 	}
 	s.setCookie(p.w, cookieHold, ref.Hold.String(), visitorLife)

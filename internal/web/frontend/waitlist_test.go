@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -48,7 +48,7 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	g.cluster.Advance(time.Second)
 	var offer string
 	until(t, "the seats are offered", func() bool {
-		v, err := plumbing.Of(g.client).Visitor(t.Context(), g.event, anonymousKeyOf(t, s, second).Buyer())
+		v, err := queue.ReadVisitor(t.Context(), g.client, g.event, anonymousKeyOf(t, s, second).Buyer())
 		if err == nil && v.State == holdfast.EntryOffered && len(v.Holds) == 1 {
 			offer = v.Holds[0].String()
 		}
@@ -110,7 +110,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		for effect, err := range g.client.Effects(t.Context(), g.event) {
 			must(t, err)
 			offer := ordersummary.NotificationFor(effect).Order.Hold()
-			to, _, err := s.cfg.Persons.Lookup(t.Context(), plumbing.Of(g.client), g.event, offer)
+			to, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, offer)
 			must(t, err)
 			mailed = append(mailed, to.Mail)
 		}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -43,7 +42,7 @@ func (v *Vault) FindByMail(
 			hasContact[o.ID.Hold()] = true
 		}
 	}
-	holds, complete, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+	holds, complete, err := StoreOf(c).PersonHolds(ctx, event.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +57,7 @@ func (v *Vault) FindByMail(
 		if hasContact[hold] {
 			continue
 		}
-		p, ok, err := v.Lookup(ctx, plumbing.Of(c), event, hold)
+		p, ok, err := v.Lookup(ctx, StoreOf(c), event, hold)
 		if err != nil {
 			return nil, err
 		}
@@ -79,7 +78,7 @@ func AbandonedHolds(
 	max int,
 ) (abandoned []holdfast.HoldID, err error) {
 	sold, offered := map[holdfast.HoldID]bool{}, map[holdfast.HoldID]holdfast.OrderID{}
-	holds, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+	holds, _, err := StoreOf(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
 		return nil, err
 	}
@@ -139,7 +138,7 @@ func needsFriend(t holdfast.Transfer) bool {
 func offerHasEnded(ctx context.Context, c *client.Client, event holdfast.EventRef, id holdfast.TransferID,
 	order holdfast.OrderID) (bool, error) {
 	if order == (holdfast.OrderID{}) {
-		blob, err := plumbing.Of(c).Person(ctx, event, id.Hold())
+		blob, err := StoreOf(c).Person(ctx, event, id.Hold())
 		return len(blob) == 0 && time.Since(id.CreatedAt()) > sweepEvery, err
 	}
 	o, err := c.GetOrder(ctx, event, order)
@@ -153,7 +152,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, 
 	if !hold.IsMailedOffer() {
 		return false, nil
 	}
-	blob, err := plumbing.Of(c).Person(ctx, event, hold)
+	blob, err := StoreOf(c).Person(ctx, event, hold)
 	return len(blob) > 0 || time.Since(hold.WaitlistJoinTime()) < sweepEvery, err
 }
 
@@ -220,7 +219,7 @@ func (s *Sweeper) Sweep(ctx context.Context) (erased int, err error) {
 		}
 		abandoned, err := AbandonedHolds(ctx, s.Client, event.EventRef, holdsPerSweepMax)
 		if err == nil && len(abandoned) > 0 {
-			_, err = plumbing.Of(s.Client).ErasePersons(ctx, abandoned)
+			_, err = StoreOf(s.Client).ErasePersons(ctx, abandoned)
 			erased += len(abandoned)
 		}
 		failures = append(failures, err)

@@ -26,7 +26,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -134,7 +133,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 	ctx := t.Context()
 	buyer := person.Person{Mail: "Quirina.Zwetschge@obstgarten.example", Name: "Quirina Zwetschge"}
 	masters := person.RandomMasterKeys()
-	vault := person.NewVault(masters, plumbing.Of(w.client))
+	vault := person.NewVault(masters, person.StoreOf(w.client))
 	event, blob, order := buy(t, w, vault, buyer)
 
 	// Send the buyer's receipt and the organizer's webhook twice each. One delivery succeeds and one is refused, so
@@ -166,14 +165,13 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 
 	// Erasing a buyer's personal data leaves the ciphertext in the Raft log, so the erasure must remove the encryption
 	// key from every file. First check that the key is on disk now; otherwise its later absence would prove nothing.
-	key, err := plumbing.Of(w.client).PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
+	key, err := person.StoreOf(w.client).PersonKey(ctx, order.Hold(), [8]byte(blob[1:]))
 	if err != nil || !strings.Contains(written, string(key.Wrapped[:])) {
 		t.Fatalf("the key is in no file: %v", err)
 	}
 	within, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if f, err := plumbing.Of(w.client).
-		AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil ||
+	if f, err := person.StoreOf(w.client).AwaitErasure(within, []holdfast.HoldID{order.Hold()}); err != nil ||
 		!f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
@@ -192,8 +190,7 @@ func TestNoPersonalDataInLogsAndErrors(t *testing.T) {
 // lease takes pending effects of the given kinds from the outbox, as a settlement worker would.
 func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.EffectKind) []holdfast.Effect {
 	t.Helper()
-	lease, err := plumbing.Of(w.client).
-		LeaseEffects(t.Context(), query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
+	lease, err := settlement.Lease(t.Context(), w.client, query.LeaseRequest{Shard: event.Shard, Worker: fmt.Sprint(kinds), Kinds: kinds, Account: "sandbox", Mode: holdfast.ModeTest, Max: 10, Wait: 5 * time.Second})
 	if err != nil || len(lease.Effects) == 0 {
 		t.Fatalf("%v are leased as %+v, %v", kinds, lease, err)
 	}
@@ -256,7 +253,7 @@ func buy(
 	must(t, err)
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)
-	must(t, plumbing.Of(w.client).PutPerson(ctx, event, h.ID, blob))
+	must(t, person.StoreOf(w.client).PutPerson(ctx, event, h.ID, blob))
 	_, err = w.client.BeginPayment(
 		ctx,
 		client.PaymentRequest{
@@ -310,7 +307,7 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		receipts, err := mail.NewReceipts(
 			mail.ReceiptsConfig{
 				Orders:       book,
-				PersonalData: plumbing.Of(w.client),
+				PersonalData: person.StoreOf(w.client),
 				Vault:        vault,
 				Sender:       box,
 				Logger:       log,

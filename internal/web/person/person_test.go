@@ -17,7 +17,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -39,7 +38,7 @@ func must(t testing.TB, err error) {
 func vault(t *testing.T) (*person.Vault, *client.Client, *testcluster.Cluster) {
 	cluster := testcluster.New(t, testcluster.Config{Members: 3})
 	c := cluster.Client()
-	return person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), c, cluster
+	return person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)), c, cluster
 }
 
 func TestEncryptBindsToEventAndHold(t *testing.T) {
@@ -66,7 +65,7 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 			t.Fatalf("the data can be decrypted with byte %d changed", i)
 		}
 	}
-	if _, err := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)).
+	if _, err := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)).
 		Decrypt(ctx, event, hold, blob); err == nil {
 		t.Error("the data can be decrypted with another master key")
 	}
@@ -88,7 +87,7 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 	}
 	other, err := v.Encrypt(ctx, event, holdfast.HoldID{8}, anna)
 	must(t, err)
-	if f, err := plumbing.Of(c).ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
+	if f, err := person.StoreOf(c).ErasePersons(ctx, []holdfast.HoldID{hold}); err != nil || !f.Complete() {
 		t.Fatalf("%+v, %v", f, err)
 	}
 	for _, blob := range copies {
@@ -126,7 +125,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	at := func(lines ...string) *person.Vault {
 		return person.NewVault(
 			masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"),
-			plumbing.Of(cluster.Client()),
+			person.StoreOf(cluster.Client()),
 		)
 	}
 	old, both, wrong := at(line(1)), at(line(1), line(2)), at(line(2))
@@ -145,7 +144,7 @@ func TestReplaceMasterKey(t *testing.T) {
 	}
 	// The same secret must work whether the file holds it in hex or as raw bytes.
 	for _, same := range []string{strings.Repeat("01", 32), strings.Repeat("\x01", 32)} {
-		v := person.NewVault(masterKeys(t, same), plumbing.Of(cluster.Client()))
+		v := person.NewVault(masterKeys(t, same), person.StoreOf(cluster.Client()))
 		if got, err := v.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}

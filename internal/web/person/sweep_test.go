@@ -8,8 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -19,7 +19,7 @@ import (
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx := cluster.Client(), t.Context()
-	vault := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c))
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	event := cluster.LoadEvent(
 		eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
 			Sections:     []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 20}},
@@ -41,7 +41,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
 		must(t, err)
-		must(t, plumbing.Of(c).PutPerson(ctx, event, h.ID, blob))
+		must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 		return h
 	}
 	pay := func(h holdfast.Hold) {
@@ -69,7 +69,7 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 
 	known := func() []holdfast.HoldID {
 		t.Helper()
-		all, _, err := plumbing.Of(c).PersonHolds(ctx, event.ID)
+		all, _, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
 		must(t, err)
 		return all
 	}
@@ -100,7 +100,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	c, ctx := cluster.Client(), t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
-	vault, yesterday := person.NewVault(person.RandomMasterKeys(), plumbing.Of(c)), time.Now().Add(-24*time.Hour)
+	vault, yesterday := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)), time.Now().Add(-24*time.Hour)
 	joining, refused := holdfast.NewOfferID(1, time.Now(), [6]byte{1}), holdfast.NewOfferID(1, yesterday, [6]byte{2})
 	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
 		Offer: holdfast.NewOfferID(1, yesterday, [6]byte{3})}
@@ -110,7 +110,7 @@ func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := plumbing.Of(c).Submit(ctx, event, &join); err != nil {
+	if _, err := conn.Of(c).Submit(ctx, event, &join); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := person.AbandonedHolds(ctx, c, event, 9); err != nil || len(got) != 1 || got[0] != refused {

@@ -10,11 +10,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. *client.Client implements it.
+// A KeyStore stores, in encrypted form, the keys that encrypt buyers' personal data. Store implements it.
 type KeyStore interface {
 	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
 	PersonKey(
@@ -165,7 +164,7 @@ func (v *Vault) decryptAll(ctx context.Context, c *client.Client, page query.Ord
 		}
 		keys, places = append(keys, key), append(places, i)
 	}
-	persons, err := make([]Person, len(ids)), plumbing.Of(c).FillPersonKeys(ctx, keys)
+	persons, err := make([]Person, len(ids)), StoreOf(c).FillPersonKeys(ctx, keys)
 	for k, i := range places {
 		if err == nil && keys[k].Event != 0 {
 			persons[i], err = v.open(page.Orders[0].Event.ID, keys[k], blobs[i])
@@ -256,7 +255,7 @@ func (v *Vault) ChangeMail(
 	if err != nil {
 		return contact, err
 	}
-	old, _, err := v.Lookup(ctx, plumbing.Of(c), event, order.Hold())
+	old, _, err := v.Lookup(ctx, StoreOf(c), event, order.Hold())
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
 	}
@@ -268,7 +267,7 @@ func (v *Vault) ChangeMail(
 	if err != nil {
 		return contact, err
 	}
-	return v.MailHash(event.ID, p.Mail), plumbing.Of(c).PutPerson(ctx, event, order.Hold(), blob)
+	return v.MailHash(event.ID, p.Mail), StoreOf(c).PutPerson(ctx, event, order.Hold(), blob)
 }
 
 // MailHash returns a keyed hash of an email address, used to look up an event's orders. The hash differs between

@@ -12,9 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // JoinBatcher adds visitors to one event's queue in batches, so that a thousand joins cost the shard only one command.
@@ -97,11 +97,11 @@ func NewJoinBatcher(ctx context.Context, wg *sync.WaitGroup, c *client.Client, e
 		pendingByKey: map[holdfast.QueueKey]*pendingJoin{},
 		sendRoot: func(ctx context.Context, id holdfast.CommandID, count int, root [32]byte) (holdfast.QueueNumber, error) {
 			join := &command.JoinBatch{Header: command.Header{ID: id}, Count: uint16(count), Root: root}
-			result, err := plumbing.Of(c).Submit(ctx, event, join)
+			result, err := conn.Of(c).Submit(ctx, event, join)
 			return result.QueueNumber, err
 		},
 		sendKeys: func(ctx context.Context, codes []holdfast.AccessCode, keys ...holdfast.QueueKey) ([]Entry, error) {
-			return plumbing.Of(c).JoinOnce(ctx, event, codes, keys...)
+			return JoinOnce(ctx, c, event, codes, keys...)
 		},
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
@@ -195,8 +194,8 @@ func (t *Token) Expired(now time.Time) bool { return !now.Before(t.ExpiresAt) }
 func (t *Token) NeedsRenewal(now time.Time) bool { return now.After(t.IssuedAt.Add(TokenLifetime / 2)) }
 
 // EntryRef returns the fields that the shard needs to find and verify the queue entry.
-func (t *Token) EntryRef(event holdfast.EventRef) plumbing.QueueEntryRef {
-	return plumbing.QueueEntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
+func (t *Token) EntryRef(event holdfast.EventRef) EntryRef {
+	return EntryRef{Event: event, Number: t.Number, Key: t.Key, Path: t.Proof}
 }
 
 // verifySignature checks the signature of a token whose MAC was already verified.

@@ -24,7 +24,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -380,7 +379,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 		Client:     c,
 		Listener:   listener,
 		Secret:     frontend.NewSecrets(secretfile.Secret{1}),
-		Persons:    person.NewVault(s.masterKeys, plumbing.Of(c)),
+		Persons:    person.NewVault(s.masterKeys, person.StoreOf(c)),
 		Logger:     logger,
 		FetchRound: fetchRound,
 		Payments:   checkout.NewDirectPayments(c, provider, worker, info),

@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -209,7 +209,7 @@ func (load *visitLoad) refund(random *rand.Rand) {
 func (load *visitLoad) retryEffects() {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
-	for e, err := range plumbing.Of(load.Client).ShardEffects(ctx, load.event.Shard) {
+	for e, err := range conn.Of(load.Client).Effects(ctx, load.event.Shard) {
 		if err != nil {
 			return // listing failed; a later call will try again
 		}

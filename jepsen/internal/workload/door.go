@@ -11,7 +11,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/retry"
@@ -150,7 +149,7 @@ func (load *doorLoad) scan(lc *loadClient, t *doorTicket, code holdfast.TicketRe
 func (load *doorLoad) send(cmd command.Command) (r conn.Result, unknown bool) {
 	for range retriesMax {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		results, err := plumbing.Of(load.Client).Do(ctx, load.event, []command.Command{cmd}, nil)
+		results, err := conn.Of(load.Client).SubmitBatch(ctx, load.event, []command.Command{cmd}, nil)
 		cancel()
 		switch {
 		case err == nil && (retry.OutsideValidity(results[0].Outcome) || !results[0].Outcome.Remembered()):

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -35,7 +35,7 @@ func (lc *loadClient) sendInvalid(h *history.Operation) {
 	}[lc.random.IntN(4)]
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, []command.Command{invalid.cmd}, nil)
+	results, err := conn.Of(lc.Client).SubmitBatch(ctx, lc.event, []command.Command{invalid.cmd}, nil)
 	if err != nil {
 		return // without an answer there is nothing to check
 	}

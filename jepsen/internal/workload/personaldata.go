@@ -16,7 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -61,12 +61,12 @@ type personalDataLoad struct {
 	conns map[string]*grpc.ClientConn
 
 	mu      sync.Mutex
-	persons []*person
+	persons []*dataSubject
 	records []history.PersonalDataOp
 }
 
-// person is a buyer who has a hold, and an encryption key for their personal data.
-type person struct {
+// dataSubject is a buyer who has a hold, and an encryption key for their personal data.
+type dataSubject struct {
 	hold             holdfast.HoldID
 	key              holdfast.PersonKey
 	erasureRequested bool // an erasure was requested
@@ -102,7 +102,7 @@ func (load *personalDataLoad) step(lc *loadClient) {
 }
 
 // pick returns one of the most recently added people, or nil if there are none.
-func (load *personalDataLoad) pick(lc *loadClient) *person {
+func (load *personalDataLoad) pick(lc *loadClient) *dataSubject {
 	load.mu.Lock()
 	defer load.mu.Unlock()
 	if len(load.persons) == 0 {
@@ -123,7 +123,7 @@ func (load *personalDataLoad) addPerson(lc *loadClient) {
 	if len(got) == 0 || got[0].Outcome != holdfast.OK {
 		return
 	}
-	p := &person{hold: got[0].Hold, key: holdfast.PersonKey{Event: load.event.ID, Hold: got[0].Hold}}
+	p := &dataSubject{hold: got[0].Hold, key: holdfast.PersonKey{Event: load.event.ID, Hold: got[0].Hold}}
 	for i := range p.key.Salt {
 		p.key.Salt[i] = byte(lc.random.Uint32())
 	}
@@ -141,7 +141,7 @@ func (load *personalDataLoad) addPerson(lc *loadClient) {
 // unknown.
 func (load *personalDataLoad) record(
 	client int,
-	p *person,
+	p *dataSubject,
 	op history.PersonalDataOp,
 	do func(ctx context.Context, op *history.PersonalDataOp) error,
 ) {
@@ -179,31 +179,31 @@ func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err erro
 	return err
 }
 
-func (load *personalDataLoad) put(lc *loadClient, p *person) {
+func (load *personalDataLoad) put(lc *loadClient, p *dataSubject) {
 	load.record(
 		lc.number,
 		p,
 		history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
-			return applyKeyResult(op, p.key, plumbing.Of(load.Client).PutPersonKey(ctx, p.key))
+			return applyKeyResult(op, p.key, person.StoreOf(load.Client).PutPersonKey(ctx, p.key))
 		},
 	)
 }
 
-func (load *personalDataLoad) get(client int, p *person) {
+func (load *personalDataLoad) get(client int, p *dataSubject) {
 	load.record(
 		client,
 		p,
 		history.PersonalDataOp{Kind: history.GetKey},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
-			key, err := plumbing.Of(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
+			key, err := person.StoreOf(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
 			return applyKeyResult(op, key, err)
 		},
 	)
 }
 
 // getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
-func (load *personalDataLoad) getFromMember(client int, p *person, member string) {
+func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member string) {
 	load.record(
 		client,
 		p,
@@ -230,7 +230,7 @@ func (load *personalDataLoad) getFromMember(client int, p *person, member string
 }
 
 // erase erases a person's keys and data.
-func (load *personalDataLoad) erase(lc *loadClient, p *person) {
+func (load *personalDataLoad) erase(lc *loadClient, p *dataSubject) {
 	load.mu.Lock()
 	p.erasureRequested = true
 	load.mu.Unlock()
@@ -240,18 +240,18 @@ func (load *personalDataLoad) erase(lc *loadClient, p *person) {
 		p,
 		history.PersonalDataOp{Kind: history.WriteBlob},
 		func(ctx context.Context, _ *history.PersonalDataOp) error {
-			return plumbing.Of(load.Client).ErasePerson(ctx, load.event, p.hold)
+			return person.StoreOf(load.Client).ErasePerson(ctx, load.event, p.hold)
 		},
 	)
 }
 
-func (load *personalDataLoad) eraseKey(number int, p *person) {
+func (load *personalDataLoad) eraseKey(number int, p *dataSubject) {
 	load.record(
 		number,
 		p,
 		history.PersonalDataOp{Kind: history.EraseKey},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
-			f, err := plumbing.Of(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
+			f, err := person.StoreOf(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
 			op.Members = len(f.Members)
 			for _, m := range f.Members {
 				if m.Err == nil {
@@ -264,25 +264,25 @@ func (load *personalDataLoad) eraseKey(number int, p *person) {
 }
 
 // write stores a new random value as p's personal data, and records the operation in the history.
-func (load *personalDataLoad) write(lc *loadClient, p *person) {
+func (load *personalDataLoad) write(lc *loadClient, p *dataSubject) {
 	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
 	load.record(
 		lc.number,
 		p,
 		history.PersonalDataOp{Kind: history.WriteBlob, Value: value},
 		func(ctx context.Context, _ *history.PersonalDataOp) error {
-			return plumbing.Of(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
+			return person.StoreOf(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
 		},
 	)
 }
 
-func (load *personalDataLoad) read(lc *loadClient, p *person) {
+func (load *personalDataLoad) read(lc *loadClient, p *dataSubject) {
 	load.record(
 		lc.number,
 		p,
 		history.PersonalDataOp{Kind: history.ReadBlob},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
-			blob, err := plumbing.Of(load.Client).Person(ctx, load.event, p.hold)
+			blob, err := person.StoreOf(load.Client).Person(ctx, load.event, p.hold)
 			op.Value = string(blob)
 			return err
 		},
@@ -305,7 +305,7 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 		}
 	}
 	if len(erased) > 0 {
-		f, err := plumbing.Of(load.Client).AwaitErasure(waitCtx, erased)
+		f, err := person.StoreOf(load.Client).AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
 			err = fmt.Errorf(
 				"after all faults were healed, not every member completed the erasures within %v: %+v",

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/retry"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
@@ -107,7 +107,7 @@ func (s *script) send(want holdfast.Outcome, cmd command.Command) {
 	maybeExecuted := false
 	s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
 		for {
-			results, err := plumbing.Of(s.Client).Do(ctx, s.event, []command.Command{cmd}, nil)
+			results, err := conn.Of(s.Client).SubmitBatch(ctx, s.event, []command.Command{cmd}, nil)
 			maybeExecuted = maybeExecuted || errors.Is(err, holdfast.Unknown)
 			switch {
 			case err != nil:

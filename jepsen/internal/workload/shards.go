@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
 
@@ -29,7 +30,7 @@ var wholeShards = Workload{
 				)
 			})
 			s.step("create the ticket key", func(ctx context.Context) error {
-				_, err := plumbing.Of(s.Client).TicketSalt(ctx)
+				_, err := ticket.Salt(ctx, s.Client)
 				return err
 			})
 			s.setUpOrganization()
@@ -71,7 +72,7 @@ func (s *script) setUpOrganization() {
 	} {
 		s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
 			*cmd.Head() = command.Header{}
-			return plumbing.Of(s.Client).SubmitToDirectory(ctx, cmd)
+			return conn.Of(s.Client).SubmitToDirectory(ctx, cmd)
 		})
 	}
 }

@@ -17,9 +17,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -52,8 +53,8 @@ type Beacon struct {
 	Signature func(round uint64) string // returns the round's signature in hex
 }
 
-// queue is a workload in which visitors join the waiting room, poll until they are admitted, and leave without buying.
-var queue = Workload{
+// queueWorkload is a workload in which visitors join the waiting room, poll until they are admitted, and leave without buying.
+var queueWorkload = Workload{
 	Name: "queue", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		return startVisits(ctx, e, "queue", rows(4+int(e.Length.Seconds())/3), func(v *visit) { v.leave("admitted") })
@@ -83,7 +84,7 @@ type visitLoad struct {
 	mu           sync.Mutex // guards the fields below
 	visits       []history.Visit
 	polls        []history.Poll
-	entries      []plumbing.QueueEntryRef
+	entries      []queue.EntryRef
 	refunds      []history.Refund
 	disputed     map[holdfast.OrderID]bool // orders with a dispute; the workload does not refund these
 	openDisputes []*disputeScript
@@ -296,8 +297,8 @@ func (v *visit) recordPoll(call time.Duration, p visitor.QueueEntry) {
 
 // entryRef builds the reference needed to read a visitor's queue entry from the cluster: its number, its key and its
 // Merkle path.
-func entryRef(event holdfast.EventRef, p visitor.QueueEntry, key string) plumbing.QueueEntryRef {
-	ref := plumbing.QueueEntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
+func entryRef(event holdfast.EventRef, p visitor.QueueEntry, key string) queue.EntryRef {
+	ref := queue.EntryRef{Event: event, Number: holdfast.QueueNumber(p.Number)}
 	_, _ = hex.Decode(ref.Key[:], []byte(key)) // a malformed key causes an error later, when the entry is read
 	for _, text := range p.Proof {
 		var hash draw.Hash
@@ -369,7 +370,7 @@ func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 // checkEntries verifies that the cluster still has every queue entry that was issued to a visitor.
 func (load *visitLoad) checkEntries(ctx context.Context) error {
 	for _, ref := range load.entries {
-		if _, err := plumbing.Of(load.Client).QueueEntry(ctx, ref); err != nil {
+		if _, err := queue.ReadEntry(ctx, load.Client, ref); err != nil {
 			return fmt.Errorf("queue entry %d, which a visitor was given: %w", ref.Number, err)
 		}
 	}
@@ -387,18 +388,17 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})
-	joined, err := plumbing.Of(load.Client).
-		Submit(ctx, load.event, &command.JoinBatch{Count: 1, Root: draw.Leaf(load.event.ID, key)})
+	joined, err := conn.Of(load.Client).Submit(ctx, load.event, &command.JoinBatch{Count: 1, Root: draw.Leaf(load.event.ID, key)})
 	if errors.Is(err, holdfast.QueueEnded) {
 		return nil
 	} else if err != nil {
 		return fmt.Errorf("join after all faults were healed: %w", err)
 	}
-	ref := plumbing.QueueEntryRef{Event: load.event, Number: joined.QueueNumber, Key: key}
+	ref := queue.EntryRef{Event: load.event, Number: joined.QueueNumber, Key: key}
 	for {
-		turn, err := plumbing.Of(load.Client).StartSession(ctx, ref)
+		turn, err := queue.StartSession(ctx, load.Client, ref)
 		if err == nil {
-			return plumbing.Of(load.Client).LeaveQueue(ctx, ref)
+			return queue.Leave(ctx, load.Client, ref)
 		}
 		q, failed := load.Client.Queue(ctx, load.event)
 		if failed == nil && (q.Units.Free == 0 || q.State < holdfast.QueueDrawn) {
@@ -476,7 +476,7 @@ func (load *visitLoad) hasUnpaidOrders(ctx context.Context) bool {
 }
 
 func (load *visitLoad) hasPendingEffects(ctx context.Context) bool {
-	for e, err := range plumbing.Of(load.Client).ShardEffects(ctx, load.event.Shard) {
+	for e, err := range conn.Of(load.Client).Effects(ctx, load.event.Shard) {
 		isMail := e.Kind == holdfast.EffectReceipt || e.Kind == holdfast.EffectNotify
 		if err != nil || e.Event.ID == load.event.ID && !isMail {
 			return true

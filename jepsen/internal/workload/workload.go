@@ -20,7 +20,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -56,7 +55,7 @@ func All() []Workload {
 		organizer,
 		watch,
 		personalData,
-		queue,
+		queueWorkload,
 		checkout,
 		boxOffice,
 		directSale,
@@ -304,7 +303,7 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 	call, maybeExecuted := lc.now(), false
 	for try := 0; ; try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, cmds, lc.results)
+		results, err := conn.Of(lc.Client).SubmitBatch(ctx, lc.event, cmds, lc.results)
 		cancel()
 		switch {
 		case err == nil && maybeExecuted && results[0].Outcome == holdfast.CommandExpired:
@@ -348,7 +347,7 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 func (lc *loadClient) resend(operations []history.Operation, cmds []command.Command) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, cmds, nil)
+	results, err := conn.Of(lc.Client).SubmitBatch(ctx, lc.event, cmds, nil)
 	if err != nil {
 		return // without an answer there is nothing to compare
 	}
@@ -394,7 +393,7 @@ func (lc *loadClient) resolve() {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
 	defer cancel()
 	for _, d := range lc.unresolved {
-		results, err := plumbing.Of(lc.Client).Do(ctx, lc.event, []command.Command{d.cmd}, nil)
+		results, err := conn.Of(lc.Client).SubmitBatch(ctx, lc.event, []command.Command{d.cmd}, nil)
 		// CommandExpired does not reveal whether an earlier try took effect, so the outcome then stays unknown.
 		if err == nil && results[0].Outcome != holdfast.CommandExpired {
 			lc.applyResult(&d.Operation, &results[0])

@@ -1,4 +1,4 @@
-package plumbing_test
+package queue_test
 
 import (
 	"context"
@@ -12,8 +12,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/plumbing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -30,7 +31,7 @@ var concert = eventspec.Spec{
 // This example takes a visitor through the waiting room to a hold. Each visitor has a secret key. Visitors who arrive
 // together are added in one JoinBatch command, which stores only the root of a Merkle tree of their keys. Later, a visitor
 // shows the key and its Merkle proof to prove that they joined.
-func Example_queue() {
+func Example() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
 	c := cluster.Client(identity.Operator)
@@ -50,12 +51,12 @@ func Example_queue() {
 	event := applied.EventRef
 
 	// Ada and Bob join.
-	entries := []plumbing.QueueEntryRef{
+	entries := []queue.EntryRef{
 		{Event: event, Key: sha256.Sum256([]byte("ada's secret"))},
 		{Event: event, Key: sha256.Sum256([]byte("bob's secret"))},
 	}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entries[0].Key), draw.Leaf(event.ID, entries[1].Key)}
-	first, err := plumbing.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
+	first, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func Example_queue() {
 	fmt.Println("the draw holds:", draw.Verify(record) == nil)
 
 	cluster.AdvanceQueue(event, 2) // admit two visitors; a real cluster does this automatically
-	if _, err := plumbing.Of(c).StartSession(ctx, entries[0]); err != nil {
+	if _, err := queue.StartSession(ctx, c, entries[0]); err != nil {
 		log.Fatal(err)
 	}
 	ada, bob := entries[0].Key.Buyer(), entries[1].Key.Buyer()
@@ -88,37 +89,8 @@ func Example_queue() {
 	// bob has not come yet: true
 }
 
-// Do sends several commands in one batch. Each has its own outcome.
-func ExampleClient_Do() {
-	cluster := clienttest.New(clienttest.Config{})
-	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
-
-	var cmds []command.Command
-	for buyer := range byte(3) {
-		cmds = append(
-			cmds,
-			&command.Hold{
-				Buyer:      holdfast.BuyerID{buyer},
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}},
-			},
-		)
-	}
-	results, err := plumbing.Of(c).Do(context.Background(), event, cmds, nil)
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, r := range results {
-		fmt.Println(r.Outcome.String())
-	}
-	// Output:
-	// ok
-	// seat_held
-	// seat_held
-}
-
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.
-func ExampleClient_JoinOnce() {
+func ExampleJoinOnce() {
 	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
 	defer cluster.Close()
 	spec.Queue = eventspec.QueueRules{Enabled: true}
@@ -128,55 +100,14 @@ func ExampleClient_JoinOnce() {
 	}
 
 	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
-	if _, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, nil, ada); err != nil {
+	if _, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, nil, ada); err != nil {
 		log.Fatal(err)
 	}
-	entries, err := plumbing.Of(cluster.Client(identity.Operator)).JoinOnce(ctx, event, nil, bob, ada)
+	entries, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, nil, bob, ada)
 	if err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println("bob:", uint32(entries[0].QueueNumber), "ada:", uint32(entries[1].QueueNumber))
 	// Output:
 	// bob: 1 ada: 0
-}
-
-// To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
-// that a late retry cannot cancel a newer payment by the same buyer.
-func ExampleClient_CancelPaymentOnce() {
-	cluster, ctx, buyer := clienttest.New(clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
-	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
-	places := func(n int) []client.Selection { return []client.Selection{client.General{Count: n}} }
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: places(1)})
-	if err != nil {
-		log.Fatal(err)
-	}
-
-	const key = "two places instead"
-	for attempt := holdfast.Attempt(1); attempt <= 2; attempt++ {
-		pay := client.PaymentRequest{Event: event, Buyer: buyer, Hold: hold.ID, Attempt: attempt, Amount: hold.Amount}
-		if _, err := c.BeginPayment(ctx, pay); err != nil {
-			log.Fatal(err)
-		}
-		ref := client.HoldRef{IdempotencyKey: key, Event: event, Buyer: buyer, Hold: hold.ID}
-		if _, err := plumbing.Of(c).
-			CancelPaymentOnce(ctx, command.KindSwap, ref); err != nil &&
-			!errors.Is(err, holdfast.CommandReused) {
-			log.Fatal(err)
-		}
-		swap := client.SwapRequest{
-			IdempotencyKey: key,
-			Event:          event,
-			Buyer:          buyer,
-			Hold:           hold.ID,
-			Selections:     places(2),
-		}
-		if hold, err = c.Swap(ctx, swap); err != nil {
-			log.Fatal(err)
-		}
-		fmt.Println(len(hold.Seats), "places; paying:", hold.State == holdfast.HoldPaying)
-	}
-	// Output:
-	// 2 places; paying: false
-	// 2 places; paying: true
 }

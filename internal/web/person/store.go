@@ -1,4 +1,4 @@
-package plumbing
+package person
 
 import (
 	"context"
@@ -7,10 +7,38 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
+
+// Store reads and writes personal data in a cluster: the ciphertexts, which are in the shards, and their keys. It is safe
+// for concurrent use.
+type Store struct{ client *client.Client }
+
+// StoreOf returns the store of the cluster that c is connected to. It costs nothing to make.
+func StoreOf(c *client.Client) Store { return Store{c} }
+
+// PutPerson stores the buyer's personal data for a hold or an order. The blob must already be encrypted, with a key
+// that the caller has stored with PutPersonKey.
+func (s Store) PutPerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, blob []byte) error {
+	_, err := conn.Of(s.client).Submit(ctx, event, &command.PutPerson{Hold: hold, Ciphertext: blob})
+	return err
+}
+
+// ErasePerson deletes the encrypted personal data of a hold or an order from the shard's state.
+func (s Store) ErasePerson(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) error {
+	_, err := conn.Of(s.client).Submit(ctx, event, &command.ErasePerson{Hold: hold})
+	return err
+}
+
+// Person returns the encrypted personal data of a hold or an order, or nil if there is none.
+func (s Store) Person(ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID) (blob []byte, err error) {
+	return conn.Ask(ctx, s.client, event, query.Person, query.HoldRequest{Hold: hold})
+}
 
 // The keys that encrypt personal data are stored on every member, outside the Raft log. PutPersonKey writes to a
 // majority of the members and PersonKey reads from a majority. Any two majorities overlap, so a read always finds a
@@ -40,13 +68,13 @@ const keysPerCall = 1000
 
 // PutPersonKey stores an encryption key for personal data on the disks of a majority of the members. Storing the same
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
-func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
+func (s Store) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
 	answers, err := conn.AskMajority(
 		ctx,
-		c.conn(),
+		conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-			answer, err := putKeys.Ask(ctx, c.conn(), cc, nil, q)
+			answer, err := putKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 			if failure := answer.GetFailure(); failure != nil {
 				return nil, conn.FailureError(failure)
 			}
@@ -64,7 +92,7 @@ func (c Client) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 
 // PersonKey returns the encryption key for a hold's personal data. The error matches holdfast.NotFound if the key does
 // not exist, and holdfast.ErrErased if the data was erased.
-func (c Client) PersonKey(
+func (s Store) PersonKey(
 	ctx context.Context,
 	hold holdfast.HoldID,
 	salt [holdfast.PersonSaltBytes]byte,
@@ -72,9 +100,9 @@ func (c Client) PersonKey(
 	k, q := holdfast.PersonKey{Hold: hold, Salt: salt}, &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
 	answers, err := conn.AskMajority(
 		ctx,
-		c.conn(),
+		conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
-			return getKeys.Ask(ctx, c.conn(), cc, nil, q)
+			return getKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 		},
 	)
 	var found *api.PersonKeyResponse
@@ -128,18 +156,18 @@ func (f Erasure) Complete() bool {
 // encryption keys. It sends one request to each member and reports which members succeeded. An unreachable member
 // learns of the erasure from the others later. To confirm that all members have erased the keys, call ErasePersons
 // again or use AwaitErasure.
-func (c Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
+func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	const op = "erase persons"
 	q := &api.ErasePersonsRequest{}
 	for _, hold := range holds {
 		q.Holds = append(q.Holds, hold[:])
 	}
-	members, err := c.conn().Members(ctx)
+	members, err := conn.Of(s.client).Members(ctx)
 	if err != nil {
 		return Erasure{}, conn.WithOp(op, err)
 	}
 	asked := conn.AskAll(
-		c.conn(),
+		conn.Of(s.client),
 		members,
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.ErasePersonsResponse, error) {
 			return api.NewPersonsClient(cc).Erase(ctx, q)
@@ -166,13 +194,13 @@ func (c Client) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Eras
 
 // PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
 // members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
-func (c Client) PersonHolds(
+func (s Store) PersonHolds(
 	ctx context.Context,
 	event holdfast.EventID,
 ) (holds []holdfast.HoldID, all bool, err error) {
 	answers, err := conn.AskMajority(
 		ctx,
-		c.conn(),
+		conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
 			for from := uint32(0); len(page) <= PersonHoldsMax; {
 				answer, err := api.NewPersonsClient(cc).
@@ -213,7 +241,7 @@ func (c Client) PersonHolds(
 	return holds, all, nil
 }
 
-// PersonHoldsMax is the maximum number of hold ids that Client.PersonHolds returns.
+// PersonHoldsMax is the maximum number of hold ids that Store.PersonHolds returns.
 const PersonHoldsMax = 1 << 18
 
 // erasePollInterval is the time between the requests of AwaitErasure.
@@ -221,10 +249,10 @@ const erasePollInterval = 500 * time.Millisecond
 
 // AwaitErasure repeats ErasePersons until all members have confirmed or ctx ends. When ctx ends it returns the
 // results so far and no error: check Erasure.Complete.
-func (c Client) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
+func (s Store) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Erasure, error) {
 	for {
-		f, err := c.ErasePersons(ctx, holds)
-		if err != nil || f.Complete() || !c.conn().Wait(ctx, erasePollInterval) {
+		f, err := s.ErasePersons(ctx, holds)
+		if err != nil || f.Complete() || !conn.Of(s.client).Wait(ctx, erasePollInterval) {
 			return f, err
 		}
 	}
@@ -232,7 +260,7 @@ func (c Client) AwaitErasure(ctx context.Context, holds []holdfast.HoldID) (Eras
 
 // FillPersonKeys looks up the keys that encrypt buyers' personal data, at most 1,000 per call. The caller sets Hold and
 // Salt in each element. The other fields are filled in, or stay zero if the key is erased or unknown.
-func (c Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
+func (s Store) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -247,7 +275,7 @@ func (c Client) FillPersonKeys(ctx context.Context, keys []holdfast.PersonKey) e
 		}
 		return m.GetKeys(), err
 	}
-	members, err := conn.AskMajority(ctx, c.conn(), ask)
+	members, err := conn.AskMajority(ctx, conn.Of(s.client), ask)
 	if err != nil {
 		return conn.WithOp("get person keys", err)
 	}
