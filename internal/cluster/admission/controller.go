@@ -37,6 +37,8 @@ const (
 	gainMax     = 2   // the rate is at most this multiple of the throughput
 	rampUpGain  = 1.2 // above this gain, admission counts as speeding up rather than as limited by latency
 
+	silentStepsMax = 10 // a request that is not answered in this many seconds has timed out
+
 	// Time constants, in seconds.
 	throughputSeconds = 1.5 // smoothing of the throughput
 	floorFallSeconds  = 2.
@@ -75,7 +77,7 @@ type Handover struct {
 func Resume(in Inputs, from Handover) *Controller {
 	c := &Controller{
 		floor:  initialRate,
-		holds:  recentLatencies{from.HoldLatency, from.HoldLatency, from.HoldLatency},
+		holds:  recentLatencies{reports: [3]time.Duration{from.HoldLatency, from.HoldLatency, from.HoldLatency}},
 		showUp: share{prior: 0.9, priorWeight: 20, max: 1},
 		pay:    share{prior: 0.8, priorWeight: 100, max: 2},
 		last:   in,
@@ -162,12 +164,22 @@ func gain(hold, checkout, fastestHold time.Duration) float64 {
 }
 
 // recentLatencies holds the last three reports. Their median ignores a single spike, such as an election.
-type recentLatencies [3]time.Duration
+type recentLatencies struct {
+	reports [3]time.Duration
+	silent  int // number of reports of 0 since the last other one
+}
 
-// median adds a report and returns the median.
+// median adds a report and returns the median. A report of 0 means that no request was answered. Servers that need
+// seconds for an answer cause that too, so it counts only after more than silentStepsMax in a row.
 func (r *recentLatencies) median(report time.Duration) time.Duration {
-	*r = recentLatencies{r[1], r[2], report}
-	sorted := *r
+	r.silent++
+	if report > 0 {
+		r.silent = 0
+	}
+	if report > 0 || r.silent > silentStepsMax {
+		r.reports = [3]time.Duration{r.reports[1], r.reports[2], report}
+	}
+	sorted := r.reports
 	slices.Sort(sorted[:])
 	return sorted[1]
 }

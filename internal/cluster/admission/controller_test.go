@@ -120,3 +120,23 @@ func FuzzStep(f *testing.F) {
 		}
 	})
 }
+
+// Holds that take several seconds are answered in bursts, with seconds between them in which no latency is reported.
+func TestSilenceBetweenSlowHoldsIsNotIdleness(t *testing.T) {
+	for _, slow := range []Report{{HoldLatency: 5 * time.Second}, {CheckoutLatency: 20 * time.Second}} {
+		s := newShop(slow)
+		s.run(20)
+		for range 6 {
+			s.in.Report = Report{}
+			if called := s.run(4); called > 3 {
+				t.Fatalf("%d calls a second between reports of %+v", called, slow)
+			}
+			s.in.Report = slow
+			s.run(1)
+		}
+		s.in.Report = Report{}
+		if called := s.run(60); called < initialRate {
+			t.Errorf("%d calls a second, a minute after the last report of %+v", called, slow)
+		}
+	}
+}
