@@ -200,7 +200,9 @@ func TestErrorsAreClassifiedWithoutAddress(t *testing.T) {
 		{".", "552 5.3.4 too large", false, "552 5.3.4"},
 		{".", "554 5.6.0 malformed, anna@example.org", false, "554 5.6.0"},
 		{".", "451 4.3.0 later, anna@example.org", true, "451 4.3.0"},
-		{"DATA", "421 4.3.2 closing, anna@example.org", true, "421 4.3.2"},
+		{".", "421 4.3.2 closing, anna@example.org", true, "421 4.3.2"},
+		// The server says yes without noting the recipient, and so refuses the command DATA.
+		{"RCPT", "250 2.1.5 anna@example.org", false, "502 5.5.1"},
 	} {
 		server := mailtest.New(t)
 		server.SetReply(c.verb, c.line)

@@ -1,28 +1,31 @@
 // Package mailtest is a mail server for tests. It accepts emails on loopback and stores them. Tests can make it refuse
-// them. It supports the parts of SMTP (RFC 5321) that sending needs, with STARTTLS and authentication.
+// them. It offers STARTTLS and authentication; the protocol is that of emersion/go-smtp.
 package mailtest
 
 import (
 	"bytes"
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/pem"
+	"io"
+	"log"
 	"math/big"
 	"net"
 	"net/mail"
-	"net/textproto"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/emersion/go-sasl"
+	"github.com/emersion/go-smtp"
 )
 
 // Server is a running mail server. It is safe for concurrent use.
@@ -34,13 +37,10 @@ type Server struct {
 	// connection.
 	Username, Password string
 
-	tls     *tls.Config
-	running sync.WaitGroup
-
 	mu      sync.Mutex
 	mails   []Mail
-	replies map[string]string // replies set by SetReply, keyed by SMTP command
-	stall   chan struct{}     // if not nil, new connections get no response until this channel is closed
+	replies map[string]error // set by SetReply, keyed by SMTP command
+	stall   chan struct{}    // if not nil, greetings get no response until this channel is closed
 }
 
 // Mail is one accepted email.
@@ -49,7 +49,7 @@ type Mail struct {
 	To   []string
 	Helo string // the name in the greeting
 	TLS  bool   // received with TLS
-	Raw  []byte
+	Raw  []byte // lines end with \n
 }
 
 // Message parses an email.
@@ -70,11 +70,20 @@ func New(tb testing.TB) *Server {
 		tb.Fatal(err)
 	}
 	address := listener.Addr().(*net.TCPAddr)
-	s := &Server{Host: address.IP.String(), Port: address.Port, replies: map[string]string{}}
-	s.createCertificate(tb)
-	ctx, cancel := context.WithCancel(context.Background())
-	s.running.Go(func() { s.accept(ctx, listener) })
-	tb.Cleanup(func() { cancel(); s.running.Wait() })
+	s := &Server{Host: address.IP.String(), Port: address.Port, replies: map[string]error{}}
+	server := smtp.NewServer(smtp.BackendFunc(s.newSession))
+	server.Domain = "mailtest"
+	server.TLSConfig = s.createCertificate(tb)
+	server.AllowInsecureAuth = true
+	server.EnableSMTPUTF8 = true
+	server.ErrorLog = log.New(io.Discard, "", 0)
+	var running sync.WaitGroup
+	running.Go(func() { _ = server.Serve(listener) })
+	tb.Cleanup(func() {
+		_ = server.Close()
+		_ = listener.Close() // Serve may not have begun
+		running.Wait()
+	})
 	return s
 }
 
@@ -85,15 +94,32 @@ func (s *Server) Mails() []Mail {
 	return slices.Clone(s.mails)
 }
 
-// SetReply makes the server answer an SMTP command with the given line. verb is a command such as RCPT or DATA, or "."
-// for the end of an email. An empty line restores the normal reply.
+// SetReply makes the server refuse an SMTP command with the given line, such as "550 5.1.1 unknown". verb is MAIL, RCPT,
+// or "." for the end of an email. An empty line restores the normal reply.
 func (s *Server) SetReply(verb, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.replies[verb] = line
+	s.replies[verb] = parseReply(line)
 }
 
-// Stall makes the server accept connections without responding, until resume is called.
+func parseReply(line string) error {
+	if line == "" {
+		return nil
+	}
+	code, text, _ := strings.Cut(line, " ")
+	reply := &smtp.SMTPError{EnhancedCode: smtp.NoEnhancedCode, Message: text} // the text has the enhanced code, if any
+	reply.Code, _ = strconv.Atoi(code)
+	return reply
+}
+
+// reply returns the refusal that SetReply has set for an SMTP command, or nil.
+func (s *Server) reply(verb string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.replies[verb]
+}
+
+// Stall makes the server leave the clients' greetings unanswered, until resume is called.
 func (s *Server) Stall() (resume func()) {
 	stall := make(chan struct{})
 	s.mu.Lock()
@@ -102,7 +128,7 @@ func (s *Server) Stall() (resume func()) {
 	return sync.OnceFunc(func() { close(stall) })
 }
 
-func (s *Server) createCertificate(tb testing.TB) {
+func (s *Server) createCertificate(tb testing.TB) *tls.Config {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		tb.Fatal(err)
@@ -119,143 +145,74 @@ func (s *Server) createCertificate(tb testing.TB) {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	s.tls = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
 	s.CAFile = filepath.Join(tb.TempDir(), "ca.pem")
-	if err := os.WriteFile(
-		s.CAFile,
-		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		0o600,
-	); err != nil {
+	if err := os.WriteFile(s.CAFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600); err != nil {
 		tb.Fatal(err)
 	}
+	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
 }
 
-// accept serves connections until ctx ends, and then closes them.
-func (s *Server) accept(ctx context.Context, listener net.Listener) {
-	context.AfterFunc(ctx, func() { listener.Close() })
-	for {
-		conn, err := listener.Accept()
-		if err != nil {
-			return
-		}
-		context.AfterFunc(ctx, func() { conn.Close() })
-		s.mu.Lock()
-		stall := s.stall
-		s.mu.Unlock()
-		s.running.Go(func() {
-			defer conn.Close()
-			if stall != nil {
-				<-stall
-				return
-			}
-			(&session{server: s, conn: conn, text: textproto.NewConn(conn)}).serve()
-		})
-	}
-}
-
-// session is the state of one SMTP connection.
+// session implements smtp.AuthSession. A new one begins after STARTTLS.
 type session struct {
 	server        *Server
-	conn          net.Conn
-	text          *textproto.Conn
+	conn          *smtp.Conn
 	mail          Mail
 	authenticated bool
 }
 
-func (s *session) reply(line string) { _ = s.text.PrintfLine("%s", line) }
-
-func (s *session) serve() {
-	s.reply("220 mailtest")
-	for {
-		line, err := s.text.ReadLine()
-		if err != nil {
-			return
-		}
-		verb, rest, _ := strings.Cut(line, " ")
-		verb = strings.ToUpper(verb)
-		s.server.mu.Lock()
-		override := s.server.replies[verb]
-		s.server.mu.Unlock()
-		if override != "" {
-			s.reply(override)
-			continue
-		}
-		if !s.execute(verb, rest) {
-			return
-		}
+func (s *Server) newSession(conn *smtp.Conn) (smtp.Session, error) {
+	s.mu.Lock()
+	stall := s.stall
+	s.mu.Unlock()
+	if stall != nil {
+		<-stall
 	}
+	return &session{server: s, conn: conn}, nil
 }
 
-// execute executes one command and reports whether the session continues.
-func (s *session) execute(verb, rest string) bool {
-	switch verb {
-	case "EHLO", "HELO":
-		s.mail.Helo = rest
-		offers := []string{"250-mailtest", "250-8BITMIME", "250-SMTPUTF8", "250-ENHANCEDSTATUSCODES", "250-AUTH PLAIN"}
-		if !s.mail.TLS {
-			offers = append(offers, "250-STARTTLS")
+func (s *session) AuthMechanisms() []string { return []string{sasl.Plain} }
+
+func (s *session) Auth(string) (sasl.Server, error) {
+	return sasl.NewPlainServer(func(_, username, password string) error {
+		s.authenticated = username == s.server.Username && password == s.server.Password
+		if !s.authenticated {
+			return parseReply("535 5.7.8 not you, " + s.server.Username)
 		}
-		s.reply(strings.Join(append(offers, "250 HELP"), "\r\n"))
-	case "STARTTLS":
-		s.reply("220 go on")
-		secure := tls.Server(s.conn, s.server.tls)
-		if secure.Handshake() != nil {
-			return false
-		}
-		s.conn, s.text, s.mail.TLS = secure, textproto.NewConn(secure), true
-	case "AUTH":
-		_, given, _ := strings.Cut(rest, " ")
-		raw, _ := base64.StdEncoding.DecodeString(given)
-		if s.authenticated = string(raw) == "\x00"+s.server.Username+"\x00"+s.server.Password; s.authenticated {
-			s.reply("235 2.7.0 welcome")
-		} else {
-			s.reply("535 5.7.8 not you, " + s.server.Username)
-		}
-	case "MAIL":
-		if s.server.Username != "" && !s.authenticated {
-			s.reply("530 5.7.0 sign in first")
-			return true
-		}
-		s.mail.From, s.mail.To = address(rest), nil
-		s.reply("250 2.1.0 fine")
-	case "RCPT":
-		s.mail.To = append(s.mail.To, address(rest))
-		s.reply("250 2.1.5 fine")
-	case "DATA":
-		return s.receiveData()
-	case "QUIT":
-		s.reply("221 2.0.0 bye")
-		return false
-	case "RSET", "NOOP":
-		s.reply("250 2.0.0 fine")
-	default:
-		s.reply("502 5.5.1 no")
-	}
-	return true
+		return nil
+	}), nil
 }
 
-func (s *session) receiveData() bool {
-	s.reply("354 go on")
-	raw, err := s.text.ReadDotBytes()
+func (s *session) Mail(from string, _ *smtp.MailOptions) error {
+	if s.server.Username != "" && !s.authenticated {
+		return parseReply("530 5.7.0 sign in first")
+	}
+	s.mail = Mail{From: from, Helo: s.conn.Hostname()}
+	_, s.mail.TLS = s.conn.TLSConnectionState()
+	return s.server.reply("MAIL")
+}
+
+func (s *session) Rcpt(to string, _ *smtp.RcptOptions) error {
+	if err := s.server.reply("RCPT"); err != nil {
+		return err
+	}
+	s.mail.To = append(s.mail.To, to)
+	return nil
+}
+
+func (s *session) Data(r io.Reader) error {
+	raw, err := io.ReadAll(r)
 	if err != nil {
-		return false
+		return err
 	}
+	if err := s.server.reply("."); err != nil {
+		return err
+	}
+	s.mail.Raw = bytes.ReplaceAll(raw, []byte("\r\n"), []byte("\n"))
 	s.server.mu.Lock()
-	override := s.server.replies["."]
-	if override == "" {
-		m := s.mail
-		m.Raw = raw
-		s.server.mails = append(s.server.mails, m)
-		override = "250 2.0.0 taken"
-	}
-	s.server.mu.Unlock()
-	s.reply(override)
-	return true
+	defer s.server.mu.Unlock()
+	s.server.mails = append(s.server.mails, s.mail)
+	return nil
 }
 
-// address returns the text between angle brackets.
-func address(rest string) string {
-	_, rest, _ = strings.Cut(rest, "<")
-	rest, _, _ = strings.Cut(rest, ">")
-	return rest
-}
+func (s *session) Reset()        {}
+func (s *session) Logout() error { return nil }
