@@ -73,7 +73,7 @@ func TestCacheKeepsTheLastLookDuringAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stored := organization.Public{Organization: "acme", Revision: 1, Profile: organization.Profile{Name: "One"}}
 		failure, reads := errors.New("no answer"), 0
-		c := &Cache{site: standard, entries: map[string]*entry{},
+		c := &Cache{site: standard,
 			read: func(context.Context, query.ProfileRequest, ...client.ReadOption) (organization.Public, error) {
 				reads++
 				return stored, failure

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -17,8 +18,8 @@ const (
 	ageMax = 2 * time.Second
 	// readTimeout is short, because a visitor waits, and an older look is better than a slow page.
 	readTimeout = 500 * time.Millisecond
-	// entriesMax limits the cache. When it is full, it starts afresh.
-	entriesMax = 1024
+	// keepFor is how long the brand of an organization stays in the cache after its last use.
+	keepFor = 24 * time.Hour
 )
 
 // Cache has the brands of organizations. It is safe for concurrent use, and has no goroutines. A nil Cache gives nil brands.
@@ -27,8 +28,7 @@ type Cache struct {
 	theme Theme
 	site  *Brand
 
-	mu      sync.RWMutex
-	entries map[string]*entry
+	entries cache.Cache[string, *entry]
 }
 
 type entry struct {
@@ -47,8 +47,7 @@ func NewCache(c *client.Client, theme Theme) *Cache {
 	read := func(ctx context.Context, q query.ProfileRequest, opts ...client.ReadOption) (organization.Public, error) {
 		return conn.AskDirectory(ctx, c, query.Profile, q, conn.ReadOptions(opts)...)
 	}
-	return &Cache{read: read, theme: theme, site: New(theme, organization.Public{}),
-		entries: map[string]*entry{}}
+	return &Cache{read: read, theme: theme, site: New(theme, organization.Public{})}
 }
 
 // Of returns the brand of an organization, or the site's own for the name "". While the cluster does not answer, it returns
@@ -72,10 +71,7 @@ func (c *Cache) OfShop(ctx context.Context) *Brand {
 
 // Logo returns the logo of an organization whose name a visitor gave. Such names do not enter the cache.
 func (c *Cache) Logo(ctx context.Context, name string) (organization.Public, error) {
-	c.mu.RLock()
-	known := c.entries[name] != nil
-	c.mu.RUnlock()
-	if !known {
+	if _, known := c.entries.Get(name); !known {
 		if p, err := c.read(ctx, query.ProfileRequest{Organization: name}, client.AllowStale()); p.Logo == nil {
 			return p, err
 		}
@@ -98,21 +94,10 @@ func (c *Cache) Refresh(ctx context.Context, name string) {
 }
 
 func (c *Cache) entry(name string) *entry {
-	c.mu.RLock()
-	e := c.entries[name]
-	c.mu.RUnlock()
-	if e != nil {
-		return e
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.entries) >= entriesMax {
-		clear(c.entries)
-	}
-	if c.entries[name] == nil {
-		c.entries[name] = &entry{}
-	}
-	return c.entries[name]
+	e, _ := c.entries.Load(context.Background(), name, func() (*entry, time.Duration, error) {
+		return &entry{}, keepFor, nil
+	})
+	return e
 }
 
 // get lets one caller renew an old entry while the others use it.
@@ -157,4 +142,5 @@ func (c *Cache) load(ctx context.Context, name string, e *entry, opts ...client.
 	}
 	next.readAt = time.Now()
 	e.state.Store(&next)
+	c.entries.Set(name, e, keepFor)
 }

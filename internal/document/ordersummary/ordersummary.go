@@ -10,15 +10,14 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 )
 
 // Summary is the current state of an order.
@@ -76,24 +75,17 @@ func (s Summary) EventCancelled() bool {
 // for concurrent use.
 type OrderReader struct {
 	client *client.Client
-
-	mu     sync.Mutex
-	events map[holdfast.EventRef]cachedEvent
-}
-
-type cachedEvent struct {
-	event  view.Event
-	readAt time.Time
+	events cache.Cache[holdfast.EventRef, view.Event]
 }
 
 const (
-	eventsMax     = 64          // cache size; the oldest entry is evicted first
+	eventsMax     = 64          // cache size
 	eventCacheTTL = time.Minute // how long a cached event is used
 )
 
 // NewOrderReader returns a reader with an empty cache.
 func NewOrderReader(c *client.Client) *OrderReader {
-	return &OrderReader{client: c, events: map[holdfast.EventRef]cachedEvent{}}
+	return &OrderReader{client: c, events: cache.Cache[holdfast.EventRef, view.Event]{Max: eventsMax}}
 }
 
 // Summary reads an order and its event, and returns the order's summary.
@@ -151,24 +143,14 @@ func (reader *OrderReader) Offer(
 }
 
 func (reader *OrderReader) event(ctx context.Context, ref holdfast.EventRef, bypassCache bool) (view.Event, error) {
-	now := time.Now()
-	reader.mu.Lock()
-	cached, ok := reader.events[ref]
-	reader.mu.Unlock()
-	if ok && !bypassCache && now.Sub(cached.readAt) < eventCacheTTL {
-		return cached.event, nil
+	if cached, ok := reader.events.Get(ref); ok && !bypassCache {
+		return cached, nil
 	}
 	event, err := reader.client.Event(ctx, ref)
 	if err != nil {
 		return view.Event{}, err
 	}
-	reader.mu.Lock()
-	defer reader.mu.Unlock()
-	if _, ok := reader.events[ref]; !ok && len(reader.events) >= eventsMax {
-		byAge := func(x, y holdfast.EventRef) int { return reader.events[x].readAt.Compare(reader.events[y].readAt) }
-		delete(reader.events, slices.MinFunc(slices.Collect(maps.Keys(reader.events)), byAge))
-	}
-	reader.events[ref] = cachedEvent{event, now}
+	reader.events.Set(ref, event, eventCacheTTL)
 	return event, nil
 }
 

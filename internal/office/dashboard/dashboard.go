@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -57,9 +58,9 @@ type Config struct {
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.
 type Dashboard struct {
 	Config
-	mux   *http.ServeMux
-	pages map[string]*template.Template
-	cache figureCache
+	mux     *http.ServeMux
+	pages   map[string]*template.Template
+	figures cache.Cache[holdfast.EventID, figuresRead]
 
 	uploads  *operation.Semaphore // limits the editor's forms in memory
 	decoding sync.Mutex           // lets one uploaded file at a time be decoded, which takes many times its size
@@ -229,7 +230,6 @@ func New(c Config) *Dashboard {
 		sharedStreams: &operation.Semaphore{Max: streamsMax},
 	}
 	d.uploads = &operation.Semaphore{Max: uploadsMax}
-	d.cache.events = map[holdfast.EventID]*cachedFigures{}
 	for _, r := range d.routes() {
 		d.mux.Handle(r.pattern, d.handler(r))
 	}

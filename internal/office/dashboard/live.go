@@ -1,19 +1,17 @@
 package dashboard
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -32,51 +30,25 @@ type figures struct {
 	Hall        *drawing
 }
 
-// figureCache caches the sales figures of each event, so that many open dashboards cause only one read from the
-// cluster.
-type figureCache struct {
-	mu     sync.Mutex // guards events and each cachedFigures.used
-	events map[holdfast.EventID]*cachedFigures
-}
-
-type cachedFigures struct {
-	lastUsed time.Time
-
-	mu      sync.Mutex // held while the shard is read
-	expires time.Time  // when figures and err become stale
+// figuresRead is the result of one read of an event's figures.
+type figuresRead struct {
 	figures *figures
-	err     error
+	err     error // kept like the figures, so that a cluster in trouble is not asked more often
 }
 
-// entry returns an event's cache entry, creating it if needed. It also evicts entries unused for a minute.
-func (c *figureCache) entry(event holdfast.EventID) *cachedFigures {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	maps.DeleteFunc(
-		c.events,
-		func(_ holdfast.EventID, e *cachedFigures) bool { return time.Since(e.lastUsed) > time.Minute },
-	)
-	if c.events[event] == nil {
-		c.events[event] = &cachedFigures{}
-	}
-	c.events[event].lastUsed = time.Now()
-	return c.events[event]
-}
-
-// figuresOf returns the latest figures of the request's event.
+// figuresOf returns the latest figures of the request's event. Many open dashboards cause only one read.
 func (d *Dashboard) figuresOf(req *request) (*figures, error) {
-	c := d.cache.entry(req.Event.ID)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if time.Now().After(c.expires) {
-		// Other requests share the result, so cancelling this request must not abort the read.
-		s, err := d.Client.Sales(context.WithoutCancel(req.Context()), req.Event.EventRef)
-		if c.err = err; err == nil {
-			c.figures = newFigures(&s)
+	// Other requests share the result, so cancelling this request must not abort the read.
+	ctx := context.WithoutCancel(req.Context())
+	read, err := d.figures.Load(ctx, req.Event.ID, func() (figuresRead, time.Duration, error) {
+		s, err := d.Client.Sales(ctx, req.Event.EventRef)
+		keep := report.RefreshInterval(s.Event.Orders)
+		if err != nil {
+			return figuresRead{err: err}, keep, nil
 		}
-		c.expires = time.Now().Add(report.RefreshInterval(s.Event.Orders))
-	}
-	return c.figures, c.err
+		return figuresRead{figures: newFigures(&s)}, keep, nil
+	})
+	return read.figures, cmp.Or(err, read.err)
 }
 
 func newFigures(s *view.Sales) *figures {

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"io"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -22,62 +21,24 @@ import (
 // ask, an event's list then takes at most a tenth of a CPU, and that of a small event is always fresh.
 const doorListReuse = 10
 
-// doorListCache has the lists that are being made or reused.
-type doorListCache struct {
-	mu    sync.Mutex
-	lists map[holdfast.EventID]*cachedDoorList
-}
-
-type cachedDoorList struct {
-	get   func() ([]byte, error)
-	until time.Time // zero while it is being made; guarded by doorListCache.mu
-}
-
-func (all *doorListCache) get(event holdfast.EventID, build func() ([]byte, error)) ([]byte, error) {
-	all.mu.Lock()
-	for id, list := range all.lists {
-		if !list.until.IsZero() && time.Now().After(list.until) {
-			delete(all.lists, id)
-		}
-	}
-	list := all.lists[event]
-	if list == nil {
-		list = &cachedDoorList{}
-		list.get = sync.OnceValues(func() ([]byte, error) {
-			start := time.Now()
-			data, err := build()
-			all.mu.Lock()
-			defer all.mu.Unlock()
-			if list.until = time.Now(); err == nil {
-				list.until = list.until.Add(doorListReuse * time.Since(start))
-			}
-			return data, err
-		})
-		if all.lists == nil {
-			all.lists = map[holdfast.EventID]*cachedDoorList{}
-		}
-		all.lists[event] = list
-	}
-	all.mu.Unlock()
-	return list.get()
-}
-
 func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 	signer, err := c.TicketSigner()
 	if err != nil {
 		return organizer.File{}, err
 	}
-	data, err := c.doorLists.get(c.Event.ID, func() ([]byte, error) {
-		list := organizer.DoorList{At: time.Now().UTC(), Keys: [][]byte{signer.Public()}}
+	data, err := c.doorLists.Load(c, c.Event.ID, func() ([]byte, time.Duration, error) {
+		began := time.Now()
+		list := organizer.DoorList{At: began.UTC(), Keys: [][]byte{signer.Public()}}
 		var tickets []holdfast.DoorTicket
 		// Other doors wait for this list too, so it goes on if this one hangs up.
 		for t, err := range c.Client.DoorList(context.WithoutCancel(c), c.Event.EventRef) {
 			if err != nil {
-				return nil, err
+				return nil, 0, err
 			}
 			tickets = append(tickets, t)
 		}
-		return encodeDoorList(list, c.Event, tickets)
+		data, err := encodeDoorList(list, c.Event, tickets)
+		return data, doorListReuse * time.Since(began), err
 	})
 	return organizer.File{Name: c.Event.Name + "-door-list.json.gz", ContentType: "application/gzip",
 		Write: func(w io.Writer) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -55,7 +56,7 @@ type Service struct {
 	Config
 	Reports, Searches Semaphore
 	clients           userClients
-	doorLists         doorListCache
+	doorLists         cache.Cache[holdfast.EventID, []byte] // compressed
 	scannedEvents     Recent[view.Event]
 }
 
@@ -177,7 +178,7 @@ func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (v
 	read := func() (view.Event, error) { return s.DataClient.Event(ctx, ParseEventRef(name)) }
 	switch row {
 	case organizer.ScanTicket.Row:
-		return s.scannedEvents.Get(name, time.Now(), read)
+		return s.scannedEvents.Get(ctx, name, time.Now(), read)
 	case organizer.DeleteEvent.Row: // a repeat frees the name of an event whose deletion was interrupted
 		if e, err := read(); !errors.Is(err, holdfast.NotFound) {
 			return e, err

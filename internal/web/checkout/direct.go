@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -27,13 +27,16 @@ type DirectPayments struct {
 	worker   *settlement.Worker
 	info     ProviderInfo
 	log      *slog.Logger
-	refs     refCache
+	// refs has the provider's payment id for each attempt, which saves a call to the provider on every status poll.
+	refs cache.Cache[attemptKey, payment.Ref]
 }
 
 // NewDirectPayments returns a DirectPayments. info holds the provider settings that are sent to browsers.
 func NewDirectPayments(c *client.Client, p payment.Provider, w *settlement.Worker, info ProviderInfo) *DirectPayments {
 	info.TestMode = p.Mode() != holdfast.ModeLive
-	return &DirectPayments{client: c, provider: p, worker: w, info: info, log: w.Logger()}
+	s := &DirectPayments{client: c, provider: p, worker: w, info: info, log: w.Logger()}
+	s.refs.Max = refsMax
+	return s
 }
 
 // Collectors returns the Prometheus metrics of the background worker.
@@ -74,7 +77,7 @@ func (s *DirectPayments) GetOrCreate(ctx context.Context, a Attempt) (clientSecr
 		defer cancel()
 		_ = s.client.AttachPayment(ctx, ref)
 	}
-	s.refs.put(refCacheKey{a.Hold, a.Number}, p.Ref)
+	s.refs.Set(attemptKey{a.Hold, a.Number}, p.Ref, refsKeepFor)
 	return p.ClientSecret.Reveal(), nil
 }
 
@@ -163,8 +166,8 @@ func (s *DirectPayments) quoteOf(ctx context.Context, a Attempt) (holdfast.Quote
 // findRef returns the provider's id for an attempt's payment, and the identity of this cluster. If the id is neither
 // cached nor in the shard, it asks the provider to create the payment again, which returns the existing one.
 func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, holdfast.ClusterIdentity, error) {
-	key := refCacheKey{a.Hold, a.Number}
-	ref, ok := s.refs.get(key)
+	key := attemptKey{a.Hold, a.Number}
+	ref, ok := s.refs.Get(key)
 	if !ok && s.worker.CallsAreScarce() {
 		readCtx, cancel := context.WithTimeout(ctx, optionalTimeout)
 		h, err := s.client.GetHold(readCtx, a.Event, a.Hold)
@@ -181,7 +184,7 @@ func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, h
 	}
 	p, cluster, err := s.createAtProvider(ctx, a)
 	if err == nil {
-		s.refs.put(key, p.Ref)
+		s.refs.Set(key, p.Ref, refsKeepFor)
 	}
 	return p.Ref, cluster, err
 }
@@ -213,38 +216,17 @@ func (s *DirectPayments) HandleWebhook(ctx context.Context, body []byte, signatu
 	return buyerError(s.worker.HandleWebhook(ctx, body, signature))
 }
 
-// refCache caches the provider's payment id for each attempt, which saves a call to the provider on every status poll.
-// A full cache evicts the older half of its entries.
-type refCache struct {
-	mu           sync.Mutex
-	current, old map[refCacheKey]payment.Ref
-}
-
-type refCacheKey struct {
+// attemptKey names a payment attempt in DirectPayments.refs.
+type attemptKey struct {
 	hold    holdfast.HoldID
 	attempt holdfast.Attempt
 }
 
-const refsMax = 1 << 15 // size limit of each of refCache's two maps
-
-func (r *refCache) put(key refCacheKey, ref payment.Ref) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.current == nil || len(r.current) >= refsMax {
-		r.current, r.old = map[refCacheKey]payment.Ref{}, r.current
-	}
-	r.current[key] = ref
-}
-
-func (r *refCache) get(key refCacheKey) (payment.Ref, bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	ref, ok := r.current[key]
-	if !ok {
-		ref, ok = r.old[key]
-	}
-	return ref, ok
-}
+// The limits of DirectPayments.refs.
+const (
+	refsMax     = 1 << 16
+	refsKeepFor = 10 * time.Minute
+)
 
 // buyerError translates a provider's error into an error for buyers. It returns other errors unchanged.
 // docs/operating/providers.md lists the same cases.

@@ -7,22 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
-
-func TestRefCacheIsBounded(t *testing.T) {
-	var r refCache
-	for n := range uint32(3 * refsMax) {
-		r.put(refCacheKey{attempt: holdfast.Attempt(n)}, "pi")
-	}
-	_, first := r.get(refCacheKey{attempt: 0})
-	_, last := r.get(refCacheKey{attempt: 3*refsMax - 1})
-	if n := len(r.current) + len(r.old); n > 2*refsMax || first || !last {
-		t.Errorf("%d references; the first is there: %t, the last: %t", n, first, last)
-	}
-}
 
 // For each kind of provider error, the HTTP status, retry advice and message must match the table in docs/operating/providers.md.
 func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {

@@ -89,7 +89,7 @@ func (s *Server) rolesFor(r *request, row *organizer.Row) ([]holdfast.User, erro
 	if err := s.checkOrigin(r); err != nil {
 		return nil, err
 	}
-	return s.scannerRoles.Get(r.Header.Get("Authorization"), time.Now(),
+	return s.scannerRoles.Get(r.Context(), r.Header.Get("Authorization"), time.Now(),
 		func() ([]holdfast.User, error) { return s.staffRoles(r) })
 }
 

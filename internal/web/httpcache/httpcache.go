@@ -5,11 +5,14 @@ package httpcache
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/process/cache"
 )
 
 // Values of the Cache-Control header.
@@ -79,34 +82,18 @@ type Response struct {
 // maxAge is how long a Cache reuses a response. It is short, because a CDN may keep the response for another second.
 const maxAge = 50 * time.Millisecond
 
-// Cache reuses each response for maxAge. Entries are never evicted, so keys must not come from visitor input. The zero
-// value is ready to use and safe for concurrent use.
+// Cache reuses each response for maxAge. The zero value is ready to use and safe for concurrent use.
 type Cache struct {
-	mu      sync.Mutex
-	entries map[string]entry
-}
-
-type entry struct {
-	Response
-	builtAt time.Time
+	responses cache.Cache[string, Response]
 }
 
 // Get returns the cached response for key. If there is none or it has expired, one caller builds a new response while
 // the others wait.
 func (c *Cache) Get(key string, build func() (Response, error)) (Response, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if e, ok := c.entries[key]; ok && time.Since(e.builtAt) < maxAge {
-		return e.Response, nil
-	}
-	r, err := build()
-	if err == nil {
-		if c.entries == nil {
-			c.entries = map[string]entry{}
-		}
-		c.entries[key] = entry{r, time.Now()}
-	}
-	return r, err
+	return c.responses.Load(context.Background(), key, func() (Response, time.Duration, error) {
+		response, err := build()
+		return response, maxAge, err
+	})
 }
 
 const (
