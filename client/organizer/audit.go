@@ -5,7 +5,9 @@ import "time"
 // ListEventAudit lists the latest changes of an event by staff and operators, refused ones included.
 var ListEventAudit = define[EventListRequest, AuditList](Row{Name: "listEventAudit", Route: "GET /events/{event}/audit",
 	Roles: Auditors, Command: "audit list",
-	Summary: "Read an event's audit log"})
+	Summary: "Read an event's audit log",
+	Columns: "time author action outcome change",
+})
 
 // ListAudit lists the latest changes of the organization's users, API keys and quotas.
 var ListAudit = define[ListRequest, AuditList](Row{Name: "listAudit", Route: "GET /audit",
@@ -32,6 +34,7 @@ type AuditRecord struct {
 	Author   string         `json:"author"`
 	Action   string         `json:"action"`
 	Outcome  string         `json:"outcome"`
+	Change   string         `json:"change"` // the changed fields in one line, for people
 	Before   map[string]any `json:"before,omitempty"`
 	After    map[string]any `json:"after,omitempty"`
 	LogIndex uint64         `json:"log_index"`

@@ -11,7 +11,14 @@ var (
 	// same idempotency key within 24 hours returns the first order.
 	Sell = define[SellRequest, Order](
 		Row{Name: "sellTickets", Route: "POST /events/{event}/orders", Roles: SeatManagers,
-			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away"},
+			Command: "order sell", Summary: "Sell tickets for cash, by card or by invoice, or give them away",
+			Needs: MasterKeys | Secret,
+			Help: `The sale passes the waiting room and the limits for buyers, and works also before and between the phases. The
+tickets are valid at once. The output has the link to their page, and --pdf writes them for printing.`,
+			Example: `holdfast order sell hamlet --best 2 --by cash
+holdfast order sell hamlet --seat 105/C/7 --seat 105/C/8 --price-type adult,child --by card --mail < customer.txt
+holdfast order sell hamlet --best 4 --allocation press --by complimentary`,
+		},
 	)
 	// MarkInvoicePaid is refused with holdfast.InvoiceNotOpen if the order has no open invoice.
 	MarkInvoicePaid = define[OrderAction, Order](Row{Name: "markInvoicePaid",
@@ -23,7 +30,7 @@ var (
 		Summary: "Cancel an order whose invoice is open, and put its seats back on sale"})
 	// GetTakings adds up one day over all events of the organization.
 	GetTakings = define[TakingsRequest, Takings](Row{Name: "getTakings", Route: "GET /takings", Roles: TakingsReaders,
-		Command: "order takings", Summary: "Read what each cashier has sold and paid out on one day"})
+		Command: "order takings", Summary: "Show what each cashier has sold and paid out on one day, across events"})
 )
 
 // TakingsReaders may see the cashiers' totals.
@@ -31,15 +38,15 @@ var TakingsReaders = Auditors.And(holdfast.RoleBoxOffice)
 
 // Selection says which seats to take. Its fields can be combined.
 type Selection struct {
-	Seats      []string       `json:"seats,omitempty"`       // such as 104/A/10
-	Best       int            `json:"best,omitempty"`        // this many of the best free seats, side by side
-	Wheelchair int            `json:"wheelchair,omitempty"`  // a wheelchair space and seats beside it, this many in all
-	General    int            `json:"general,omitempty"`     // this many general-admission tickets
-	Section    string         `json:"section,omitempty"`     // for best, wheelchair and general
-	Tier       string         `json:"tier,omitempty"`        // for best and wheelchair
-	AllowApart bool           `json:"allow_apart,omitempty"` // the best seats need not be side by side
-	Allocation string         `json:"allocation,omitempty"`  // for best and general; named seats can be in any
-	Extras     map[string]int `json:"extras,omitempty"`      // the count of each extra, by its name
+	Seats      []string       `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER"`
+	Best       int            `json:"best,omitempty" help:"this many of the best free seats, side by side"`
+	Wheelchair int            `json:"wheelchair,omitempty" help:"a wheelchair space and seats beside it, this many in all"`
+	General    int            `json:"general,omitempty" help:"this many general-admission tickets"`
+	Section    string         `json:"section,omitempty" help:"for best, wheelchair and general: only this section"`
+	Tier       string         `json:"tier,omitempty" help:"for best and wheelchair: only this price tier"`
+	AllowApart bool           `json:"allow_apart,omitempty" help:"the best seats need not be side by side"`
+	Allocation string         `json:"allocation,omitempty" help:"for best and general; named seats can be in any"`
+	Extras     map[string]int `json:"extras,omitempty" cli:"extra" help:"the count of each extra, by its name"`
 }
 
 // SellRequest is a sale at the box office.
@@ -49,25 +56,25 @@ type SellRequest struct {
 	Selection
 	// PriceTypes has the price types of the tickets, in the order of seats, best, wheelchair and general. Further
 	// tickets get the event's first type.
-	PriceTypes []string `json:"price_types,omitempty"`
-	Hold       string   `json:"hold,omitempty"` // an open hold to sell, instead of a selection
+	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"the price types of the tickets, in their order"`
+	Hold       string   `json:"hold,omitempty" help:"an open hold to sell, instead of a selection"`
 
-	By        string `json:"by"`                  // cash, card, invoice or complimentary
-	Paid      bool   `json:"paid,omitempty"`      // the invoice is paid already; otherwise it is open
-	Reference string `json:"reference,omitempty"` // such as an invoice's number; it is kept for good, so use no name
+	By        string `json:"by" help:"cash, card, invoice or complimentary"`
+	Paid      bool   `json:"paid,omitempty" help:"the invoice is paid already; otherwise it is open"`
+	Reference string `json:"reference,omitempty" help:"such as an invoice's number; it is kept for good, so use no name"`
 	// TotalMinor, if given, is what the tickets must cost with fees and tax. Otherwise nothing is sold.
-	TotalMinor *int64 `json:"total_minor,omitempty"`
+	TotalMinor *int64 `json:"total_minor,omitempty" help:"sell only if the tickets cost this, such as 98.00"`
 
-	Name string `json:"name,omitempty"`
-	Mail string `json:"mail,omitempty"` // gets the tickets
+	Name string `json:"name,omitempty" cli:"-"`
+	Mail string `json:"mail,omitempty" cli:"-"` // gets the tickets
 	// Answers has the answers to the event's questions, by name: one, or one for each ticket.
-	Answers       map[string][]string `json:"answers,omitempty"`
-	SkipQuestions bool                `json:"skip_questions,omitempty"` // sell without answers, even required ones
+	Answers       map[string][]string `json:"answers,omitempty" cli:"-"`
+	SkipQuestions bool                `json:"skip_questions,omitempty" help:"sell without answers, even required ones"`
 }
 
 // TakingsRequest names a day.
 type TakingsRequest struct {
-	Day string `json:"-" query:"day" required:"true"` // such as 2027-03-12, in the time zone of each event
+	Day string `json:"-" query:"day" required:"true" help:"such as 2027-03-12, in the time zone of each event"`
 }
 
 // Takings has one total for each cashier, currency and way of payment.

@@ -16,7 +16,13 @@ var DoorStaff = SeatManagers.And(holdfast.RoleCheckIn)
 var (
 	// ScanTicket checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes.
 	ScanTicket = define[ScanRequest, Scan](Row{Name: "scanTicket", Route: "POST /events/{event}/scans",
-		Roles: DoorStaff, Command: "checkin scan", Summary: "Check a ticket in or out", Unlimited: true})
+		Roles: DoorStaff, Command: "checkin scan", Summary: "Check a ticket in or out", Unlimited: true,
+		Args:  "EVENT TICKET",
+		Needs: Secret,
+		Help: `TICKET is the text of its QR code or, for a guest without one, its name, such as K7M3QXA-2. To check the
+signature of a code, an operator needs the secret of the frontends. The command fails unless the guest may pass.`,
+		Example: "holdfast checkin scan hamlet K7M3QXA-2 --door North",
+	})
 	UndoScan = define[ScanRef, Scan](Row{Name: "undoScan", Route: "POST /events/{event}/scans/{scan}/undo",
 		Roles: DoorStaff, Command: "checkin undo", Summary: "Take a scan back"})
 	ListScans = define[ScansRequest, Scans](Row{Name: "listScans", Route: "GET /events/{event}/scans",
@@ -25,11 +31,18 @@ var (
 		Roles: AllStaff, Command: "checkin status", Summary: "Count who is in, and the scans of each door"})
 	// FindGuests uses POST to keep names out of URLs.
 	FindGuests = define[GuestSearch, Guests](Row{Name: "findGuests", Route: "POST /events/{event}/guests/search",
-		Roles: GuestReaders, Command: "checkin find", Summary: "Find tickets by a guest's name or an order code"})
+		Roles: GuestReaders, Command: "checkin find", Summary: "Find tickets by a guest's name or an order code",
+		Args:    "EVENT TEXT",
+		Needs:   MasterKeys,
+		Example: "holdfast checkin find hamlet lovelace",
+	})
 	// GetDoorList returns a DoorList as JSON, compressed with gzip: see ReadDoorList.
 	GetDoorList = define[EventRef, File](Row{Name: "getDoorList", Route: "GET /events/{event}/door-list",
 		Roles: DoorStaff, Command: "checkin export",
-		Summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip"})
+		Summary: "Download the public keys and the tickets that a scanner needs offline, as JSON with gzip",
+		Needs:   Secret,
+		Example: "holdfast checkin export hamlet -o json > door-list.json",
+	})
 )
 
 // ScanRequest reports a ticket that is shown at a door. It has either Code or Ticket.
@@ -37,16 +50,16 @@ type ScanRequest struct {
 	EventAction
 	// ID is scan_ and 32 random hex digits. A scan that is sent again with the same ID counts once. The idempotency key
 	// serves as the ID, if that is empty. Without either, every request is a new scan.
-	ID   string `json:"id,omitempty"`
-	Code string `json:"code,omitempty"` // the text of the QR code
+	ID   string `json:"id,omitempty" help:"scan_ and 32 hex digits; a scan with the same id counts once"`
+	Code string `json:"code,omitempty" cli:"-"` // the text of the QR code
 	// Alternative is another reading of the same keystrokes of a hand scanner. It is used if Code has no valid signature.
-	Alternative string `json:"alternative,omitempty"`
-	Ticket      string `json:"ticket,omitempty"`   // a name such as K7M3QXA-2, for a guest without a code
-	Door        string `json:"door"`               // at most 32 bytes
-	Out         bool   `json:"out,omitempty"`      // the guest leaves, and may enter again
-	Vouchers    bool   `json:"vouchers,omitempty"` // the door takes vouchers for extras instead of tickets
+	Alternative string `json:"alternative,omitempty" cli:"-"`
+	Ticket      string `json:"ticket,omitempty"` // a name such as K7M3QXA-2, for a guest without a code
+	Door        string `json:"door" default:"Command line" help:"the name of the door, at most 32 bytes"`
+	Out         bool   `json:"out,omitempty" help:"the guest leaves, and may enter again"`
+	Vouchers    bool   `json:"vouchers,omitempty" help:"the door takes vouchers for extras instead of tickets"`
 	// OfflineAt says that the door has already let the guest pass, at this time.
-	OfflineAt time.Time `json:"offline_at,omitzero"`
+	OfflineAt time.Time `json:"offline_at,omitzero" help:"the guest was already let through at this time, in RFC 3339"`
 }
 
 // ScanRef names a scan.
@@ -81,9 +94,9 @@ type Scan struct {
 // ScansRequest asks for one page of scans.
 type ScansRequest struct {
 	EventRef
-	Conflicts bool   `json:"-" query:"conflicts"` // only the entries too many
-	After     string `json:"-" query:"after"`     // Scans.Next of the page before
-	Limit     int    `json:"-" query:"limit"`     // at most 10,000; 0 means 100
+	Conflicts bool   `json:"-" query:"conflicts" help:"only second entries, and offline entries of invalid tickets"`
+	After     string `json:"-" query:"after" cli:"-"` // Scans.Next of the page before
+	Limit     int    `json:"-" query:"limit"`         // at most 10,000; 0 means 100
 }
 
 // Scans is one page of scans.

@@ -152,11 +152,25 @@ type Error struct {
 	RetryAfterMs int64  `json:"retry_after_ms"`
 	Command      string `json:"command"` // for an unknown outcome: the id of the command
 	// UnavailableSeats are the requested seats that are not free.
-	UnavailableSeats []holdfast.SeatIndex `json:"unavailable_seats"`
-	Errors           []FieldError         `json:"errors"` // all mistakes in an event file
+	UnavailableSeats []holdfast.SeatIndex          `json:"unavailable_seats"`
+	Alternatives     []holdfast.SeatIndex          `json:"alternatives"` // free seats near them
+	SeatLabels       map[holdfast.SeatIndex]string `json:"seat_labels"`  // the names of both
+	Hold             string                        `json:"hold"`         // the buyer's hold that prevents another one
+	RemainingLimit   int                           `json:"remaining_limit"`
+	Errors           []FieldError                  `json:"errors"` // all mistakes in an event file
 
 	op string
 }
+
+// SeatsError adds the names of its seats to an error that is, or wraps, a *holdfast.Refusal.
+type SeatsError struct {
+	Err    error
+	Labels map[holdfast.SeatIndex]string
+}
+
+func (e *SeatsError) Error() string { return e.Err.Error() }
+
+func (e *SeatsError) Unwrap() error { return e.Err }
 
 // FieldError is one mistake in an event file.
 type FieldError struct {
@@ -181,7 +195,7 @@ var kindByStatus = map[int]holdfast.Kind{
 	http.StatusServiceUnavailable: holdfast.Unavailable,
 }
 
-// Unwrap returns a *holdfast.Refusal if the shard has refused the request, and a *holdfast.Error otherwise.
+// Unwrap leads to a *holdfast.Refusal if the shard has refused the request, and to a *holdfast.Error otherwise.
 func (e *Error) Unwrap() error {
 	wait := time.Duration(e.RetryAfterMs) * time.Millisecond
 	kind := cmp.Or(kindByStatus[e.Status], holdfast.Internal)
@@ -200,13 +214,17 @@ func (e *Error) Unwrap() error {
 	}
 	for _, outcome := range holdfast.Outcomes() {
 		if e.Code == outcome.String() {
-			return &holdfast.Refusal{
-				Op:          e.op,
-				Outcome:     outcome,
-				Unavailable: e.UnavailableSeats,
-				Field:       e.Field,
-				RetryAfter:  wait,
-			}
+			hold, _ := holdfast.ParseHoldID(e.Hold) // zero if there is none
+			return &SeatsError{Labels: e.SeatLabels, Err: &holdfast.Refusal{
+				Op:             e.op,
+				Outcome:        outcome,
+				Hold:           hold,
+				Unavailable:    e.UnavailableSeats,
+				Alternatives:   e.Alternatives,
+				RemainingLimit: e.RemainingLimit,
+				Field:          e.Field,
+				RetryAfter:     wait,
+			}}
 		}
 	}
 	return &holdfast.Error{Kind: kind, Op: e.op, Message: e.Message, Field: e.Field, RetryAfter: wait}

@@ -5,7 +5,7 @@ package organizer
 // ListDates lists all dates of an event's show by their start, drafts included. It also takes the show's name.
 var ListDates = define[EventRef, DateList](Row{Name: "listDates", Route: "GET /events/{event}/dates",
 	Roles: AllStaff, Command: "event dates", TakesShow: true,
-	Summary: "List the dates of a show"})
+	Summary: "List the dates of a show, given its name or that of one date"})
 
 // DateList has the dates of a show.
 type DateList struct {
@@ -19,18 +19,23 @@ type DateList struct {
 var MoveTickets = define[MoveRequest, Order](
 	Row{Name: "moveTickets", Route: "POST /events/{event}/orders/{order}/change-date",
 		Roles: OrderEditors, Command: "order change-date",
-		Summary: "Move tickets to another date"},
+		Summary: "Move tickets to another date of the show: all of them or none",
+		Needs:   MasterKeys,
+		Help: `They get a new order, which is printed and mailed to the buyer, and the old ones no longer open the door.
+Nothing is charged or refunded, whatever the new seats cost.`,
+		Example: "holdfast order change-date hamlet-2027-03-12-1930 K7M3QXA --date hamlet-2027-03-13-1930 --ticket 2 --to Stalls/C/7",
+	},
 )
 
 // MoveRequest names tickets and their new date.
 type MoveRequest struct {
 	OrderAction
-	Date string `json:"date"` // the name or the id of the other date
+	Date string `json:"date" cli:",required" help:"the name or the id of the other date"`
 	// Each by its number in the order, its name or its id. By default all valid tickets and extras that the buyer holds.
-	Tickets []string `json:"tickets,omitempty"`
+	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"a ticket's number or name; by default all valid ones"`
 	// One for each ticket that is no extra, as SECTION/ROW/NUMBER or the name of a standing section. By default the same
 	// seats as before.
-	Seats []string `json:"seats,omitempty"`
+	Seats []string `json:"seats,omitempty" cli:"to" help:"the new seat, one for each ticket; by default the same seats"`
 }
 
 // DateMove links an order to an order for another date.

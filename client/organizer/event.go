@@ -38,6 +38,8 @@ type Event struct {
 	Allocations []AllocationCounts `json:"allocations"`
 	Extras      []TierCounts       `json:"extras,omitempty"`
 	Phases      []Phase            `json:"phases"`
+	// Only after the event's file was applied: why buyers could not pay, if they could not.
+	PaymentProblem string `json:"payment_problem,omitempty"`
 }
 
 // SectionCounts counts the seats of a section.
@@ -102,6 +104,7 @@ type Plan struct {
 	Waiting     int          `json:"waiting"` // visitors in the waiting room
 	Field       string       `json:"refused_field,omitempty"`
 	Refusal     string       `json:"refusal,omitempty"`
+	RefusalCode string       `json:"refusal_code,omitempty"` // the code of the error that applying the file would give
 	Seats       []Seat       `json:"seats_in_the_way,omitempty"`
 	Reallocated []Seat       `json:"seats_of_buyers_that_change_allocation,omitempty"`
 	Impacts     []Impact     `json:"needs_confirmation,omitempty"`

@@ -12,7 +12,9 @@ const eventBytesMax = 8 << 20
 // ListEvents lists the organization's events, drafts included, oldest first.
 var ListEvents = define[ListRequest, EventList](Row{Name: "listEvents", Route: "GET /events",
 	Roles: AllStaff, Command: "event list",
-	Summary: "List the events"})
+	Summary: "List the events",
+	Columns: "event name shard title",
+})
 
 // EventList is a page of events.
 type EventList struct {
@@ -33,7 +35,7 @@ type EventSummary struct {
 // GetEvent reads an event.
 var GetEvent = define[EventRef, Event](Row{Name: "getEvent", Route: "GET /events/{event}",
 	Roles: AllStaff, Command: "event show",
-	Summary: "Read the state of an event and its seats"})
+	Summary: "Show the sale of an event, and its seats by state, section, tier and allocation"})
 
 // CreateEvent creates a draft. If an event of that name exists, it is returned if it equals the file, and otherwise the
 // request is refused. So it is safe to repeat. The file of a show creates a draft for each date, and the first is returned.
@@ -74,7 +76,9 @@ type EventUpdate struct {
 // dates that are still to come.
 var ExportEvent = define[EventRef, ExportedEvent](Row{Name: "exportEvent", Route: "GET /events/{event}/file",
 	Roles: AllStaff, Command: "event export",
-	TakesShow: true, Summary: "Read an event as its file"})
+	TakesShow: true, Summary: "Read an event as its file; applying that changes nothing",
+	Example: "holdfast event export hamlet > hamlet.yaml",
+})
 
 // ExportedEvent is the file of an event.
 type ExportedEvent struct {
@@ -84,24 +88,32 @@ type ExportedEvent struct {
 
 // GetPicture downloads the event's picture.
 var GetPicture = define[EventRef, File](Row{Name: "getPicture", Route: "GET /events/{event}/picture",
-	Roles: AllStaff, Command: "event show",
-	Summary: "Download the picture"})
+	Roles: AllStaff, Command: "event picture",
+	Summary: "Download the picture",
+	Example: "holdfast event picture hamlet --file hamlet.jpg",
+})
 
 // PutPicture replaces the event's picture, on all dates that its file has.
 var PutPicture = define[PictureRequest, Event](Row{Name: "putPicture", Route: "PUT /events/{event}/picture",
-	Roles: Owners, Command: "event apply", BodyBytesMax: eventBytesMax,
-	Summary: "Replace the picture"})
+	Roles: Owners, Command: "event set-picture", BodyBytesMax: eventBytesMax,
+	Summary: "Replace the picture",
+	Columns: "event name version",
+	Example: "holdfast event set-picture hamlet --file hamlet.jpg",
+})
 
 // PictureRequest has a picture.
 type PictureRequest struct {
 	EventAction
-	Data []byte `json:"data"` // JPEG, PNG or WebP, of at most 512 KiB
+	Data []byte `json:"data" cli:"file,required" help:"JPEG, PNG or WebP, of at most 512 KiB"`
 }
 
 // CheckEvent checks what buyers will need.
 var CheckEvent = define[EventRef, Checks](Row{Name: "checkEvent", Route: "GET /events/{event}/checks",
 	Roles: Owners, Command: "event check",
-	Summary: "Check whether an event is ready for sale"})
+	Summary: "Check what buyers will need: payment, prices, codes, mail, times and the cluster",
+	Help: `The exit code is 3 if there is a problem. "event publish" checks the same. Settlement frontends repeat it a day
+and an hour before the waiting room or the sale opens, and mail problems to the event's contact.`,
+})
 
 // Checks has the result of each check.
 type Checks struct {
@@ -118,98 +130,137 @@ type Check struct {
 // DeleteEvent deletes a draft that was never opened, and frees its name.
 var DeleteEvent = define[EventRef, None](Row{Name: "deleteEvent", Route: "DELETE /events/{event}",
 	Roles: Owners, Command: "event delete",
-	Summary: "Delete a draft"})
+	Summary: "Delete a draft that was never opened, and free its name",
+	Then:    ListEvents.Row,
+})
 
 // PublishEvent shows a draft to visitors, and starts its schedule. The name of a show publishes all its drafts.
 var PublishEvent = define[EventAction, Event](Row{Name: "publishEvent", Route: "POST /events/{event}/publish",
 	Roles: Owners, Command: "event publish",
-	TakesShow: true, Summary: "Publish a draft"})
+	TakesShow: true, Summary: "Show a draft to visitors, and start its schedule",
+	Columns: "event name sale",
+	Help: `The waiting room and the sale open at their times. The event needs a title, a date and a venue. Other problems
+that "event check" finds are printed as warnings. The name of a show publishes all its dates.`,
+})
 
 // OpenSale opens the sale now, or continues a paused one. It publishes a draft.
 var OpenSale = define[EventAction, Event](Row{Name: "openSale", Route: "POST /events/{event}/open",
 	Roles: Owners, Command: "event open",
-	Summary: "Open or continue the sale"})
+	Summary: "Open the sale, or continue a paused one",
+	Columns: "event name sale",
+})
 
 // PauseSale stops new holds. Existing holds can still be paid.
 var PauseSale = define[EventAction, Event](Row{Name: "pauseSale", Route: "POST /events/{event}/pause",
 	Roles: Owners, Command: "event pause",
-	Summary: "Pause the sale"})
+	Summary: "Pause the sale: no new holds, but existing ones can still be paid",
+	Columns: "event name sale",
+})
 
 // CloseSale ends the sale for good.
 var CloseSale = define[EventAction, Event](Row{Name: "closeSale", Route: "POST /events/{event}/close",
 	Roles: Owners, Command: "event close",
-	Summary: "Close the sale for good"})
+	Summary: "Close the sale for good",
+	Columns: "event name sale",
+})
 
 // PostponeEvent gives an event a new date, and mails every buyer.
 var PostponeEvent = define[Postponement, Event](Row{Name: "postponeEvent", Route: "POST /events/{event}/postpone",
 	Roles: Owners, Command: "event postpone",
-	Summary: "Give an event a new date"})
+	Summary: "Give an event a new date, and mail every buyer",
+	Help: `Tickets stay valid. Every buyer gets a mail with a calendar entry, and can return the order for a full refund on
+its page. Times are those of the venue. The times of the sale and its phases do not move. A sale that closed only because
+the event was over opens again. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
+	Example: `holdfast event postpone hamlet --starts "2027-09-18 20:00" --yes --wait`,
+})
 
 // Postponement has times of the venue, such as 2027-09-18 20:00.
 type Postponement struct {
 	EventAction
-	Starts      string `json:"starts"`
-	Doors       string `json:"doors,omitempty"`        // by default they move with the start
-	Ends        string `json:"ends,omitempty"`         // by default it moves with the start
-	RefundUntil string `json:"refund_until,omitempty"` // for returns, or none; by default a day before the start
-	Confirm     bool   `json:"confirm,omitempty"`      // needed if the event has orders
+	Starts      string `json:"starts" help:"the new start"`
+	Doors       string `json:"doors,omitempty" help:"when the doors open; by default they move with the start"`
+	Ends        string `json:"ends,omitempty" help:"the end; by default it moves with the start"`
+	RefundUntil string `json:"refund_until,omitempty" help:"how long buyers can return tickets, or none; by default until a day before the start"`
+	Confirm     bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // ChangeVenue moves an event to another venue in the same time zone, and mails every buyer.
 var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "POST /events/{event}/venue",
 	Roles: Owners, Command: "event venue",
-	Summary: "Move an event to another venue"})
+	Summary: "Move an event to another venue, and mail every buyer",
+	Help: `The venue must be in the same time zone. Tickets and seats stay as they are, and every buyer gets a mail with a
+calendar entry. An event with orders needs a confirmation: answer the question at a terminal, or give --yes.`,
+	Example: `holdfast event venue hamlet --name "City Hall" --address "Market 1, Hamburg" --yes`,
+})
 
 // VenueChange has the new venue.
 type VenueChange struct {
 	EventAction
-	Name    string `json:"name"`
-	Address string `json:"address,omitempty"`
-	Confirm bool   `json:"confirm,omitempty"` // needed if the event has orders
+	Name    string `json:"name" cli:",required" help:"the name of the new venue"`
+	Address string `json:"address,omitempty" help:"its address in one line"`
+	Confirm bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // CancelEvent cancels an event for good: every order is refunded, and every buyer gets a mail.
 var CancelEvent = define[Cancellation, Event](Row{Name: "cancelEvent", Route: "POST /events/{event}/cancel",
 	Roles: Owners, Command: "event cancel",
-	Summary: "Cancel an event and refund every order"})
+	Summary: "Cancel an event for good: refund every order and mail every buyer",
+	Help: `Its sale closes, all holds end, and every order is refunded with its fees. The cluster does this work within the
+payment provider's limits, also if this command or a frontend stops. It cannot be undone, and it is safe to repeat.`,
+	Example: "holdfast event cancel hamlet --yes --wait",
+})
 
 // Cancellation cannot be undone.
 type Cancellation struct {
 	EventAction
-	Confirm bool `json:"confirm,omitempty"` // needed if the event has orders
+	Confirm bool `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
 // GetProgress says how far the refunds and mails of a cancelled or changed event are.
 var GetProgress = define[EventRef, holdfast.RefundProgress](
 	Row{Name: "getProgress", Route: "GET /events/{event}/progress",
 		Roles: FigureReaders, Command: "event progress",
-		Summary: "Read the progress of refunds and mails"},
+		Summary: "Show how far the refunds and mails of a cancelled or changed event are"},
 )
 
 // BlockSeats takes free seats off sale: all of them or none.
 var BlockSeats = define[SeatsRequest, Event](Row{Name: "blockSeats", Route: "POST /events/{event}/block",
 	Roles: SeatManagers, Command: "event block",
-	Summary: "Take seats off sale"})
+	Summary: "Take free seats off sale: all of them or none",
+	Args:    "EVENT SEAT...",
+	Columns: "event name total.blocked total.free",
+	Example: `holdfast event block hamlet 104/A/10 104/A/11
+holdfast event block hamlet 104/B    # a whole row`,
+})
 
 // UnblockSeats puts blocked seats back on sale.
 var UnblockSeats = define[SeatsRequest, Event](Row{Name: "unblockSeats", Route: "POST /events/{event}/unblock",
 	Roles: SeatManagers, Command: "event unblock",
-	Summary: "Put blocked seats back on sale"})
+	Summary: "Put blocked seats back on sale",
+	Args:    "EVENT SEAT...",
+	Columns: "event name total.blocked total.free",
+})
 
 // SeatsRequest names seats.
 type SeatsRequest struct {
 	EventAction
-	Seats []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+	Seats []string `json:"seats" cli:"seat"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
 }
 
 // AllocateSeats moves seats that no buyer has into an allocation: all of them or none.
 var AllocateSeats = define[AllocateRequest, Event](Row{Name: "allocateSeats", Route: "POST /events/{event}/allocate",
 	Roles: Owners, Command: "event allocate",
-	Summary: "Move seats into an allocation"})
+	Summary: "Move seats that no buyer has into an allocation: all of them or none",
+	Args:    "EVENT SEAT...",
+	Columns: "event name total.blocked total.free",
+	Help: `The seats stay there even if the event's file has them on public sale, until they are moved to public. Seats
+that the file has in an allocation return to it with the next "event apply".`,
+	Example: "holdfast event allocate hamlet 104/B 104/A/10 --to sponsor",
+})
 
 // AllocateRequest names seats and their new allocation.
 type AllocateRequest struct {
 	EventAction
-	Seats []string `json:"seats"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
-	To    string   `json:"to"`    // the name of an allocation, or public
+	Seats []string `json:"seats" cli:"seat"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
+	To    string   `json:"to" cli:",required" help:"the name of an allocation, or public"`
 }

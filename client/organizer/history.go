@@ -10,7 +10,9 @@ import (
 // up to 200 later entries, of which old mails are dropped first, and the latest 200 scans.
 var GetOrderHistory = define[OrderRef, History](Row{Name: "getOrderHistory",
 	Route: "GET /events/{event}/orders/{order}/history", Roles: OrderReaders, Command: "order history",
-	Summary: "Read what has happened to an order, and who did it"})
+	Summary: "List an order's payments, mails, changes, transfers and scans, and who made them",
+	Columns: "at:time text:what amount tickets author:by",
+})
 
 // History is an order's history, oldest first.
 type History struct {

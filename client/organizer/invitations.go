@@ -9,13 +9,18 @@ import (
 // Invite offers a person a role, by mail. A repeat replaces the invitation and sends the mail again.
 var Invite = define[InvitationRequest, Invitation](Row{Name: "invite", Route: "PUT /invitations/{mail}",
 	Roles: Owners, Command: "invitation create",
-	Summary: "Invite a colleague by mail"})
+	Summary: "Invite a colleague by mail",
+	Args:    "ORGANIZATION MAIL ROLE",
+	Help: `The role is one of "user set". The person accepts in the dashboard. The site sends the mail, so there is one only
+after "holdfast login" or with an API key. A repeat sends it again.`,
+	Example: "holdfast invitation create acme anna@example.org box-office",
+})
 
 // InvitationRequest describes an invitation.
 type InvitationRequest struct {
 	Mail string            `json:"-" path:"mail"`
 	Role holdfast.UserRole `json:"role"`
-	Days int               `json:"days,omitempty"` // how long it can be accepted: 1 to 30, by default 7
+	Days int               `json:"days,omitempty" help:"how long it can be accepted: 1 to 30, by default 7"`
 }
 
 // Invitation is a role that waits to be accepted. The person accepts it in the dashboard, after signing in.
@@ -32,7 +37,10 @@ type Invitation struct {
 // ListInvitations lists the invitations that have not been answered.
 var ListInvitations = define[None, InvitationList](Row{Name: "listInvitations", Route: "GET /invitations",
 	Roles: Owners, Command: "invitation list",
-	Summary: "List the invitations"})
+	Summary: "List the invitations that have not been answered",
+	Args:    "ORGANIZATION",
+	Columns: "mail role expires_at:until expired",
+})
 
 // InvitationList has all invitations, at most 100, ordered by address.
 type InvitationList struct {
@@ -42,4 +50,7 @@ type InvitationList struct {
 // RevokeInvitation withdraws an invitation. It is safe to repeat.
 var RevokeInvitation = define[UserRef, None](Row{Name: "revokeInvitation", Route: "DELETE /invitations/{mail}",
 	Roles: Owners, Command: "invitation revoke",
-	Summary: "Withdraw an invitation"})
+	Summary: "Withdraw an invitation",
+	Args:    "ORGANIZATION MAIL",
+	Then:    ListInvitations.Row,
+})

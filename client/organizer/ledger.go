@@ -9,11 +9,15 @@ var (
 		Command: "report ledger", Summary: "Read net and tax by month, way of payment and tax rate, across events"})
 	// ExportLedger downloads the totals of GetLedger, or the documents that they add up.
 	ExportLedger = define[LedgerExport, File](Row{Name: "exportLedger", Route: "GET /ledger/{report}", Roles: Auditors,
-		Command: "report receipts", Summary: "Download the ledger's totals, or its receipts and credit notes"})
+		Command: "report receipts", Summary: "Download the ledger's totals, or its receipts and credit notes",
+		Args: "PERIOD",
+	})
 	// GetReceipts reads the documents of an order. One that cost nothing has none.
 	GetReceipts = define[OrderRef, Receipts](Row{Name: "getOrderReceipts",
 		Route: "GET /events/{event}/orders/{order}/receipts", Roles: OrderReaders, Command: "order receipts",
-		Summary: "Read the receipts and credit notes of an order"})
+		Summary: "Read the receipts and credit notes of an order",
+		Example: "holdfast order receipts hamlet K7M3QXA --pdf receipts.pdf",
+	})
 	// PrintReceipts returns the documents of GetReceipts as a PDF. It fails with not_found if there is none.
 	PrintReceipts = define[ReceiptsPrintRequest, File](Row{Name: "printOrderReceipts",
 		Route: "GET /events/{event}/orders/{order}/receipts.pdf", Roles: OrderReaders, Command: "order receipts",
@@ -23,14 +27,14 @@ var (
 // LedgerRequest names a part of the ledger.
 type LedgerRequest struct {
 	Period string `json:"-" query:"period" required:"true"` // a month such as 2027-03, or a year; in the time zone of each venue
-	Show   string `json:"-" query:"show"`                   // only the dates of this show
+	Show   string `json:"-" query:"show" help:"only the dates of this show"`
 }
 
 // LedgerExport names a table of the ledger.
 type LedgerExport struct {
-	Report string `json:"-" path:"report"` // totals; or receipts, with a line for each document and tax rate
+	Report string `json:"-" path:"report" cli:"-"` // totals; or receipts, with a line for each document and tax rate
 	LedgerRequest
-	Format string `json:"-" query:"format"` // csv, xlsx, or json with one object a line, which is the default
+	Format string `json:"-" query:"format"` // csv, xlsx, table, or json with one object a line, which is the default
 }
 
 // Ledger has every month of a period, in order.

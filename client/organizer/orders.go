@@ -7,7 +7,11 @@ import (
 // GetOrder reads an order. Viewers do not get its buyer.
 var GetOrder = define[OrderRef, Order](Row{Name: "getOrder", Route: "GET /events/{event}/orders/{order}",
 	Roles: FigureReaders, Command: "order show",
-	Summary: "Read an order with its buyer, its tickets and its ledger"})
+	Summary: "Read an order with its buyer, its tickets and its ledger",
+	Needs:   MasterKeys | Secret,
+	Example: `holdfast order show hamlet ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
+holdfast order show hamlet K7M3QXA`,
+})
 
 // ListOrders lists orders, oldest first.
 var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Route: "GET /events/{event}/orders",
@@ -20,7 +24,13 @@ var ListOrders = define[OrderListRequest, OrderList](Row{Name: "listOrders", Rou
 var ListOrderChanges = define[OrderListRequest, OrderList](
 	Row{Name: "listOrderChanges", Route: "GET /events/{event}/order-changes",
 		Roles: OrderReaders, Command: "order changes",
-		Summary: "Follow the changes of orders with a cursor"},
+		Summary: "List the orders that have changed since a cursor",
+		OnePage: true,
+		Needs:   MasterKeys,
+		Help: `Each order is as it is now, and the cursor for the next call follows. Without --cursor the list begins with the
+oldest change. No change is missed, also across a failover or a move of the event.`,
+		Example: "holdfast order changes hamlet --cursor evt_1.1798312345678000 -o json",
+	},
 )
 
 // OrderListRequest asks for a page of orders.
@@ -55,20 +65,39 @@ type OrderSearch struct {
 // ExportOrders downloads all orders that match, from one consistent state. Viewers do not get the buyers.
 var ExportOrders = define[OrderExport, File](Row{Name: "exportOrders", Route: "POST /events/{event}/orders/export",
 	Roles: FigureReaders, Command: "order list",
-	Summary: "Download all orders that match"})
+	Summary: "Download all orders that match",
+	Needs:   MasterKeys,
+})
 
 // OrderExport asks for the orders that match, as in a search.
 type OrderExport struct {
 	EventRef
-	Query  string `json:"query,omitempty"`
-	State  string `json:"state,omitempty"`
-	Format string `json:"format,omitempty"` // csv, xlsx, or json with one order a line, which is the default
+	Query  string `json:"query,omitempty" cli:"-"`
+	State  string `json:"state,omitempty" help:"only orders in this state, such as paid, unpaid, refunded or refund_failed"`
+	Format string `json:"format,omitempty"` // csv, xlsx, table, or json with one order a line, which is the default
 }
 
 // Refund records a refund, which a frontend then makes at the payment provider.
 var Refund = define[RefundRequest, Order](Row{Name: "refund", Route: "POST /events/{event}/orders/{order}/refunds",
 	Roles: OrderEditors, Command: "order refund",
-	Summary: "Refund an order, some of its tickets, or an amount"})
+	Summary: "Refund an order, some of its tickets, or an amount",
+	Needs:   MasterKeys,
+	Help: `When this has succeeded the refund is recorded, and a frontend makes it at the payment provider. The seats are on
+sale again at once, unless --keep-seats is given.
+
+With --reason buyer the event's rules decide whether fees are kept; with --reason organizer fees are refunded too.
+
+--amount alone refunds that much, up to what was paid, and leaves the tickets valid. Each run refunds it again, so use
+--key or --command-id to repeat one whose result is unknown. With --seat, --ticket or --all the buyer gets the amount
+instead of what the tickets cost. Without any of the four, all tickets are refunded.
+
+With --by-hand you have returned the money yourself, and the provider is not asked. For a refund that has failed, use
+"payments mark-refunded". Add --owed to record only what a cancellation or a return left you owing for an order that
+was not paid online; its other tickets stay valid.`,
+	Example: `holdfast order refund hamlet K7M3QXA --seat 105/A/2 --reason organizer --keep-seats
+holdfast order refund hamlet K7M3QXA --ticket 2 --preview
+holdfast order refund hamlet K7M3QXA --amount 5.00`,
+})
 
 // PreviewRefund returns what Refund would do now, and changes nothing.
 var PreviewRefund = define[RefundRequest, RefundPreview](
@@ -81,20 +110,20 @@ var PreviewRefund = define[RefundRequest, RefundPreview](
 type RefundRequest struct {
 	OrderAction
 
-	All     bool     `json:"all,omitempty"`     // all tickets that are left
-	Tickets []string `json:"tickets,omitempty"` // each by its number in the order, its name or its id
-	Seats   []string `json:"seats,omitempty"`   // each as SECTION/ROW/NUMBER, or one unit of a standing section or extra
+	All     bool     `json:"all,omitempty" help:"all tickets that are left"`
+	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"each by its number in the order, its name or its id"`
+	Seats   []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER, or one unit of a standing section or extra"`
 	// What the buyer gets instead of what the tickets cost. Without tickets, they all stay valid.
-	AmountMinor *int64 `json:"amount_minor,omitempty"`
-	KeepSeats   bool   `json:"keep_seats,omitempty"` // do not put the seats on sale again
+	AmountMinor *int64 `json:"amount_minor,omitempty" help:"what the buyer gets, such as 12.50"`
+	KeepSeats   bool   `json:"keep_seats,omitempty" help:"do not put the seats on sale again"`
 	// Who asked: buyer, the default, for whom the event's rules may keep fees; or organizer.
-	Reason string `json:"reason,omitempty"`
+	Reason string `json:"reason,omitempty" help:"who asked: buyer, the default, or organizer"`
 	// The reference of your own transfer or cash payment, without the buyer's name. The provider then refunds nothing.
-	ManualReference string `json:"manual_reference,omitempty"`
+	ManualReference string `json:"manual_reference,omitempty" cli:"by-hand" help:"the reference of your transfer or cash payment, without the buyer's name"`
 	// With ManualReference: refund nothing new, but record that you have paid out what a cancellation or a return left
 	// you owing for an order that was not paid online. The order's other tickets stay valid.
-	Owed      bool   `json:"owed,omitempty"`
-	CommandID string `json:"command_id,omitempty"` // repeats the command of an unknown outcome, if it had no key
+	Owed      bool   `json:"owed,omitempty" help:"with --by-hand: refund nothing new, and record that what you owed is paid"`
+	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
 }
 
 // RefundPreview is what a refund would do.
@@ -114,45 +143,28 @@ type RefundPart struct {
 	AmountMinor int64  `json:"amount_minor"`   // negative for what the buyer does not get
 }
 
-// RetryRefund asks the provider again for a refund that has failed.
-var RetryRefund = define[FailedRefundRequest, Order](
-	Row{Name: "retryRefund", Route: "POST /events/{event}/orders/{order}/refunds/retry",
-		Roles: RefundManagers, Command: "payments retry",
-		Summary: "Try a failed refund again"},
-)
-
-// MarkRefunded records that the organizer has paid a failed refund by other means.
-var MarkRefunded = define[FailedRefundRequest, Order](
-	Row{Name: "markRefunded", Route: "POST /events/{event}/orders/{order}/refunds/mark-refunded",
-		Roles: RefundManagers, Command: "payments mark-refunded",
-		Summary: "Record that a failed refund was paid by other means"},
-)
-
-// FailedRefundRequest names one of an order's failed refunds.
-type FailedRefundRequest struct {
-	OrderAction
-	Effect    string `json:"effect"`
-	Reference string `json:"reference,omitempty"` // of your transfer, when you mark the refund as paid
-}
-
 // Reseat moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices.
 var Reseat = define[ReseatRequest, Order](Row{Name: "reseat", Route: "POST /events/{event}/orders/{order}/reseat",
 	Roles: OrderEditors, Command: "order change",
-	Summary: "Move tickets to other seats"})
+	Summary: "Move tickets to other seats",
+	Needs:   MasterKeys,
+})
 
 // ReseatRequest has one new seat for each old one.
 type ReseatRequest struct {
 	OrderAction
-	From    []string `json:"from,omitempty"`    // each as SECTION/ROW/NUMBER, or the name of a standing section
-	Tickets []string `json:"tickets,omitempty"` // instead of from: each by its number in the order, its name or its id
-	To      []string `json:"to"`
-	Block   bool     `json:"block,omitempty"` // take the old seats off sale
+	From    []string `json:"from,omitempty" cli:"seat" help:"the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section"`
+	Tickets []string `json:"tickets,omitempty" cli:"ticket" help:"instead of the old seats: each by its number in the order, its name or its id"`
+	To      []string `json:"to" help:"the new seats, one for each old one"`
+	Block   bool     `json:"block,omitempty" help:"take the old seats off sale"`
 }
 
 // MailOrder sends the buyer the order and the link to its tickets again.
 var MailOrder = define[OrderAction, Order](Row{Name: "mailOrder", Route: "POST /events/{event}/orders/{order}/mail",
 	Roles: OrderEditors, Command: "order resend",
-	Summary: "Mail the tickets to the buyer again"})
+	Summary: "Mail the tickets to the buyer again",
+	Needs:   MasterKeys,
+})
 
 // ChangeBuyer corrects the buyer and mails the order. A new address makes earlier links and codes invalid.
 var ChangeBuyer = define[BuyerChange, Order](

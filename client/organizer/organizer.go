@@ -43,6 +43,15 @@ type Row struct {
 	Unlimited    bool  // exempt from the caller's rate limit
 	TakesShow    bool  // {event} may also be the name of a show, which stands for one of its dates
 
+	// The rest says how the command line shows the operation. All of it is optional: see commandline.go.
+	Args    string  // such as "ORGANIZATION MAIL [ROLE]" or "EVENT SEAT..."; by default the wildcards of the route
+	Help    string  // what "holdfast … --help" says after the summary
+	Example string  // command lines, one on each line
+	Columns string  // such as "id:webhook url total.free": JSON names of the response or its items, and other headings
+	Then    *Row    // a list that is printed in place of the response
+	OnePage bool    // the command takes --cursor and --limit; otherwise it reads all pages
+	Needs   Secrets // what an operator must give the command; after "holdfast login" the site has it
+
 	Request, Response reflect.Type
 }
 
@@ -105,6 +114,9 @@ type Paging struct {
 	HasMore    bool   `json:"has_more"`
 	NextCursor string `json:"next_cursor,omitempty"` // the cursor of the next request
 }
+
+// Page returns the paging of a response that embeds it.
+func (p *Paging) Page() *Paging { return p }
 
 // File is a response that is not JSON, such as a spreadsheet.
 type File struct {

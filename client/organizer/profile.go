@@ -3,7 +3,9 @@ package organizer
 // GetProfile reads how the organization appears to buyers.
 var GetProfile = define[None, Profile](Row{Name: "getProfile", Route: "GET /profile",
 	Roles: AllStaff, Command: "profile show",
-	Summary: "Read the organization's name, logo, colour, texts and legal links"})
+	Summary: "Read the organization's name, logo, colour, texts and legal links",
+	Args:    "ORGANIZATION",
+})
 
 // Profile is how an organization appears on pages and in mails. Every text may be empty.
 type Profile struct {
@@ -25,32 +27,40 @@ type Profile struct {
 // UpdateProfile changes the fields that the request has, and reports all their mistakes at once. It is safe to repeat.
 var UpdateProfile = define[ProfileUpdate, Profile](Row{Name: "updateProfile", Route: "PATCH /profile",
 	Roles: Owners, Command: "profile set", BodyBytesMax: 16 << 20,
-	Summary: "Change the organization's name, logo, colour, texts or legal links"})
+	Summary: "Change the organization's name, logo, colour, texts or legal links",
+	Args:    "ORGANIZATION",
+	Help:    "Only the fields that flags name change. An empty value removes one.",
+	Example: `holdfast profile set acme --name "City Theatre" --colour "#b3202f" --logo logo.png`,
+})
 
 // ProfileUpdate has the fields to change. An empty text removes the value.
 type ProfileUpdate struct {
 	// If set, the change is refused with profile_changed unless this is the current version.
-	Version *uint32 `json:"version,omitempty"`
-	Name    *string `json:"name,omitempty"`
+	Version *uint32 `json:"version,omitempty" cli:"-"`
+	Name    *string `json:"name,omitempty" help:"the name on pages, and of the sender of mails"`
 	// Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.
-	Colour     *string `json:"colour,omitempty"`
-	Mail       *string `json:"mail,omitempty"`
-	Welcome    *string `json:"welcome,omitempty"`    // above the list of events, if the site has no other organization
-	OrderNote  *string `json:"order_note,omitempty"` // with the tickets, on their page and in their mail
-	Signature  *string `json:"signature,omitempty"`  // ends the mails about an order
-	Footer     *string `json:"footer,omitempty"`     // below every page and mail
-	ImprintURL *string `json:"imprint_url,omitempty"`
-	PrivacyURL *string `json:"privacy_url,omitempty"`
-	TermsURL   *string `json:"terms_url,omitempty"`
+	Colour     *string `json:"colour,omitempty" help:"the brand colour, such as #2f4bc0 or teal"`
+	Mail       *string `json:"mail,omitempty" help:"the address for replies to mails"`
+	Welcome    *string `json:"welcome,omitempty" help:"above the list of events, if the site has no other organization"`
+	OrderNote  *string `json:"order_note,omitempty" help:"with the tickets, on their page and in their mail"`
+	Signature  *string `json:"signature,omitempty" help:"ends the mails about an order"`
+	Footer     *string `json:"footer,omitempty" help:"below every page and mail"`
+	ImprintURL *string `json:"imprint_url,omitempty" help:"the address of the imprint"`
+	PrivacyURL *string `json:"privacy_url,omitempty" help:"the address of the privacy policy"`
+	TermsURL   *string `json:"terms_url,omitempty" help:"the address of the terms"`
 	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.
-	Logo       []byte `json:"logo,omitempty"`
-	RemoveLogo bool   `json:"remove_logo,omitempty"`
+	Logo       []byte `json:"logo,omitempty" help:"a picture, which is trimmed and scaled; mails do not show SVG"`
+	RemoveLogo bool   `json:"remove_logo,omitempty" help:"remove the logo"`
 }
 
 // ListTranslations lists the organizer's own texts with their translations into a language.
 var ListTranslations = define[TranslationsRequest, Translations](Row{Name: "listTranslations",
 	Route: "GET /translations/{language}", Roles: Owners, Command: "translation list",
-	Summary: "List the texts of the organization or of an event, with their translations"})
+	Summary: "List the texts of the organization or of an event, with their translations",
+	Args:    "ORGANIZATION LANGUAGE [EVENT]",
+	Columns: "use original text:translation",
+	Example: "holdfast translation list acme de hamlet",
+})
 
 // TranslationsRequest selects texts.
 type TranslationsRequest struct {
@@ -75,10 +85,16 @@ type Translation struct {
 // UpdateTranslations adds, replaces or, with an empty text, removes translations. Others stay. It is safe to repeat.
 var UpdateTranslations = define[TranslationsUpdate, None](Row{Name: "updateTranslations",
 	Route: "PATCH /translations/{language}", Roles: Owners, Command: "translation set", BodyBytesMax: 1 << 20,
-	Summary: "Add, change or remove translations"})
+	Summary: "Add, change or remove translations",
+	Args:    "ORGANIZATION LANGUAGE ORIGINAL TRANSLATION...",
+	Then:    ListTranslations.Row,
+	Help: `Buyers of the language read the translation wherever the organization uses exactly the original text. Give any
+number of pairs. An empty translation removes one.`,
+	Example: "holdfast translation set acme de Child Kind Stalls Parkett",
+})
 
 // TranslationsUpdate has translations into one language.
 type TranslationsUpdate struct {
 	Language string        `json:"-" path:"language"`
-	Items    []Translation `json:"items"`
+	Items    []Translation `json:"items" cli:"-"`
 }

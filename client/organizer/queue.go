@@ -3,17 +3,21 @@ package organizer
 // GetQueue reads an event's waiting room.
 var GetQueue = define[EventRef, Queue](Row{Name: "getQueue", Route: "GET /events/{event}/queue",
 	Roles: AllStaff, Command: "queue show",
-	Summary: "Read the state of the waiting room"})
+	Summary: "Show the waiting room: entries, sessions, and what limits the rate"})
 
 // OpenQueue lets visitors join, now or at the time in the event file. It publishes a draft.
 var OpenQueue = define[EventAction, Queue](Row{Name: "openQueue", Route: "POST /events/{event}/queue/open",
 	Roles: Owners, Command: "queue open",
-	Summary: "Open the waiting room"})
+	Summary: "Open the waiting room",
+	Help: `It opens now, or at the time in the event file. This also commits to the secret of the draw; after that the times
+and the random beacon of the queue cannot change. When the event file has a time, the shard's leader does this by itself
+a minute before.`,
+})
 
 // PauseQueue stops admission. Visitors keep their positions.
 var PauseQueue = define[EventAction, Queue](Row{Name: "pauseQueue", Route: "POST /events/{event}/queue/pause",
 	Roles: Owners, Command: "queue pause",
-	Summary: "Pause admission"})
+	Summary: "Pause admission: entries keep their position, and no session expires"})
 
 // ResumeQueue continues admission.
 var ResumeQueue = define[EventAction, Queue](Row{Name: "resumeQueue", Route: "POST /events/{event}/queue/resume",
@@ -23,7 +27,7 @@ var ResumeQueue = define[EventAction, Queue](Row{Name: "resumeQueue", Route: "PO
 // FreezeQueue ends the time to join before the draw, if the event file has no time for it.
 var FreezeQueue = define[EventAction, Queue](Row{Name: "freezeQueue", Route: "POST /events/{event}/queue/freeze",
 	Roles: Owners, Command: "queue freeze",
-	Summary: "End the time to join before the draw"})
+	Summary: "End the time to join before the draw, if the event file has no time for it"})
 
 // CloseQueue closes the waiting room for good.
 var CloseQueue = define[EventAction, Queue](Row{Name: "closeQueue", Route: "POST /events/{event}/queue/close",
@@ -33,26 +37,33 @@ var CloseQueue = define[EventAction, Queue](Row{Name: "closeQueue", Route: "POST
 // SetQueueRate limits how many visitors are called per second.
 var SetQueueRate = define[QueueLimit, Queue](Row{Name: "setQueueRate", Route: "POST /events/{event}/queue/rate",
 	Roles: Owners, Command: "queue rate",
-	Summary: "Limit the visitors called per second"})
+	Summary: "Limit the visitors called per second; 0 means as in the event file",
+	Args:    "EVENT NUMBER",
+})
 
 // SetQueueCeiling limits how many sessions are open at a time.
 var SetQueueCeiling = define[QueueLimit, Queue](
 	Row{Name: "setQueueCeiling", Route: "POST /events/{event}/queue/ceiling",
 		Roles: Owners, Command: "queue ceiling",
-		Summary: "Limit the open sessions"},
+		Summary: "Limit the open sessions; 0 means as in the event file",
+		Args:    "EVENT NUMBER",
+	},
 )
 
 // QueueLimit is a new limit.
 type QueueLimit struct {
 	EventAction
-	Value uint32 `json:"value"` // 0: as in the event file
+	Value uint32 `json:"value" cli:"number"` // 0: as in the event file
 }
 
 // SetQueueMessage shows one line of text to the visitors who wait.
 var SetQueueMessage = define[QueueMessage, Queue](
 	Row{Name: "setQueueMessage", Route: "POST /events/{event}/queue/message",
 		Roles: Owners, Command: "queue message",
-		Summary: "Show a message to the visitors who wait"},
+		Summary: "Show a message to the visitors who wait; an empty text removes it",
+		Args:    "EVENT TEXT",
+		Example: `holdfast queue message hamlet "The floor is sold out. Seats are still available."`,
+	},
 )
 
 // QueueMessage is a message for visitors.
@@ -60,6 +71,15 @@ type QueueMessage struct {
 	EventAction
 	Text string `json:"text"` // at most 255 bytes; empty removes the message
 }
+
+// GetDrawRecord downloads the public record of the draw as JSON. With it anyone can recompute the order.
+var GetDrawRecord = define[EventRef, File](Row{Name: "getDrawRecord", Route: "GET /events/{event}/queue/record",
+	Roles: AllStaff, Command: "queue record",
+	Summary: "Download the public record of a draw as JSON",
+	Help: `It has the commitment, the entries and the seed. With it anyone can recompute the order without access to the
+cluster, with "queue verify-draw" or on the event's page.`,
+	Example: "holdfast queue record hamlet --file draw.json",
+})
 
 // Queue is the state of a waiting room.
 type Queue struct {

@@ -7,17 +7,28 @@ import "time"
 // It uses POST to keep buyers' names out of URLs.
 var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route: "POST /orders/search",
 	Roles: OrderReaders, Command: "order search",
-	Summary: "Find a caller's orders in all events, by name, address, code or seat"})
+	Summary: "Find a caller's orders in all events, by name, address, code or seat",
+	Args:    "[TEXT]",
+	OnePage: true,
+	Needs:   MasterKeys,
+	Help: `The newest events come first. Case and accents do not matter, and names that are spelt a little differently come
+after the others, marked with ~. A seat can be C12, "row c seat 12" or "Stalls C-12".
+
+Without TEXT it is read from standard input: do that for names and addresses, so that the list of processes does not
+show them. One call reads about 50,000 orders, and prints a cursor if older events are left.`,
+	Example: `echo anna muller | holdfast order search
+holdfast order search K7M3QXA`,
+})
 
 // FindRequest needs a query, a state, an event or a show.
 type FindRequest struct {
 	Cursor string `json:"-" query:"cursor"`
 	Limit  int    `json:"-" query:"limit"`
 	// Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment's reference.
-	Query string `json:"query,omitempty"`
-	State string `json:"state,omitempty"` // as for the search in one event
-	Event string `json:"event,omitempty"` // search only this event
-	Show  string `json:"show,omitempty"`  // search only the dates of the show that has this name
+	Query string `json:"query,omitempty" cli:"text"`
+	State string `json:"state,omitempty" help:"only orders in this state, as in the search of one event"`
+	Event string `json:"event,omitempty" help:"search only this event"`
+	Show  string `json:"show,omitempty" help:"search only the dates of the show that has this name"`
 }
 
 // FoundOrders has the orders that match as they are written, and then the similar ones.

@@ -4,7 +4,12 @@ package organizer
 // left out.
 var GetTickets = define[OrderRef, Tickets](Row{Name: "getOrderTickets",
 	Route: "GET /events/{event}/orders/{order}/tickets", Roles: OrderEditors, Command: "order tickets",
-	Summary: "Read the codes of an order's valid tickets, and the link to its page"})
+	Summary: "Read the codes of an order's valid tickets, and the link to its page",
+	Needs:   MasterKeys | Secret,
+	Help: `--pdf also writes the tickets into a file, one to a page. Everyone who has a code, the link or the file has the
+tickets. Staff need only "holdfast login". An operator needs the secret of the frontends, and the master keys for the name.`,
+	Example: "holdfast order tickets hamlet K7M3QXA --pdf tickets.pdf",
+})
 
 // PrintTickets returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket.
 var PrintTickets = define[PrintRequest, File](Row{Name: "printOrderTickets",

@@ -7,7 +7,10 @@ import (
 // ListUsers lists the people who work for the organization.
 var ListUsers = define[ListRequest, UserList](Row{Name: "listUsers", Route: "GET /users",
 	Roles: Owners, Command: "user list",
-	Summary: "List the users"})
+	Summary: "List the users and their roles",
+	Args:    "[ORGANIZATION]",
+	Columns: "organization mail role",
+})
 
 // ListRequest asks for a page of a list.
 type ListRequest struct {
@@ -24,7 +27,21 @@ type UserList struct {
 // PutUser adds a user or changes the role.
 var PutUser = define[UserRequest, holdfast.User](Row{Name: "putUser", Route: "PUT /users/{mail}",
 	Roles: Owners, Command: "user set",
-	Summary: "Add a user, or change the role"})
+	Summary: "Add a user, or change the role",
+	Args:    "ORGANIZATION MAIL ROLE",
+	Then:    ListUsers.Row,
+	Help: `The organization exists as soon as it has a user. Roles:
+
+  owner       everything
+  box-office  sell, block and release seats, refund
+  check-in    check tickets at the entrance
+  viewer      read figures
+  support     help buyers: read orders, refund
+  auditor     read everything, payments and the audit log included
+
+docs/reference/permissions.md lists what each role may do.`,
+	Example: "holdfast user set acme anna@example.org owner",
+})
 
 // UserRequest gives a person a role.
 type UserRequest struct {
@@ -35,7 +52,11 @@ type UserRequest struct {
 // RemoveUser ends a person's access at once. It is safe to repeat.
 var RemoveUser = define[UserRef, None](Row{Name: "removeUser", Route: "DELETE /users/{mail}",
 	Roles: Owners, Command: "user remove",
-	Summary: "Remove a user"})
+	Summary: "Remove a user",
+	Args:    "ORGANIZATION MAIL",
+	Then:    ListUsers.Row,
+	Help:    "A person who is signed in loses access at once.",
+})
 
 // UserRef names a user.
 type UserRef struct {
@@ -46,7 +67,13 @@ type UserRef struct {
 // response is lost, revoke the key and create another.
 var CreateAPIKey = define[APIKeyRequest, APIKey](Row{Name: "createAPIKey", Route: "POST /api-keys",
 	Roles: Owners, Command: "api-key create",
-	Summary: "Create an API key"})
+	Summary: "Create an API key",
+	Args:    "ORGANIZATION NAME ROLE",
+	Help: `The key is printed once: the cluster stores only its hash. It has the rights of its role, as in "user set".
+Programs send it as "Authorization: Bearer KEY". This program uses it if HOLDFAST_API_KEY has the key and HOLDFAST_SITE
+the address of the site.`,
+	Example: "holdfast api-key create acme web-shop box-office",
+})
 
 // APIKeyRequest describes a new API key.
 type APIKeyRequest struct {
@@ -65,7 +92,10 @@ type APIKey struct {
 // ListAPIKeys lists the keys without their secrets.
 var ListAPIKeys = define[ListRequest, APIKeyList](Row{Name: "listAPIKeys", Route: "GET /api-keys",
 	Roles: Owners, Command: "api-key list",
-	Summary: "List the API keys"})
+	Summary: "List the API keys",
+	Args:    "ORGANIZATION",
+	Columns: "name role fingerprint",
+})
 
 // APIKeyList is a page of API keys, ordered by name.
 type APIKeyList struct {
@@ -76,7 +106,10 @@ type APIKeyList struct {
 // RevokeAPIKey makes a key invalid at once.
 var RevokeAPIKey = define[APIKeyRef, None](Row{Name: "revokeAPIKey", Route: "DELETE /api-keys/{name}",
 	Roles: Owners, Command: "api-key revoke",
-	Summary: "Revoke an API key"})
+	Summary: "Make an API key invalid at once",
+	Args:    "ORGANIZATION NAME",
+	Then:    ListAPIKeys.Row,
+})
 
 // APIKeyRef names an API key.
 type APIKeyRef struct {

@@ -6,13 +6,18 @@ import "time"
 // address is taken: if the response is lost, delete the webhook and create another.
 var CreateWebhook = define[WebhookSettings, Webhook](Row{Name: "createWebhook", Route: "POST /webhooks",
 	Roles: Owners, Command: "webhook create",
-	Summary: "Add a webhook"})
+	Summary: "Add a webhook",
+	Args:    "ORGANIZATION URL",
+	Help: `Its signing secret is printed once. It gets the orders of each event whose file has "notify: true".
+docs/developers/notifications.md describes the requests.`,
+	Example: "holdfast webhook create acme https://shop.example.org/hooks --topics paid,refunded",
+})
 
 // WebhookSettings say what is posted where.
 type WebhookSettings struct {
-	URL          string   `json:"url"`                     // https, in the public internet
-	Topics       []string `json:"topics,omitempty"`        // such as paid or refunded; none means all
-	PersonalData bool     `json:"personal_data,omitempty"` // with the buyer's name, address and answers
+	URL          string   `json:"url"` // https, in the public internet
+	Topics       []string `json:"topics,omitempty" cli:",commas" help:"such as paid or refunded; none means all"`
+	PersonalData bool     `json:"personal_data,omitempty" help:"with the buyer's name, address and answers"`
 }
 
 // Webhook gets the changes of orders, from each of the organization's events whose file has "notify: true".
@@ -26,7 +31,9 @@ type Webhook struct {
 // ListWebhooks lists the webhooks without their secrets.
 var ListWebhooks = define[None, WebhookList](Row{Name: "listWebhooks", Route: "GET /webhooks",
 	Roles: Owners, Command: "webhook list",
-	Summary: "List the webhooks"})
+	Summary: "List the webhooks",
+	Args:    "ORGANIZATION",
+})
 
 // WebhookList has all webhooks, at most 5, oldest first.
 type WebhookList struct {
@@ -36,7 +43,9 @@ type WebhookList struct {
 // UpdateWebhook replaces a webhook's settings. Its secret and its deliveries stay.
 var UpdateWebhook = define[WebhookUpdate, Webhook](Row{Name: "updateWebhook", Route: "PUT /webhooks/{webhook}",
 	Roles: Owners, Command: "webhook set",
-	Summary: "Change a webhook"})
+	Summary: "Replace a webhook's settings; its secret stays",
+	Args:    "ORGANIZATION WEBHOOK URL",
+})
 
 // WebhookUpdate has a webhook's new settings.
 type WebhookUpdate struct {
@@ -47,7 +56,10 @@ type WebhookUpdate struct {
 // DeleteWebhook deletes a webhook and its deliveries.
 var DeleteWebhook = define[WebhookRef, None](Row{Name: "deleteWebhook", Route: "DELETE /webhooks/{webhook}",
 	Roles: Owners, Command: "webhook delete",
-	Summary: "Delete a webhook"})
+	Summary: "Delete a webhook and its deliveries",
+	Args:    "ORGANIZATION WEBHOOK",
+	Then:    ListWebhooks.Row,
+})
 
 // WebhookRef names a webhook.
 type WebhookRef struct {
@@ -57,7 +69,12 @@ type WebhookRef struct {
 // ListDeliveries lists a webhook's latest messages.
 var ListDeliveries = define[WebhookRef, DeliveryList](Row{Name: "listDeliveries",
 	Route: "GET /webhooks/{webhook}/deliveries", Roles: Owners, Command: "webhook deliveries",
-	Summary: "List a webhook's latest deliveries"})
+	Summary: "List a webhook's latest deliveries",
+	Args:    "ORGANIZATION WEBHOOK",
+	Columns: deliveryColumns,
+})
+
+const deliveryColumns = "id:delivery at:time topic event code:order delivered result tries"
 
 // DeliveryList has at most 200 deliveries, the one that was tried last first. Failed ones are kept longest.
 type DeliveryList struct {
@@ -81,7 +98,11 @@ type Delivery struct {
 // also if the delivery fails.
 var Redeliver = define[DeliveryRef, Delivery](Row{Name: "redeliver",
 	Route: "POST /webhooks/{webhook}/deliveries/{delivery}/resend", Roles: Owners, Command: "webhook resend",
-	Summary: "Send a delivery again"})
+	Summary: "Send a delivery again, with the order as it is now",
+	Args:    "ORGANIZATION WEBHOOK DELIVERY",
+	Needs:   MasterKeys,
+	Columns: deliveryColumns,
+})
 
 // DeliveryRef names a delivery.
 type DeliveryRef struct {

@@ -285,7 +285,7 @@ func (a *app) eachCode(ctx context.Context, event string, f func(organizer.Code)
 }
 
 type codeListOutput struct {
-	Items []accesscode.Group `json:"items"`
+	Items []organizer.CodeGroup `json:"items"`
 }
 
 func (o codeListOutput) Table(w io.Writer) {

@@ -177,7 +177,7 @@ func (a *app) watchFigures(ctx context.Context, c *client.Client, event holdfast
 }
 
 type figuresOutput struct {
-	*report.Overview
+	*organizer.Overview
 	event *view.Event
 }
 

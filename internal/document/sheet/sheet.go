@@ -1,4 +1,4 @@
-// Package sheet writes tables as CSV, XLSX and JSON lines. Rows are streamed, so a table can have millions of them.
+// Package sheet writes tables as CSV, XLSX, JSON lines and plain text. Rows are streamed, so a table can have millions of them.
 // Text cells are escaped so that spreadsheets do not interpret a seat label as a number or a buyer's name as a formula.
 package sheet
 
@@ -11,6 +11,7 @@ import (
 	"iter"
 	"regexp"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -18,16 +19,18 @@ import (
 
 // The supported output formats.
 const (
-	CSV  = "csv"  // RFC 4180 in UTF-8 with a byte order mark, for spreadsheets
-	XLSX = "xlsx" // Excel workbook; writing one needs a writable temporary folder
-	JSON = "json" // JSON Lines; amount fields end in _minor, and text is written unchanged
+	CSV   = "csv"   // RFC 4180 in UTF-8 with a byte order mark, for spreadsheets
+	XLSX  = "xlsx"  // Excel workbook; writing one needs a writable temporary folder
+	JSON  = "json"  // JSON Lines; amount fields end in _minor, and text is written unchanged
+	Plain = "table" // aligned columns, for a terminal
 )
 
 // ContentTypes has the media type of each format.
 var ContentTypes = map[string]string{
-	CSV:  "text/csv; charset=utf-8",
-	XLSX: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
-	JSON: "application/jsonl",
+	CSV:   "text/csv; charset=utf-8",
+	XLSX:  "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+	JSON:  "application/jsonl",
+	Plain: "text/plain; charset=utf-8",
 }
 
 // Table is the input of Write. Its rows are streamed, and iterated only once.
@@ -42,7 +45,9 @@ type Table struct {
 // Write writes t to w in the given format. It returns an error of kind holdfast.Invalid if the format is unknown. If
 // reading a row or writing to w fails, the output is incomplete.
 func Write(w io.Writer, format string, t Table) error {
-	write := map[string]func(io.Writer, Table) error{CSV: writeCSV, XLSX: writeXLSX, JSON: writeJSON}[format]
+	write := map[string]func(io.Writer, Table) error{
+		CSV: writeCSV, XLSX: writeXLSX, JSON: writeJSON, Plain: writePlain,
+	}[format]
 	if write == nil {
 		return &holdfast.Error{Kind: holdfast.Invalid, Field: "format", Message: "use csv, xlsx or json"}
 	}
@@ -64,6 +69,29 @@ func Text(cell any) string {
 		return v.Format(time.DateTime)
 	}
 	return fmt.Sprint(cell)
+}
+
+func writePlain(w io.Writer, t Table) error {
+	// A tabwriter buffers rows in order to align them. Flush it after this many rows to limit memory use.
+	const rowsAligned = 10_000
+	out := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(out, strings.ToUpper(strings.ReplaceAll(strings.Join(t.Columns, "\t"), "_", " ")))
+	cells := make([]string, len(t.Columns))
+	rows := 0
+	for row, err := range t.Rows {
+		rows++
+		if err == nil && rows%rowsAligned == 0 {
+			err = out.Flush()
+		}
+		if err != nil {
+			return err
+		}
+		for i, cell := range row {
+			cells[i] = Text(cell)
+		}
+		fmt.Fprintln(out, strings.Join(cells, "\t"))
+	}
+	return out.Flush()
 }
 
 func writeCSV(w io.Writer, t Table) error {

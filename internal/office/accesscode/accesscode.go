@@ -119,12 +119,9 @@ func Read(in io.Reader) (codes []string, heading int, err error) {
 	}
 }
 
-// Terms says by names what a code unlocks.
-type Terms = organizer.CodeTerms
-
 // TermsOf names the terms of one of the event's codes.
-func TermsOf(e *view.Event, code holdfast.Code) Terms {
-	t := Terms{UsesMax: code.UsesMax}
+func TermsOf(e *view.Event, code holdfast.Code) organizer.CodeTerms {
+	t := organizer.CodeTerms{UsesMax: code.UsesMax}
 	if i := int(code.Phase); i > 0 && i <= len(e.Spec.Phases) {
 		t.Phase = e.Spec.Phases[i-1].Name
 	}
@@ -137,26 +134,18 @@ func TermsOf(e *view.Event, code holdfast.Code) Terms {
 	return t
 }
 
-// Group counts the codes that have the same terms.
-type Group struct {
-	Terms
-	Codes   int `json:"codes"`
-	Revoked int `json:"revoked"`
-	Used    int `json:"used"` // codes with at least one use
-	Uses    int `json:"uses"`
-}
-
 // Groups counts an event's codes by their terms, in the order of creation. The list is not nil.
-func Groups(ctx context.Context, c *client.Client, e *view.Event) ([]Group, error) {
-	groups := []Group{}
+func Groups(ctx context.Context, c *client.Client, e *view.Event) ([]organizer.CodeGroup, error) {
+	groups := []organizer.CodeGroup{}
 	for code, err := range c.Codes(ctx, e.EventRef) {
 		if err != nil {
 			return nil, err
 		}
 		terms := TermsOf(e, code)
-		i := slices.IndexFunc(groups, func(g Group) bool { return g.Terms == terms })
+		i := slices.IndexFunc(groups, func(g organizer.CodeGroup) bool { return g.CodeTerms == terms })
 		if i < 0 {
-			i, groups = len(groups), append(groups, Group{Terms: terms})
+			i = len(groups)
+			groups = append(groups, organizer.CodeGroup{CodeTerms: terms})
 		}
 		g := &groups[i]
 		g.Codes++

@@ -38,7 +38,7 @@ type editor struct {
 	Timeline   []milestone
 	Map        *seatMap
 	Legend     []legendEntry
-	Groups     []accesscode.Group
+	Groups     []organizer.CodeGroup
 	NewCodes   *newCodes
 
 	surprises []string // in an uploaded plan

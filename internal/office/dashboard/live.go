@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -22,7 +23,7 @@ import (
 
 // figures holds a copy of an event's sales numbers, and their charts. It is never modified.
 type figures struct {
-	*report.Overview
+	*organizer.Overview
 	Event       *view.Event
 	Time        string
 	SalesCharts []chart

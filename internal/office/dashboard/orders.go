@@ -136,14 +136,17 @@ func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 	)
 }
 
-func resolveFailedRefund(req *request, id holdfast.OrderID) (string, error) {
-	refund := organizer.FailedRefundRequest{
-		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
-		Effect:      req.PostFormValue("effect"),
-		Reference:   strings.TrimSpace(req.PostFormValue("reference")),
-	}
+func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
+	event := organizer.EventAction{Event: req.Event.Name, IdempotencyKey: req.formKey()}
+	effect := req.PostFormValue("effect")
 	if req.PostFormValue("retry") != "" {
-		return "The refund is tried again.", call(req, organizer.RetryRefund, refund)
+		retry := organizer.EffectsRetry{EventAction: event, Effects: []string{effect}}
+		return "The refund is tried again.", call(req, organizer.RetryEffects, retry)
+	}
+	refund := organizer.ManualRefundRequest{
+		EventAction: event,
+		Effect:      effect,
+		Reference:   strings.TrimSpace(req.PostFormValue("reference")),
 	}
 	return "Recorded: the buyer has the money.", call(req, organizer.MarkRefunded, refund)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,9 +49,14 @@ func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (org
 		}
 		return fmt.Sprintf("%013d.%05d", lastMs, count)
 	})
+	var layout *eventspec.Layout
+	if c.Event != nil {
+		layout = c.Event.Layout
+	}
 	list := organizer.AuditList{Items: make([]organizer.AuditRecord, len(records)), Paging: paging}
 	for i := 0; err == nil && i < len(records); i++ {
 		list.Items[i], err = NewAuditRecord(records[i])
+		list.Items[i].Change = summarizeChange(&list.Items[i], layout)
 	}
 	return list, err
 }
@@ -154,4 +161,50 @@ func auditRecordOf(shard holdfast.ShardID, a *auditlog.Record) (r AuditRecord, e
 		r.Before, err = command.Decode(a.Before)
 	}
 	return r, err
+}
+
+// summarizeChange describes the changed fields with their old and new values. For long values it gives only the
+// field's name. layout names the seats, and may be nil.
+func summarizeChange(r *organizer.AuditRecord, layout *eventspec.Layout) string {
+	const valueMax = 40
+	long := func(v any) bool {
+		kind := reflect.ValueOf(v).Kind()
+		return kind == reflect.Map || kind == reflect.Slice || len(fmt.Sprint(v)) > valueMax
+	}
+	var changes []string
+	for _, key := range slices.Sorted(maps.Keys(r.After)) {
+		after := r.After[key]
+		before := r.Before[key]
+		switch seats, isSeats := after.([]holdfast.SeatIndex); {
+		case isSeats && len(seats) == 0:
+		case isSeats && layout != nil:
+			changes = append(changes, key+": "+firstSeats(layout, seats))
+		case reflect.DeepEqual(before, after):
+		case long(before) || long(after):
+			changes = append(changes, key)
+		case before == nil:
+			changes = append(changes, fmt.Sprintf("%s: %v", key, after))
+		default:
+			changes = append(changes, fmt.Sprintf("%s: %v → %v", key, before, after))
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(r.Before)) {
+		if _, kept := r.After[key]; !kept {
+			changes = append(changes, key+" removed")
+		}
+	}
+	return strings.Join(changes, ", ")
+}
+
+// firstSeats returns the labels of the first four seats, followed by the number of remaining seats.
+func firstSeats(layout *eventspec.Layout, seats []holdfast.SeatIndex) string {
+	const namedMax = 4
+	var names []string
+	for _, seat := range seats[:min(len(seats), namedMax)] {
+		names = append(names, layout.Label(seat))
+	}
+	if len(seats) > namedMax {
+		names = append(names, fmt.Sprint(len(seats)-namedMax, " more"))
+	}
+	return "[" + strings.Join(names, "; ") + "]"
 }

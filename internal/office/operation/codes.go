@@ -1,22 +1,33 @@
 package operation
 
 import (
+	"bufio"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 func init() {
 	handle(organizer.PutCodes, putCodes)
 	handle(organizer.RevokeCodes, revokeCodes)
+	handle(organizer.ExportCodes, exportCodes)
+	handle(organizer.CountCodes, func(c *Call, _ *organizer.EventRef) (organizer.CodeGroups, error) {
+		groups, err := accesscode.Groups(c, c.Client, c.Event)
+		return organizer.CodeGroups{Items: groups}, err
+	})
 	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
 		n := 0 // codes are never removed
 		codes, paging, err := pageOf(c.Client.Codes(c, c.Event.EventRef), in.Cursor, in.Limit, numberCursor,
@@ -56,6 +67,23 @@ func revokeCodes(c *Call, in *organizer.CodeRevocation) (_ organizer.CodeCount, 
 		err = apierror.Invalid("codes", "the event does not have one of these codes: correct it and repeat the request")
 	}
 	return organizer.CodeCount{Codes: len(hashes)}, err
+}
+
+func exportCodes(c *Call, _ *organizer.EventRef) (organizer.File, error) {
+	write := func(w io.Writer) error {
+		buffered := bufio.NewWriter(w)
+		lines := json.NewEncoder(buffered)
+		for code, err := range conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.None{}) {
+			if err == nil {
+				err = lines.Encode(NewCode(c.Event, code))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return buffered.Flush()
+	}
+	return organizer.File{Name: c.Event.Name + "-codes.json", ContentType: sheet.ContentTypes[sheet.JSON], Write: write}, nil
 }
 
 // codeStates maps holdfast.Code.Outcome, which says whether an access code is usable now, to the text shown to the user.

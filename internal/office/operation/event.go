@@ -155,9 +155,11 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 	}
 	if p.Refusal != nil {
 		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
+		out.RefusalCode = p.Refusal.Outcome.String()
 		out.Seats = seatsOf(p.Current.Layout, p.Refusal.Unavailable)
 	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
 		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
+		out.RefusalCode = problem.Kind.String()
 	}
 	if p.Next.Status == eventspec.StatusDeleted {
 		return out, nil
@@ -187,6 +189,7 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 			p.Changes = []eventplan.Difference{{Field: date, After: "deleted"}}
 		case p.Action == "refuse" && out.Action != "refuse":
 			out.Action, out.Field, out.Refusal, out.Seats = p.Action, p.Field, p.Name+": "+p.Refusal, p.Seats
+			out.RefusalCode = p.RefusalCode
 		}
 		if p.Action != "none" && out.Action == "none" {
 			out.Action = map[bool]string{true: "create", false: "change"}[version == 0]

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -45,7 +46,7 @@ func init() {
 			err = c.apply(&p, in.Confirm)
 		}
 		return err
-	}, showEvent)
+	}, showApplied)
 	handle(organizer.ExportEvent, exportEvent)
 	handle(organizer.GetPicture, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 		data, err := c.Client.Picture(c, c.Event.EventRef)
@@ -193,7 +194,20 @@ func createEvent(c *Call, in *organizer.EventFile) (organizer.Event, error) {
 	if err != nil {
 		return organizer.Event{}, err
 	}
-	return showEvent(c, in)
+	return showApplied(c, in)
+}
+
+// showApplied is showEvent for an event whose file was applied.
+func showApplied[In any](c *Call, _ *In) (organizer.Event, error) {
+	e, err := c.DataClient.Event(c, c.Event.EventRef)
+	if err != nil {
+		return organizer.Event{}, err
+	}
+	out := NewEvent(e)
+	if problem := eventcheck.Payable(&e.Spec, e.PaymentAccounts, false); problem != nil {
+		out.PaymentProblem = problem.Error()
+	}
+	return out, nil
 }
 
 // exportEvent reads with the caller's rights, because the file has hashes that only some roles may see.

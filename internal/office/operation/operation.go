@@ -170,7 +170,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 			defer release()
 		}
 	}
-	return handlers[row](c, in, out)
+	return c.withSeatLabels(handlers[row](c, in, out))
 }
 
 // event reads the event of a call. A stadium's event costs ten times as much as a scan, so scans share it.

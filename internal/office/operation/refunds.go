@@ -21,20 +21,6 @@ func init() {
 		}
 		return err
 	}, showOrder)
-	handleChange(organizer.RetryRefund, func(c *Call, in *organizer.FailedRefundRequest) error {
-		effect, err := c.failedRefund(in)
-		if err != nil {
-			return err
-		}
-		return c.Client.RetryEffect(c, c.Event.EventRef, effect)
-	}, showOrder)
-	handleChange(organizer.MarkRefunded, func(c *Call, in *organizer.FailedRefundRequest) error {
-		effect, err := c.failedRefund(in)
-		if err != nil {
-			return err
-		}
-		return c.Client.MarkRefunded(c, c.Event.EventRef, effect, in.Reference)
-	}, showOrder)
 }
 
 // refundOf returns the request in the terms of the client. It reads the order only to find the tickets or seats that
@@ -126,17 +112,4 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 		out.Tickets = append(out.Tickets, ordersummary.TicketName(o.Code, number))
 	}
 	return out, nil
-}
-
-func (c *Call) failedRefund(in *organizer.FailedRefundRequest) (holdfast.EffectID, error) {
-	o, err := c.Order(in.Order)
-	if err != nil {
-		return 0, err
-	}
-	for _, r := range o.FailedRefunds {
-		if r.Effect.String() == in.Effect {
-			return r.Effect, nil
-		}
-	}
-	return 0, apierror.Invalid("effect", "the order has no such failed refund; nothing was changed")
 }

@@ -1,4 +1,4 @@
-// Package report builds the reports for organizers (see Kinds and Open) and the live overview of a sale (Overview). The
+// Package report builds the reports for organizers (see Kinds and Open) and the live overview of a sale (NewOverview). The
 // dashboard and the command line both use it. Each report shows one consistent state of the event. Times are in the
 // venue's time zone.
 package report

@@ -5,74 +5,39 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 )
 
-// Overview is the summary of a sale that the dashboard and the "event watch" command show. All its numbers come from
-// the same revision of the event.
-type Overview struct {
-	Revision holdfast.Revision `json:"revision"`
-	Index    uint64            `json:"index"` // shard log index of these figures
-	Status   string            `json:"status"`
-	Currency holdfast.Currency `json:"currency"`
-	Orders   int               `json:"orders"`
-	Free     int               `json:"free"`
-	Blocked  int               `json:"blocked"`
-	sales.Figures
-
-	Breakdowns []Breakdown `json:"-"`
-	Queue      *Queue      `json:"queue,omitempty"`
-	Funnel     []Count     `json:"funnel"`           // how many people reached each step of the purchase
-	Reasons    []Count     `json:"drop_out_reasons"` // why people did not buy, most frequent reason first
-	Alerts     []Alert     `json:"alerts"`
-}
-
-// Breakdown is a table of sales grouped by tier, price type, sale phase or add-on (such as parking).
-type Breakdown struct {
-	By     string
-	Shared bool // true if the rows share the same free seats, so their Free counts overlap
-	Rows   []Row
-}
-
-// Row is one row of a Breakdown.
-type Row struct {
-	sales.Group
-	Free int
-	// MoneyOnly marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.
-	MoneyOnly bool
-}
-
-// Count is a labelled number.
-type Count struct {
-	Text  string `json:"text"`
-	Count int    `json:"count"`
-}
-
-// Alert describes a problem and what to do about it.
-type Alert struct {
-	Title  string   `json:"title"`
-	Text   string   `json:"text"`
-	Orders []string `json:"orders,omitempty"` // ids of some orders that have the problem
-}
-
 // NewOverview builds the overview from an event's sales figures.
-func NewOverview(s *view.Sales) *Overview {
+func NewOverview(s *view.Sales) *organizer.Overview {
 	e := &s.Event
-	o := &Overview{Revision: e.Revision, Index: e.LogPosition.Index, Status: Status(e), Currency: e.Spec.Currency,
-		Orders: e.Orders, Free: e.Total.Free, Blocked: e.Total.Blocked, Figures: s.Figures, Alerts: alerts(s)}
-	o.addBreakdowns(s)
+	o := &organizer.Overview{
+		Title:    eventinfo.Title(&e.Spec),
+		Revision: e.Revision,
+		Index:    e.LogPosition.Index,
+		Status:   Status(e),
+		Currency: e.Spec.Currency,
+		Orders:   e.Orders,
+		Free:     e.Total.Free,
+		Blocked:  e.Total.Blocked,
+		Figures:  s.Figures,
+		Alerts:   alerts(s),
+	}
+	for _, counts := range e.Sections {
+		o.Sections = append(o.Sections, organizer.CountsOf(counts))
+	}
+	addBreakdowns(o, s)
 	if s.Queue != nil {
 		o.Queue = newQueue(s)
 	}
-	o.addFunnel(s)
+	addFunnel(o, s)
 	return o
 }
-
-// Capacity returns the number of seats that are not blocked.
-func (o *Overview) Capacity() int { return o.Total.Taken() + o.Total.Held + o.Free }
 
 // Status texts that the pages highlight.
 const (
@@ -108,10 +73,10 @@ func RefreshInterval(orders int) time.Duration {
 	return time.Second + time.Duration(orders)*10*time.Microsecond
 }
 
-func (o *Overview) addBreakdowns(s *view.Sales) {
-	var tiers, extras, types, phases []Row
+func addBreakdowns(o *organizer.Overview, s *view.Sales) {
+	var tiers, extras, types, phases []organizer.BreakdownRow
 	for i, g := range s.Tiers {
-		switch row := (Row{Group: g, Free: s.Event.Tiers[i].Free}); {
+		switch row := (organizer.BreakdownRow{Group: g, Free: s.Event.Tiers[i].Free}); {
 		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
 			extras = append(extras, row)
@@ -120,20 +85,24 @@ func (o *Overview) addBreakdowns(s *view.Sales) {
 		}
 	}
 	for i, g := range s.PriceTypes {
-		types = append(types, Row{Group: g, Free: o.Free, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
+		types = append(types, organizer.BreakdownRow{Group: g, Free: o.Free, MoneyOnly: i == len(s.Event.Spec.Prices.Types)})
 	}
 	for _, g := range otherGroups(s) {
-		tiers = append(tiers, Row{Group: g, MoneyOnly: true})
+		tiers = append(tiers, organizer.BreakdownRow{Group: g, MoneyOnly: true})
 		if len(types) > 0 {
-			types = append(types, Row{Group: g, MoneyOnly: true})
+			types = append(types, organizer.BreakdownRow{Group: g, MoneyOnly: true})
 		}
 	}
 	for i, g := range s.Phases {
-		phases = append(phases, Row{Group: g, Free: freeInPhase(s, i)})
+		phases = append(phases, organizer.BreakdownRow{Group: g, Free: freeInPhase(s, i)})
 	}
-	all := []Breakdown{{"tier", false, tiers}, {"extra", false, extras},
-		{"price type", true, types}, {"phase", true, phases}}
-	o.Breakdowns = slices.DeleteFunc(all, func(b Breakdown) bool { return len(b.Rows) == 0 })
+	all := []organizer.Breakdown{
+		{By: "tier", Rows: tiers},
+		{By: "extra", Rows: extras},
+		{By: "price type", Shared: true, Rows: types},
+		{By: "phase", Shared: true, Rows: phases},
+	}
+	o.Breakdowns = slices.DeleteFunc(all, func(b organizer.Breakdown) bool { return len(b.Rows) == 0 })
 }
 
 // freeInPhase returns how many of the free seats are on offer in a sale phase, or 0 if the phase has ended.
@@ -152,63 +121,77 @@ func freeInPhase(s *view.Sales, phase int) (free int) {
 	return free
 }
 
-func (o *Overview) addFunnel(s *view.Sales) {
+func addFunnel(o *organizer.Overview, s *view.Sales) {
 	d := s.DropOuts
 	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
 	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
-	o.Reasons = []Count{
+	o.Reasons = []organizer.Count{
 		{
 			"gave the seats back before checkout",
 			int(d.Released),
 		},
-		{"let the hold expire before checkout", int(d.Expired)},
-		{"gave the seats back at payment", int(d.Cancelled)},
-		{"were declined or did not pay in time", int(d.NotPaid)},
+		count("let the hold expire before checkout", int(d.Expired)),
+		count("gave the seats back at payment", int(d.Cancelled)),
+		count("were declined or did not pay in time", int(d.NotPaid)),
 	}
 	if q := s.Queue; q != nil {
-		o.Funnel = []Count{{"joined the queue", int(q.Joined)}, {"entered the shop", o.Queue.Admitted}}
-		o.Reasons = append(o.Reasons, Count{"left the queue", int(q.Counts[holdfast.EntryLeft])},
-			Count{"did not come when called", int(q.Counts[holdfast.EntryNoShow])},
-			Count{"left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)})
+		o.Funnel = []organizer.Count{
+			count("joined the queue", int(q.Joined)),
+			count("entered the shop", o.Queue.Admitted),
+		}
+		o.Reasons = append(o.Reasons, count("left the queue", int(q.Counts[holdfast.EntryLeft])),
+			count("did not come when called", int(q.Counts[holdfast.EntryNoShow])),
+			count("left the shop without choosing seats", max(o.Queue.Admitted-int(q.Browsing)-holds, 0)))
 		if o.Status == SoldOut {
-			o.Reasons = append(o.Reasons, Count{"still waited when it sold out", int(q.Counts[holdfast.EntryWaiting])})
+			o.Reasons = append(o.Reasons, count("still waited when it sold out", int(q.Counts[holdfast.EntryWaiting])))
 		}
 	}
-	o.Funnel = append(o.Funnel, Count{"held seats", holds},
-		Count{"checked out", checkouts + s.HoldsPaying}, Count{"bought", o.Orders})
-	o.Reasons = slices.DeleteFunc(o.Reasons, func(c Count) bool { return c.Count == 0 })
-	slices.SortStableFunc(o.Reasons, func(a, b Count) int { return b.Count - a.Count })
+	o.Funnel = append(o.Funnel, count("held seats", holds),
+		count("checked out", checkouts+s.HoldsPaying), count("bought", o.Orders))
+	o.Reasons = slices.DeleteFunc(o.Reasons, func(c organizer.Count) bool { return c.Count == 0 })
+	slices.SortStableFunc(o.Reasons, func(a, b organizer.Count) int { return b.Count - a.Count })
 }
 
-func alerts(s *view.Sales) []Alert {
+func count(text string, n int) organizer.Count { return organizer.Count{Text: text, Count: n} }
+
+func alerts(s *view.Sales) []organizer.Alert {
 	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
-	all, p, rules := []Alert{}, s.Problems, s.Event.Spec.PaymentRules
+	all, p, rules := []organizer.Alert{}, s.Problems, s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
 	// Right after a leader change, the list of connected payment accounts is still empty. To avoid a false alert, also
 	// treat the account as connected if anything was sold in the last minute.
 	connected := slices.Contains(s.Event.PaymentAccounts, account) || s.SoldLastMinute > 0
 	if s.Event.Suspended {
-		all = append(all, Alert{"Sales are suspended", "The shop was restored from a backup. Nothing is sold until " +
-			"the operator has compared the payments with the provider's and resumed sales.", nil})
+		all = append(all, organizer.Alert{
+			Title: "Sales are suspended",
+			Text: "The shop was restored from a backup. Nothing is sold until " +
+				"the operator has compared the payments with the provider's and resumed sales.",
+		})
 	}
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
 		all = append(
 			all,
-			Alert{"Payments are not connected", "No frontend has lately reported for the payment account " +
-				account.Name + ". If this lasts, buyers cannot pay: tell the operator.", nil},
+			organizer.Alert{
+				Title: "Payments are not connected",
+				Text: "No frontend has lately reported for the payment account " +
+					account.Name + ". If this lasts, buyers cannot pay: tell the operator.",
+			},
 		)
 	}
 	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
 		all = append(
 			all,
-			Alert{"Payments are failing", fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
-				"completed. Check the payment provider, and consider a pause.",
-				p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid), nil},
+			organizer.Alert{
+				Title: "Payments are failing",
+				Text: fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
+					"completed. Check the payment provider, and consider a pause.",
+					p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid),
+			},
 		)
 	}
 	add := func(p sales.Problem, title, text string) {
 		if p.Count > 0 {
-			all = append(all, Alert{fmt.Sprintf("%s: %d", title, p.Count), text, p.Orders})
+			all = append(all, organizer.Alert{Title: fmt.Sprintf("%s: %d", title, p.Count), Text: text, Orders: p.Orders})
 		}
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")

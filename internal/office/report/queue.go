@@ -3,26 +3,11 @@ package report
 import (
 	"fmt"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 )
-
-// Queue describes the waiting room. The shard does not record how long each visitor waited, so rates and times are
-// estimated from periodic samples of the queue's counters. A wait begins when the visitor joins or at the draw,
-// whichever is later.
-type Queue struct {
-	Waiting            int    `json:"waiting"`
-	Shopping           int    `json:"shopping"`
-	Admitted           int    `json:"admitted"`
-	AdmittedLastMinute int    `json:"admitted_last_minute"`
-	Pace               string `json:"pace"` // what limits admission now
-
-	// Waiting times are 0 if unknown.
-	WaitMeanMs     int64 `json:"wait_mean_ms"` // among visitors who have had their turn
-	WaitLongestMs  int64 `json:"wait_longest_ms"`
-	WaitExpectedMs int64 `json:"wait_expected_ms"` // for a visitor who joins now, at the pace of the last minute
-}
 
 var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByNone:       "admission has not begun",
@@ -36,9 +21,12 @@ var limitedByTexts = [holdfast.LimitedByCount]string{
 	holdfast.LimitedByPause:      "admission is paused",
 }
 
-func newQueue(s *view.Sales) *Queue {
+func newQueue(s *view.Sales) *organizer.QueueFigures {
 	state, h := s.Queue, history(s.QueueHistory)
-	q := &Queue{Waiting: int(state.Tail - min(state.CalledUpTo, state.Tail)), Shopping: int(state.Sessions)}
+	q := &organizer.QueueFigures{
+		Waiting:  int(state.Tail - min(state.CalledUpTo, state.Tail)),
+		Shopping: int(state.Sessions),
+	}
 	if state.Paused || s.Event.Sale == holdfast.SalePaused {
 		q.Pace = limitedByTexts[holdfast.LimitedByPause]
 	} else if int(state.LimitedBy) < len(limitedByTexts) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
@@ -328,7 +329,7 @@ func TestWaitingTimes(t *testing.T) {
 			sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
 		)
 	}
-	want := Queue{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
+	want := organizer.QueueFigures{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
 		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}
 	if got := newQueue(&s); *got != want {
 		t.Errorf("%+v", got)

@@ -81,8 +81,9 @@ type errorBody struct {
 	Choices          []choiceResponse     `json:"choices,omitempty"`           // what is available instead of a wish
 	RemainingLimit   *int                 `json:"remaining_limit,omitempty"`   // how many more seats the buyer may take
 
-	Command string                 `json:"command,omitempty"` // for organizers, with outcome_unknown: the id of the command
-	Errors  []organizer.FieldError `json:"errors,omitempty"`  // for organizers: all mistakes in an event file or a form
+	Command    string                        `json:"command,omitempty"`     // for organizers, with outcome_unknown: the id of the command
+	SeatLabels map[holdfast.SeatIndex]string `json:"seat_labels,omitempty"` // for organizers: the names of these seats
+	Errors     []organizer.FieldError        `json:"errors,omitempty"`      // for organizers: all mistakes in an event file or a form
 }
 
 var internalMessage = locale.Message(

@@ -451,6 +451,7 @@ components:
               description: what is available instead of a wish
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
             command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            seat_labels: {additionalProperties: {type: string}, type: object, description: 'for organizers: the names of these seats'}
             errors:
               items:
                 properties:

@@ -209,7 +209,7 @@ func (g schemaGenerator) comment(of reflect.Type, suffix string) string {
 				if fields, ok := spec.Type.(*ast.StructType); ok {
 					for _, field := range fields.Fields.List {
 						for _, name := range field.Names {
-							found[spec.Name.Name+"."+name.Name] = cmp.Or(field.Comment.Text(), field.Doc.Text())
+							found[spec.Name.Name+"."+name.Name] = cmp.Or(field.Comment.Text(), field.Doc.Text(), helpOf(field))
 						}
 					}
 				}
@@ -218,6 +218,14 @@ func (g schemaGenerator) comment(of reflect.Type, suffix string) string {
 		g.comments[of.PkgPath()] = found
 	}
 	return strings.Join(strings.Fields(g.comments[of.PkgPath()][of.Name()+suffix]), " ")
+}
+
+// helpOf returns the text with which the command line describes a field.
+func helpOf(field *ast.Field) string {
+	if field.Tag == nil {
+		return ""
+	}
+	return reflect.StructTag(strings.Trim(field.Tag.Value, "`")).Get("help")
 }
 
 var goName = regexp.MustCompile(`\b[A-Z]\w+`)

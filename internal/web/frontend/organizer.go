@@ -129,6 +129,9 @@ func (s *Server) staffRoles(r *request) ([]holdfast.User, error) {
 
 // explainToOrganizer adds to an error's body what only organizers get, and replaces what is worded for buyers.
 func explainToOrganizer(body *errorBody, err error) {
+	if seats, ok := errors.AsType[*organizer.SeatsError](err); ok {
+		body.SeatLabels = seats.Labels
+	}
 	for _, e := range eventfile.Errors(err) {
 		body.Errors = append(body.Errors, organizer.FieldError{Field: e.Field, Line: e.Line, Message: e.Message})
 	}

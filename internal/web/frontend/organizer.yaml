@@ -39,7 +39,7 @@ paths:
   /api/v1/organizer/api-keys/{name}:
     delete:
       operationId: revokeAPIKey
-      summary: "Revoke an API key"
+      summary: "Make an API key invalid at once"
       description: "It makes a key invalid at once. Roles: owner. Command: holdfast api-key revoke."
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
@@ -93,7 +93,7 @@ paths:
   /api/v1/organizer/events/{event}:
     delete:
       operationId: deleteEvent
-      summary: "Delete a draft"
+      summary: "Delete a draft that was never opened, and free its name"
       description: "It deletes a draft that was never opened, and frees its name. Roles: owner. Command: holdfast event delete."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -103,7 +103,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     get:
       operationId: getEvent
-      summary: "Read the state of an event and its seats"
+      summary: "Show the sale of an event, and its seats by state, section, tier and allocation"
       description: "It reads an event. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -126,7 +126,7 @@ paths:
   /api/v1/organizer/events/{event}/allocate:
     post:
       operationId: allocateSeats
-      summary: "Move seats into an allocation"
+      summary: "Move seats that no buyer has into an allocation: all of them or none"
       description: "It moves seats that no buyer has into an allocation: all of them or none. Roles: owner. Command: holdfast event allocate."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -163,7 +163,7 @@ paths:
   /api/v1/organizer/events/{event}/block:
     post:
       operationId: blockSeats
-      summary: "Take seats off sale"
+      summary: "Take free seats off sale: all of them or none"
       description: "It takes free seats off sale: all of them or none. Roles: owner, box-office. Command: holdfast event block."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -176,7 +176,7 @@ paths:
   /api/v1/organizer/events/{event}/cancel:
     post:
       operationId: cancelEvent
-      summary: "Cancel an event and refund every order"
+      summary: "Cancel an event for good: refund every order and mail every buyer"
       description: "It cancels an event for good: every order is refunded, and every buyer gets a mail. Roles: owner. Command: holdfast event cancel."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -202,7 +202,7 @@ paths:
   /api/v1/organizer/events/{event}/checks:
     get:
       operationId: checkEvent
-      summary: "Check whether an event is ready for sale"
+      summary: "Check what buyers will need: payment, prices, codes, mail, times and the cluster"
       description: "It checks what buyers will need. Roles: owner. Command: holdfast event check."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -220,6 +220,17 @@ paths:
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/code-groups:
+    get:
+      operationId: countCodes
+      summary: "List the access codes of an event, grouped by their terms, with their uses"
+      description: "It counts the access codes that have the same terms. Roles: owner, auditor. Command: holdfast code list."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeGroups"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/codes:
@@ -246,10 +257,21 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/CodeCount"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/codes/export:
+    get:
+      operationId: exportCodes
+      summary: "Download every access code with its state and uses"
+      description: "It downloads all access codes in the order of their creation, as JSON with one Code a line. Roles: owner, auditor. Command: holdfast code export."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/codes/revoke:
     post:
       operationId: revokeCodes
-      summary: "Revoke access codes"
+      summary: "Make access codes invalid; orders that used them stay"
       description: "It makes access codes invalid. Orders that used them stay. It is safe to repeat. Roles: owner. Command: holdfast code revoke."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -261,7 +283,7 @@ paths:
   /api/v1/organizer/events/{event}/dates:
     get:
       operationId: listDates
-      summary: "List the dates of a show"
+      summary: "List the dates of a show, given its name or that of one date"
       description: "It lists all dates of an event's show by their start, drafts included. It also takes the show's name. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event dates."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -280,10 +302,37 @@ paths:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/effects/retry:
+    post:
+      operationId: retryEffects
+      summary: "Retry dead-lettered payment work, such as a failed refund"
+      description: "It asks for dead-lettered work to be tried again, one effect after the other. An idempotency key belongs to the first of them: once that is retried, a repeat retries none. Roles: owner, support. Command: holdfast payments retry."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/EffectsRetry"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RetriedEffects"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/effects/{effect}/mark-refunded:
+    post:
+      operationId: markRefunded
+      summary: "Record that a failed refund was paid by other means, such as a bank transfer"
+      description: "It records that the organizer has paid a failed refund by other means. It pays nothing. Roles: owner, support. Command: holdfast payments mark-refunded."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: effect, in: path, required: true, description: "such as eff_712; an order lists its failed refunds", schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ManualRefundRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/MarkedRefund"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/file:
     get:
       operationId: exportEvent
-      summary: "Read an event as its file"
+      summary: "Read an event as its file; applying that changes nothing"
       description: "It returns the event as a file. Applying it changes nothing. For a show or one of its dates, the file has all dates that are still to come. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event export."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -306,7 +355,7 @@ paths:
   /api/v1/organizer/events/{event}/open:
     post:
       operationId: openSale
-      summary: "Open or continue the sale"
+      summary: "Open the sale, or continue a paused one"
       description: "It opens the sale now, or continues a paused one. It publishes a draft. Roles: owner. Command: holdfast event open."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -318,7 +367,7 @@ paths:
   /api/v1/organizer/events/{event}/order-changes:
     get:
       operationId: listOrderChanges
-      summary: "Follow the changes of orders with a cursor"
+      summary: "List the orders that have changed since a cursor"
       description: "It lists the orders that have changed since a cursor, each as it is now, in the order of their latest changes. The response always has a cursor to go on with, which stays valid across a failover and a move of the event. Every sale and every change of an order's state, money, buyer, seats or tickets counts. Scans at the door do not. Roles: owner, box-office, support, auditor. Command: holdfast order changes."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -344,10 +393,10 @@ paths:
     post:
       operationId: sellTickets
       summary: "Sell tickets for cash, by card or by invoice, or give them away"
-      description: "It takes seats and sells them in one call, past the waiting room and the limits for buyers. Roles: owner, box-office. Command: holdfast order sell."
+      description: "It takes seats and sells them in one call, past the waiting room and the limits for buyers. A repeat with the same idempotency key within 24 hours returns the first order. Roles: owner, box-office. Command: holdfast order sell."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey makes a repeat within 24 hours return the first order.", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SellRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
@@ -398,7 +447,7 @@ paths:
       description: "It corrects the buyer and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerChange"}}}}
       responses:
@@ -408,11 +457,11 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/change-date:
     post:
       operationId: moveTickets
-      summary: "Move tickets to another date"
+      summary: "Move tickets to another date of the show: all of them or none"
       description: "It replaces tickets by tickets for another date of the show, all of them or none, and returns their new order. The buyer gets it by mail. Nothing is charged or refunded, whatever the new seats cost. A later refund of the new order pays back what the old tickets cost, from the payment that bought them. Roles: owner, box-office, support. Command: holdfast order change-date."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MoveRequest"}}}}
       responses:
@@ -422,7 +471,7 @@ paths:
   /api/v1/organizer/events/{event}/orders/{order}/history:
     get:
       operationId: getOrderHistory
-      summary: "Read what has happened to an order, and who did it"
+      summary: "List an order's payments, mails, changes, transfers and scans, and who made them"
       description: "It lists what has happened to an order: payments, mails, changes, transfers and scans. It has the sale, up to 200 later entries, of which old mails are dropped first, and the latest 200 scans. Roles: owner, box-office, support, auditor. Command: holdfast order history."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -477,7 +526,7 @@ paths:
       description: "It gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecallRequest"}}}}
       responses:
@@ -517,23 +566,9 @@ paths:
       description: "It records a refund, which a frontend then makes at the payment provider. Roles: owner, box-office, support. Command: holdfast order refund."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/orders/{order}/refunds/mark-refunded:
-    post:
-      operationId: markRefunded
-      summary: "Record that a failed refund was paid by other means"
-      description: "It records that the organizer has paid a failed refund by other means. Roles: owner, support. Command: holdfast payments mark-refunded."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -545,25 +580,11 @@ paths:
       description: "It returns what Refund would do now, and changes nothing. Roles: owner, box-office, support. Command: holdfast order refund."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/RefundPreview"}}}}
-        "4XX": {$ref: "#/components/responses/Failure"}
-        default: {$ref: "#/components/responses/Failure"}
-  /api/v1/organizer/events/{event}/orders/{order}/refunds/retry:
-    post:
-      operationId: retryRefund
-      summary: "Try a failed refund again"
-      description: "It asks the provider again for a refund that has failed. Roles: owner, support. Command: holdfast payments retry."
-      parameters:
-        - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
-      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/FailedRefundRequest"}}}}
-      responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Order"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/orders/{order}/reseat:
@@ -573,7 +594,7 @@ paths:
       description: "It moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReseatRequest"}}}}
       responses:
@@ -599,16 +620,27 @@ paths:
       description: "It returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket. Roles: owner, box-office, support. Command: holdfast order tickets."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: order, in: path, required: true, schema: {type: string}}
         - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/overview:
+    get:
+      operationId: getOverview
+      summary: "Read the figures of a sale: seats, revenue, waiting room, drop-outs and alerts"
+      description: "It reads the figures of a sale. The shard adds up all orders for it, so ask at most once a second. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event watch."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Overview"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/pause:
     post:
       operationId: pauseSale
-      summary: "Pause the sale"
+      summary: "Pause the sale: no new holds, but existing ones can still be paid"
       description: "It stops new holds. Existing holds can still be paid. Roles: owner. Command: holdfast event pause."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -621,7 +653,7 @@ paths:
     get:
       operationId: getPicture
       summary: "Download the picture"
-      description: "It downloads the event's picture. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event show."
+      description: "It downloads the event's picture. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event picture."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
       responses:
@@ -631,7 +663,7 @@ paths:
     put:
       operationId: putPicture
       summary: "Replace the picture"
-      description: "It replaces the event's picture, on all dates that its file has. Roles: owner. Command: holdfast event apply."
+      description: "It replaces the event's picture, on all dates that its file has. Roles: owner. Command: holdfast event set-picture."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
@@ -643,7 +675,7 @@ paths:
   /api/v1/organizer/events/{event}/postpone:
     post:
       operationId: postponeEvent
-      summary: "Give an event a new date"
+      summary: "Give an event a new date, and mail every buyer"
       description: "It gives an event a new date, and mails every buyer. Roles: owner. Command: holdfast event postpone."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -669,7 +701,7 @@ paths:
   /api/v1/organizer/events/{event}/progress:
     get:
       operationId: getProgress
-      summary: "Read the progress of refunds and mails"
+      summary: "Show how far the refunds and mails of a cancelled or changed event are"
       description: "It says how far the refunds and mails of a cancelled or changed event are. Roles: owner, box-office, support, auditor, viewer. Command: holdfast event progress."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -680,7 +712,7 @@ paths:
   /api/v1/organizer/events/{event}/publish:
     post:
       operationId: publishEvent
-      summary: "Publish a draft"
+      summary: "Show a draft to visitors, and start its schedule"
       description: "It shows a draft to visitors, and starts its schedule. The name of a show publishes all its drafts. Roles: owner. Command: holdfast event publish."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -692,7 +724,7 @@ paths:
   /api/v1/organizer/events/{event}/queue:
     get:
       operationId: getQueue
-      summary: "Read the state of the waiting room"
+      summary: "Show the waiting room: entries, sessions, and what limits the rate"
       description: "It reads an event's waiting room. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast queue show."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -703,7 +735,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/ceiling:
     post:
       operationId: setQueueCeiling
-      summary: "Limit the open sessions"
+      summary: "Limit the open sessions; 0 means as in the event file"
       description: "It limits how many sessions are open at a time. Roles: owner. Command: holdfast queue ceiling."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -728,7 +760,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/freeze:
     post:
       operationId: freezeQueue
-      summary: "End the time to join before the draw"
+      summary: "End the time to join before the draw, if the event file has no time for it"
       description: "It ends the time to join before the draw, if the event file has no time for it. Roles: owner. Command: holdfast queue freeze."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -740,7 +772,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/message:
     post:
       operationId: setQueueMessage
-      summary: "Show a message to the visitors who wait"
+      summary: "Show a message to the visitors who wait; an empty text removes it"
       description: "It shows one line of text to the visitors who wait. Roles: owner. Command: holdfast queue message."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -765,7 +797,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/pause:
     post:
       operationId: pauseQueue
-      summary: "Pause admission"
+      summary: "Pause admission: entries keep their position, and no session expires"
       description: "It stops admission. Visitors keep their positions. Roles: owner. Command: holdfast queue pause."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -777,7 +809,7 @@ paths:
   /api/v1/organizer/events/{event}/queue/rate:
     post:
       operationId: setQueueRate
-      summary: "Limit the visitors called per second"
+      summary: "Limit the visitors called per second; 0 means as in the event file"
       description: "It limits how many visitors are called per second. Roles: owner. Command: holdfast queue rate."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -785,6 +817,17 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/QueueLimit"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/queue/record:
+    get:
+      operationId: getDrawRecord
+      summary: "Download the public record of a draw as JSON"
+      description: "It downloads the public record of the draw as JSON. With it anyone can recompute the order. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast queue record."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/queue/resume:
@@ -807,7 +850,7 @@ paths:
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: report, in: path, required: true, description: "sales, tickets, orders or guests; each is for the roles that need it", schema: {type: string}}
-        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object a line, which is the default", schema: {type: string}}
         - {name: dates, in: query, required: false, description: "all: every date of the show; also if the path has a show's name that no date has", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -820,7 +863,7 @@ paths:
       description: "Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast checkin list."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: conflicts, in: query, required: false, description: "only the entries too many", schema: {type: boolean}}
+        - {name: conflicts, in: query, required: false, description: "only second entries, and offline entries of invalid tickets", schema: {type: boolean}}
         - {name: after, in: query, required: false, description: "Scans.Next of the page before", schema: {type: string}}
         - {name: limit, in: query, required: false, description: "at most 10,000; 0 means 100", schema: {type: integer}}
       responses:
@@ -833,7 +876,7 @@ paths:
       description: "It checks a ticket in or out. A ticket that may not enter is no error: see Scan.Passes. Roles: owner, box-office, check-in. Command: holdfast checkin scan."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: Idempotency-Key, in: header, required: false, description: "IdempotencyKey serves as the ID, if that is empty.", schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ScanRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
@@ -849,6 +892,18 @@ paths:
         - {name: scan, in: path, required: true, schema: {type: string}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Scan"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/seat-changes:
+    get:
+      operationId: listSeatChanges
+      summary: "Follow the states of seats"
+      description: "It returns the changes of seats from a revision on, without gaps. If there are none, it waits for up to 10 seconds. Roles: owner, box-office, support, auditor, viewer, check-in. Command: holdfast event watch."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: from, in: query, required: false, description: "the first revision; 0 begins with the states of all seats", schema: {type: integer}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatChangeList"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/unblock:
@@ -867,7 +922,7 @@ paths:
   /api/v1/organizer/events/{event}/venue:
     post:
       operationId: changeVenue
-      summary: "Move an event to another venue"
+      summary: "Move an event to another venue, and mail every buyer"
       description: "It moves an event to another venue in the same time zone, and mails every buyer. Roles: owner. Command: holdfast event venue."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
@@ -893,7 +948,7 @@ paths:
   /api/v1/organizer/invitations:
     get:
       operationId: listInvitations
-      summary: "List the invitations"
+      summary: "List the invitations that have not been answered"
       description: "It lists the invitations that have not been answered. Roles: owner. Command: holdfast invitation list."
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/InvitationList"}}}}
@@ -942,7 +997,7 @@ paths:
         - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
         - {name: period, in: query, required: true, schema: {type: string}}
         - {name: show, in: query, required: false, schema: {type: string}}
-        - {name: format, in: query, required: false, description: "csv, xlsx, or json with one object a line, which is the default", schema: {type: string}}
+        - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object a line, which is the default", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -978,10 +1033,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Profile"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/quotas:
+    get:
+      operationId: listQuotas
+      summary: "List quotas, how much of them is used, and payment accounts"
+      description: "It reads the organization's quotas and payment accounts, which only an operator can change. Roles: owner, auditor. Command: holdfast organization list."
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/OrganizationList"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/takings:
     get:
       operationId: getTakings
-      summary: "Read what each cashier has sold and paid out on one day"
+      summary: "Show what each cashier has sold and paid out on one day, across events"
       description: "It adds up one day over all events of the organization. Roles: owner, auditor, box-office. Command: holdfast order takings."
       parameters:
         - {name: day, in: query, required: true, description: "such as 2027-03-12, in the time zone of each event", schema: {type: string}}
@@ -1015,7 +1079,7 @@ paths:
   /api/v1/organizer/users:
     get:
       operationId: listUsers
-      summary: "List the users"
+      summary: "List the users and their roles"
       description: "It lists the people who work for the organization. Roles: owner. Command: holdfast user list."
       parameters:
         - {name: cursor, in: query, required: false, schema: {type: string}}
@@ -1067,7 +1131,7 @@ paths:
   /api/v1/organizer/webhooks/{webhook}:
     delete:
       operationId: deleteWebhook
-      summary: "Delete a webhook"
+      summary: "Delete a webhook and its deliveries"
       description: "It deletes a webhook and its deliveries. Roles: owner. Command: holdfast webhook delete."
       parameters:
         - {name: webhook, in: path, required: true, schema: {type: string}}
@@ -1077,7 +1141,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: updateWebhook
-      summary: "Change a webhook"
+      summary: "Replace a webhook's settings; its secret stays"
       description: "It replaces a webhook's settings. Its secret and its deliveries stay. Roles: owner. Command: holdfast webhook set."
       parameters:
         - {name: webhook, in: path, required: true, schema: {type: string}}
@@ -1100,7 +1164,7 @@ paths:
   /api/v1/organizer/webhooks/{webhook}/deliveries/{delivery}/resend:
     post:
       operationId: redeliver
-      summary: "Send a delivery again"
+      summary: "Send a delivery again, with the order as it is now"
       description: "It posts a message again, with the same id and the order as it is now. It waits for the receiver, and succeeds also if the delivery fails. Roles: owner. Command: holdfast webhook resend."
       parameters:
         - {name: webhook, in: path, required: true, schema: {type: string}}
@@ -1146,6 +1210,15 @@ components:
       type: object
       required: [name, role]
       description: APIKeyRequest describes a new API key.
+    Alert:
+      properties:
+        title: {type: string}
+        text: {type: string}
+        orders: {items: {type: string}, type: array, description: ids of some orders that have the problem}
+      additionalProperties: false
+      type: object
+      required: [title, text]
+      description: Alert describes a problem and what to do about it.
     AllocateRequest:
       properties:
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
@@ -1227,13 +1300,54 @@ components:
         author: {type: string}
         action: {type: string}
         outcome: {type: string}
+        change: {type: string, description: 'the changed fields in one line, for people'}
         before: {additionalProperties: true, type: object}
         after: {additionalProperties: true, type: object}
         log_index: {type: integer}
       additionalProperties: false
       type: object
-      required: [time, author, action, outcome, log_index]
+      required: [time, author, action, outcome, change, log_index]
       description: AuditRecord is one record of the audit log.
+    Balance:
+      properties:
+        kept_minor: {type: integer, description: fees retained on refunds; part of the revenue}
+        pending_minor: {type: integer, description: refunds that are not completed}
+        by_hand_minor: {type: integer, description: refunds that the organizer made outside the provider}
+        outside_minor: {type: integer, description: 'sales not paid through the provider, such as invoices'}
+        capturing_minor: {type: integer, description: 'sold, and not captured yet'}
+        overdrawn_minor: {type: integer, description: chargebacks of money that was already refunded}
+        provider_minor: {type: integer, description: captures less the provider's refunds and chargebacks}
+      additionalProperties: false
+      type: object
+      required: [kept_minor, pending_minor, by_hand_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
+      description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
+    Breakdown:
+      properties:
+        by: {type: string}
+        shared: {type: boolean, description: 'true if the rows share the same free seats, so their Free counts overlap'}
+        rows: {items: {$ref: '#/components/schemas/BreakdownRow'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [by, rows]
+      description: Breakdown is a table of sales grouped by tier, price type, sale phase or add-on (such as parking).
+    BreakdownRow:
+      properties:
+        name: {type: string}
+        sold: {type: integer, description: 'tickets sold, less those that were never paid or have moved to another date'}
+        refunded: {type: integer, description: 'tickets refunded, whether or not their seats are back on sale'}
+        off_sale: {type: integer, description: refunded tickets whose seats are not back on sale; not in Days}
+        unpaid: {type: integer, description: 'tickets of orders that wait to be paid again; not in sold, and not in Days'}
+        returned: {type: integer, description: 'part of sold: tickets that wait for their resale; not in Days'}
+        held: {type: integer, description: includes seats in payment}
+        revenue_minor: {type: integer}
+        fees_minor: {type: integer, description: fees included in revenue_minor}
+        tax_minor: {type: integer, description: 'tax in revenue_minor, whether added to prices or included in them'}
+        free: {type: integer}
+        money_only: {type: boolean, description: 'money_only marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.'}
+      additionalProperties: false
+      type: object
+      required: [sold, refunded, off_sale, unpaid, held, revenue_minor, fees_minor, tax_minor, free]
+      description: BreakdownRow is one row of a Breakdown.
     BuyerChange:
       properties:
         name: {type: string}
@@ -1243,7 +1357,7 @@ components:
       description: BuyerChange has the values to replace.
     Cancellation:
       properties:
-        confirm: {type: boolean, description: needed if the event has orders}
+        confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
       description: Cancellation cannot be undone.
@@ -1298,6 +1412,27 @@ components:
       type: object
       required: [codes]
       description: CodeCount counts the access codes that were changed.
+    CodeGroup:
+      properties:
+        phase: {type: string}
+        allocation: {type: string}
+        price_type: {type: string}
+        uses_max: {type: integer, description: 0 means no limit}
+        codes: {type: integer}
+        revoked: {type: integer}
+        used: {type: integer, description: codes with at least one use}
+        uses: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [uses_max, codes, revoked, used, uses]
+      description: CodeGroup counts the codes that have the same terms.
+    CodeGroups:
+      properties:
+        items: {items: {$ref: '#/components/schemas/CodeGroup'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: CodeGroups has the groups of an event's access codes, in the order of their creation.
     CodeList:
       properties:
         items: {items: {$ref: '#/components/schemas/Code'}, type: array}
@@ -1319,13 +1454,21 @@ components:
         codes: {items: {type: string}, type: array, description: 'each has at least 6 characters; case, spaces and dashes do not matter'}
         uses: {type: integer, description: 'orders for which each code is good: 1 by default, and 0 for any number'}
         phase: {type: string, description: the codes are valid only in this phase}
-        allocation: {type: string, description: the codes unlock its seats}
-        price_type: {type: string, description: the codes unlock it}
+        allocation: {type: string, description: the codes unlock the seats of this allocation}
+        price_type: {type: string, description: 'the codes unlock this price type, and give it to the seats'}
         seats: {items: {type: string}, type: array, description: the codes are good for these seats only}
       additionalProperties: false
       type: object
       required: [codes]
       description: CodesRequest has access codes of your choice, and their terms.
+    Count:
+      properties:
+        text: {type: string}
+        count: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [text, count]
+      description: Count is a labelled number.
     Counts:
       properties:
         capacity: {type: integer}
@@ -1407,6 +1550,23 @@ components:
       type: object
       required: [name, in, out, refused, last_at]
       description: DoorCount counts the scans of one door.
+    DropOuts:
+      properties:
+        released: {type: integer, description: released by the buyer before any payment}
+        expired: {type: integer, description: expired before any payment}
+        cancelled: {type: integer, description: released after a payment had begun}
+        not_paid: {type: integer, description: expired after a payment had begun}
+      additionalProperties: false
+      type: object
+      required: [released, expired, cancelled, not_paid]
+      description: DropOuts counts the holds that ended without an order.
+    EffectsRetry:
+      properties:
+        effects: {items: {type: string}, type: array, description: such as eff_712; an order lists its failed refunds}
+        all: {type: boolean, description: all dead-lettered effects of the event}
+      additionalProperties: false
+      type: object
+      description: EffectsRetry has either effects or all.
     Event:
       properties:
         event: {type: string}
@@ -1437,6 +1597,7 @@ components:
         allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
         extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
         phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+        payment_problem: {type: string, description: 'Only after the event''s file was applied: why buyers could not pay, if they could not.'}
       additionalProperties: false
       type: object
       required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases]
@@ -1498,14 +1659,6 @@ components:
       type: object
       required: [effect, amount_minor]
       description: FailedRefund is a refund that the provider has not made.
-    FailedRefundRequest:
-      properties:
-        effect: {type: string}
-        reference: {type: string, description: 'of your transfer, when you mark the refund as paid'}
-      additionalProperties: false
-      type: object
-      required: [effect]
-      description: FailedRefundRequest names one of an order's failed refunds.
     Failure:
       properties:
         error:
@@ -1541,6 +1694,7 @@ components:
               description: what is available instead of a wish
             remaining_limit: {type: integer, description: how many more seats the buyer may take}
             command: {type: string, description: 'for organizers, with outcome_unknown: the id of the command'}
+            seat_labels: {additionalProperties: {type: string}, type: object, description: 'for organizers: the names of these seats'}
             errors:
               items:
                 properties:
@@ -1562,7 +1716,7 @@ components:
     FindRequest:
       properties:
         query: {type: string, description: 'Parts of a name or an address, a seat such as C12, the code of an order or a ticket, or a payment''s reference.'}
-        state: {type: string, description: as for the search in one event}
+        state: {type: string, description: 'only orders in this state, as in the search of one event'}
         event: {type: string, description: search only this event}
         show: {type: string, description: search only the dates of the show that has this name}
       additionalProperties: false
@@ -1625,6 +1779,22 @@ components:
       type: object
       required: [items, has_more]
       description: FoundOrders has the orders that match as they are written, and then the similar ones.
+    Group:
+      properties:
+        name: {type: string}
+        sold: {type: integer, description: 'tickets sold, less those that were never paid or have moved to another date'}
+        refunded: {type: integer, description: 'tickets refunded, whether or not their seats are back on sale'}
+        off_sale: {type: integer, description: refunded tickets whose seats are not back on sale; not in Days}
+        unpaid: {type: integer, description: 'tickets of orders that wait to be paid again; not in sold, and not in Days'}
+        returned: {type: integer, description: 'part of sold: tickets that wait for their resale; not in Days'}
+        held: {type: integer, description: includes seats in payment}
+        revenue_minor: {type: integer}
+        fees_minor: {type: integer, description: fees included in revenue_minor}
+        tax_minor: {type: integer, description: 'tax in revenue_minor, whether added to prices or included in them'}
+      additionalProperties: false
+      type: object
+      required: [sold, refunded, off_sale, unpaid, held, revenue_minor, fees_minor, tax_minor]
+      description: Group holds the totals for a set of seats, such as a section or tier.
     Guest:
       properties:
         name: {type: string}
@@ -1785,6 +1955,22 @@ components:
       type: object
       required: [at, amount_minor, reference]
       description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
+    ManualRefundRequest:
+      properties:
+        reference: {type: string, description: 'of your transfer, for the buyer''s questions; no account numbers'}
+      additionalProperties: false
+      type: object
+      required: [reference]
+      description: ManualRefundRequest names a failed refund, and how it was paid.
+    MarkedRefund:
+      properties:
+        event: {type: string}
+        effect: {type: string}
+        reference: {type: string}
+      additionalProperties: false
+      type: object
+      required: [event, effect, reference]
+      description: MarkedRefund is a failed refund that was paid by other means.
     Money:
       properties:
         amount_minor: {type: integer}
@@ -1851,8 +2037,8 @@ components:
     OrderExport:
       properties:
         query: {type: string}
-        state: {type: string}
-        format: {type: string, description: 'csv, xlsx, or json with one order a line, which is the default'}
+        state: {type: string, description: 'only orders in this state, such as paid, unpaid, refunded or refund_failed'}
+        format: {type: string, description: 'csv, xlsx, table, or json with one order a line, which is the default'}
       additionalProperties: false
       type: object
       description: OrderExport asks for the orders that match, as in a search.
@@ -1897,6 +2083,60 @@ components:
       type: object
       required: [id, name, status, version, seat, label, tax_bps, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
       description: OrderTicket is a ticket as it was sold, with its current seat and status.
+    Organization:
+      properties:
+        name: {type: string}
+        payment_accounts: {items: {type: string}, type: array, description: those that its events may name}
+        quotas: {items: {$ref: '#/components/schemas/Quota'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [name, payment_accounts, quotas]
+      description: Organization is what an organization may use.
+    OrganizationList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/Organization'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [items]
+      description: OrganizationList has the caller's organization.
+    Overview:
+      properties:
+        title: {type: string}
+        revision: {type: integer}
+        index: {type: integer, description: shard log index of these figures}
+        status: {type: string}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        orders: {type: integer}
+        free: {type: integer}
+        blocked: {type: integer}
+        at_ms: {type: integer, description: 'time of the figures, in Unix milliseconds on the shard''s wall clock'}
+        total: {$ref: '#/components/schemas/Group', description: 'total is the sum of all ledger entries. phases and days each split it into groups, except that days omits held seats. tiers and price_types do so together with other, which has the money that belongs to no ticket: groups named credit, kept_fees and order_fee, each only if it was booked. Extras such as parking are not tickets: their revenue is included in all these fields, but their quantities only in tiers. In price_types, their revenue is in a last element named "extras".'}
+        tiers: {items: {$ref: '#/components/schemas/Group'}, type: array}
+        price_types: {items: {$ref: '#/components/schemas/Group'}, type: array}
+        other: {items: {$ref: '#/components/schemas/Group'}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Group'}, type: array, description: by the time of the order's sale}
+        days: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'days has one group for each day with ledger entries (venue''s time zone), named like 2027-03-12. A refund belongs to its own day, so amounts can be negative.'}
+        sale_kinds: {items: {$ref: '#/components/schemas/Group'}, type: array, description: 'sale_kinds has one group for each way of payment that was used, named like holdfast.SaleKind. Like days, it has only what the ledgers have booked.'}
+        open_invoices: {$ref: '#/components/schemas/Problem', description: 'open_invoices lists the orders whose invoices are not paid yet, and open_invoices_minor is their part of the revenue.'}
+        open_invoices_minor: {type: integer}
+        timeline: {$ref: '#/components/schemas/Series', description: 'seats sold over time, from the first order to the last'}
+        last_hour: {$ref: '#/components/schemas/Series', description: seats sold per minute}
+        sold_last_minute: {type: integer}
+        balance: {$ref: '#/components/schemas/Balance'}
+        problems: {$ref: '#/components/schemas/Problems'}
+        drop_outs: {$ref: '#/components/schemas/DropOuts'}
+        holds_paying: {type: integer, description: current holds for which a payment has begun}
+        queue_history: {items: {$ref: '#/components/schemas/Sample'}, type: array}
+        breakdowns: {items: {$ref: '#/components/schemas/Breakdown'}, type: array}
+        sections: {items: {$ref: '#/components/schemas/Counts'}, type: array, description: in the order of the event file}
+        queue: {$ref: '#/components/schemas/QueueFigures'}
+        funnel: {items: {$ref: '#/components/schemas/Count'}, type: array, description: how many people reached each step of the purchase}
+        drop_out_reasons: {items: {$ref: '#/components/schemas/Count'}, type: array, description: 'why people did not buy, most frequent reason first'}
+        alerts: {items: {$ref: '#/components/schemas/Alert'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [title, revision, index, status, currency, orders, free, blocked, at_ms, total, tiers, open_invoices, open_invoices_minor, timeline, last_hour, sold_last_minute, balance, problems, drop_outs, holds_paying, breakdowns, sections, funnel, drop_out_reasons, alerts]
+      description: Overview is the summary of a sale that the dashboard and the "event watch" command show.
     Pacing:
       properties:
         limited_by: {type: string}
@@ -1939,6 +2179,7 @@ components:
         waiting: {type: integer, description: visitors in the waiting room}
         refused_field: {type: string}
         refusal: {type: string}
+        refusal_code: {type: string, description: the code of the error that applying the file would give}
         seats_in_the_way: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         seats_of_buyers_that_change_allocation: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         needs_confirmation: {items: {$ref: '#/components/schemas/Impact'}, type: array}
@@ -1952,15 +2193,37 @@ components:
       description: Plan is what an event file would change.
     Postponement:
       properties:
-        starts: {type: string}
-        doors: {type: string, description: by default they move with the start}
-        ends: {type: string, description: by default it moves with the start}
-        refund_until: {type: string, description: 'for returns, or none; by default a day before the start'}
-        confirm: {type: boolean, description: needed if the event has orders}
+        starts: {type: string, description: the new start}
+        doors: {type: string, description: when the doors open; by default they move with the start}
+        ends: {type: string, description: the end; by default it moves with the start}
+        refund_until: {type: string, description: 'how long buyers can return tickets, or none; by default until a day before the start'}
+        confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
       required: [starts]
       description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    Problem:
+      properties:
+        count: {type: integer}
+        orders: {items: {type: string}, type: array, description: ids of up to five affected orders}
+      additionalProperties: false
+      type: object
+      required: [count]
+      description: Problem records how often one kind of problem has occurred.
+    Problems:
+      properties:
+        recent_paid: {type: integer, description: payments begun in the last 30 minutes that succeeded}
+        recent_unpaid: {type: integer, description: 'those that ended unpaid, or are unfinished after two minutes'}
+        stuck_payments: {$ref: '#/components/schemas/Problem'}
+        stuck_refunds: {$ref: '#/components/schemas/Problem'}
+        stuck_mails: {$ref: '#/components/schemas/Problem'}
+        stuck_webhooks: {$ref: '#/components/schemas/Problem'}
+        unpaid_orders: {$ref: '#/components/schemas/Problem'}
+        disputes: {$ref: '#/components/schemas/Problem', description: open disputes}
+      additionalProperties: false
+      type: object
+      required: [recent_paid, recent_unpaid, stuck_payments, stuck_refunds, stuck_mails, stuck_webhooks, unpaid_orders, disputes]
+      description: Problems counts issues that may need the organizer's attention.
     Profile:
       properties:
         organization: {type: string}
@@ -1983,18 +2246,18 @@ components:
     ProfileUpdate:
       properties:
         version: {type: integer, description: 'If set, the change is refused with profile_changed unless this is the current version.'}
-        name: {type: string}
+        name: {type: string, description: 'the name on pages, and of the sender of mails'}
         colour: {type: string, description: 'Such as #2f4bc0, rgb(47, 75, 192) or teal. Any colour works: text gets a shade of it that can be read.'}
-        mail: {type: string}
+        mail: {type: string, description: the address for replies to mails}
         welcome: {type: string, description: 'above the list of events, if the site has no other organization'}
         order_note: {type: string, description: 'with the tickets, on their page and in their mail'}
         signature: {type: string, description: ends the mails about an order}
         footer: {type: string, description: below every page and mail}
-        imprint_url: {type: string}
-        privacy_url: {type: string}
-        terms_url: {type: string}
+        imprint_url: {type: string, description: the address of the imprint}
+        privacy_url: {type: string, description: the address of the privacy policy}
+        terms_url: {type: string, description: the address of the terms}
         logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.'}
-        remove_logo: {type: boolean}
+        remove_logo: {type: boolean, description: remove the logo}
       additionalProperties: false
       type: object
       description: ProfileUpdate has the fields to change.
@@ -2025,6 +2288,20 @@ components:
       type: object
       required: [event, state, paused, joined, drawn_entries, called_up_to, counts, sessions, browsing, called, ceiling, waitlisted, units, pacing]
       description: Queue is the state of a waiting room.
+    QueueFigures:
+      properties:
+        waiting: {type: integer}
+        shopping: {type: integer}
+        admitted: {type: integer}
+        admitted_last_minute: {type: integer}
+        pace: {type: string, description: what limits admission now}
+        wait_mean_ms: {type: integer, description: among visitors who have had their turn}
+        wait_longest_ms: {type: integer}
+        wait_expected_ms: {type: integer, description: 'for a visitor who joins now, at the pace of the last minute'}
+      additionalProperties: false
+      type: object
+      required: [waiting, shopping, admitted, admitted_last_minute, pace, wait_mean_ms, wait_longest_ms, wait_expected_ms]
+      description: QueueFigures describes the waiting room.
     QueueLimit:
       properties:
         value: {type: integer, description: '0: as in the event file'}
@@ -2039,9 +2316,18 @@ components:
       type: object
       required: [text]
       description: QueueMessage is a message for visitors.
+    Quota:
+      properties:
+        name: {type: string}
+        used: {type: integer, description: absent for a rate}
+        limit: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [name, limit]
+      description: Quota is one limit of an organization.
     RecallRequest:
       properties:
-        ticket: {type: integer, description: 'its number in the order, from 1'}
+        ticket: {type: integer, description: 'the ticket''s number in the order, from 1'}
       additionalProperties: false
       type: object
       required: [ticket]
@@ -2138,14 +2424,32 @@ components:
       description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
     ReseatRequest:
       properties:
-        from: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or the name of a standing section'}
-        tickets: {items: {type: string}, type: array, description: 'instead of from: each by its number in the order, its name or its id'}
-        to: {items: {type: string}, type: array}
+        from: {items: {type: string}, type: array, description: 'the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section'}
+        tickets: {items: {type: string}, type: array, description: 'instead of the old seats: each by its number in the order, its name or its id'}
+        to: {items: {type: string}, type: array, description: 'the new seats, one for each old one'}
         block: {type: boolean, description: take the old seats off sale}
       additionalProperties: false
       type: object
       required: [to]
       description: ReseatRequest has one new seat for each old one.
+    RetriedEffects:
+      properties:
+        event: {type: string}
+        effects: {items: {type: string}, type: array}
+      additionalProperties: false
+      type: object
+      required: [event, effects]
+      description: RetriedEffects names the effects that will be tried again.
+    Sample:
+      properties:
+        at_ms: {type: integer, description: 'when the sample was taken, in Unix milliseconds'}
+        tail: {type: integer, description: number of queue positions assigned}
+        called: {type: integer, description: number of positions whose turn has come}
+        admitted: {type: integer, description: sessions started}
+      additionalProperties: false
+      type: object
+      required: [at_ms, tail, called, admitted]
+      description: Sample holds the counters of an event's queue at one moment.
     Scan:
       properties:
         id: {type: string}
@@ -2169,11 +2473,11 @@ components:
       description: Scan is the answer to a scan.
     ScanRequest:
       properties:
-        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. Without an id or a key, every request is a new scan.'}
+        id: {type: string, description: 'id is scan_ and 32 random hex digits. A scan that is sent again with the same id counts once. The idempotency key serves as the id, if that is empty. Without either, every request is a new scan.'}
         code: {type: string, description: the text of the QR code}
         alternative: {type: string, description: alternative is another reading of the same keystrokes of a hand scanner. It is used if code has no valid signature.}
         ticket: {type: string, description: 'a name such as K7M3QXA-2, for a guest without a code'}
-        door: {type: string, description: at most 32 bytes}
+        door: {type: string, description: 'the name of the door, at most 32 bytes'}
         out: {type: boolean, description: 'the guest leaves, and may enter again'}
         vouchers: {type: boolean, description: the door takes vouchers for extras instead of tickets}
         offline_at: {type: string, format: date-time, description: 'offline_at says that the door has already let the guest pass, at this time.'}
@@ -2198,6 +2502,33 @@ components:
       type: object
       required: [seat]
       description: Seat is a seat's number and its name, such as "101, row A, seat 12".
+    SeatChangeList:
+      properties:
+        items: {items: {$ref: '#/components/schemas/SeatChanges'}, type: array}
+        next: {type: integer, description: the parameter from of the next request}
+      additionalProperties: false
+      type: object
+      required: [items, next]
+      description: SeatChangeList has changes of seats, oldest first.
+    SeatChanges:
+      properties:
+        revision: {type: integer}
+        index: {type: integer}
+        sale: {type: string}
+        states: {items: {type: string}, type: array, description: 'The state of every seat, by its number. It replaces all earlier changes: at the start, and if those that you have missed are no longer stored.'}
+        seats: {items: {$ref: '#/components/schemas/SeatState'}, type: array}
+      additionalProperties: false
+      type: object
+      required: [revision, index, sale]
+      description: SeatChanges is what has changed up to a revision of the event.
+    SeatState:
+      properties:
+        seat: {type: integer}
+        state: {type: string, description: 'free, held, paying, sold or blocked'}
+      additionalProperties: false
+      type: object
+      required: [seat, state]
+      description: SeatState is the new state of a seat.
     SeatsRequest:
       properties:
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
@@ -2222,12 +2553,12 @@ components:
       description: SectionCounts counts the seats of a section.
     SellRequest:
       properties:
-        seats: {items: {type: string}, type: array, description: such as 104/A/10}
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
         best: {type: integer, description: 'this many of the best free seats, side by side'}
         wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
         general: {type: integer, description: this many general-admission tickets}
-        section: {type: string, description: 'for best, wheelchair and general'}
-        tier: {type: string, description: for best and wheelchair}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
         allow_apart: {type: boolean, description: the best seats need not be side by side}
         allocation: {type: string, description: for best and general; named seats can be in any}
         extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
@@ -2245,6 +2576,15 @@ components:
       type: object
       required: [by]
       description: SellRequest is a sale at the box office.
+    Series:
+      properties:
+        from_ms: {type: integer}
+        step_ms: {type: integer}
+        sold: {items: {type: integer}, type: array}
+      additionalProperties: false
+      type: object
+      required: [from_ms, step_ms]
+      description: Series is the number of seats sold in consecutive intervals.
     Takings:
       properties:
         day: {type: string}
@@ -2345,9 +2685,9 @@ components:
       description: UserRequest gives a person a role.
     VenueChange:
       properties:
-        name: {type: string}
-        address: {type: string}
-        confirm: {type: boolean, description: needed if the event has orders}
+        name: {type: string, description: the name of the new venue}
+        address: {type: string, description: its address in one line}
+        confirm: {type: boolean, description: 'confirm the change, which is needed if the event has orders'}
       additionalProperties: false
       type: object
       required: [name]

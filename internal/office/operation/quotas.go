@@ -1,0 +1,31 @@
+package operation
+
+import (
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+func init() { handle(organizer.ListQuotas, listQuotas) }
+
+func listQuotas(c *Call, _ *organizer.None) (organizer.OrganizationList, error) {
+	all, err := conn.AskDirectory(c, c.Client, query.Organizations, query.OrganizationsRequest{Name: c.User.Organization})
+	list := organizer.OrganizationList{Items: []organizer.Organization{}}
+	for _, usage := range all {
+		out := organizer.Organization{
+			Name:            usage.Organization.Name,
+			PaymentAccounts: append([]string{}, usage.Organization.PaymentAccounts...),
+		}
+		limits := usage.Organization.Quotas.WithDefaults()
+		for _, quota := range holdfast.AllQuotas() {
+			used := quota.Of(&usage.Used)
+			if used == &usage.Used.CommandsRate {
+				used = nil
+			}
+			out.Quotas = append(out.Quotas, organizer.Quota{Name: quota.Name, Used: used, Limit: *quota.Of(&limits)})
+		}
+		list.Items = append(list.Items, out)
+	}
+	return list, err
+}
