@@ -184,6 +184,9 @@ type Postponement struct {
 	Confirm     bool   `json:"confirm,omitempty" cli:"yes" help:"confirm the change, which is needed if the event has orders"`
 }
 
+// NoReturns is a value for Postponement.RefundUntil: buyers cannot return their tickets themselves.
+const NoReturns = "none"
+
 // ChangeVenue moves an event to another venue in the same time zone, and mails every buyer.
 var ChangeVenue = define[VenueChange, Event](Row{Name: "changeVenue", Route: "POST /events/{event}/venue",
 	Roles: Owners, Command: "event venue",

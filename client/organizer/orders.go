@@ -62,6 +62,10 @@ type OrderSearch struct {
 	State string `json:"state,omitempty"`
 }
 
+// OrderStates lists the states that a search can ask for. Do not modify it.
+var OrderStates = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
+	"refund_failed", "invoice_open"}
+
 // ExportOrders downloads all orders that match, from one consistent state. Viewers do not get the buyers.
 var ExportOrders = define[OrderExport, File](Row{Name: "exportOrders", Route: "POST /events/{event}/orders/export",
 	Roles: FigureReaders, Command: "order list",

@@ -95,6 +95,7 @@ type Queue struct {
 	Called       uint32            `json:"called"`
 	Ceiling      uint32            `json:"ceiling"`
 	Rate         uint32            `json:"rate,omitempty"`
+	Message      string            `json:"message,omitempty"` // for the visitors who wait
 	Waitlisted   uint32            `json:"waitlisted"`
 	Units        Counts            `json:"units"`
 

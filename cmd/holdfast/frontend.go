@@ -29,7 +29,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
@@ -316,7 +316,7 @@ func (f *frontendFlags) readSectionFiles() error {
 		f.sections.SMTP = &smtp
 	}
 	if f.notifyConfig != "" {
-		hooks, err := notify.ReadConfig(f.notifyConfig)
+		hooks, err := webhook.ReadConfig(f.notifyConfig)
 		if err != nil {
 			return err
 		}
@@ -586,8 +586,8 @@ func (f *frontendFlags) effectHandlers(
 	if err != nil {
 		return nil, nil, err
 	}
-	hooks, err := notify.New(
-		notify.Options{
+	hooks, err := webhook.New(
+		webhook.Options{
 			Config:       f.Webhooks,
 			Client:       c,
 			Orders:       orders,

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -213,7 +214,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		front.Mailbox = &mail.Mailbox{}
 	}
 	if len(users) == 0 && !f.joined() {
-		front.Setup = dashboard.NewSetup(c, front.paymentAccount)
+		front.Setup = staff.NewSetup(c, front.paymentAccount)
 	}
 	front.opened = func(server *frontend.Server) error {
 		webhooks.Store(server)
@@ -352,7 +353,7 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 	}
 	file, isFile := a.Out.(*os.File)
 	if owner := onlyOwner(users); front.Setup != nil {
-		out.Setup = front.PublicURL + front.Setup.Path()
+		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
 	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
 		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.
 		if out.signIn, err = front.Secret.DashboardLink(operator, front.PublicURL, owner, time.Hour); err != nil {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 )
 
 func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
@@ -63,7 +63,7 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	}
 	for range 2 {
 		r := <-requests
-		if id, err := notify.Verify(hook.Secret, r.header, r.body, time.Now()); err != nil || id != list.Items[0].ID {
+		if id, err := webhook.Verify(hook.Secret, r.header, r.body, time.Now()); err != nil || id != list.Items[0].ID {
 			t.Errorf("message %s: %v", id, err)
 		}
 		mustContain(t, string(r.body), `"order.paid"`, "ada@example.org")

@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
@@ -31,8 +31,8 @@ import (
 type sections struct {
 	frontend.Settings `yaml:",inline"`
 
-	SMTP   *mail.Config   `yaml:"smtp"`
-	Notify *notify.Config `yaml:"notify"`
+	SMTP   *mail.Config    `yaml:"smtp"`
+	Notify *webhook.Config `yaml:"notify"`
 }
 
 // choices lets the settings file report a wrong word together with its other mistakes.

@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 )
 
@@ -60,7 +59,7 @@ question at a terminal, or give --yes.`,
 	cmd.Flags().StringVar(&date.Doors, "doors", "", "when the doors open; by default they move with the start")
 	cmd.Flags().StringVar(&date.Ends, "ends", "", "the end; by default it moves with the start")
 	cmd.Flags().StringVar(&date.RefundUntil, "refund-until", "",
-		"how long buyers can return tickets, or "+orderdesk.NoReturns+"; by default until a day before the start")
+		"how long buyers can return tickets, or "+organizer.NoReturns+"; by default until a day before the start")
 	yes, preview := yesFlag(cmd), previewFlag(cmd)
 	return a.withProgress(cmd, preview, func(e *organizer.Event) error {
 		date.Event = e.Name

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -29,14 +28,14 @@ func (a *app) orderList() *cobra.Command {
   holdfast order list harbour-arena-last-night -o xlsx > tickets.xlsx`,
 		Args: cobra.ExactArgs(1),
 	}
-	state := c.Flags().String("state", "", "only orders in this state: "+strings.Join(orderdesk.States, ", "))
+	state := c.Flags().String("state", "", "only orders in this state: "+strings.Join(organizer.OrderStates, ", "))
 	return a.orderDesk(c, func(r *orderRun, _ []string) error {
-		if *state != "" && !slices.Contains(orderdesk.States, *state) {
+		if *state != "" && !slices.Contains(organizer.OrderStates, *state) {
 			return console.Usage(
 				c,
 				"--state: there is no state %q%s",
 				*state,
-				suggest.DidYouMean(*state, orderdesk.States),
+				suggest.DidYouMean(*state, organizer.OrderStates),
 			)
 		}
 		return r.printOrders("", *state)

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 )
 
 func (a *app) orderSearch() *cobra.Command {
@@ -31,7 +30,7 @@ show them. One call reads about 50,000 orders, and prints a cursor if older even
 		String("organization", "", "search only its events; by default yours, or all for an operator")
 	c.Flags().StringVar(&request.Event, "event", "", "search only this event")
 	c.Flags().StringVar(&request.Show, "show", "", "search only the dates of the show that has this name")
-	c.Flags().StringVar(&request.State, "state", "", "only orders in this state: "+strings.Join(orderdesk.States, ", "))
+	c.Flags().StringVar(&request.State, "state", "", "only orders in this state: "+strings.Join(organizer.OrderStates, ", "))
 	c.Flags().StringVar(&request.Cursor, "cursor", "", "the cursor that the last call has printed")
 	c.Flags().IntVar(&request.Limit, "limit", 50, "number of orders, at most 200")
 	keys := cli.AddMasterKeysFlag(c)

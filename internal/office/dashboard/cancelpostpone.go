@@ -8,14 +8,13 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // datePage shows the forms for postponing, moving or cancelling an event, and the progress of the resulting emails and
 // refunds.
 func (d *Dashboard) datePage(req *request) error {
-	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	p, err := organizer.GetProgress.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
@@ -74,7 +73,7 @@ func (d *Dashboard) postpone(req *request) error {
 		RefundUntil: req.PostFormValue("refund-until"),
 	}
 	if req.PostFormValue("returns") == "" {
-		in.RefundUntil = orderdesk.NoReturns
+		in.RefundUntil = organizer.NoReturns
 	}
 	page := announcePage{Path: "postpone", Question: "Postpone the event?", Button: "Postpone and inform buyers",
 		Form: req.fields("starts", "doors", "ends", "returns", "refund-until")}

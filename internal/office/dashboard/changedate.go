@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -143,7 +144,7 @@ func (p *changeDatePage) sameSeats(req *request) (seats []holdfast.SeatIndex) {
 
 func (p *changeDatePage) render(req *request, marked []holdfast.SeatIndex) error {
 	date := p.Date.Event
-	seats, err := req.d.Client.Seats(req.Context(), date.EventRef)
+	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), p.Date.eventRef())
 	if err != nil {
 		return err
 	}
@@ -152,7 +153,7 @@ func (p *changeDatePage) render(req *request, marked []holdfast.SeatIndex) error
 			p.Standing = append(p.Standing, s.Name)
 		}
 	}
-	look := p.Date.seatLooks(seats.States, nil)
+	look := p.Date.seatLooks(seats, nil)
 	p.Map = req.newSeatMap(&date.Spec, date.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		l.Marked = !l.Disabled && slices.Contains(marked, seat)

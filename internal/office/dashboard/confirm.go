@@ -18,6 +18,11 @@ func (req *request) formKey() string {
 	if req.PostFormValue("key") == "" {
 		return ""
 	}
+	return req.formHash()
+}
+
+// formHash identifies the submitted form with all its values.
+func (req *request) formHash() string {
 	hash := sha256.Sum256([]byte(req.URL.Path + "?" + req.PostForm.Encode()))
 	return hex.EncodeToString(hash[:16])
 }

@@ -14,12 +14,12 @@ import (
 func (d *Dashboard) controlsPage(req *request) (err error) {
 	page := struct {
 		Owner bool
-		Queue *holdfast.Queue // nil if the event has no open queue
+		Queue *organizer.Queue // nil if the event has no open queue
 		Links []link
 	}{Owner: req.hasRole(owners)}
 	queue := req.Event.Queue
 	if queue != nil && queue.State != holdfast.QueueUnopened && queue.State != holdfast.QueueOver {
-		state, err := req.Client.Queue(req.Context(), req.Event.EventRef)
+		state, err := organizer.GetQueue.Call(req.Context(), req.caller(), req.eventRef())
 		if err != nil {
 			return err
 		}

@@ -2,9 +2,9 @@
 // orders and reports.
 //
 // People sign in through package staff. Each request reads the person's current role, and Dashboard.routes lists the
-// roles allowed on each route. Commands go to the cluster with the person's token, so the nodes check the role again
-// and the audit log names the person. Pages are rendered on the server and work without JavaScript; small scripts
-// add conveniences, and keep the overview page up to date (live.go).
+// roles allowed on each route. The dashboard has no connection to the cluster: it reads and changes everything by the
+// operations of packages organizer and pagedata, as that person. Pages are rendered on the server and work without
+// JavaScript; small scripts add conveniences, and keep the overview page up to date (live.go).
 package dashboard
 
 import (
@@ -13,37 +13,36 @@ import (
 	"net/http"
 	"sync"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // Path is the prefix of all URL paths of the dashboard.
 const Path = "/dashboard"
 
-// Config holds what a Dashboard needs from its frontend. Persons, PublicURL, Mailbox and Setup may be
-// zero.
+// Config holds what a Dashboard needs from its frontend. PublicURL, Locale, Mailbox and Setup may be zero.
 type Config struct {
-	// Client uses the frontend's own identity, not a user's. It reads events, personal data and sales figures.
-	Client     *client.Client
-	Operations *operation.Service
-	Staff      *staff.Service
-	Persons    *person.Vault
-	PublicURL  string
-	Secure     bool // true if browsers reach the site over HTTPS
-	Log        *slog.Logger
+	// As returns a caller that acts as a person with these roles: see operation.Service.As.
+	As        func(roles []holdfast.User, organization string) organizer.Caller
+	Staff     *staff.Service
+	Brands    *brand.Cache   // the looks of organizations, as every visitor sees them
+	Locale    *locale.Locale // of the shop
+	PublicURL string
+	Secure    bool // true if browsers reach the site over HTTPS
+	Log       *slog.Logger
 
 	TestMode     bool          // marks every page: payments move no money
 	OfferExample bool          // lets owners publish the example event, which is paid in the sandbox
 	Mailbox      *mail.Mailbox // mails that were kept instead of sent
-	Setup        *Setup
+	Setup        *staff.Setup
 
 	// Preview writes an event's page as buyers get it, with its picture at the given address.
 	Preview func(w http.ResponseWriter, r *http.Request, e view.Event, picture string) error
@@ -51,8 +50,6 @@ type Config struct {
 	Explain    func(error) *apierror.Error              // maps an error to an HTTP status and message
 	LimitMails func(r *http.Request, mail string) error // rate-limits mailed sign-in codes
 	Draining   func() bool                              // reports whether the frontend is stopping
-
-	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string // path of the buyer's order page
 }
 
 // Dashboard handles all requests below Path. It is safe for concurrent use, and has no goroutines of its own.

@@ -5,23 +5,28 @@ package dashboard
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
 // loadDates reads all dates of the event's show into req.Dates, ordered by their start.
-func (req *request) loadDates(opts ...client.ReadOption) error {
+func (req *request) loadDates() error {
 	if req.Dates != nil {
 		return nil
 	}
-	dates, err := req.d.Client.Dates(req.Context(), req.Event, opts...)
+	dates, err := pagedata.Dates.Call(req.Context(), req.caller(), req.eventRef())
+	req.setDates(dates)
+	return err
+}
+
+func (req *request) setDates(dates []view.Event) {
 	for i := range dates {
 		req.Dates = append(req.Dates, &request{Request: req.Request, d: req.d, User: req.User, Event: &dates[i]})
 	}
-	return err
 }
 
 // IsShow reports whether the event is one of several dates.
@@ -67,7 +72,7 @@ func (d *Dashboard) datesPage(req *request) error {
 		for _, date := range req.Dates {
 			revenue := holdfast.Money{Currency: date.Event.Spec.Currency}
 			if date.Event.Orders > 0 {
-				sales, err := req.Client.Sales(req.Context(), date.Event.EventRef)
+				sales, err := pagedata.Sales.Call(req.Context(), req.caller(), date.eventRef())
 				if err != nil {
 					return err
 				}

@@ -11,15 +11,13 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
-	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -93,7 +91,7 @@ func (d *Dashboard) editStep(req *request) error {
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
 	}
-	stored, version, err := eventplan.Export(req.Context(), d.Client, req.Event)
+	stored, err := pagedata.File.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
@@ -102,7 +100,7 @@ func (d *Dashboard) editStep(req *request) error {
 		return err
 	}
 	form.OneOfSeveralFiles = req.IsShow() && len(stored.Dates) == 0
-	page := &editor{Form: form, version: version}
+	page := &editor{Form: form, version: stored.Version}
 	if req.Method == http.MethodPost {
 		if saved := page.submit(req); saved {
 			return req.redirectWithSuccess("/edit/"+nextStep(req, form.Step), "Saved: "+form.Step.Title+".")
@@ -112,13 +110,15 @@ func (d *Dashboard) editStep(req *request) error {
 	case eventform.Hall:
 		page.Hall = previewHall(form.Spec())
 	case eventform.Prices:
-		form.Accounts, err = req.paymentAccounts(req.User)
+		form.Accounts, err = pagedata.PaymentAccounts.Call(req.Context(), req.caller(), organizer.None{})
 	case eventform.Allocations:
 		page.drawAllocations(req)
 	case eventform.Phases:
 		page.Timeline = timeline(form.Spec())
 	case eventform.Codes:
-		page.Groups, err = accesscode.Groups(req.Context(), req.Client, req.Event)
+		var groups organizer.CodeGroups
+		groups, err = organizer.CountCodes.Call(req.Context(), req.caller(), req.eventRef())
+		page.Groups = groups.Items
 	}
 	if err != nil {
 		form.Fail("", req.explain(err).Message) // still show the form, with all that was typed
@@ -315,24 +315,12 @@ func (r *review) listChanges(all []organizer.Difference) {
 	}
 }
 
-// paymentAccounts returns the accounts that the events of a user's organization may name.
-func (req *request) paymentAccounts(user holdfast.User) (accounts []string, _ error) {
-	err := req.d.withClientOf(user, func(c *client.Client) error {
-		found, err := c.Organizations(req.Context(), user.Organization)
-		if len(found) > 0 {
-			accounts = found[0].Organization.PaymentAccounts
-		}
-		return err
-	})
-	return accounts, err
-}
-
 // newEvent shows and handles the form that creates a draft.
 func (d *Dashboard) newEvent(req *request) error {
 	form := eventform.Draft()
 	form.Taken = func(name string) bool {
-		_, err := d.Client.Event(req.Context(), client.Named(name))
-		return err == nil
+		taken, _ := pagedata.NameTaken.Call(req.Context(), req.caller(), pagedata.NameRequest{Name: name})
+		return taken // after an error, create asks again
 	}
 	for _, user := range req.users {
 		if user.Role == holdfast.RoleOwner {
@@ -360,23 +348,17 @@ var errNameTaken = apierror.Invalid("name", "another event has this address; cho
 func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) error {
 	ctx, spec := req.Context(), &file.Spec
 	spec.Organization = cmp.Or(spec.Organization, req.User.Organization)
-	user, _ := req.userFor(&view.Event{Spec: *spec})
-	if user.Role != holdfast.RoleOwner {
+	if !slices.Contains(req.Owned(), spec.Organization) {
 		return apierror.Invalid("organization", "you are not an owner of %q", spec.Organization)
 	}
-	// The operation would also accept an event that exists and equals the file.
-	if _, err := d.Client.Event(ctx, client.Named(spec.Name)); !errors.Is(err, holdfast.NotFound) {
+	caller := d.As(req.users, spec.Organization)
+	// CreateEvent would also accept an event that exists and equals the file.
+	taken, err := pagedata.NameTaken.Call(ctx, caller,
+		pagedata.NameRequest{Name: spec.Name, NamesShow: spec.Details.Show == ""})
+	if taken || err != nil {
 		return cmp.Or[error](err, errNameTaken)
 	}
-	if dates, err := eventplan.Dates(
-		ctx,
-		d.Client,
-		spec.ShowKey(),
-	); spec.Details.Show == "" &&
-		(err != nil || len(dates) > 0) {
-		return cmp.Or[error](err, errNameTaken)
-	}
-	accounts, err := req.paymentAccounts(user)
+	accounts, err := pagedata.PaymentAccounts.Call(ctx, caller, organizer.None{})
 	if err != nil {
 		return err
 	}
@@ -390,9 +372,9 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	if err != nil {
 		return err
 	}
-	created, err := organizer.CreateEvent.Call(ctx, d.Operations.As(req.users, user.Organization), in)
+	created, err := organizer.CreateEvent.Call(ctx, caller, in)
 	if err == nil {
-		req.Event = &view.Event{EventRef: client.Named(created.Name)}
+		req.Event = &view.Event{EventRef: holdfast.EventRef{Name: created.Name}}
 	}
 	return err
 }

@@ -56,7 +56,7 @@ func (e *editor) createCodes(req *request) {
 	}
 	random := accesscode.Random(n)
 	stored, err := organizer.PutCodes.Call(req.Context(), req.caller(), organizer.CodesRequest{
-		EventRef:   organizer.EventRef{Event: req.Event.Name},
+		EventRef:   req.eventRef(),
 		Codes:      append(own, random...),
 		Uses:       new(uint32(uses)),
 		Phase:      e.Typed("access.phase"),
@@ -85,7 +85,7 @@ func (e *editor) revokeCodes(req *request) {
 	if err := call(
 		req,
 		organizer.RevokeCodes,
-		organizer.CodeRevocation{EventRef: organizer.EventRef{Event: req.Event.Name}, Codes: codes},
+		organizer.CodeRevocation{EventRef: req.eventRef(), Codes: codes},
 	); err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
 		return

@@ -92,7 +92,7 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 }
 
 func (d *Dashboard) editFile(req *request) error {
-	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (d *Dashboard) newFromFile(req *request) error {
 }
 
 func (d *Dashboard) downloadEventFile(req *request) error {
-	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	exported, err := organizer.ExportEvent.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}

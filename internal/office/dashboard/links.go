@@ -2,15 +2,13 @@ package dashboard
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -51,7 +49,7 @@ func (d *Dashboard) linkOf(address string) link {
 
 // linksOf returns the read-only dashboard links of the request's event.
 func (d *Dashboard) linksOf(req *request) (links []link, err error) {
-	users, err := req.Client.Users(req.Context(), req.User.Organization)
+	users, err := req.ownUsers()
 	for _, u := range users {
 		if l := d.linkOf(u.Mail); l.event == req.Event.ID {
 			links = append(links, l)
@@ -86,25 +84,25 @@ func (d *Dashboard) revokeLink(req *request) (string, error) {
 	return "The link is revoked.", call(req, organizer.RemoveUser, organizer.UserRef{Mail: l.Address})
 }
 
-// openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens.
+// openLink verifies the read-only link in the request's URL, and sets req.Event to the event that it opens. The request
+// then acts as the link's user.
 func (d *Dashboard) openLink(req *request) (page overview, err error) {
 	address, ok := d.verify(linkPurpose, req.PathValue("link"))
-	if !ok {
-		return page, errLink
-	}
 	l := d.linkOf(string(address))
-	users, err := conn.AskDirectory(req.Context(), d.Client, query.Users, query.UsersRequest{Mail: l.Address})
-	if err != nil {
-		return page, err
-	}
-	e, err := d.Client.Event(req.Context(), holdfast.EventRef{ID: l.event})
-	if err != nil {
-		return page, err
-	}
-	if !slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Organization == e.Spec.Organization }) {
+	if !ok || l.event == 0 {
 		return page, errLink
 	}
-	req.Event = &e
+	req.users, err = d.Staff.RolesOfAddress(req.Context(), l.Address)
+	if err == nil {
+		err = req.loadEvent(l.event.String())
+	}
+	if errors.Is(err, holdfast.NotFound) {
+		err = errLink
+	}
+	if err != nil {
+		return page, err
+	}
+	req.User = holdfast.User{} // nobody is signed in, so the page has no tabs
 	return overview{Money: l.Revenue}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 )
 
@@ -42,7 +44,10 @@ func (d *Dashboard) figuresOf(req *request) (*figures, error) {
 	// Other requests share the result, so cancelling this request must not abort the read.
 	ctx := context.WithoutCancel(req.Context())
 	read, err := d.figures.Load(ctx, req.Event.ID, func() (figuresRead, time.Duration, error) {
-		s, err := d.Client.Sales(ctx, req.Event.EventRef)
+		s, err := pagedata.Sales.Call(ctx, req.caller(), req.eventRef())
+		if err != nil && d.Explain(err).Status < http.StatusInternalServerError {
+			return figuresRead{}, 0, err // it concerns only this viewer
+		}
 		keep := report.RefreshInterval(s.Event.Orders)
 		if err != nil {
 			return figuresRead{err: err}, keep, nil
@@ -114,10 +119,8 @@ func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overvi
 	send, sent, checked := req.beginStream(), map[string]string{}, d.Staff.Now()
 	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
 		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
-			if err := checkAccess(); err != nil {
-				if d.Explain(err).Status < http.StatusInternalServerError {
-					_ = send("denied", nil)
-				}
+			err = checkAccess()
+			if err != nil {
 				break
 			}
 			checked, page.figures = now, nil // nil forces a message below, which serves as the heartbeat
@@ -135,8 +138,14 @@ func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overvi
 			return nil
 		}
 	}
+	if err != nil && slices.Contains(deniedStatuses, d.Explain(err).Status) {
+		_ = send("denied", nil)
+	}
 	return nil
 }
+
+// deniedStatuses are those of errors after which a browser need not reconnect.
+var deniedStatuses = []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}
 
 // changedParts renders all overviewParts and returns the HTML of those that have changed. sent holds the HTML that was
 // last sent for each part; changedParts updates it.

@@ -5,14 +5,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
-	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -20,14 +18,9 @@ import (
 
 var refundManagers = organizer.RefundManagers
 
-// desk reads orders. Changes are operations.
-func (req *request) desk() orderdesk.Desk {
-	return orderdesk.Desk{Event: req.Event, DataClient: req.d.Client, Vault: req.d.Persons}
-}
-
 // orderView is the template data for one order.
 type orderView struct {
-	report.Order
+	pagedata.LinkedOrder
 	Summary      ordersummary.Summary
 	Status, Tone string // text and colour of the status badge
 	Sold         string // formatted time of the sale
@@ -36,9 +29,9 @@ type orderView struct {
 var orderTones = map[string]string{"paid": "good", "refund_failed": "bad", "disputed": "bad", "unpaid": "warn",
 	"invoice_open": "warn"}
 
-func (req *request) orderView(o report.Order) orderView {
+func (req *request) orderView(o pagedata.LinkedOrder) orderView {
 	state := o.DisplayState()
-	return orderView{Order: o, Summary: ordersummary.New(o.Order, req.Event.Spec, req.Event.Layout),
+	return orderView{LinkedOrder: o, Summary: ordersummary.New(o.Order.Order, req.Event.Spec, req.Event.Layout),
 		Status: req.StateText(state), Tone: orderTones[state], Sold: req.Local(o.SoldAt.UnixMilli())}
 }
 
@@ -52,25 +45,30 @@ func (req *request) Local(unixMs int64) string {
 	return locale.English.Time(timezone.In(unixMs, req.Event.Spec.TimeZone.Name))
 }
 
-func (req *request) order() (report.Order, error) {
+// order reads the order that the URL names.
+func (req *request) order() (pagedata.LinkedOrder, error) {
 	id, err := holdfast.ParseOrderID(req.PathValue("order"))
 	if err != nil {
-		return report.Order{}, apierror.NotFound("order")
+		return pagedata.LinkedOrder{}, apierror.NotFound("order")
 	}
-	return req.desk().Order(req.Context(), id)
+	return req.orderOf(id)
+}
+
+func (req *request) orderOf(id holdfast.OrderID) (pagedata.LinkedOrder, error) {
+	return pagedata.Order.Call(req.Context(), req.caller(), organizer.OrderRef{Event: req.Event.Name, Order: id.String()})
 }
 
 func (d *Dashboard) orderPage(req *request) error {
 	o, err := req.order()
 	if err == nil {
-		err = req.loadDates(client.AllowStale())
+		err = req.loadDates()
 	}
 	if err != nil {
 		return err
 	}
 	page := struct {
 		orderView
-		Action, Link              string
+		Action                    string
 		CanEdit, CanResolveRefund bool
 		Changes                   []ordersummary.Change
 		NewTotal                  holdfast.Money
@@ -85,9 +83,6 @@ func (d *Dashboard) orderPage(req *request) error {
 	}
 	page.History = history.Items
 	slices.Reverse(page.History)
-	if page.CanEdit {
-		page.Link = d.PublicURL + d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
-	}
 	return req.render("order", page)
 }
 
@@ -114,7 +109,7 @@ func (req *request) orderAction(id holdfast.OrderID) organizer.OrderAction {
 
 func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 	o, err := organizer.ChangeBuyer.Call(req.Context(), req.caller(), organizer.BuyerChange{
-		OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+		OrderAction: req.orderAction(id),
 		Name:        req.PostFormValue("name"),
 		Mail:        req.PostFormValue("mail"),
 	})
@@ -130,7 +125,7 @@ func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 		req,
 		organizer.RecallTicket,
 		organizer.RecallRequest{
-			OrderAction: organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+			OrderAction: req.orderAction(id),
 			Ticket:      number,
 		},
 	)

@@ -17,8 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 )
 
 const settings = "/dashboard/organization"
@@ -254,8 +254,8 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	owner.post(hooks, "action", "notify", "event", "gala").want(200, "now send").lacks("whsec_", "do not send")
 
 	order := s.sell(1)
-	worker, err := notify.New(notify.Options{Client: s.client, Orders: ordersummary.NewOrderReader(s.client),
-		Config: notify.Config{AllowPrivate: true}})
+	worker, err := webhook.New(webhook.Options{Client: s.client, Orders: ordersummary.NewOrderReader(s.client),
+		Config: webhook.Config{AllowPrivate: true}})
 	s.must(err)
 	defer worker.Close()
 	for effect, err := range s.client.Effects(t.Context(), s.event) {

@@ -43,15 +43,13 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 			page.refuse("", req.explain(err).Message)
 		}
 	}
-	for list := (organizer.UserList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
-		if list, err = organizer.ListUsers.Call(req.Context(), req.caller(),
-			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
-			return err
-		}
-		for _, u := range list.Items {
-			if !linkAddress.MatchString(u.Mail) {
-				page.People = append(page.People, colleague{u, roleOptions(u.Role)})
-			}
+	users, err := req.ownUsers()
+	if err != nil {
+		return err
+	}
+	for _, u := range users {
+		if !linkAddress.MatchString(u.Mail) {
+			page.People = append(page.People, colleague{u, roleOptions(u.Role)})
 		}
 	}
 	invited, err := organizer.ListInvitations.Call(req.Context(), req.caller(), organizer.None{})
@@ -60,6 +58,19 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 	}
 	page.Invitations = invited.Items
 	return req.renderStatus(page.status(), "people", &page)
+}
+
+// ownUsers returns the users of req.User's organization, with those of read-only links.
+func (req *request) ownUsers() (all []holdfast.User, _ error) {
+	page := organizer.ListRequest{Limit: listLimit}
+	for {
+		list, err := organizer.ListUsers.Call(req.Context(), req.caller(), page)
+		all = append(all, list.Items...)
+		if err != nil || !list.HasMore {
+			return all, err
+		}
+		page.Cursor = list.NextCursor
+	}
 }
 
 func (d *Dashboard) changePeople(req *request) (notice, error) {
@@ -121,7 +132,7 @@ func (d *Dashboard) invitationsPage(req *request) error {
 	}
 	var views []invitationView
 	for _, i := range open {
-		b, err := d.Operations.Brands.Of(req.Context(), i.User.Organization)
+		b, err := d.Brands.Of(req.Context(), i.User.Organization)
 		if err != nil {
 			return err
 		}

@@ -114,7 +114,7 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 
 // sampleMail shows the saved look in a mail, for the frame on the page of the profile.
 func (d *Dashboard) sampleMail(req *request) error {
-	b, err := d.Operations.Brands.Of(req.Context(), req.User.Organization)
+	b, err := d.Brands.Of(req.Context(), req.User.Organization)
 	if err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	page := &translationsPage{Language: locale.Find(req.FormValue("language")), Languages: locale.All,
 		Event: req.FormValue("event")}
 	if page.Language == nil { // most texts are written in the shop's own language
-		if page.Language = locale.All[1]; page.Language == d.Operations.Locale {
+		if page.Language = locale.All[1]; page.Language == d.Locale {
 			page.Language = locale.English
 		}
 	}

@@ -37,7 +37,7 @@ func (d *Dashboard) publishPage(req *request) error {
 	if err := req.loadDates(); err != nil {
 		return err
 	}
-	checks, err := organizer.CheckEvent.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	checks, err := organizer.CheckEvent.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (d *Dashboard) preview(req *request) error {
 
 // picture serves the event's picture, which the shop does not while the event is a draft.
 func (d *Dashboard) picture(req *request) error {
-	file, err := organizer.GetPicture.Call(req.Context(), req.caller(), organizer.EventRef{Event: req.Event.Name})
+	file, err := organizer.GetPicture.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ func (req *request) refundRequest(id holdfast.OrderID) (refund organizer.RefundR
 	// The field "owed" is set only by the form in which the organizer records a refund that they paid by hand after a
 	// cancellation. That form lists no tickets.
 	refund = organizer.RefundRequest{
-		OrderAction:     organizer.OrderAction{Event: req.Event.Name, Order: id.String(), IdempotencyKey: req.formKey()},
+		OrderAction:     req.orderAction(id),
 		Owed:            req.PostFormValue("owed") != "",
 		Tickets:         req.PostForm["ticket"],
 		KeepSeats:       req.PostFormValue("resell") == "",

@@ -1,6 +1,8 @@
 package dashboard
 
 import (
+	"bytes"
+	"encoding/json"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -23,32 +26,13 @@ func (d *Dashboard) reportsPage(req *request) error {
 	page.Kinds = slices.DeleteFunc(slices.Clone(report.Kinds),
 		func(k report.Kind) bool { return !req.hasRole(organizer.ReportReaders[k.Name]) })
 	if req.hasRole(figureReaders) {
-		s, err := req.Client.Sales(req.Context(), req.Event.EventRef)
+		s, err := pagedata.Sales.Call(req.Context(), req.caller(), req.eventRef())
 		if err != nil {
 			return err
 		}
 		page.Sales, page.Adjustments = &s, report.Adjustments(&s.Figures)
 	}
 	return req.render("reports", page)
-}
-
-// withReport opens a report and passes it to the callback. It reads from the cluster as the frontend, not as the
-// signed-in user, because nodes do not return personal data to users.
-func (d *Dashboard) withReport(req *request, kind string, use func(sheet.Table) error) error {
-	if !req.hasRole(organizer.ReportReaders[kind]) {
-		return errRole
-	}
-	free, err := req.acquire(&d.Operations.Reports, "reports")
-	if err != nil {
-		return err
-	}
-	defer free()
-	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
-	table, err := report.Open(req.Context(), d.Client, d.Persons, req.Event, kind)
-	if err != nil {
-		return err
-	}
-	return use(table)
 }
 
 func (d *Dashboard) download(req *request) error {
@@ -58,7 +42,7 @@ func (d *Dashboard) download(req *request) error {
 	}
 	file, err := organizer.GetReport.Call(req.Context(), req.caller(),
 		organizer.ReportRequest{
-			EventRef: organizer.EventRef{Event: req.Event.Name},
+			EventRef: req.eventRef(),
 			Report:   kind,
 			Format:   format,
 			Dates:    req.FormValue("dates"),
@@ -69,20 +53,38 @@ func (d *Dashboard) download(req *request) error {
 	return operation.SendFile(req.w, file, d.Log)
 }
 
+// guest is a line of the report "guests".
+type guest struct {
+	Name    string `json:"name"`
+	Tickets int    `json:"tickets"`
+	Seats   string `json:"seats"`
+	Code    string `json:"code"`
+}
+
 // guestsPage serves the printable guest list.
 func (d *Dashboard) guestsPage(req *request) error {
-	return d.withReport(req, "guests", func(t sheet.Table) error {
-		page := struct {
-			At      string
-			Rows    [][]any
-			Tickets int
-		}{At: req.Local(d.Staff.Now().UnixMilli())}
-		for row, err := range t.Rows {
-			if err != nil {
-				return err
-			}
-			page.Rows, page.Tickets = append(page.Rows, row), page.Tickets+row[1].(int)
+	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
+	file, err := organizer.GetReport.Call(req.Context(), req.caller(),
+		organizer.ReportRequest{EventRef: req.eventRef(), Report: "guests", Format: sheet.JSON})
+	if err != nil {
+		return err
+	}
+	var lines bytes.Buffer
+	if err := file.Write(&lines); err != nil {
+		return err
+	}
+	page := struct {
+		At      string
+		Guests  []guest
+		Tickets int
+	}{At: req.Local(d.Staff.Now().UnixMilli())}
+	for line := range bytes.Lines(lines.Bytes()) {
+		var g guest
+		if err := json.Unmarshal(line, &g); err != nil {
+			return err
 		}
-		return req.render("guests", page)
-	})
+		page.Guests = append(page.Guests, g)
+		page.Tickets += g.Tickets
+	}
+	return req.render("guests", page)
 }

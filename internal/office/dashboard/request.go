@@ -5,27 +5,25 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 // request is an HTTP request with its signed-in user and its event. Templates get it as their data.
 type request struct {
 	*http.Request
-	User   holdfast.User  // the user and their role in the event's organization
-	Event  *view.Event    // nil if the URL names no event
-	Client *client.Client // sends commands on behalf of User; nil if Event is nil
-	Data   any            // what the handler passed to render
+	User   holdfast.User // the user and their role in the event's organization
+	Event  *view.Event   // nil if the URL names no event
+	Data   any           // what the handler passed to render
 	Notice notice
 	// InSettings is set on the pages of an organization's settings.
 	InSettings bool
@@ -53,7 +51,6 @@ var (
 	errNoRole = apierror.New(http.StatusUnauthorized, "no_role", "you no longer work for an organization here")
 	errRole   = apierror.New(http.StatusForbidden, "denied", "your role does not allow this; ask an owner")
 	errCSRF   = apierror.New(http.StatusForbidden, "denied", "the form is too old; nothing was changed: load it again")
-	errEvent  = apierror.NotFound("event in your organization")
 )
 
 func (d *Dashboard) handler(route route) http.HandlerFunc {
@@ -85,35 +82,25 @@ func (req *request) serve(route route) error {
 	if req.Method == http.MethodPost && !req.hasCSRF() {
 		return errCSRF
 	}
-	if req.Event == nil {
-		return route.handler(req)
-	}
-	return req.d.withClientOf(req.User, func(c *client.Client) error {
-		req.Client = c
-		return route.handler(req)
-	})
-}
-
-// withClientOf calls the function `use` with a client that acts as the given user.
-func (d *Dashboard) withClientOf(user holdfast.User, use func(*client.Client) error) error {
-	c, release, err := d.Operations.ClientOf(user)
-	if err != nil {
-		return err
-	}
-	defer release()
-	return use(c)
+	return route.handler(req)
 }
 
 // caller executes operations as the signed-in person.
 func (req *request) caller() organizer.Caller {
-	return req.d.Operations.As(req.users, req.User.Organization)
+	return req.d.As(req.users, req.User.Organization)
 }
+
+// listLimit is the most items that an operation lists at once.
+const listLimit = 200
 
 // call executes an operation whose response the page does not need.
 func call[In, Out any](req *request, op organizer.Operation[In, Out], in In) error {
 	_, err := op.Call(req.Context(), req.caller(), in)
 	return err
 }
+
+// eventRef names the request's event for an operation.
+func (req *request) eventRef() organizer.EventRef { return organizer.EventRef{Event: req.Event.Name} }
 
 // authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {
@@ -128,15 +115,9 @@ func (req *request) authorize(allowed roles) (err error) {
 	first := slices.IndexFunc(req.users, func(u holdfast.User) bool { return slices.Contains(allowed, u.Role) })
 	req.User = req.users[max(first, 0)]
 	if name := req.PathValue("event"); name != "" {
-		e, err := req.d.Client.Event(req.Context(), client.Named(name))
-		if err != nil && !errors.Is(err, holdfast.NotFound) {
+		if err := req.loadEvent(name); err != nil {
 			return err
 		}
-		user, ok := req.userFor(&e)
-		if !ok {
-			return errEvent
-		}
-		req.User, req.Event = user, &e
 	}
 	if !req.hasRole(allowed) {
 		return errRole
@@ -144,14 +125,15 @@ func (req *request) authorize(allowed roles) (err error) {
 	return nil
 }
 
-// userFor returns the signed-in person's user record for the organization that owns event e.
-func (req *request) userFor(e *view.Event) (holdfast.User, bool) {
-	for _, u := range req.users {
-		if u.Organization == e.Spec.Organization {
-			return u, true
-		}
+// loadEvent sets req.Event, and req.User to the person's role in the organization of that event.
+func (req *request) loadEvent(name string) error {
+	own, err := pagedata.Event.Call(req.Context(), req.caller(), organizer.EventRef{Event: name})
+	if err != nil {
+		return err
 	}
-	return holdfast.User{}, false
+	req.Event = &own.Event
+	req.User = own.User
+	return nil
 }
 
 func (req *request) hasRole(r roles) bool { return slices.Contains(r, req.User.Role) }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -35,7 +36,7 @@ func (req *request) renderReseat(refused error) error {
 	if err != nil {
 		return err
 	}
-	seats, err := req.d.Client.Seats(req.Context(), req.Event.EventRef)
+	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
@@ -58,7 +59,7 @@ func (req *request) renderReseat(refused error) error {
 		req.Form.Set("part", strconv.Itoa(partWith(e, page.Movable[0].Seat)))
 	}
 	marked, _ := req.markedSeats(e.Layout) // reseat has reported the error
-	look := req.seatLooks(seats.States, nil)
+	look := req.seatLooks(seats, nil)
 	page.Map = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
 		if l.Marked = !l.Disabled && slices.Contains(marked, seat); slices.Contains(o.Seats, seat) {

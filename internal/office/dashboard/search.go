@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 )
 
 // listedOrdersMax limits the orders on a page. Downloads are not limited.
@@ -27,7 +26,7 @@ type searchPage struct {
 
 // ordersPage searches the orders of the request's event, or else those of all events of an organization.
 func (d *Dashboard) ordersPage(req *request) (err error) {
-	page := searchPage{States: orderdesk.States, FindRequest: organizer.FindRequest{Query: req.PostFormValue("query"),
+	page := searchPage{States: organizer.OrderStates, FindRequest: organizer.FindRequest{Query: req.PostFormValue("query"),
 		State: req.FormValue("state"), Cursor: req.PostFormValue("cursor"), Limit: listedOrdersMax}}
 	_ = http.NewResponseController(req.w).SetWriteDeadline(time.Now().Add(operation.FileTimeMax))
 	if req.Event != nil {
@@ -52,7 +51,7 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	if format := req.PostFormValue("format"); format != "" && req.Event != nil {
 		file, err := organizer.ExportOrders.Call(req.Context(), req.caller(),
 			organizer.OrderExport{
-				EventRef: organizer.EventRef{Event: req.Event.Name},
+				EventRef: req.eventRef(),
 				Query:    page.Query,
 				State:    page.State,
 				Format:   format,

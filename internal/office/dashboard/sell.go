@@ -13,12 +13,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
@@ -42,16 +42,11 @@ type sellPage struct {
 
 // basket returns the open hold that the request names. It is zero if there is none, or if that has ended or is sold.
 func (req *request) basket() (holdfast.Hold, error) {
-	id, err := holdfast.ParseHoldID(req.FormValue("hold"))
-	if err != nil {
+	if req.FormValue("hold") == "" {
 		return holdfast.Hold{}, nil
 	}
-	h, err := req.d.Client.GetHold(req.Context(), req.Event.EventRef, id)
-	if _, ended := errors.AsType[*holdfast.Refusal](err); ended || errors.Is(err, holdfast.NotFound) ||
-		err == nil && (h.State != holdfast.HoldHeld || h.Buyer != id.StaffBuyer()) {
-		return holdfast.Hold{}, nil
-	}
-	return h, err
+	return pagedata.Basket.Call(req.Context(), req.caller(),
+		organizer.HoldRef{EventRef: req.eventRef(), Hold: req.FormValue("hold")})
 }
 
 func (d *Dashboard) sellPage(req *request) error { return req.renderSell(nil) }
@@ -65,13 +60,13 @@ func (req *request) renderSell(refused error) (err error) {
 	if refused != nil {
 		status, page.Problem = req.explain(refused).Status, req.saleProblem(refused)
 	}
-	seats, err := req.d.Client.Seats(req.Context(), req.Event.EventRef)
+	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
 		return err
 	}
-	page.Map = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats.States, page.Hold.Seats))
+	page.Map = req.newSeatMap(&req.Event.Spec, req.Event.Layout, req.seatLooks(seats, page.Hold.Seats))
 	if id, err := holdfast.ParseOrderID(req.URL.Query().Get("sold")); err == nil {
-		o, err := req.desk().Order(req.Context(), id)
+		o, err := req.orderOf(id)
 		if err != nil {
 			return err
 		}
@@ -137,7 +132,7 @@ func (req *request) OnlyBasket() bool { return req.Header.Get("Holdfast-Part") =
 // An offer is one way to add tickets without the map.
 type offer struct {
 	Text, Price string // Price is that of a single ticket, or empty
-	choose      func(count int) client.Selection
+	choose      func(count int) organizer.Selection
 }
 
 // Offers lists the best seats, overall and by tier and section, the general-admission sections, and wheelchair spaces.
@@ -156,7 +151,7 @@ func (req *request) Offers() []offer {
 	for i, t := range e.Spec.Tiers {
 		if seated[holdfast.TierIndex(i)] && len(seated) > 1 {
 			tiers = append(tiers, offer{"Best in " + t.Name, price(holdfast.TierIndex(i)),
-				func(n int) client.Selection { return client.Best{Count: n, Tier: t.Name} }})
+				func(n int) organizer.Selection { return organizer.Selection{Best: n, Tier: t.Name} }})
 		}
 	}
 	for i, s := range e.Spec.Sections {
@@ -164,20 +159,20 @@ func (req *request) Offers() []offer {
 		case e.Spec.IsExtra(holdfast.SectionIndex(i)), e.Sections[i] == holdfast.Counts{}:
 		case s.General():
 			general = append(general, offer{s.Name, price(s.Tier.Index()),
-				func(n int) client.Selection { return client.General{Count: n, Section: s.Name} }})
+				func(n int) organizer.Selection { return organizer.Selection{General: n, Section: s.Name} }})
 		default:
 			sections = append(sections, offer{"Best in section " + s.Name, "",
-				func(n int) client.Selection { return client.Best{Count: n, Section: s.Name} }})
+				func(n int) organizer.Selection { return organizer.Selection{Best: n, Section: s.Name} }})
 		}
 	}
 	if len(sections) > 0 {
-		best = []offer{{"Best seats", "", func(n int) client.Selection { return client.Best{Count: n} }}}
+		best = []offer{{"Best seats", "", func(n int) organizer.Selection { return organizer.Selection{Best: n} }}}
 		sections = append(sections[:len(sections)*min(len(sections)-1, 1)], offer{"Best seats, even apart", "",
-			func(n int) client.Selection { return client.Best{Count: n, AllowSplit: true} }})
+			func(n int) organizer.Selection { return organizer.Selection{Best: n, AllowApart: true} }})
 	}
 	if e.Spec.Accessible.Allocation != holdfast.Public {
 		general = append(general, offer{"Wheelchair space with companions", "",
-			func(n int) client.Selection { return client.Wheelchair{Companions: n - 1} }})
+			func(n int) organizer.Selection { return organizer.Selection{Wheelchair: n} }})
 	}
 	return slices.Concat(best, tiers, general, sections)
 }
@@ -234,20 +229,23 @@ func (d *Dashboard) changeBasket(req *request) error {
 		return err
 	}
 	change, err := req.basketRequest(&h)
+	var basket organizer.Hold
 	switch {
 	case err != nil:
-	case len(change.Selections) > 0:
-		h, err = req.Client.StaffHold(req.Context(), change)
+	case len(change.Places)+change.Best+change.General+change.Wheelchair > 0:
+		basket, err = organizer.HoldAtBoxOffice.Call(req.Context(), req.caller(), change)
 	case !h.ID.IsZero():
-		err = req.Client.Release(req.Context(), client.HoldRef{Event: req.Event.EventRef, Hold: h.ID, Buyer: h.Buyer})
-		h.ID = holdfast.HoldID{}
+		var release organizer.ReleaseRequest
+		release.Event = req.Event.Name
+		release.Hold = h.ID.String()
+		err = call(req, organizer.ReleaseHold, release)
 	}
 	if err != nil {
 		return req.renderSell(err)
 	}
 	query := url.Values{"part": {req.FormValue("part")}}
-	if !h.ID.IsZero() {
-		query.Set("hold", h.ID.String())
+	if basket.Hold != "" {
+		query.Set("hold", basket.Hold)
 	}
 	if req.OnlyBasket() {
 		req.Form["hold"] = query["hold"]
@@ -257,18 +255,21 @@ func (d *Dashboard) changeBasket(req *request) error {
 	return nil
 }
 
-// basketRequest returns the change of h that the form asks for. It has no selections if no ticket is left.
-func (req *request) basketRequest(h *holdfast.Hold) (change client.StaffHoldRequest, err error) {
+// basketRequest returns the change of h that the form asks for. It has no tickets if none is left.
+func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeHoldRequest, err error) {
 	e := req.Event
 	marked, err := req.markedSeats(e.Layout)
 	if err != nil || req.PostFormValue("do") == "clear" {
 		return change, err
 	}
-	change = client.StaffHoldRequest{Event: e.EventRef, Hold: h.ID, IdempotencyKey: req.PostForm.Encode()}
+	change.EventAction = organizer.EventAction{Event: e.Name, IdempotencyKey: req.formHash()}
+	if !h.ID.IsZero() {
+		change.Hold = h.ID.String()
+	}
 	// The map decides about its own seats. Standing places, and seats on other parts of the map, stay.
 	onMap := map[holdfast.SeatIndex]bool{}
 	req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook { onMap[seat] = true; return seatLook{} })
-	var seats client.SeatIndexes
+	var seats []holdfast.SeatIndex
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
 		name := fmt.Sprint(uint32(seat))
 		if (!onMap[seat] || slices.Contains(marked, seat)) && !slices.Contains(seats, seat) &&
@@ -283,9 +284,6 @@ func (req *request) basketRequest(h *holdfast.Hold) (change client.StaffHoldRequ
 			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerHoldMax)
 		}
 	}
-	if len(seats) > 0 {
-		change.Selections = append(change.Selections, seats)
-	}
 	if req.PostFormValue("do") == "add" {
 		offers := req.Offers()
 		at := slices.IndexFunc(offers, func(o offer) bool { return o.Text == req.PostFormValue("offer") })
@@ -295,18 +293,15 @@ func (req *request) basketRequest(h *holdfast.Hold) (change client.StaffHoldRequ
 		} else if count < 1 || count > holdfast.UnitsPerHoldMax {
 			return change, apierror.Invalid("count", "add 1 to %d tickets", holdfast.UnitsPerHoldMax)
 		}
-		change.Selections, change.Allocation = append(
-			change.Selections,
-			offers[at].choose(count),
-		), req.PostFormValue(
-			"from",
-		)
+		change.Selection = offers[at].choose(count)
+		change.Allocation = req.PostFormValue("from")
 		change.PriceTypes = append(change.PriceTypes, slices.Repeat([]string{req.PostFormValue("type")}, count)...)
 	}
+	change.Places = seats
+	change.Extras = map[string]int{}
 	for _, x := range req.Extras(*h) {
-		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count &&
-			len(change.Selections) > 0 {
-			change.Selections = append(change.Selections, client.Extra{Name: x.Name, Count: count})
+		if count, err := strconv.Atoi(req.PostFormValue(x.Field)); err == nil && count != x.Count {
+			change.Extras[x.Name] = count
 		}
 	}
 	return change, nil
@@ -371,11 +366,6 @@ func (d *Dashboard) printTickets(req *request) error {
 	req.w.Header().Set("Content-Type", file.ContentType)
 	_, _ = pdf.WriteTo(req.w) // fails only if the browser has disconnected
 	return nil
-}
-
-// TicketPage returns the address of the page that shows an order's tickets.
-func (req *request) TicketPage(o *orderView) string {
-	return req.d.PublicURL + req.d.OrderPath(req.Event.ID, o.ID, o.TicketVersion)
 }
 
 var saleKindTexts = map[string]string{"payment": "Online", "card": "Card on your terminal", "free": "Free of charge"}

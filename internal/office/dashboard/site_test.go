@@ -21,7 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -88,7 +88,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	s.must(err)
 	s.url = "http://" + listener.Addr().String()
 	s.server, err = frontend.New(frontend.Config{Name: "f1", Client: s.client, Listener: listener, Secret: s.secrets,
-		PublicURL: s.url, Persons: s.vault, Mail: &s.mails, Webhooks: notify.Config{AllowPrivate: true},
+		PublicURL: s.url, Persons: s.vault, Mail: &s.mails, Webhooks: webhook.Config{AllowPrivate: true},
 		Logger: slog.New(slog.NewTextHandler(&s.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Now:    func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }})
 	s.must(err)

@@ -3,13 +3,11 @@ package dashboard
 import (
 	"net/http"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -78,16 +76,12 @@ func (d *Dashboard) mailPage(req *request) error {
 	if d.Mailbox == nil {
 		return apierror.NotFound("page of mails: this shop does not keep its mails")
 	}
-	everyone, err := d.Client.Users(req.Context(), "")
+	ownsAll, err := d.Staff.OwnsEveryOrganization(req.Context(), req.users)
 	if err != nil {
 		return err
 	}
-	for _, other := range everyone {
-		if !slices.ContainsFunc(req.users, func(u holdfast.User) bool {
-			return u.Organization == other.Organization && u.Role == holdfast.RoleOwner
-		}) {
-			return errMailPage
-		}
+	if !ownsAll {
+		return errMailPage
 	}
 	var letters []letter
 	for _, kept := range d.Mailbox.Messages() {

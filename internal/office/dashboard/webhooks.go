@@ -1,16 +1,15 @@
 package dashboard
 
 import (
-	"errors"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -32,7 +31,7 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		Control: "ticks",
 		Hint:    "With no tick, it gets all topics.",
 	}
-	for _, topic := range notify.Topics() {
+	for _, topic := range webhook.Topics() {
 		topics.Options = append(topics.Options, settingsOption{Value: topic, Text: strings.ReplaceAll(topic, "_", " ")})
 	}
 	page := &webhooksPage{settingsForm: settingsForm{Inputs: []*settingsInput{
@@ -138,7 +137,7 @@ func (req *request) switchOnWebhooks(event string) error {
 func (req *request) ownEvents() (own []organizer.EventSummary, err error) {
 	for list := (organizer.EventList{Paging: organizer.Paging{HasMore: true}}); list.HasMore; {
 		if list, err = organizer.ListEvents.Call(req.Context(), req.caller(),
-			organizer.ListRequest{Cursor: list.NextCursor}); err != nil {
+			organizer.ListRequest{Cursor: list.NextCursor, Limit: listLimit}); err != nil {
 			return nil, err
 		}
 		own = append(own, list.Items...)
@@ -149,14 +148,12 @@ func (req *request) ownEvents() (own []organizer.EventSummary, err error) {
 
 // silentEvents returns those of the newest events that can still have orders, and do not send them to webhooks.
 func (d *Dashboard) silentEvents(req *request) (silent []organizer.EventSummary, err error) {
-	all, err := req.ownEvents()
-	for _, listed := range all[:min(len(all), eventsPerPage)] {
-		e, err := d.Client.Event(req.Context(), client.Named(listed.Name))
-		if err != nil && !errors.Is(err, holdfast.NotFound) {
-			return nil, err
-		}
-		if err == nil && !e.Spec.Notify && !e.Over && e.Sale != holdfast.SaleClosed {
-			silent = append(silent, listed)
+	shows, err := pagedata.Shows.Call(req.Context(), req.caller(), pagedata.ShowsRequest{Limit: eventsPerPage})
+	for _, show := range shows {
+		for _, e := range show.Dates {
+			if len(silent) < eventsPerPage && !e.Spec.Notify && !e.Over && e.Sale != holdfast.SaleClosed {
+				silent = append(silent, organizer.EventSummary{Name: e.Name, Title: e.Spec.Title})
+			}
 		}
 	}
 	return silent, err

@@ -35,9 +35,9 @@ func (c *userClient) release() {
 	}
 }
 
-// ClientOf returns a client that acts as a user, for up to 10 minutes. The caller must call release once, and must not
+// clientOf returns a client that acts as a user, for up to 10 minutes. The caller must call release once, and must not
 // close the client.
-func (s *Service) ClientOf(user holdfast.User) (_ *client.Client, release func(), err error) {
+func (s *Service) clientOf(user holdfast.User) (_ *client.Client, release func(), err error) {
 	if s.Identity == nil {
 		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
 		return s.DataClient, func() {}, nil

@@ -119,13 +119,7 @@ func (c *Call) changeSeats(
 }
 
 func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error) {
-	all, err := c.Client.Events(c)
-	if c.Identity == nil && c.User.Organization != "" { // nodes without certificates list the events of all
-		all = slices.DeleteFunc(all, func(listed holdfast.EventSummary) bool {
-			e, err := c.Client.Event(c, listed.EventRef)
-			return err != nil || !c.owns(e.Spec.Organization)
-		})
-	}
+	all, err := c.events()
 	events, paging, err := pageOf(listOf(all, err), in.Cursor, in.Limit, numberCursor,
 		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
 	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}

@@ -1,5 +1,5 @@
-// Package operation executes the operations that package organizer lists. A frontend serves them over HTTP and calls
-// them from the dashboard. The command line of an operator runs them in its own process.
+// Package operation executes the operations that packages organizer and pagedata list. A frontend serves them over
+// HTTP and to the dashboard. The command line of an operator runs them in its own process.
 //
 // An operation checks the caller's role against its row, and sends its commands with the caller's own rights. So the
 // nodes check the role again, the shard decides, and the audit log names the caller. docs/internals/new-operation.md
@@ -20,8 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -46,7 +46,7 @@ type Config struct {
 	Locale    *locale.Locale  // of buyers who chose none; nil means English
 	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
 	Brands    *brand.Cache    // is told of changes; may be nil
-	Webhooks  notify.Config   // its endpoints are not used
+	Webhooks  webhook.Config  // its endpoints are not used
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }
@@ -161,7 +161,7 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err e
 	}
 	if !a.operator {
 		var release func()
-		if c.Client, release, err = a.ClientOf(c.User); err != nil {
+		if c.Client, release, err = a.clientOf(c.User); err != nil {
 			return err
 		}
 		if _, later := out.(*organizer.File); later {

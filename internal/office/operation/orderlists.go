@@ -88,12 +88,12 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 
 // beginSearch checks the state that a search asks for, and takes a permit.
 func (c *Call) beginSearch(state string) (free func(), err error) {
-	if state != "" && !slices.Contains(orderdesk.States, state) {
+	if state != "" && !slices.Contains(organizer.OrderStates, state) {
 		return nil, apierror.Invalid(
 			"state",
 			"there is no state %q%s",
 			state,
-			suggest.DidYouMean(state, orderdesk.States),
+			suggest.DidYouMean(state, organizer.OrderStates),
 		)
 	}
 	return c.Searches.Acquire(c.User.Organization, "searches")

@@ -84,8 +84,14 @@ func (c *Call) orderAt(desk orderdesk.Desk, name string) (report.Order, error) {
 // ShowOrder returns an order as the caller may see it.
 func (c *Call) ShowOrder(o report.Order) organizer.Order {
 	out := NewOrder(o, c.Event)
-	if c.OrderPath != nil && c.May(organizer.OrderEditors) {
-		out.Page = c.PublicURL + c.OrderPath(c.Event.ID, o.ID, o.TicketVersion)
-	}
+	out.Page = c.pageOfOrder(&o.Order)
 	return out
+}
+
+// pageOfOrder returns the address of the buyer's page, or "" if the caller may not open it.
+func (c *Call) pageOfOrder(o *holdfast.Order) string {
+	if c.OrderPath == nil || !c.May(organizer.OrderEditors) {
+		return ""
+	}
+	return c.PublicURL + c.OrderPath(c.Event.ID, o.ID, o.TicketVersion)
 }

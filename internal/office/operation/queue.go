@@ -56,6 +56,7 @@ func NewQueue(queue *holdfast.Queue) organizer.Queue {
 		Called:       queue.Called,
 		Ceiling:      queue.Ceiling,
 		Rate:         queue.Rate,
+		Message:      queue.Message,
 		Waitlisted:   queue.Waitlisted,
 		Units: organizer.CountsOf(
 			queue.Units,

@@ -8,7 +8,16 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
 )
+
+func TestEveryReadOfTheDashboardHasAHandler(t *testing.T) {
+	for _, row := range pagedata.All() {
+		if handlers[row] == nil || len(row.Roles) == 0 {
+			t.Errorf("%s needs a handler and roles", row.Name)
+		}
+	}
+}
 
 func TestEveryOperationIsComplete(t *testing.T) {
 	names := map[string]bool{}

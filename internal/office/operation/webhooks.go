@@ -10,7 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -19,7 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-// This file has the operations on an organization's webhooks. Package notify sends to them.
+// This file has the operations on an organization's webhooks. Package webhook sends to them.
 
 func init() {
 	handleOrganization(
@@ -29,7 +29,7 @@ func init() {
 			_, _ = rand.Read(secret[:]) // crypto/rand does not fail
 			out, err := c.putWebhook("wh_"+strings.ToLower(rand.Text()[:12]), in, secret)
 			if err == nil {
-				out.Secret = notify.SecretText(secret)
+				out.Secret = webhook.SecretText(secret)
 			}
 			return out, err
 		},
@@ -129,12 +129,12 @@ func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organ
 		PersonalData: in.PersonalData,
 		Topics:       slices.Compact(slices.Sorted(slices.Values(in.Topics))),
 	}
-	if problem := notify.CheckURL(w.URL, c.Webhooks.AllowPrivate); problem != "" {
+	if problem := webhook.CheckURL(w.URL, c.Webhooks.AllowPrivate); problem != "" {
 		m.add("url", "%s", problem)
 	}
 	for _, topic := range w.Topics {
-		if !slices.Contains(notify.Topics(), topic) {
-			m.add("topics", "%.40q is not one of %s", topic, strings.Join(notify.Topics(), ", "))
+		if !slices.Contains(webhook.Topics(), topic) {
+			m.add("topics", "%.40q is not one of %s", topic, strings.Join(webhook.Topics(), ", "))
 		}
 	}
 	err := m.err()
@@ -157,8 +157,8 @@ func redeliver(c *Call, in *organizer.DeliveryRef) (none organizer.Delivery, _ e
 		return none, err
 	}
 	defer free()
-	hooks, err := notify.New(notify.Options{Client: c.DataClient, Orders: ordersummary.NewOrderReader(c.DataClient),
-		Config: notify.Config{Timeout: c.Webhooks.Timeout, AllowPrivate: c.Webhooks.AllowPrivate},
+	hooks, err := webhook.New(webhook.Options{Client: c.DataClient, Orders: ordersummary.NewOrderReader(c.DataClient),
+		Config: webhook.Config{Timeout: c.Webhooks.Timeout, AllowPrivate: c.Webhooks.AllowPrivate},
 		Vault:  c.Vault, PersonalData: person.StoreOf(c.DataClient)})
 	if err != nil {
 		return none, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -230,7 +231,7 @@ func TestNewDate(t *testing.T) {
 	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", zone))
 	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", zone))
 	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
-	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: orderdesk.NoReturns}.Parse(&spec, now))
+	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: organizer.NoReturns}.Parse(&spec, now))
 	if to.Doors.Format(form) != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
 		t.Errorf("%+v", to)
 	}

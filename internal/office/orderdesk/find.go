@@ -270,11 +270,7 @@ func (q *query) likenessOf(o *report.Order) likeness {
 // equalNonZero reports whether two ids are equal and not zero.
 func equalNonZero[T ~[16]byte](a, b T) bool { return a == b && a != T{} }
 
-// States lists the state names that InState accepts.
-var States = []string{"capturing", "paid", "unpaid", "refunded", "cancelled", "disputed", "refund_pending",
-	"refund_failed", "invoice_open"}
-
-// IsInState reports whether an order is in one of States. An empty state matches all orders.
+// IsInState reports whether an order is in one of organizer.OrderStates. An empty state matches all orders.
 func IsInState(o *report.Order, state string) bool {
 	return state == "" || state == o.State.String() || state == o.DisplayState()
 }

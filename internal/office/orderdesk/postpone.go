@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 )
@@ -14,11 +15,8 @@ import (
 type NewDate struct {
 	Starts      string
 	Doors, Ends string // if empty, they keep their distance from the start by the clock on the wall
-	RefundUntil string // defaults to one day before the start; see also NoReturns
+	RefundUntil string // defaults to one day before the start; see also organizer.NoReturns
 }
-
-// NoReturns is a special value for NewDate.RefundUntil: buyers cannot return their tickets themselves.
-const NoReturns = "none"
 
 // Parse interprets n's times in the venue's time zone. If one cannot be read, the error says which. The shard decides
 // whether they fit the event.
@@ -29,7 +27,7 @@ func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, 
 	}
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
 	to.Doors, to.Ends = shifted(old.Doors, old.Starts, starts, zone), shifted(old.Ends, old.Starts, starts, zone)
-	if n.RefundUntil == NoReturns {
+	if n.RefundUntil == organizer.NoReturns {
 		n.RefundUntil = ""
 	} else if dayBefore := starts.AddDate(0, 0, -1); dayBefore.After(now) {
 		to.RefundUntil = dayBefore

@@ -136,7 +136,7 @@ var errNoRole = apierror.New(
 // NewSession returns a session for a person whose mail address is verified.
 func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
 	mail = strings.ToLower(mail)
-	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
+	roles, err := s.RolesOfAddress(ctx, mail)
 	if err != nil {
 		return Session{}, err
 	}
@@ -159,7 +159,29 @@ func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, e
 	if !ok {
 		return nil, errSession
 	}
-	return conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: state.Mail})
+	return s.RolesOfAddress(ctx, state.Mail)
+}
+
+// RolesOfAddress returns the current roles of a mail address, which the caller has verified.
+func (s *Service) RolesOfAddress(ctx context.Context, mail string) ([]holdfast.User, error) {
+	return conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: mail})
+}
+
+// OwnsEveryOrganization reports whether these roles include the owner's in each organization that has a user.
+func (s *Service) OwnsEveryOrganization(ctx context.Context, roles []holdfast.User) (bool, error) {
+	everyone, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{})
+	if err != nil {
+		return false, err
+	}
+	for _, other := range everyone {
+		isOwner := func(u holdfast.User) bool {
+			return u.Organization == other.Organization && u.Role == holdfast.RoleOwner
+		}
+		if !slices.ContainsFunc(roles, isOwner) {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 var errKey = apierror.New(http.StatusUnauthorized, "key_invalid", "this API key does not exist, or has been revoked")
@@ -170,7 +192,7 @@ func (s *Service) RolesOfToken(ctx context.Context, token string) ([]holdfast.Us
 	if !isKey {
 		return s.Roles(ctx, token)
 	}
-	roles, err := conn.AskDirectory(ctx, s.Client, query.Users, query.UsersRequest{Mail: address})
+	roles, err := s.RolesOfAddress(ctx, address)
 	roles = slices.DeleteFunc(roles, func(u holdfast.User) bool { return u.Organization != organization })
 	if err == nil && len(roles) == 0 {
 		err = errKey

@@ -139,6 +139,28 @@ func checkMachineFile(name string, f *ast.File) (violations []string) {
 	return violations
 }
 
+// bannedInDashboard matches the packages that reach the cluster. The dashboard may use them only through operations.
+const bannedInDashboard = `client|client/admin|rpc(/.*)?|internal/protocol/(conn|command|query)|` +
+	`internal/office/(eventplan|eventcheck|orderdesk)`
+
+// checkDashboardFile makes sure that the dashboard neither makes a client of the cluster, nor borrows that of another
+// package.
+func checkDashboardFile(name string, f *ast.File) (violations []string) {
+	const instead = "call an operation of package organizer or pagedata"
+	for _, imp := range f.Imports {
+		if matches(`"`+module+`/(`+bannedInDashboard+`)"`, imp.Path.Value) {
+			violations = append(violations, fmt.Sprintf("%s imports %s: %s", name, imp.Path.Value, instead))
+		}
+	}
+	ast.Inspect(f, func(n ast.Node) bool {
+		if field, ok := n.(*ast.SelectorExpr); ok && strings.HasSuffix(field.Sel.Name, "Client") {
+			violations = append(violations, fmt.Sprintf("%s uses a %s: %s", name, field.Sel.Name, instead))
+		}
+		return true
+	})
+	return violations
+}
+
 var vagueNames = []string{
 	"util",
 	"utils",
@@ -195,6 +217,11 @@ func TestRules(t *testing.T) {
 			return
 		}
 		documented[dir] = documented[dir] || f.Doc != nil
+		if dir == "internal/office/dashboard" {
+			for _, c := range checkDashboardFile(name, f) {
+				t.Error(c)
+			}
+		}
 		if matches(machines, dir) {
 			for _, c := range checkMachineFile(name, f) {
 				t.Error(c)
@@ -241,14 +268,18 @@ func TestRulesCatchViolations(t *testing.T) {
 		return fset, f
 	}
 	_, impure := parse("package x\nimport \"time\"\nfunc f() { go f(); _ = float64(1); _ = time.Now }\n")
+	_, ownClient := parse("package x\nimport \"" + module + "/client\"\n")
+	_, borrowedClient := parse("package x\nvar _ = d.Staff.Client\n")
 	for violation, got := range map[string]int{
-		"import of node in client":  len(checkImports("client", []string{module + "/node"})),
-		"third-party module in fsm": len(checkImports("fsm", []string{"github.com/hashicorp/raft"})),
-		"clock in a state machine":  len(checkMachineFile("fsm/x.go", impure)),
-		"vague package name":        len(checkPackageName("node/util")),
-		"leftover mark":             len(checkLeftovers("x.go", "// TO"+"DO: later")),
-		"old time zone rules":       len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),
-		"errors matched by text":    len(checkLeftovers("x.go", `if strings.Contains(err.Error(), "x")`)),
+		"import of node in client":   len(checkImports("client", []string{module + "/node"})),
+		"third-party module in fsm":  len(checkImports("fsm", []string{"github.com/hashicorp/raft"})),
+		"clock in a state machine":   len(checkMachineFile("fsm/x.go", impure)),
+		"dashboard with a client":    len(checkDashboardFile("x.go", ownClient)),
+		"dashboard borrows a client": len(checkDashboardFile("x.go", borrowedClient)),
+		"vague package name":         len(checkPackageName("node/util")),
+		"leftover mark":              len(checkLeftovers("x.go", "// TO"+"DO: later")),
+		"old time zone rules":        len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),
+		"errors matched by text":     len(checkLeftovers("x.go", `if strings.Contains(err.Error(), "x")`)),
 	} {
 		if got < 1 {
 			t.Errorf("%s: the rule found no violation", violation)

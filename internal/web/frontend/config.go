@@ -19,8 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
-	"github.com/holdfast-db/holdfast/internal/office/dashboard"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -74,7 +74,7 @@ type Config struct {
 	// Mailbox, if set, holds the mails of a shop without a mail server. The dashboard shows them.
 	Mailbox *mail.Mailbox
 	// Setup, if set, lets the first owner create the first organization.
-	Setup *dashboard.Setup
+	Setup *staff.Setup
 	// DrandRelays are the URLs from which to fetch drand's public random values for the waiting room's lottery. If nil,
 	// queue.DefaultDrandRelays is used.
 	DrandRelays []string
@@ -83,7 +83,7 @@ type Config struct {
 
 	Theme brand.Theme
 	// Webhooks has the rules for the webhooks that owners add.
-	Webhooks notify.Config
+	Webhooks webhook.Config
 	// Locale is the fallback language, used if a browser accepts none of the supported ones. nil means English.
 	Locale *locale.Locale
 	Limits Limits

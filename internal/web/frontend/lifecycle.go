@@ -291,10 +291,10 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		return nil
 	}
 	return dashboard.New(dashboard.Config{
-		Client:       s.cfg.Client,
-		Operations:   s.operations,
+		As:           s.operations.As,
 		Staff:        s.staff,
-		Persons:      s.cfg.Persons,
+		Brands:       s.brands,
+		Locale:       s.cfg.Locale,
 		Log:          s.log,
 		PublicURL:    s.cfg.PublicURL,
 		Secure:       s.cfg.usesHTTPS(),
@@ -304,7 +304,6 @@ func (s *Server) newDashboard() *dashboard.Dashboard {
 		Preview:      s.previewEvent,
 		Mailbox:      s.cfg.Mailbox,
 		Setup:        s.cfg.Setup,
-		OrderPath:    s.cfg.Secret.OrderPath,
 		LimitMails: func(r *http.Request, address string) error {
 			return s.limitLinks(s.newRequest(nil, r), mailStaffSignIn, address)
 		},

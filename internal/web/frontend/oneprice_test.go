@@ -29,8 +29,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -136,8 +136,8 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 	receiver, secret := httptest.NewServer(w), filepath.Join(t.TempDir(), "secret")
 	t.Cleanup(receiver.Close)
 	must(t, os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
-	hooks, err := notify.New(notify.Options{Orders: orders, Config: notify.Config{
-		Endpoints: []notify.Endpoint{{URL: receiver.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}})
+	hooks, err := webhook.New(webhook.Options{Orders: orders, Config: webhook.Config{
+		Endpoints: []webhook.Endpoint{{URL: receiver.URL, AllowPrivate: true, SecretFiles: []string{secret}}}}})
 	must(t, err)
 	t.Cleanup(hooks.Close)
 	w.bank.handlers = map[holdfast.EffectKind]settlement.EffectHandler{

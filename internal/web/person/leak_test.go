@@ -24,7 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/notify"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
@@ -333,10 +333,10 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		rw.WriteHeader(status)
 	}))
 	defer organizer.Close()
-	hooks, err := notify.New(
-		notify.Options{
-			Config: notify.Config{
-				Endpoints: []notify.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}},
+	hooks, err := webhook.New(
+		webhook.Options{
+			Config: webhook.Config{
+				Endpoints: []webhook.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}},
 			},
 			Orders: book,
 			Logger: log,

@@ -1,4 +1,4 @@
-package notify
+package webhook
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"

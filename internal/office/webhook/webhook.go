@@ -1,4 +1,4 @@
-// Package notify informs organizers' systems about orders with signed webhooks.
+// Package webhook informs organizers' systems about orders with signed webhooks.
 //
 // The shard queues each notification as a task in its outbox (holdfast.EffectNotify). A worker retries it, always with
 // the same id, until the organizer's server responds with 2xx or the retries run out. Each delivery contains the
@@ -7,7 +7,7 @@
 //
 // Headers and signatures follow the Standard Webhooks specification, for which most languages have a library.
 // Notifications contain personal data only if the endpoint's configuration asks for it.
-package notify
+package webhook
 
 import (
 	"bytes"

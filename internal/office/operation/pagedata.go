@@ -1,0 +1,118 @@
+package operation
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file has the reads from which the dashboard draws its pages: see package pagedata.
+
+func init() {
+	handle(pagedata.Event, func(c *Call, _ *organizer.EventRef) (pagedata.OwnEvent, error) {
+		return pagedata.OwnEvent{Event: *c.Event, User: c.User}, nil
+	})
+	handle(pagedata.Dates, func(c *Call, _ *organizer.EventRef) ([]view.Event, error) {
+		return c.DataClient.Dates(c, c.Event)
+	})
+	handle(pagedata.Shows, readShows)
+	handle(pagedata.Sales, func(c *Call, _ *organizer.EventRef) (view.Sales, error) {
+		return conn.Ask(c, c.Client, c.Event.EventRef, query.Sales, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+	})
+	handle(pagedata.Seats, func(c *Call, _ *organizer.EventRef) ([]holdfast.SeatState, error) {
+		seats, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Seats, query.None{})
+		return seats.States, err
+	})
+	handle(pagedata.Order, func(c *Call, in *organizer.OrderRef) (pagedata.LinkedOrder, error) {
+		o, err := c.Order(in.Order)
+		return pagedata.LinkedOrder{Order: o, Page: c.pageOfOrder(&o.Order)}, err
+	})
+	handle(pagedata.Basket, readBasket)
+	handle(pagedata.File, func(c *Call, _ *organizer.EventRef) (out pagedata.VersionedFile, err error) {
+		out.File, out.Version, err = eventplan.Export(c, c.DataClient, c.Event)
+		return out, err
+	})
+	handle(pagedata.PaymentAccounts, func(c *Call, _ *organizer.None) ([]string, error) {
+		request := query.OrganizationsRequest{Name: c.User.Organization}
+		found, err := conn.AskDirectory(c, c.Client, query.Organizations, request)
+		if len(found) == 0 {
+			return nil, err
+		}
+		return found[0].Organization.PaymentAccounts, err
+	})
+	handle(pagedata.NameTaken, isNameTaken)
+}
+
+func readShows(c *Call, in *pagedata.ShowsRequest) (shows []pagedata.Show, _ error) {
+	limit, err := pageLimit(in.Limit)
+	if err != nil {
+		return nil, err
+	}
+	all, err := c.events()
+	if err != nil {
+		return nil, err
+	}
+	var options []client.ReadOption
+	if in.AllowStale {
+		options = append(options, client.AllowStale())
+	}
+	seen := map[string]bool{}
+	for _, listed := range slices.Backward(all) {
+		isNewest := !seen[listed.Show]
+		seen[listed.Show] = true
+		if !isNewest || in.Before != 0 && listed.ID >= in.Before {
+			continue
+		}
+		if len(shows) == limit {
+			break
+		}
+		e, err := c.DataClient.Event(c, listed.EventRef, options...)
+		if errors.Is(err, holdfast.NotFound) { // a draft was deleted meanwhile
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		dates, err := c.DataClient.Dates(c, &e, options...)
+		if err != nil {
+			return nil, err
+		}
+		shows = append(shows, pagedata.Show{Newest: listed.ID, Dates: dates})
+	}
+	return shows, nil
+}
+
+func readBasket(c *Call, in *organizer.HoldRef) (none holdfast.Hold, _ error) {
+	id, err := holdfast.ParseHoldID(in.Hold)
+	if err != nil {
+		return none, nil
+	}
+	h, err := c.DataClient.GetHold(c, c.Event.EventRef, id)
+	_, ended := errors.AsType[*holdfast.Refusal](err)
+	switch {
+	case ended, errors.Is(err, holdfast.NotFound):
+		return none, nil
+	case err != nil, h.State != holdfast.HoldHeld, h.Buyer != id.StaffBuyer():
+		return none, err
+	}
+	return h, nil
+}
+
+func isNameTaken(c *Call, in *pagedata.NameRequest) (bool, error) {
+	_, err := c.DataClient.Event(c, client.Named(in.Name))
+	if !errors.Is(err, holdfast.NotFound) {
+		return err == nil, err
+	}
+	if !in.NamesShow {
+		return false, nil
+	}
+	all, err := c.events()
+	return slices.ContainsFunc(all, func(e holdfast.EventSummary) bool { return e.Show == in.Name }), err
+}

@@ -1,0 +1,85 @@
+// Package pagedata has the rows of the operations that only the dashboard calls. They change nothing. Their responses
+// are the Go values from which pages are drawn, such as an event with its whole seating plan, so the HTTP API does not
+// serve them. Package operation executes them like the rows of package organizer, with the same checks and limits.
+package pagedata
+
+import (
+	"reflect"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+)
+
+var (
+	// Event reads an event, and the caller's role in its organization.
+	Event = define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff)
+	// Dates reads all dates of an event's show, ordered by their start.
+	Dates = define[organizer.EventRef, []view.Event]("dates", organizer.AllStaff)
+	// Shows reads the organization's shows, the one with the newest date first.
+	Shows = define[ShowsRequest, []Show]("shows", organizer.AllStaff)
+	// Sales reads the figures of an event's sale.
+	Sales = define[organizer.EventRef, view.Sales]("sales", organizer.FigureReaders)
+	// Seats reads the state of each seat, by its index.
+	Seats = define[organizer.EventRef, []holdfast.SeatState]("seats", organizer.OrderEditors)
+	// Order reads an order with its buyer.
+	Order = define[organizer.OrderRef, LinkedOrder]("order", organizer.OrderReaders)
+	// Basket reads an open hold of the box office. It is zero if there is none, or if that has ended or is sold.
+	Basket = define[organizer.HoldRef, holdfast.Hold]("basket", organizer.SeatManagers)
+	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
+	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
+	// PaymentAccounts lists the accounts that the organization's events may name.
+	PaymentAccounts = define[organizer.None, []string]("paymentAccounts", organizer.Owners)
+	// NameTaken reports whether a new event cannot have a name.
+	NameTaken = define[NameRequest, bool]("nameTaken", organizer.Owners)
+)
+
+// OwnEvent is an event of an organization for which the caller works.
+type OwnEvent struct {
+	Event view.Event
+	User  holdfast.User
+}
+
+// ShowsRequest asks for a page of shows.
+type ShowsRequest struct {
+	Before     holdfast.EventID // only shows whose newest date has a lower id; 0 means all
+	Limit      int              // 1 to 200
+	AllowStale bool             // a node may answer without its leader
+}
+
+// Show has the dates of a show, ordered by their start. An event without other dates is a show too.
+type Show struct {
+	Newest holdfast.EventID
+	Dates  []view.Event
+}
+
+// LinkedOrder is an order with the address of the buyer's page, which is empty unless the caller may change the order.
+type LinkedOrder struct {
+	report.Order
+	Page string
+}
+
+// VersionedFile is an event file with the version that organizer.UpdateEvent needs.
+type VersionedFile struct {
+	eventfile.File
+	Version uint32
+}
+
+// NameRequest has the name of a new event. No event of any organization may have it.
+type NameRequest struct {
+	Name      string
+	NamesShow bool // it also names a new show, so no show of the caller's organization may have it
+}
+
+var table []*organizer.Row
+
+func define[In, Out any](name string, roles organizer.Roles) organizer.Operation[In, Out] {
+	row := &organizer.Row{Name: name, Roles: roles, Request: reflect.TypeFor[In](), Response: reflect.TypeFor[Out]()}
+	table = append(table, row)
+	return organizer.Operation[In, Out]{Row: row}
+}
+
+// All returns the rows of this package. The caller must not modify them.
+func All() []*organizer.Row { return table }
