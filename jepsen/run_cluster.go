@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/check"
 	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -154,7 +155,7 @@ func (c *clusterRun) runRound(
 		DialOptions: []grpc.DialOption{grpc.WithTransportCredentials(c.cluster.Credentials())},
 	}
 	for i := range c.cluster.Members() {
-		env.Members[cluster.Name(i)] = c.cluster.Address(i)
+		env.Members[localcluster.NodeName(i)] = c.cluster.Address(i)
 	}
 	c.rounds++
 	env.Began = time.Now()
@@ -286,8 +287,8 @@ func (c *clusterRun) workloadShop() *workload.Shop {
 		return nil
 	}
 	return &workload.Shop{
-		Frontends: c.shop.Addresses(),
-		Provider:  c.shop.Provider(),
+		Frontends: c.shop.Addresses,
+		Provider:  c.shop.SandboxURL,
 		Account:   cluster.ShopAccount,
 		Reconcile: c.shop.Reconcile,
 		Act:       c.shop.Act,
@@ -334,7 +335,7 @@ func (c *clusterRun) compareReplicas(ctx context.Context, shard holdfast.ShardID
 	for i, sum := range sums {
 		if sum != sums[0] {
 			message := fmt.Sprintf("%s has a different state than %s in shard %d at entry %d",
-				cluster.Name(i), cluster.Name(0), shard, at.Index)
+				localcluster.NodeName(i), localcluster.NodeName(0), shard, at.Index)
 			c.addViolation("", check.Violation{Check: "replicas", Message: message}, "")
 		}
 	}
@@ -347,7 +348,7 @@ func (c *clusterRun) verifyArchives() {
 		c.cluster.Stop(i, 10*time.Second)
 		switch err := c.cluster.VerifyArchive(i); {
 		case err != nil && c.target.DamagedArchives[i]:
-			c.log.Info("verify detected the injected damage", "member", cluster.Name(i), "error", err)
+			c.log.Info("verify detected the injected damage", "member", localcluster.NodeName(i), "error", err)
 		case err != nil:
 			c.addViolation("", check.Violation{Check: "archive", Message: err.Error()}, "")
 		}

@@ -23,10 +23,10 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -56,7 +56,7 @@ func newMailingShop(t *testing.T, places int, changes ...func(*sandbox.Config)) 
 	startsProcesses(t)
 	s := &mailingShop{shell: &shell{t: t}, dir: t.TempDir(), mails: mailtest.New(t),
 		http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
-	s.local, s.client = startCluster(t, s.dir, 1)
+	s.local, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1})
 	t.Cleanup(s.http.CloseIdleConnections)
 	s.endpoints = strings.Join(s.local.Endpoints(), ",")
 	event := writeFile(t, s.dir, "gig.yaml", fmt.Sprintf(`%sname: gig
@@ -74,9 +74,10 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 		change(&bank)
 	}
 	var err error
-	s.Shop, err = localcluster.StartShop(t.Context(), s.dir, s.local, "gig", bank, mail)
+	s.Shop, err = s.local.StartShop(localcluster.ShopConfig{Sandbox: bank, Flags: []string{"--mail-config", mail}})
 	must(t, err)
 	t.Cleanup(func() { _ = s.Shop.Close() })
+	must(t, s.Ready(t.Context(), "gig"))
 	return s
 }
 

@@ -22,10 +22,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -97,7 +97,7 @@ func (l faultyLog) StoreLogs(entries []*raft.Log) error {
 func (s *liveSale) startPrometheus(config string) (query func(string) []string) {
 	address := freeAddresses(s, 1)[0]
 	s.write("prometheus.yaml", config)
-	s.start(&liveProcess{name: "prometheus"}, *prometheusProgram, "--config.file=prometheus.yaml",
+	s.start("prometheus", *prometheusProgram, "--config.file=prometheus.yaml",
 		"--storage.tsdb.path=tsdb", "--web.listen-address="+address)
 	s.await(
 		"Prometheus runs",
@@ -175,7 +175,7 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 		`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`,
 	)
 	demo := s.start(
-		&liveProcess{name: "demo"},
+		"demo",
 		s.self,
 		strings.Fields(
 			"demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json",
@@ -185,8 +185,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
 		return len(empty) == 0
 	})
-	_ = demo.cmd.Process.Signal(os.Interrupt) // let the demo stop its processes before their folders are deleted
-	_ = demo.cmd.Wait()
+	_ = demo.Terminate(syscall.SIGINT) // let the demo stop its processes before their folders are deleted
+	_ = demo.Wait()
 }
 
 // alertDrill is a test fixture that runs a sale while Prometheus evaluates the alert rules in deploy/prometheus. The
@@ -260,7 +260,7 @@ func TestAlerts(t *testing.T) {
 	rules, changes := readFile(t, "../../deploy/prometheus/alerts.yaml"),
 		[]string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
 	for _, p := range slices.Concat(d.nodes, d.frontends) {
-		changes = append(changes, p.name+":7500", p.admin)
+		changes = append(changes, p.Name+":7500", p.AdminAddress)
 	}
 	rules = strings.Replace(rules, "waiting_seconds) > 7200", "waiting_seconds) > 8", 1)
 	d.write("alerts.yaml", regexp.MustCompile(`(\d)m\b`).ReplaceAllString(rules, "${1}s"))
@@ -268,11 +268,11 @@ func TestAlerts(t *testing.T) {
 	config := readFile(t, "../../deploy/prometheus/prometheus.yaml")
 	d.query = d.startPrometheus(strings.NewReplacer(changes...).Replace(config))
 	d.expect("UpgradeNotFinalized", func() {
-		for _, p := range slices.Concat(d.nodes, d.frontends) {
-			if d.stop(p); p.address != "" {
-				p.args = append(p.args, "--reconcile-every", "3s")
-			}
-			d.start(p, d.self)
+		for _, p := range d.nodes {
+			d.restart(p, d.self)
+		}
+		for _, p := range d.frontends {
+			d.restart(p, d.self, "--reconcile-every", "3s")
 		}
 	})
 
@@ -329,10 +329,10 @@ func (d *alertDrill) machineFaults() {
 	d.expect("CertificateExpires FileDescriptorsLow", func() {
 		d.do("ca issue member n2 --days 1") // a short life alone is no reason for the alert
 		ageCertificate(d, filepath.Join(d.dir, "ca"), filepath.Join(d.dir, "ca/member-n1"))
-		pid := d.frontends[1].cmd.Process.Pid
+		pid := d.frontends[1].PID()
 		must(d, unix.Prlimit(pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 1000, Max: 1000}, nil))
 		for range 800 {
-			idle, err := net.Dial("tcp", d.frontends[1].address)
+			idle, err := net.Dial("tcp", d.frontends[1].ClientAddress)
 			must(d, err)
 			fmt.Fprint(idle, "GET /livez HTTP/1.1\r\nHost: shop\r\n\r\n")
 			d.Cleanup(func() { idle.Close() })
@@ -346,7 +346,7 @@ func (d *alertDrill) machineFaults() {
 		d.await("leaders have changed", func() bool {
 			for _, p := range d.nodes {
 				// A leadership transfer may fail. Ignore the error: the loop keeps trying until the alert fires.
-				_ = admin.Of(c).TransferLeadership(d.Context(), 0, p.name)
+				_ = admin.Of(c).TransferLeadership(d.Context(), 0, p.Name)
 			}
 			return d.firing("LeaderChangesOften")
 		})
@@ -380,13 +380,12 @@ func (d *alertDrill) paymentFaults() {
 func (d *alertDrill) outages() {
 	d.expect("FrontendOverloaded", func() {
 		d.write("tiny.yaml", "limits: {in_flight: 1}")
-		d.stop(d.frontends[1])
-		d.start(d.frontends[1], d.self, "--settings", "tiny.yaml")
+		d.restart(d.frontends[1], d.self, "--settings", "tiny.yaml")
 		go func() {
 			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
 				localcluster.RespondsOK(
 					d.Context(),
-					"http://"+d.frontends[1].address+"/api/v1/events/queued/queue/entry",
+					d.frontends[1].URL()+"/api/v1/events/queued/queue/entry",
 				)
 			}
 		}()
@@ -394,7 +393,7 @@ func (d *alertDrill) outages() {
 	// Make n3 a follower before damaging its log. As leader it would replicate the damaged entry to all nodes.
 	d.do("node drain n3")
 	d.expectWhile("ShardHalted NoFailureTolerance", "n3.damaged")
-	kill := func(p *liveProcess) { must(d, p.cmd.Process.Signal(syscall.SIGKILL)) }
+	kill := func(p *localcluster.Process) { must(d, p.Kill()) }
 	d.expect("NoLeader ProcessDown RequestsFail", func() { kill(d.nodes[1]); kill(d.nodes[2]) })
 	d.expect("MetricsMissing", func() { kill(d.nodes[0]) })
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // fakeProvider captures every payment after a short delay.
@@ -42,7 +42,7 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 // large backlog of captures, and while a worker drains that backlog at realistic provider rate limits.
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	const backlog, places = 100_000, 200_000
-	_, c := startCluster(b, b.TempDir(), 3)
+	_, c := startCluster(b, localcluster.Config{Nodes: 3})
 	spec := eventspec.Spec{
 		Name:     "backlog",
 		Currency: "eur",

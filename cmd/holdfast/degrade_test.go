@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -15,8 +14,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -36,36 +35,14 @@ type sale struct {
 func newSale(t *testing.T) *sale {
 	t.Helper()
 	startsProcesses(t)
-	dir := t.TempDir()
-	cluster, c := startCluster(t, dir, 3)
+	cluster, c := startCluster(t, localcluster.Config{Nodes: 3})
 	s := &sale{shell: &shell{t: t, endpoints: strings.Join(cluster.Endpoints(), ",")}, cluster: cluster, client: c}
-	secret := secretFile(t, 0o600)
-	settings := writeFile(t, dir, "settings.yaml", "limits: {address_per_second: 100000, address_burst: 100000}\n")
-	for i, address := range freeAddresses(t, 2) {
-		name := fmt.Sprintf("f%d", i+1)
-		if _, err := cluster.StartProcess(
-			name,
-			filepath.Join(dir, name),
-			"frontend",
-			"run",
-			"--name",
-			name,
-			"--listen",
-			address,
-			"--secret-file",
-			secret,
-			"--settings",
-			settings,
-			"--payments",
-			"none",
-			"--endpoints",
-			s.endpoints,
-			"--log-level",
-			"warn",
-		); err != nil {
-			t.Fatal(err)
-		}
-		s.frontends = append(s.frontends, "http://"+address)
+	settings := tempFile(t, "limits: {address_per_second: 100000, address_burst: 100000}\n")
+	for _, name := range []string{"f1", "f2"} {
+		flags := []string{"--settings", settings, "--payments", "none"}
+		f, err := cluster.StartFrontend(localcluster.FrontendConfig{Name: name, Flags: flags})
+		must(t, err)
+		s.frontends = append(s.frontends, f.URL())
 	}
 	for _, f := range s.frontends {
 		await(t, "a frontend is ready", localcluster.StartTimeout, func() bool {
@@ -262,8 +239,8 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 			s.t.Errorf("%s is not ready, although a member answers", f)
 		}
 	}
-	must(s.t, s.cluster.Start(other))
-	must(s.t, s.cluster.Start(leader))
+	must(s.t, other.Start())
+	must(s.t, leader.Start())
 	for _, f := range s.frontends {
 		await(s.t, "a new leader is elected", localcluster.StartTimeout, func() bool {
 			p := s.ask(f, event, token)

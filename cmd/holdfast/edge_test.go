@@ -6,15 +6,14 @@ import (
 	"context"
 	"encoding/json"
 	"net"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -47,53 +46,14 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 
 	s.write("key", secret)
 	s.write("webhook", webhook)
-	s.write("secret", strings.Repeat("ab", 32)+"\n")
-	start := func(name, address string, role identity.Role, args ...string) {
-		folder := s.file(name + "-identity")
-		if _, err := s.authority.Issue(role, name, folder, time.Hour); err != nil {
-			t.Fatal(err)
-		}
-		args = append(
-			[]string{
-				"frontend",
-				"run",
-				"--name",
-				name,
-				"--listen",
-				address,
-				"--identity",
-				folder,
-				"--endpoints",
-				strings.Join(s.cluster.Endpoints(), ","),
-				"--secret-file",
-				s.file("secret"),
-				"--payments",
-				"sandbox",
-				"--sandbox",
-				provider,
-				"--publishable-key",
-				publishable,
-				"--log-level",
-				"warn",
-			},
-			args...)
-		f, err := s.cluster.StartProcess(name, filepath.Join(s.dir, name), args...)
+	start := func(name, address string, role identity.Role, flags ...string) {
+		flags = append(flags, "--payments", "sandbox", "--sandbox", provider, "--publishable-key", publishable)
+		_, err := s.cluster.StartFrontend(
+			localcluster.FrontendConfig{Name: name, Address: address, Role: role, Flags: flags})
 		must(t, err)
-		t.Cleanup(func() {
-			if t.Failed() {
-				t.Logf("%s: %s", name, f.LogTail())
-			}
-		})
 	}
-	start(
-		"money",
-		settlement,
-		identity.Settlement,
-		"--payments-key-file",
-		s.file("key"),
-		"--payments-webhook-file",
-		s.file("webhook"),
-	)
+	start("money", settlement, identity.Settlement,
+		"--payments-key-file", s.file("key"), "--payments-webhook-file", s.file("webhook"))
 	start("edge", edge, identity.Edge, "--settlement", "http://"+settlement)
 
 	s.write(
@@ -129,7 +89,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 			}
 			await(t, "the tickets are valid", time.Minute, func() bool {
 				out, err := s.command("operator", "order", "tickets", "hall", c.Order, "-o", "json",
-					"--secret-file", s.file("secret"), "--public-url", "http://"+edge).Output()
+					"--secret-file", s.cluster.SecretFile(), "--public-url", "http://"+edge).Output()
 				return err == nil && json.Unmarshal(out, &printed) == nil
 			})
 			if page, err := localcluster.Download(

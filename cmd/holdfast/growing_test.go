@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -303,7 +304,7 @@ func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 	}
 	writeFile(t, unknown, identity.CAFile, readFile(t, filepath.Join(other, identity.CAFile))+
 		readFile(t, filepath.Join(m.dir.Path(servedir.Authority), identity.CAFile)))
-	plain, _ := startCluster(t, t.TempDir(), 1)
+	plain, _ := startCluster(t, localcluster.Config{Nodes: 1})
 	for _, c := range []struct{ endpoint, identity, says string }{
 		{state.ClientAddress, "", "TLS certificate is missing"},
 		{state.ClientAddress, stranger, "TLS certificate is not trusted"},

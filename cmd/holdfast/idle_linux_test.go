@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -28,18 +28,9 @@ func TestServeIdlesCheaply(t *testing.T) {
 
 // BenchmarkIdleCluster measures the CPU time of three nodes with one shard, while nothing happens.
 func BenchmarkIdleCluster(b *testing.B) {
-	for name, start := range map[string]func(string, int) (*localcluster.Cluster, error){
-		"plain": func(dir string, nodes int) (*localcluster.Cluster, error) { return localcluster.Start(dir, nodes) },
-		"TLS":   localcluster.StartWithTLS,
-	} {
+	for name, tls := range map[string]bool{"plain": false, "TLS": true} {
 		b.Run(name, func(b *testing.B) {
-			chooseProgram(b)
-			cluster, err := start(b.TempDir(), 3)
-			must(b, err)
-			defer cluster.Stop()
-			c, err := cluster.Connect(b.Context())
-			must(b, err)
-			defer c.Close()
+			cluster, _ := startCluster(b, localcluster.Config{Nodes: 3, TLS: tls})
 			time.Sleep(5 * time.Second)
 			used := func() time.Duration { return localcluster.TotalCPUTime(cluster.Members) }
 			b.ReportMetric(percentOfCore(15*time.Second, used), "%-of-a-core")

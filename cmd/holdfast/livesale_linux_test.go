@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,14 +20,13 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
-	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Values that must not appear in metrics, traces or logs.
@@ -43,22 +43,16 @@ const (
 type liveSale struct {
 	*testing.T
 	dir              string
-	self             string // path of the binary under test
-	cli              string // binary used for operator commands
-	env              []string
-	endpoints        []string
-	nodes, frontends []*liveProcess
+	self             string   // path of the binary under test
+	cli              string   // binary used for operator commands
+	env              []string // added to the environment of every process
+	cluster          *localcluster.Cluster
+	nodes, frontends []*localcluster.Process
 	bank             *sandbox.Server
 	bankURL          string
 	keyRevoked       atomic.Bool // makes the sandbox refuse all keys
 	bought           atomic.Int64
 	slow             atomic.Bool // set when a hold request takes longer than 300 ms
-}
-
-type liveProcess struct {
-	name, address, admin string
-	args                 []string
-	cmd                  *exec.Cmd
 }
 
 func (s *liveSale) write(name, text string) { writeFile(s, s.dir, name, text) }
@@ -67,66 +61,47 @@ func (s *liveSale) write(name, text string) { writeFile(s, s.dir, name, text) }
 func newLiveFolder(t *testing.T) *liveSale {
 	startsProcesses(t)
 	self := e2e.Binary(t)
-	return &liveSale{T: t, dir: t.TempDir(), self: self, cli: self, env: os.Environ()}
+	return &liveSale{T: t, dir: t.TempDir(), self: self, cli: self}
 }
 
 // open starts the nodes and frontends from the given binary, with the given extra flags, and puts the events on sale.
 func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
-	free := freeAddresses(s, 13)
-	s.endpoints = free[3:6]
-	s.env = append(s.env, "HOLDFAST_ENDPOINTS="+strings.Join(s.endpoints, ","), identityEnv+"=ca/operator-anna",
-		payments.StripeKeyEnv+"="+liveKey, payments.StripeWebhookEnv+"="+liveWebhook)
-	s.do("ca init --cluster test")
-	s.do("ca issue operator anna")
-	s.do("ca issue settlement f1")
-	s.do("ca issue settlement f2")
-	for i := range 3 {
-		p := &liveProcess{name: fmt.Sprint("n", i+1), admin: free[6+i]}
-		s.do("ca issue member " + p.name)
-		p.args = strings.Fields(
-			fmt.Sprintf(
-				"node run --name %[1]s --identity ca/member-%[1]s --data-dir %[1]s --listen-raft %s --listen-client %s "+
-					"--listen-admin %s --peers %s --bootstrap-expect 3 %s",
-				p.name,
-				free[i],
-				s.endpoints[i],
-				p.admin,
-				strings.Join(free[:3], ","),
-				nodeFlags,
-			),
-		)
-		s.nodes = append(s.nodes, s.start(p, program))
-	}
-	s.openBank(free[9])
+	s.env = append(s.env, payments.StripeKeyEnv+"="+liveKey, payments.StripeWebhookEnv+"="+liveWebhook)
+	s.cluster, _ = startCluster(s, localcluster.Config{
+		Dir:     s.dir,
+		WorkDir: s.dir,
+		Nodes:   3,
+		Program: program,
+		TLS:     true,
+		Flags:   strings.Fields("--log-level info " + nodeFlags),
+		Env:     s.env,
+	})
+	s.nodes = s.cluster.Members
+	s.env = append(s.env,
+		"HOLDFAST_ENDPOINTS="+strings.Join(s.cluster.Endpoints(), ","), identityEnv+"="+s.cluster.OperatorDir())
+	addresses := freeAddresses(s, 2)
+	s.openBank(addresses[0])
 	s.cli = program
 	defer func() { s.cli = s.self }()
 	s.do("cluster health")
 	for name, queue := range map[string]string{"direct": "", "queued": "queue: {}\n"} {
-		s.write(
-			"event.yaml",
+		s.write("event.yaml",
 			dated+queue+"name: "+name+"\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\n"+
-				"sections: [{name: floor, tier: seat, capacity: 20000}]\ncheckout: {mode: test, account: acct_sandbox}\n",
-		)
+				"sections: [{name: floor, tier: seat, capacity: 20000}]\ncheckout: {mode: test, account: acct_sandbox}\n")
 		s.do("event apply -f event.yaml")
 	}
 	for _, line := range []string{"queue open queued", "queue draw queued", "event open queued", "event open direct"} {
 		s.do(line)
 	}
 	s.write("secret", liveSecret)
-	for i := range 2 {
-		p := &liveProcess{name: fmt.Sprint("f", i+1), address: free[9+i], admin: free[11+i]}
-		p.args = strings.Fields(
-			fmt.Sprintf(
-				"frontend run --name %[1]s --identity ca/settlement-%[1]s --listen %s --listen-admin %s --secret-file secret "+
-					"--trusted-proxies 127.0.0.0/8 --mail log --payments sandbox --sandbox %s --publishable-key pk_test_1 %s",
-				p.name,
-				p.address,
-				p.admin,
-				s.bankURL,
-				frontendFlags,
-			),
-		)
-		s.frontends = append(s.frontends, s.start(p, program))
+	flags := strings.Fields("--log-level info --secret-file secret --trusted-proxies 127.0.0.0/8 --mail log " +
+		"--payments sandbox --sandbox " + s.bankURL + " --publishable-key pk_test_1 " + frontendFlags)
+	for i, address := range addresses {
+		f, err := s.cluster.StartFrontend(
+			localcluster.FrontendConfig{Name: fmt.Sprint("f", i+1), Address: address, Flags: flags})
+		must(s, err)
+		s.frontends = append(s.frontends, f)
+		s.awaitReady(f)
 	}
 }
 
@@ -152,29 +127,46 @@ func (s *liveSale) openBank(frontend string) {
 	s.Cleanup(func() { web.Close(); s.bank.Close() })
 }
 
-// start starts a process that runs until the test ends. For a frontend, it also waits until the process is ready.
-func (s *liveSale) start(p *liveProcess, program string, more ...string) *liveProcess {
-	log, err := os.OpenFile(filepath.Join(s.dir, p.name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	must(s, err)
-	defer log.Close()
-	cmd := exec.CommandContext(s.Context(), program, append(p.args, more...)...)
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, p.cmd = s.dir, s.env, log, log, cmd
-	must(s, cmd.Start())
+// start starts a program that is no part of the cluster, and runs until the test ends.
+func (s *liveSale) start(name, program string, args ...string) *localcluster.Process {
+	p := &localcluster.Process{
+		Machine: localcluster.Machine{Env: s.env},
+		Name:    name,
+		Program: program,
+		Args:    args,
+		WorkDir: s.dir,
+		LogFile: filepath.Join(s.dir, name+".log"),
+	}
+	must(s, p.Start())
 	s.Cleanup(func() {
-		if _ = cmd.Wait(); s.Failed() && p.cmd == cmd {
-			text := readFile(s, log.Name())
-			s.Logf("%s: %s", p.name, text[max(0, len(text)-1000):])
-		}
-	})
-	s.await(p.name+" is ready", func() bool {
-		return p.address == "" || localcluster.RespondsOK(s.Context(), "http://"+p.address+"/readyz")
+		must(s, p.Kill())
+		logIfFailed(s, p)
 	})
 	return p
 }
 
-func (s *liveSale) stop(p *liveProcess) {
+// restart stops a node or a frontend, and starts it from the given binary with further flags.
+func (s *liveSale) restart(p *localcluster.Process, program string, flags ...string) {
 	s.Helper()
-	must(s, errors.Join(p.cmd.Process.Signal(syscall.SIGTERM), p.cmd.Wait()))
+	s.stop(p)
+	p.Program = program
+	p.Args = append(p.Args, flags...)
+	must(s, p.Start())
+	if slices.Contains(s.frontends, p) {
+		s.awaitReady(p)
+	}
+}
+
+func (s *liveSale) awaitReady(frontend *localcluster.Process) {
+	s.await(frontend.Name+" is ready", func() bool {
+		return localcluster.RespondsOK(s.Context(), frontend.URL()+"/readyz")
+	})
+}
+
+// stop asks a process to end, and checks that it does so without an error.
+func (s *liveSale) stop(p *localcluster.Process) {
+	s.Helper()
+	must(s, errors.Join(p.Terminate(syscall.SIGTERM), p.Wait()))
 }
 
 func (s *liveSale) await(what string, condition func() bool) {
@@ -189,7 +181,8 @@ func (s *liveSale) await(what string, condition func() bool) {
 // try runs a holdfast command once as an operator, and returns its output and exit code.
 func (s *liveSale) try(line string) (out string, code int) {
 	cmd := exec.Command(s.cli, strings.Fields(line)...)
-	cmd.Dir, cmd.Env = s.dir, s.env
+	cmd.Dir = s.dir
+	cmd.Env = append(os.Environ(), s.env...)
 	text, _ := cmd.CombinedOutput()
 	return string(text), cmd.ProcessState.ExitCode()
 }
@@ -207,11 +200,9 @@ func (s *liveSale) do(line string) string {
 }
 
 func (s *liveSale) connect() *client.Client {
-	own, err := identity.Load(filepath.Join(s.dir, "ca/operator-anna"), nil)
+	c, err := client.New(s.cluster.Endpoints(), client.WithCredentials(s.cluster.Credentials()))
 	must(s, err)
-	c, err := client.New(s.endpoints, client.WithCredentials(own.ClientCredentials()))
-	must(s, err)
-	s.Cleanup(func() { c.Close(); own.Close() })
+	s.Cleanup(func() { c.Close() })
 	return c
 }
 
@@ -219,7 +210,7 @@ func (s *liveSale) connect() *client.Client {
 // paying.
 func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Client) error {
 	v := visitor.New(visitor.Config{Event: event, HTTP: web, Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256%256),
-		Frontends: []string{"http://" + s.frontends[n%2].address, "http://" + s.frontends[1-n%2].address}})
+		Frontends: []string{s.frontends[n%2].URL(), s.frontends[1-n%2].URL()}})
 	if event == "queued" {
 		if _, err := v.Join(ctx); err != nil {
 			return fmt.Errorf("join: %w", err)

@@ -22,22 +22,19 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
-	"github.com/holdfast-db/holdfast/rpc/identity"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // site is a test fixture: a cluster with TLS, and a frontend at which organizers' staff sign in over HTTPS.
 type site struct {
-	t         *testing.T
-	dir       string
-	address   string // the frontend's base URL
-	authority *authority.Authority
-	cluster   *localcluster.Cluster
-	client    *client.Client // has the rights of an operator
-	mails     *mailtest.Server
+	t       *testing.T
+	dir     string
+	address string // the frontend's base URL
+	cluster *localcluster.Cluster
+	client  *client.Client // has the rights of an operator
+	mails   *mailtest.Server
 }
 
 func newSite(t *testing.T) *site {
@@ -49,54 +46,23 @@ func newSite(t *testing.T) *site {
 func newSiteWithoutFrontend(t *testing.T) *site {
 	startsProcesses(t)
 	s := &site{t: t, dir: t.TempDir(), mails: mailtest.New(t)}
-	var err error
-	s.cluster, err = localcluster.StartWithTLS(s.dir, 1)
-	must(t, err)
-	t.Cleanup(func() { _ = s.cluster.Stop() })
-	s.client, err = s.cluster.Connect(t.Context())
-	must(t, err)
-	t.Cleanup(func() { s.client.Close() })
-	s.authority, err = authority.Open(filepath.Join(s.dir, "ca"))
-	must(t, err)
+	s.cluster, s.client = startCluster(t, localcluster.Config{Dir: s.dir, Nodes: 1, TLS: true})
 	s.write("mail.yaml", fmt.Sprintf("host: %s\nport: %d\nca_file: %s\nfrom: tickets@example.org\n",
 		s.mails.Host, s.mails.Port, s.mails.CAFile))
 	return s
 }
 
 func (s *site) startFrontend() {
-	folder := filepath.Join(s.dir, "f1-identity")
-	if _, err := s.authority.Issue(identity.Settlement, "f1", folder, time.Hour); err != nil {
-		s.t.Fatal(err)
-	}
 	browserCertificate(s.t, s.dir)
 	listen := freeAddresses(s.t, 1)[0]
 	s.address = "https://" + listen
-	f, err := s.cluster.StartProcess(
-		"f1",
-		filepath.Join(s.dir, "f1"),
-		"frontend",
-		"run",
-		"--name",
-		"f1",
-		"--listen",
-		listen,
-		"--public-url",
-		s.address,
-		"--tls-cert",
-		s.file("public.crt"),
-		"--tls-key",
-		s.file("public.key"),
-		"--identity",
-		folder,
-		"--endpoints",
-		strings.Join(s.cluster.Endpoints(), ","),
-		"--secret-file",
-		secretFile(s.t, 0o600),
-		"--payments",
-		"none",
-		"--mail-config",
-		s.file("mail.yaml"),
-	)
+	f, err := s.cluster.StartFrontend(localcluster.FrontendConfig{Name: "f1", Address: listen, Flags: []string{
+		"--public-url", s.address,
+		"--tls-cert", s.file("public.crt"),
+		"--tls-key", s.file("public.key"),
+		"--payments", "none",
+		"--mail-config", s.file("mail.yaml"),
+	}})
 	must(s.t, err)
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", listen); err == nil {

@@ -97,7 +97,8 @@ func TestMonitoredSale(t *testing.T) {
 		t.Errorf("other requests were traced:\n%s", paths)
 	}
 
-	line := fmt.Sprintf("debug bundle --cpu-seconds 1 --frontends %s,%s ", s.frontends[0].admin, s.frontends[1].admin)
+	line := fmt.Sprintf("debug bundle --cpu-seconds 1 --frontends %s,%s ",
+		s.frontends[0].AdminAddress, s.frontends[1].AdminAddress)
 	if out := s.do(line + "all.zip"); out != "saved 29 files\n" {
 		t.Error(out)
 	}
@@ -141,23 +142,23 @@ func TestTooManyOpenFilesIsNoDiskFault(t *testing.T) {
 		free[1],
 	)
 	limited := exec.Command("sh", "-c", `ulimit -n 100; exec "$0" `+line, s.self)
-	limited.Dir, limited.Env = s.dir, s.env
+	limited.Dir = s.dir
 	if out, _ := limited.CombinedOutput(); limited.ProcessState.ExitCode() != exitUsage ||
 		!strings.Contains(string(out), "open files, but the limit is") {
 		t.Errorf("with 100 files: %s", out)
 	}
 
-	p := s.start(&liveProcess{name: "n1", args: strings.Fields(line)}, s.self)
+	p := s.start("n1", s.self, strings.Fields(line)...)
 	// "cluster verify" makes the node write log entries for a while, and then create a snapshot file. By then, the next
 	// line has lowered the node's limit on open files, so creating the file fails.
 	s.do("cluster verify")
-	must(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
+	must(t, unix.Prlimit(p.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
 	s.await("the node names the cause",
 		func() bool { return strings.Contains(readFile(t, s.dir+"/n1.log"), "raise the limit of open files") })
-	err := p.cmd.Wait()
+	err := p.Wait()
 	if err == nil || regexp.MustCompile(`\bdisk\b|damaged`).MatchString(readFile(t, s.dir+"/n1.log")) {
 		t.Errorf("the node blames its disk, or ends without an error: %v", err)
 	}
-	s.start(p, s.self)
+	must(t, p.Start())
 	s.do("cluster verify")
 }

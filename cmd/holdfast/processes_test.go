@@ -3,14 +3,14 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"os"
-	"sync"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -31,29 +31,34 @@ func TestMain(m *testing.M) {
 // misbehaves while a marker file such as n1.slow exists.
 const faultsEnv = "HOLDFAST_TEST_FAULTS"
 
-var programChosen sync.Once
-
-// chooseProgram makes local clusters run the shared binary.
-func chooseProgram(t testing.TB) {
-	binary := e2e.Binary(t)
-	programChosen.Do(func() { localcluster.Program = binary })
-}
-
 // startsProcesses marks a test with real processes. Such tests mostly wait, so they run side by side.
 func startsProcesses(t *testing.T) {
 	t.Helper()
-	chooseProgram(t)
 	soak.Parallel(t)
 }
 
-// startCluster starts nodes as processes that run until the test ends, and connects to them.
-func startCluster(t testing.TB, dir string, nodes int, with ...client.Option) (*localcluster.Cluster, *client.Client) {
-	chooseProgram(t)
-	cluster, err := localcluster.Start(dir, nodes)
+// startCluster starts nodes as processes that run until the test ends, and connects to them. By default they run the
+// shared binary, in a new folder. If the test fails, it shows the logs of all processes.
+func startCluster(t testing.TB, cfg localcluster.Config, with ...client.Option) (*localcluster.Cluster, *client.Client) {
+	t.Helper()
+	cfg.Dir = cmp.Or(cfg.Dir, t.TempDir())
+	cfg.Program = cmp.Or(cfg.Program, e2e.Binary(t))
+	cluster, err := localcluster.Start(cfg)
 	must(t, err)
-	t.Cleanup(func() { must(t, cluster.Stop()) })
+	t.Cleanup(func() {
+		must(t, cluster.Stop())
+		for _, p := range cluster.Processes() {
+			logIfFailed(t, p)
+		}
+	})
 	c, err := cluster.Connect(t.Context(), with...)
 	must(t, err)
 	t.Cleanup(func() { c.Close() })
 	return cluster, c
+}
+
+func logIfFailed(t testing.TB, p *localcluster.Process) {
+	if t.Failed() {
+		t.Logf("%s: %s", p.Name, p.LogTail())
+	}
 }

@@ -3,12 +3,15 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
+	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 )
 
 // runProgram runs a holdfast command that starts processes, and checks that it exits with one of the given codes. It
@@ -16,11 +19,15 @@ import (
 func runProgram(t *testing.T, line string, report any, codes ...int) string {
 	t.Helper()
 	startsProcesses(t)
-	code, out, errs := execute(t, strings.Fields(line+" -o json")...)
-	if err := json.Unmarshal([]byte(out), report); err != nil || !slices.Contains(codes, code) {
-		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, errs)
+	var errs bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), e2e.Binary(t), strings.Fields(line+" -o json")...)
+	cmd.Stderr = &errs
+	out, _ := cmd.Output() // the exit code says more than the error
+	code := cmd.ProcessState.ExitCode()
+	if err := json.Unmarshal(out, report); err != nil || !slices.Contains(codes, code) {
+		t.Fatalf("exit code %d, %v\n%s%s", code, err, out, &errs)
 	}
-	return out
+	return string(out)
 }
 
 // TestDemo runs a small demo with real processes.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -18,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -28,8 +27,7 @@ var proxies = flag.String("proxies", "", "programs for TestBehindProxy, such as 
 // proxiedSite is a site with two frontends behind a real proxy.
 type proxiedSite struct {
 	*site
-	frontends []*localcluster.Member
-	admin     []string // their addresses for monitoring
+	frontends []*localcluster.Process
 	browser   *http.Client
 }
 
@@ -57,18 +55,19 @@ func TestBehindProxy(t *testing.T) {
 }
 
 func newProxiedSite(t *testing.T, name string) *proxiedSite {
-	s, proxy := &proxiedSite{site: newSiteWithoutFrontend(t), admin: freeAddresses(t, 2)}, proxytest.New(t)
+	s, proxy := &proxiedSite{site: newSiteWithoutFrontend(t)}, proxytest.New(t)
 	cert, _ := proxytest.Certificate()
 	s.write("public.crt", string(cert))
 	s.address, s.browser = proxy.URL, &http.Client{Transport: proxytest.Transport(), Timeout: time.Minute}
 	listen := freeAddresses(t, 2)
 	for i, f := range []string{"f1", "f2"} {
-		_, err := s.authority.Issue(identity.Settlement, f, s.file(f+"-identity"), time.Hour)
-		must(t, err)
-		process, err := s.cluster.StartProcess(f, s.file(f), "frontend", "run", "--name", f, "--listen", listen[i],
-			"--listen-admin", s.admin[i], "--public-url", s.address, "--trusted-proxies", "127.0.0.1/32",
-			"--identity", s.file(f+"-identity"), "--endpoints", s.cluster.Endpoints()[0], "--origins", embeddingSite,
-			"--secret-file", secretFile(t, 0o600), "--payments", "none", "--mail-config", s.file("mail.yaml"))
+		process, err := s.cluster.StartFrontend(localcluster.FrontendConfig{Name: f, Address: listen[i], Flags: []string{
+			"--public-url", s.address,
+			"--trusted-proxies", "127.0.0.1/32",
+			"--origins", embeddingSite,
+			"--payments", "none",
+			"--mail-config", s.file("mail.yaml"),
+		}})
 		must(t, err)
 		s.frontends = append(s.frontends, process)
 	}
@@ -93,7 +92,7 @@ func (s *proxiedSite) metrics(frontend int) string {
 	must(s.t, err)
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{Certificates: []tls.Certificate{pair}, InsecureSkipVerify: true}}}
-	answer, err := client.Get("https://" + s.admin[frontend] + "/metrics")
+	answer, err := client.Get("https://" + s.frontends[frontend].AdminAddress + "/metrics")
 	if err != nil {
 		return ""
 	}
@@ -260,9 +259,7 @@ func (s *proxiedSite) checkStop(hasHealthChecks bool) {
 	func() {
 		defer visitors.Wait()
 		defer close(stopped)
-		process, err := os.FindProcess(s.frontends[0].PID())
-		must(s.t, err)
-		must(s.t, process.Signal(syscall.SIGTERM))
+		must(s.t, s.frontends[0].Terminate(syscall.SIGTERM))
 		s.await("the frontend has stopped", func() bool { return !s.frontends[0].Running() })
 	}()
 	s.prints("anna", "event open hall", exitOK, "")

@@ -19,11 +19,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/store/personkeys"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -36,7 +36,7 @@ var (
 // The baseline is their latency in the five seconds before and after the report.
 func BenchmarkClaimsDuringReports(b *testing.B) {
 	keys := secretFile(b, 0o600)
-	cluster, c := startCluster(b, b.TempDir(), 3, client.WithTimeout(time.Minute))
+	cluster, c := startCluster(b, localcluster.Config{Nodes: 3}, client.WithTimeout(time.Minute))
 	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
 	f.sellMany(b, cluster, keys)
 	idle := func() error { time.Sleep(5 * time.Second); return nil }
@@ -123,10 +123,9 @@ func (f *festival) sellMany(b *testing.B, cluster *localcluster.Cluster, masterK
 		must(b, errors.Join(err, store.Close(), folder.Close()))
 	}
 	for _, m := range cluster.Members {
-		must(b, cluster.Start(m))
+		must(b, m.Start())
 	}
-	_, err = cluster.Ready(b.Context(), f.client)
-	must(b, err)
+	must(b, cluster.Ready(b.Context(), f.client))
 }
 
 // holdTimes measures the latency of holds, in milliseconds, while the function work runs. Each simulated buyer holds

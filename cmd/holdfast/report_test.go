@@ -118,7 +118,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	s.prints("operator", "report sales fest -o pdf", exitUsage, `table, csv, xlsx or json`)
 
 	// A frontend's calls on behalf of a user must get that user's permissions, not those of the frontend's certificate.
-	signer, err := identity.Load(s.file("f1-identity"), nil)
+	signer, err := identity.Load(s.cluster.IdentityDir(identity.Settlement, "f1"), nil)
 	must(t, err)
 	defer signer.Close()
 	frontend, err := client.New(s.cluster.Endpoints(), client.WithCredentials(signer.ClientCredentials()))

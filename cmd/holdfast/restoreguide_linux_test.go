@@ -28,10 +28,10 @@ import (
 	"github.com/rclone/gofakes3/s3mem"
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 

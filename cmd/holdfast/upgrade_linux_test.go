@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This test follows docs/operating/upgrades.md during a sale: it upgrades, rolls back, upgrades again and finalizes. The new
@@ -32,10 +33,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			t.Fatalf("%s: exit code %d, want %d and %q: %s", line, got, code, says, out)
 		}
 	}
-	replace := func(program string, processes ...*liveProcess) {
+	replace := func(program string, processes ...*localcluster.Process) {
 		for _, p := range processes {
-			s.stop(p)
-			s.start(p, program)
+			s.restart(p, program)
 			s.do("cluster health")
 			s.awaitPurchases(8)
 			expect("cluster verify", exitOK, "") // old and new builds must have identical state

@@ -21,11 +21,11 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file implements "bench checkout": it starts a shop and a payment provider, and reports what an order costs.
@@ -265,7 +265,7 @@ func (f checkoutFlags) withShop(ctx context.Context,
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	cluster, err := localcluster.Start(dir, 3)
+	cluster, err := localcluster.Start(localcluster.Config{Dir: dir, Nodes: 3})
 	if err != nil {
 		return err
 	}
@@ -282,11 +282,14 @@ func (f checkoutFlags) withShop(ctx context.Context,
 	if err != nil {
 		return err
 	}
-	shop, err := localcluster.StartShop(ctx, dir, cluster, checkoutEvent, checkoutProvider(), "")
+	shop, err := cluster.StartShop(localcluster.ShopConfig{Sandbox: checkoutProvider()})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, shop.Close()) }()
+	if err := shop.Ready(ctx, checkoutEvent); err != nil {
+		return err
+	}
 	return use(cluster, c, shop)
 }
 

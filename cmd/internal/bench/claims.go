@@ -30,12 +30,12 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
@@ -219,19 +219,15 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 
 // measure starts a new cluster, runs the benchmark's simulated buyers against it, and checks what was sold.
 func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport, err error) {
-	var cluster *localcluster.Cluster
+	cfg := localcluster.Config{Dir: dir, Nodes: f.nodes, TLS: f.tls}
 	var options []client.Option
-	switch {
-	case f.tls:
-		cluster, err = localcluster.StartWithTLS(dir, f.nodes)
-	case f.monitored:
+	if f.monitored && !f.tls {
 		collector := httptest.NewServer(http.HandlerFunc(discardSpans))
 		defer collector.Close()
 		options = append(options, client.Option(conn.WithTracer(tracing.New(noop.NewTracerProvider(), 0))))
-		cluster, err = localcluster.Start(dir, f.nodes, "--otlp-endpoint", collector.URL)
-	default:
-		cluster, err = localcluster.Start(dir, f.nodes)
+		cfg.Flags = []string{"--otlp-endpoint", collector.URL}
 	}
+	cluster, err := localcluster.Start(cfg)
 	if err != nil {
 		return out, err
 	}

@@ -20,11 +20,11 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file implements "bench door": a sold-out stadium goes through its doors.

@@ -17,9 +17,9 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file measures the "ceiling": the highest throughput that Raft itself reaches on this machine. It runs plain
@@ -45,24 +45,18 @@ const plainRaftFile = "ceiling.json"
 func (f claimsFlags) plainRaft(ctx context.Context, dir string, run claimsReport) (out plainRaftReport, err error) {
 	dir = filepath.Join(dir, "ceiling")
 	measure := min(f.duration, plainRaftDurationMax)
-	cluster, err := localcluster.StartProcesses(dir, f.nodes, func(m localcluster.MemberConfig) []string {
+	args := func(m localcluster.Machine, peers []string) []string {
 		return []string{
-			"bench",
-			"ceiling-member",
-			"--data-dir",
-			m.Dir,
-			"--listen-raft",
-			m.Raft,
-			"--peers",
-			strings.Join(m.Peers, ","),
-			"--entry-bytes",
-			strconv.Itoa(run.BytesPerEntry),
-			"--depth",
-			strconv.Itoa(min(plainRaftEntriesInFlight, f.callers)),
-			"--duration",
-			measure.String(),
+			"bench", "ceiling-member",
+			"--data-dir", m.Dir,
+			"--listen-raft", m.RaftAddress,
+			"--peers", strings.Join(peers, ","),
+			"--entry-bytes", strconv.Itoa(run.BytesPerEntry),
+			"--depth", strconv.Itoa(min(plainRaftEntriesInFlight, f.callers)),
+			"--duration", measure.String(),
 		}
-	})
+	}
+	cluster, err := localcluster.Start(localcluster.Config{Dir: dir, Nodes: f.nodes, NodeArgs: args})
 	if err != nil {
 		return out, err
 	}

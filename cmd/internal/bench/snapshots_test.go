@@ -13,16 +13,18 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file implements BenchmarkSnapshots. On a cluster with many seats and holds, it measures how much a Raft snapshot
 // slows down new holds, and how long a restart takes.
 
 type snapshotFlags struct {
+	program         string // the holdfast binary to measure
 	seats           int
 	holds           int
 	callers         int
@@ -67,7 +69,7 @@ func BenchmarkSnapshots(b *testing.B) {
 	case f.pace <= 0 || f.duration <= 0 || f.snapshotEntries < 2:
 		b.Fatal("-pace and -duration must be positive, -snapshot-entries at least 2")
 	}
-	localcluster.Program = e2e.Binary(b)
+	f.program = e2e.Binary(b)
 	var out snapshotsReport
 	for b.Loop() {
 		out = snapshotsReport{Seats: f.seats}
@@ -118,7 +120,12 @@ type snapshotsReport struct {
 }
 
 func benchSnapshots(ctx context.Context, dir string, f snapshotFlags, out *snapshotsReport) (err error) {
-	cluster, err := localcluster.Start(dir, snapshotMembers, "--snapshot-entries", strconv.Itoa(f.snapshotEntries))
+	cluster, err := localcluster.Start(localcluster.Config{
+		Dir:     dir,
+		Nodes:   snapshotMembers,
+		Program: f.program,
+		Flags:   []string{"--snapshot-entries", strconv.Itoa(f.snapshotEntries)},
+	})
 	if err != nil {
 		return err
 	}
@@ -193,7 +200,7 @@ func (r *restartBenchmark) restartFollower(ctx context.Context) (ms float64, ent
 		return 0, 0, err
 	}
 	began := time.Now()
-	if err := r.cluster.Start(m); err != nil {
+	if err := m.Start(); err != nil {
 		return 0, 0, err
 	}
 	if err := r.awaitCaughtUp(ctx, m, at.GetAppliedIndex()); err != nil {
@@ -226,7 +233,7 @@ func (r *restartBenchmark) restartAll(ctx context.Context, out *snapshotsReport)
 	}
 	began := time.Now()
 	for _, m := range r.cluster.Members {
-		if err := r.cluster.Start(m); err != nil {
+		if err := m.Start(); err != nil {
 			return err
 		}
 	}
@@ -271,8 +278,8 @@ func (r *restartBenchmark) countHolds(ctx context.Context, out *snapshotsReport)
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	status, err := r.cluster.Ready(ctx, c)
-	for _, s := range status.Shards {
+	err = r.cluster.Ready(ctx, c)
+	for _, s := range clusterstatus.New(clusterstatus.Survey(ctx, c, r.cluster.Endpoints())).Shards {
 		if s.Shard == r.event.Shard {
 			out.HoldsLive = s.Holds
 		}
@@ -281,7 +288,7 @@ func (r *restartBenchmark) countHolds(ctx context.Context, out *snapshotsReport)
 }
 
 // awaitCaughtUp waits until a restarted node is ready and has applied its log up to the given index.
-func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Member, applied uint64) (err error) {
+func (r *restartBenchmark) awaitCaughtUp(ctx context.Context, m *localcluster.Process, applied uint64) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, localcluster.StartTimeout)
 	defer cancel()
 	// Use a new client: an existing one would add its reconnect delay to the measured time.

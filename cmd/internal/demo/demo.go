@@ -19,10 +19,10 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // These settings override the event file's rules, so that the demo's sale finishes in seconds.
@@ -63,6 +63,7 @@ type demoFlags struct {
 	mailConfig            string
 	prometheusTargetsFile string
 
+	program       string // the holdfast binary of the nodes and frontends; empty means this one
 	admissionRate int    // buyers admitted per second; if 0, derived from the number of buyers
 	providerLimit uint32 // the provider's requests per second; 0 means localcluster.ProviderLimitDefault
 	sellAll       bool   // if true, blockSeats takes no seats off sale
@@ -275,7 +276,8 @@ func (d *demonstration) createDir() (cleanUp func() error, err error) {
 // open starts the cluster, creates the event, and starts the frontends and the test payment provider.
 func (d *demonstration) open(ctx context.Context) (err error) {
 	d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
-	if d.cluster, err = localcluster.Start(d.dir, d.nodes); err != nil {
+	d.cluster, err = localcluster.Start(localcluster.Config{Dir: d.dir, Nodes: d.nodes, Program: d.program})
+	if err != nil {
 		return err
 	}
 	if d.client, err = d.cluster.Connect(ctx); err != nil {
@@ -300,14 +302,14 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := d.client.OpenQueue(ctx, d.event.EventRef); err != nil {
 		return err
 	}
-	if d.shop, err = localcluster.StartShop(
-		ctx,
-		d.dir,
-		d.cluster,
-		d.spec.Name,
-		localcluster.SandboxConfig(d.seed, d.providerLimit),
-		d.mailConfig,
-	); err != nil {
+	shop := localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(d.seed, d.providerLimit)}
+	if d.mailConfig != "" {
+		shop.Flags = []string{"--mail-config", d.mailConfig}
+	}
+	if d.shop, err = d.cluster.StartShop(shop); err != nil {
+		return err
+	}
+	if err := d.shop.Ready(ctx, d.spec.Name); err != nil {
 		return err
 	}
 	d.screen.log("created the event %q with %d seats and a waiting room", d.spec.Title, d.spec.Units()-d.blockedSeats)

@@ -11,17 +11,16 @@ import (
 	"net"
 	"os"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -36,8 +35,6 @@ func TestMain(m *testing.M) {
 	os.Exit(e2e.Run(m))
 }
 
-var programChosen sync.Once
-
 // faultySale runs the demo's sale while a test injects its own faults.
 type faultySale struct {
 	*demonstration
@@ -49,11 +46,10 @@ type faultySale struct {
 func newFaultySale(t *testing.T, buyers int, rush time.Duration) *faultySale {
 	t.Helper()
 	soak.Parallel(t)
-	binary := e2e.Binary(t)
-	programChosen.Do(func() { localcluster.Program = binary })
 	s := &faultySale{t: t}
 	s.demonstration = &demonstration{
 		demoFlags: demoFlags{
+			program:       e2e.Binary(t),
 			exit:          true,
 			noKill:        true,
 			buyers:        buyers,
@@ -212,7 +208,7 @@ func TestMoneyMatchesSeatsWhenLeadersAreKilled(t *testing.T) {
 				timing.Sleep(ctx, 100*time.Millisecond)
 				continue
 			}
-			if err := s.killing(ctx, 3*time.Second, []*localcluster.Member{leader}); err != nil {
+			if err := s.killing(ctx, 3*time.Second, []*localcluster.Process{leader}); err != nil {
 				return err
 			}
 		}
@@ -222,14 +218,14 @@ func TestMoneyMatchesSeatsWhenLeadersAreKilled(t *testing.T) {
 
 // killing kills and restarts the given processes one after another during the sale. If victims has only one process,
 // that process is killed only once.
-func (s *faultySale) killing(ctx context.Context, between time.Duration, victims []*localcluster.Member) error {
+func (s *faultySale) killing(ctx context.Context, between time.Duration, victims []*localcluster.Process) error {
 	for i, end := 0, time.Now().Add(s.arrivalWindow); time.Now().Before(end); i++ {
 		victim := victims[i%len(victims)]
 		if err := victim.Kill(); err != nil {
 			return err
 		}
 		timing.Sleep(ctx, time.Second)
-		if err := s.cluster.Start(victim); err != nil {
+		if err := victim.Start(); err != nil {
 			return err
 		}
 		if len(victims) == 1 {
@@ -264,7 +260,7 @@ func TestSaleEndsWhenAFrontendFails(t *testing.T) {
 	}
 
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err = errors.Join(err, s.cluster.Start(s.shop.Frontends[0]), s.shop.Frontends[1].Kill()); err != nil {
+	if err = errors.Join(err, s.shop.Frontends[0].Start(), s.shop.Frontends[1].Kill()); err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()

@@ -14,13 +14,13 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file measures the CPU and memory use of nodes and frontends for "bench minute". It needs no special support from

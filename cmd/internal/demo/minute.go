@@ -16,11 +16,11 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file implements "bench minute", which runs the demo's sale with a realistically large crowd and measures the
@@ -123,8 +123,7 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 		return err
 	}
 	if f.baselineBinary != "" {
-		defer func(own string) { localcluster.Program = own }(localcluster.Program)
-		if localcluster.Program, err = filepath.Abs(f.baselineBinary); err != nil {
+		if f.program, err = filepath.Abs(f.baselineBinary); err != nil {
 			return err
 		}
 		out.Progress("the same with %s", f.baselineBinary)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // MinuteReport is what "bench minute" prints. Its JSON field names must not change: figures are compared over time.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/clusterstatus"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file runs the sale, from the first buyer to the audit.
@@ -131,7 +131,7 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 	} else {
 		d.screen.log("no claim was acknowledged since; restarting %s", leader.Name)
 	}
-	return d.cluster.Start(leader)
+	return leader.Start()
 }
 
 // awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
@@ -181,10 +181,10 @@ func (d *demonstration) pendingPayments(ctx context.Context) (pending int, err e
 }
 
 func (d *demonstration) audit(ctx context.Context) error {
-	status, err := d.cluster.Ready(ctx, d.client)
-	if err != nil {
+	if err := d.cluster.Ready(ctx, d.client); err != nil {
 		return err
 	}
+	status := clusterstatus.New(clusterstatus.Survey(ctx, d.client, d.cluster.Endpoints()))
 	record := d.crowd.Record()
 	found, err := d.collectEvidence(ctx, &record)
 	if err == nil && d.endsAtDoor { // before the replicas are compared, so that their hashes cover the scans

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
-	"github.com/holdfast-db/holdfast/cmd/internal/localcluster"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // This file implements "demo --no-crowd", which runs the cluster, frontends and payment sandbox without simulated
@@ -80,7 +80,7 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 			if !timing.Sleep(ctx, restartDelay) {
 				return nil
 			}
-			if err := d.cluster.Start(m); err != nil {
+			if err := m.Start(); err != nil {
 				return err
 			}
 			if err := d.printAnswer(d.describeProcess(m)); err != nil {
@@ -113,7 +113,7 @@ func (d *demonstration) describeShop() shopOutput {
 	return o
 }
 
-func (d *demonstration) describeProcess(m *localcluster.Member) processOutput {
+func (d *demonstration) describeProcess(m *localcluster.Process) processOutput {
 	p := processOutput{Name: m.Name, Role: "member", Address: m.ClientAddress, PID: m.PID()}
 	for i, f := range d.shop.Frontends {
 		if f == m {

@@ -12,34 +12,31 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
 
 // LastShard returns the highest id of a shard when the cluster was last healthy. The shards from 1 to it store events.
 func (c *Cluster) LastShard() holdfast.ShardID { return holdfast.ShardID(c.lastShard.Load()) }
 
-const (
-	pollInterval  = 10 * time.Millisecond
-	statusTimeout = 3 * time.Second
-)
+const pollInterval = 10 * time.Millisecond
 
 func (c *Cluster) status(i int) (*api.StatusResponse, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
-	defer cancel()
-	return admin.Of(c.client).Status(ctx, c.Address(i))
+	return c.nodes[i].Status(context.Background(), c.client)
 }
 
 // Await waits until every member runs, is ready and has caught up with the leader.
 func (c *Cluster) Await(timeout time.Duration) error {
 	for deadline := time.Now().Add(timeout); ; time.Sleep(pollInterval) {
-		why := c.checkHealthy()
+		lastShard, why := c.local.CheckHealth(context.Background(), c.client)
 		if why == nil {
+			c.lastShard.Store(uint32(lastShard))
 			return nil
 		}
 		if time.Now().After(deadline) {
 			logs := ""
 			for i := range c.Members() {
-				logs += fmt.Sprintf("\n%s: %s", Name(i), c.LogTail(i))
+				logs += fmt.Sprintf("\n%s: %s", localcluster.NodeName(i), c.LogTail(i))
 			}
 			return fmt.Errorf("waited %v: %w%s", timeout, why, logs)
 		}
@@ -55,57 +52,6 @@ func (c *Cluster) Recover(timeout time.Duration) error {
 			return err
 		}
 	}
-}
-
-// lagMax is how many entries behind the leader a healthy member may be. The harness waits for members that lag further.
-// Otherwise the next fault could leave only one member that is up to date.
-const lagMax = 200
-
-// checkHealthy returns an error describing why the cluster is unhealthy, or nil if it is healthy.
-func (c *Cluster) checkHealthy() error {
-	leaders, applied := map[uint32]*api.ShardStatus{}, map[uint32][]uint64{}
-	for i := range c.Members() {
-		if !c.Running(i) {
-			return fmt.Errorf("%s is not running", Name(i))
-		}
-		s, err := c.status(i)
-		if err != nil {
-			return err
-		}
-		if !s.GetReady() {
-			return fmt.Errorf("%s is not ready", Name(i))
-		}
-		for _, shard := range s.GetShards() {
-			id := shard.GetShard()
-			if applied[id] = append(applied[id], shard.GetAppliedIndex()); shard.GetRole() == "leader" {
-				leaders[id] = shard
-			}
-		}
-	}
-	for id, replicas := range applied {
-		if voters := len(leaders[id].GetVoters()); voters != c.Members() || len(replicas) != c.Members() {
-			return fmt.Errorf(
-				"shard %d: %d of %d members have it, and %d are voters",
-				id,
-				len(replicas),
-				c.Members(),
-				voters,
-			)
-		}
-		for i, at := range replicas {
-			if committed := leaders[id].GetCommitIndex(); at+lagMax < committed {
-				return fmt.Errorf(
-					"shard %d: %s has applied entry %d, but the leader has committed %d",
-					id,
-					Name(i),
-					at,
-					committed,
-				)
-			}
-		}
-	}
-	c.lastShard.Store(uint32(len(applied) - 1))
-	return nil
 }
 
 // learners returns the members that have no vote in some shard, because they have lost their disk.
@@ -141,17 +87,13 @@ func (c *Cluster) AllVoters() bool {
 // election.
 func (c *Cluster) Leader(id holdfast.ShardID) int {
 	for deadline := time.Now().Add(3 * time.Second); time.Now().Before(deadline); time.Sleep(pollInterval) {
+		if leader, err := c.local.Leader(context.Background(), c.client, id); err == nil {
+			return slices.Index(c.nodes, leader)
+		}
 		responsive := 0
-		for i := range c.Members() {
-			if !c.responsive(i) {
-				continue
-			}
-			responsive++
-			s, err := c.status(i)
-			for _, shard := range s.GetShards() {
-				if err == nil && shard.GetShard() == uint32(id) && shard.GetRole() == "leader" {
-					return i
-				}
+		for _, m := range c.local.Members {
+			if m.Responsive() {
+				responsive++
 			}
 		}
 		if responsive <= c.Members()/2 {
@@ -187,7 +129,7 @@ func (c *Cluster) digestsAt(ctx context.Context, at holdfast.LogPosition) (sums 
 			// NotFound means that the member restored a later snapshot, and so skipped the log entry that asks for the
 			// hash. Give up, so that Digests can retry with a new entry.
 			if ctx.Err() != nil || errors.Is(err, holdfast.NotFound) {
-				return nil, fmt.Errorf("%s: %w", Name(i), err)
+				return nil, fmt.Errorf("%s: %w", localcluster.NodeName(i), err)
 			}
 			time.Sleep(pollInterval)
 		}
@@ -203,7 +145,7 @@ func (c *Cluster) VerifyArchive(i int) error {
 		command = append([]string{nice, "-n", "19"}, command...)
 	}
 	if out, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", Name(i), err, out)
+		return fmt.Errorf("%s: %w\n%s", localcluster.NodeName(i), err, out)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package cluster runs holdfast as real processes on real disks and injects faults into them. By default, the members
-// talk through proxies on the loopback interface. With root privileges, each member can also get its own network
+// Package cluster injects faults into holdfast's real processes, which package localcluster starts. By default, the
+// members talk through proxies on the loopback interface. With root privileges, each member can also get its own network
 // namespace and file system.
 package cluster
 
@@ -14,19 +14,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"google.golang.org/grpc/credentials"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
-	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // Config describes a test cluster. Dir, Members, Binary and Logger are required.
@@ -49,22 +48,18 @@ type Config struct {
 // Cluster is a running cluster. It is safe for concurrent use.
 type Cluster struct {
 	cfg             Config
-	ca              *authority.Authority
-	harnessIdentity *identity.Identity // the harness connects as an operator
-	client          *client.Client
-	backupRecipient string // public key with which backups are encrypted; empty until one is generated
+	local           *localcluster.Cluster
+	nodes           []*localcluster.Process // all members, followed by one spare machine for membership changes
+	client          *client.Client          // the harness connects as an operator
+	backupRecipient string                  // public key with which backups are encrypted; empty until one is generated
 	network         *network
 	disks           *disks
-	members         []*member     // all members, followed by one spare machine for membership changes
 	lastShard       atomic.Uint32 // see LastShard
 
-	startStop    sync.Mutex // held while a process is started or stopped; locked before mu
-	mu           sync.Mutex
-	exits        []Exit
-	mayExit      map[int]bool // members whose exit is not reported; see AllowExit
-	shop         *Shop        // frontends and payment provider; nil until OpenShop
-	exitWatchers sync.WaitGroup
-	closed       chan struct{} // closed by Close
+	startStop sync.Mutex // held while a member is started or stopped; locked before mu
+	mu        sync.Mutex
+	exits     []Exit
+	mayExit   map[string]int // by name, the members whose exit is not reported; see AllowExit
 }
 
 // Exit describes a process that exited by itself.
@@ -74,47 +69,68 @@ type Exit struct {
 	Log   string // the end of its log
 }
 
-// member is one node of the test cluster. It outlives its process, which may be killed and restarted.
-type member struct {
-	number        int
-	raftAddress   string   // address for peers
-	clientAddress string   // address for clients
-	process       *process // the fields from here on are guarded by Cluster.mu
-	paused        bool
-}
-
 // Start starts all members and waits until they are ready.
 func Start(cfg Config) (_ *Cluster, err error) {
 	if err := os.MkdirAll(cfg.Dir, 0o755); err != nil {
 		return nil, err
 	}
-	c := &Cluster{cfg: cfg, mayExit: map[int]bool{}, closed: make(chan struct{})}
+	c := &Cluster{cfg: cfg, mayExit: map[string]int{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, c.Close())
 		}
 	}()
-	if err := c.createAuthority(); err != nil {
-		return c, err
-	}
 	if c.disks, err = newDisks(cfg); err != nil {
 		return c, err
 	}
-	if err := c.createNetwork(); err != nil {
+	machines, err := c.createMachines()
+	if err != nil {
 		return c, err
 	}
-	for i := range c.Members() {
-		if err := c.Start(i); err != nil {
-			return c, err
+	c.local, err = localcluster.Start(localcluster.Config{
+		Dir:      cfg.Dir,
+		Nodes:    cfg.Members,
+		Program:  cfg.Binary,
+		TLS:      true,
+		Flags:    cfg.nodeFlags(),
+		Machines: machines,
+		OnExit:   c.recordExit,
+	})
+	if err != nil {
+		return c, err
+	}
+	c.nodes = slices.Concat(c.local.Members, c.local.Spares)
+	if c.client, err = client.New(c.Endpoints(), client.WithCredentials(c.Credentials())); err != nil {
+		return c, err
+	}
+	return c, c.Await(localcluster.StartTimeout)
+}
+
+func (cfg Config) nodeFlags() []string {
+	flags := []string{"--shards", strconv.Itoa(max(cfg.Shards, 1))}
+	if cfg.LogStore != "" {
+		flags = append(flags, "--log-store", cfg.LogStore)
+	}
+	if cfg.SnapshotEntries > 0 {
+		flags = append(flags, "--snapshot-entries", strconv.Itoa(cfg.SnapshotEntries))
+	}
+	return flags
+}
+
+// createMachines creates the network, and tells every member how to reach the others.
+func (c *Cluster) createMachines() (_ []localcluster.Machine, err error) {
+	machines := make([]localcluster.Machine, c.cfg.machines())
+	if c.network, err = newNetwork(c.cfg.Namespaces, machines); err != nil {
+		return nil, err
+	}
+	for i := range machines {
+		machines[i].Dir = c.DataDir(i)
+		machines[i].Env = []string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i)}
+		if err := testhooks.SetRoutes(c.hooksFolder(i), c.network.routes(i)); err != nil {
+			return nil, err
 		}
 	}
-	if c.client, err = client.New(
-		c.Endpoints(),
-		client.WithCredentials(c.harnessIdentity.ClientCredentials()),
-	); err != nil {
-		return c, err
-	}
-	return c, c.Await(30 * time.Second)
+	return machines, nil
 }
 
 // ModuleRoot returns the module's root folder.
@@ -141,88 +157,27 @@ func Build(to string, flags ...string) error {
 	return nil
 }
 
-// certificateLife is the validity of test certificates, long enough that none expires during a run.
-const certificateLife = 30 * 24 * time.Hour
-
-// createAuthority creates the cluster's certificate authority, and issues and loads the harness's own operator
-// certificate.
-func (c *Cluster) createAuthority() (err error) {
-	if c.ca, err = authority.Create(filepath.Join(c.cfg.Dir, "ca"), "jepsen"); err != nil {
-		return err
-	}
-	dir, err := c.issue(identity.Operator, "harness")
-	if err == nil {
-		c.harnessIdentity, err = identity.Load(dir, c.cfg.Logger)
-	}
-	return err
-}
-
-// issue makes a certificate and returns its folder.
-func (c *Cluster) issue(role identity.Role, name string) (dir string, err error) {
-	dir = filepath.Join(c.cfg.Dir, "ca", string(role)+"-"+name)
-	if _, err := os.Stat(dir); err == nil {
-		return dir, nil // already issued: a restarted process reuses its certificate
-	}
-	_, err = c.ca.Issue(role, name, dir, certificateLife)
-	return dir, err
-}
-
-// operatorEnv returns the environment setting that makes the holdfast CLI authenticate with the harness's operator
-// certificate.
-func (c *Cluster) operatorEnv() string {
-	return identityEnv + filepath.Join(c.cfg.Dir, "ca", "operator-harness")
-}
-
-const identityEnv = "HOLDFAST_IDENTITY="
-
 // Credentials returns the gRPC credentials with which the harness connects to members.
-func (c *Cluster) Credentials() credentials.TransportCredentials {
-	return c.harnessIdentity.ClientCredentials()
-}
-
-// createNetwork creates the network and tells every member how to reach the others.
-func (c *Cluster) createNetwork() (err error) {
-	for i := range c.cfg.machines() {
-		c.members = append(c.members, &member{number: i})
-	}
-	if c.network, err = newNetwork(c.cfg.Namespaces, c.members); err != nil {
-		return err
-	}
-	for i := range c.members {
-		if err := testhooks.SetRoutes(c.hooksFolder(i), c.network.routes(i)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+func (c *Cluster) Credentials() credentials.TransportCredentials { return c.local.Credentials() }
 
 // Close stops all processes, and removes the network namespaces and mounted file systems.
 func (c *Cluster) Close() (err error) {
-	close(c.closed)
 	if c.client != nil {
 		err = c.client.Close()
 	}
-	if c.shop != nil {
-		c.shop.close()
+	if c.local != nil {
+		c.startStop.Lock()
+		err = errors.Join(err, c.local.Stop())
+		c.startStop.Unlock()
 	}
-	for i := range c.members {
-		c.Kill(i)
-	}
-	c.exitWatchers.Wait()
 	if c.network != nil {
 		err = errors.Join(err, c.network.Close())
 	}
 	if c.disks != nil {
 		err = errors.Join(err, c.disks.Close())
 	}
-	if c.harnessIdentity != nil {
-		c.harnessIdentity.Close()
-	}
 	return err
 }
-
-// Name returns the name of member i: "n1" for member 0, and so on.
-func Name(i int) string { return "n" + strconv.Itoa(i+1) }
 
 // Members returns the number of cluster members. The spare machine is not counted.
 func (c *Cluster) Members() int { return c.cfg.Members }
@@ -235,98 +190,33 @@ func (cfg Config) machines() int { return cfg.Members + 1 }
 func (c *Cluster) Client() *client.Client { return c.client }
 
 // Address returns the address of the proxy through which clients reach member i.
-func (c *Cluster) Address(i int) string { return c.network.clients[i].address() }
+func (c *Cluster) Address(i int) string { return c.nodes[i].Endpoint }
 
 // Endpoints returns the client addresses of all members.
-func (c *Cluster) Endpoints() (all []string) {
-	for i := range c.Members() {
-		all = append(all, c.Address(i))
-	}
-	return all
-}
+func (c *Cluster) Endpoints() []string { return c.local.Endpoints() }
 
 // DataDir is a member's data directory.
 func (c *Cluster) DataDir(i int) string { return filepath.Join(c.disks.folder(i), "data") }
 
 func (c *Cluster) Dir() string { return c.cfg.Dir }
 
-func (c *Cluster) hooksFolder(i int) string { return filepath.Join(c.cfg.Dir, Name(i)+".hooks") }
-func (c *Cluster) logFile(i int) string     { return filepath.Join(c.cfg.Dir, Name(i)+".log") }
+func (c *Cluster) hooksFolder(i int) string {
+	return filepath.Join(c.cfg.Dir, localcluster.NodeName(i)+".hooks")
+}
 
 // Start starts a member with its data directory, unless it is already running.
 func (c *Cluster) Start(i int) error {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
-	if c.Running(i) {
-		return nil
-	}
-	m := c.members[i]
-	var peers []string
-	for _, other := range c.members[:c.Members()] {
-		peers = append(peers, other.raftAddress)
-	}
-	expect := len(peers)
-	if i == c.spare() {
-		expect = 0 // join the existing cluster instead of bootstrapping
-	}
-	args := append(
-		c.network.commandPrefix(i),
-		c.cfg.Binary,
-		"node",
-		"run",
-		"--name",
-		Name(i),
-		"--data-dir",
-		c.DataDir(i),
-		"--listen-raft",
-		m.raftAddress,
-		"--listen-client",
-		m.clientAddress,
-		"--peers",
-		strings.Join(peers, ","),
-		"--bootstrap-expect",
-		strconv.Itoa(expect),
-		"--shards",
-		strconv.Itoa(max(c.cfg.Shards, 1)),
-		"--log-level",
-		"warn",
-	)
-	if c.cfg.LogStore != "" {
-		args = append(args, "--log-store", c.cfg.LogStore)
-	}
-	if c.cfg.SnapshotEntries > 0 {
-		args = append(args, "--snapshot-entries", strconv.Itoa(c.cfg.SnapshotEntries))
-	}
-	certificate, err := c.issue(identity.Member, Name(i))
-	if err != nil {
-		return err
-	}
-	p, err := startProcess(
-		c.logFile(i),
-		[]string{testhooks.FolderEnvVar + "=" + c.hooksFolder(i), identityEnv + certificate},
-		args...)
-	if err != nil {
-		return err
-	}
-	c.mu.Lock()
-	m.process, m.paused = p, false
-	c.mu.Unlock()
-	c.exitWatchers.Go(func() { c.awaitExit(m, p) })
-	return nil
+	return c.nodes[i].Start()
 }
 
-// awaitExit waits for a member's process to end, and records the exit if it was unexpected.
-func (c *Cluster) awaitExit(m *member, p *process) {
-	<-p.ended
+// recordExit records a process that has ended by itself, unless that was allowed.
+func (c *Cluster) recordExit(p *localcluster.Process, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	select {
-	case <-c.closed:
-		return
-	default:
-	}
-	if !p.exitExpected && !c.mayExit[m.number] {
-		c.exits = append(c.exits, Exit{Name: Name(m.number), Error: fmt.Sprint(p.err), Log: c.LogTail(m.number)})
+	if _, allowed := c.mayExit[p.Name]; !allowed {
+		c.exits = append(c.exits, Exit{Name: p.Name, Error: fmt.Sprint(err), Log: p.LogTail()})
 	}
 }
 
@@ -342,7 +232,7 @@ func (c *Cluster) Exits() []Exit {
 func (c *Cluster) AllowExit(i int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.mayExit[i] = true
+	c.mayExit[c.nodes[i].Name] = i
 }
 
 // ForbidExits undoes all calls to AllowExit.
@@ -357,7 +247,7 @@ func (c *Cluster) restartExited() (err error) {
 	c.mu.Lock()
 	allowed := maps.Clone(c.mayExit)
 	c.mu.Unlock()
-	for i := range allowed {
+	for _, i := range allowed {
 		err = errors.Join(err, c.Start(i))
 	}
 	return err
@@ -367,65 +257,25 @@ func (c *Cluster) restartExited() (err error) {
 func (c *Cluster) Kill(i int) {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
-	if p := c.expectExit(i); p != nil {
-		p.kill()
-	}
+	_ = c.nodes[i].Kill() // the harness may always signal its own child
 }
 
 // Stop asks a member to stop, and kills it after the timeout. It reports false if it had to be killed.
 func (c *Cluster) Stop(i int, timeout time.Duration) bool {
 	c.startStop.Lock()
 	defer c.startStop.Unlock()
-	p := c.expectExit(i)
-	return p == nil || p.stop(timeout)
-}
-
-// expectExit returns member i's process and marks it as being stopped on purpose, so that its exit is not reported as a
-// failure.
-func (c *Cluster) expectExit(i int) *process {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.members[i].process
-	if p != nil {
-		p.exitExpected = true
-	}
-	return p
+	return c.nodes[i].Stop(timeout)
 }
 
 // Pause and Resume stop and continue a member's process. They do nothing if it is not running.
-func (c *Cluster) Pause(i int)  { c.signal(i, syscall.SIGSTOP, true) }
-func (c *Cluster) Resume(i int) { c.signal(i, syscall.SIGCONT, false) }
+func (c *Cluster) Pause(i int)  { c.nodes[i].Pause() }
+func (c *Cluster) Resume(i int) { c.nodes[i].Resume() }
 
-func (c *Cluster) signal(i int, s syscall.Signal, paused bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	m := c.members[i]
-	if m.process != nil && m.process.running() {
-		_ = m.process.signal(s) // an error only means that the process has just exited
-		m.paused = paused
-	}
-}
+// Running reports whether a member's process is running.
+func (c *Cluster) Running(i int) bool { return c.nodes[i].Running() }
 
-func (c *Cluster) Running(i int) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.members[i].process
-	return p != nil && p.running()
-}
-
-// responsive reports whether a member is running and not paused.
-func (c *Cluster) responsive(i int) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	m := c.members[i]
-	return m.process != nil && m.process.running() && !m.paused
-}
-
-func (c *Cluster) Pid(i int) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.members[i].process.pid()
-}
+// LogTail returns the end of a member's log.
+func (c *Cluster) LogTail(i int) string { return c.nodes[i].LogTail() }
 
 // SetLink applies the network faults in l to the traffic from one member to another. Either side may be the constant
 // Clients instead of a member.
@@ -450,18 +300,6 @@ func (c *Cluster) Wipe(i int) error {
 		err = c.disks.crashfs[i].Sync()
 	}
 	return err
-}
-
-// LogTail returns the end of a member's log.
-func (c *Cluster) LogTail(i int) string { return tail(c.logFile(i), 12) }
-
-func tail(file string, lines int) string {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err.Error()
-	}
-	all := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
 func listenLocal() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }

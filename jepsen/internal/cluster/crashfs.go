@@ -78,12 +78,8 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	}
 	// Send SIGKILL now, but wait for the processes to exit only after the simulated power cut. Until then their disks
 	// are frozen, and a process that is blocked on a disk cannot exit.
-	var ending []*process
 	for _, i := range members {
-		if p := c.expectExit(i); p != nil {
-			_ = p.signal(syscall.SIGKILL) // an error only means that the process has already exited
-			ending = append(ending, p)
-		}
+		err = errors.Join(err, c.nodes[i].Terminate(syscall.SIGKILL))
 	}
 	var lost crashfs.Counts
 	for _, i := range members {
@@ -92,8 +88,8 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 		lost.Writes, lost.WritesLost = lost.Writes+counts.Writes, lost.WritesLost+counts.WritesLost
 		lost.Names, lost.NamesLost = lost.Names+counts.Names, lost.NamesLost+counts.NamesLost
 	}
-	for _, p := range ending {
-		<-p.ended
+	for _, i := range members {
+		_ = c.nodes[i].Wait() // it says that the process was killed
 	}
 	for _, i := range members {
 		err = errors.Join(err, c.disks.crashfs[i].Resume())

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/crashfs"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // disks manages the members' data folders. The folders either share the host's file system, or each has its own loop
@@ -81,7 +82,7 @@ func (d *disks) mount(i int) error {
 	return nil
 }
 
-func (d *disks) folder(i int) string { return filepath.Join(d.dir, Name(i)) }
+func (d *disks) folder(i int) string { return filepath.Join(d.dir, localcluster.NodeName(i)) }
 
 // Close unmounts all file systems. The images with the members' data remain.
 func (d *disks) Close() (err error) {
@@ -99,7 +100,7 @@ func (d *disks) Close() (err error) {
 // RemoveDisks deletes the members' data and the backups of a closed cluster. The logs of its processes remain.
 func (c *Cluster) RemoveDisks() error {
 	err := os.RemoveAll(c.backups())
-	for i := range c.members {
+	for i := range c.cfg.machines() {
 		for _, suffix := range []string{"", ".ext4", ".lossy"} {
 			err = errors.Join(err, os.RemoveAll(c.disks.folder(i)+suffix))
 		}
@@ -176,7 +177,7 @@ func FlipBit(path string, at int64, bit int) error {
 }
 
 // Tracer injects errors into the system calls of a running member, with strace.
-type Tracer struct{ process *process }
+type Tracer struct{ process *localcluster.Process }
 
 // CheckTracing returns nil if strace can be used, or an error explaining why not.
 func CheckTracing() error {
@@ -192,22 +193,19 @@ func CheckTracing() error {
 // Trace uses strace to make member i's fsync and fdatasync calls fail or stall until Tracer.Stop is called. inject
 // describes the fault in the syntax of "strace -e inject".
 func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
-	p, err := startProcess(
-		filepath.Join(c.cfg.Dir, Name(i)+".strace"),
-		nil,
-		"strace",
-		"-f",
-		"-qq",
-		"-o",
-		"/dev/null",
-		"-e",
-		"trace=fsync,fdatasync,msync,sync_file_range",
-		"-e",
-		"inject=fsync,fdatasync:"+inject,
-		"-p",
-		fmt.Sprint(c.Pid(i)),
-	)
-	if err != nil {
+	p := &localcluster.Process{
+		Name:    "strace",
+		Program: "strace",
+		Args: []string{
+			"-f", "-qq",
+			"-o", "/dev/null",
+			"-e", "trace=fsync,fdatasync,msync,sync_file_range",
+			"-e", "inject=fsync,fdatasync:" + inject,
+			"-p", fmt.Sprint(c.nodes[i].PID()),
+		},
+		LogFile: filepath.Join(c.cfg.Dir, localcluster.NodeName(i)+".strace"),
+	}
+	if err := p.Start(); err != nil {
 		return nil, err
 	}
 	return &Tracer{p}, nil
@@ -218,4 +216,4 @@ func (c *Cluster) Trace(i int, inject string) (*Tracer, error) {
 const detachTimeout = 2 * time.Second
 
 // Stop ends the fault injection by detaching strace. It is safe to call after the member has exited.
-func (t *Tracer) Stop() { t.process.stop(detachTimeout) }
+func (t *Tracer) Stop() { t.process.Stop(detachTimeout) }

@@ -7,24 +7,23 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // Regression test: Stop must return even if strace, which injects disk faults, ignores SIGTERM. A run once hung because
 // strace waited for a killed member (seed 23, with the faults stuck-sync and kill-snapshotter).
 func TestTracerStopDoesNotHang(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
-	p, err := startProcess(
-		filepath.Join(t.TempDir(), "log"),
-		nil,
-		"sh",
-		"-c",
-		`trap "" TERM; : > "$0"; while :; do sleep 1; done`,
-		ready,
-	)
-	if err != nil {
+	p := &localcluster.Process{
+		Program: "sh",
+		Args:    []string{"-c", `trap "" TERM; : > "$0"; while :; do sleep 1; done`, ready},
+		LogFile: filepath.Join(t.TempDir(), "log"),
+	}
+	if err := p.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer p.kill()
+	defer p.Kill()
 	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(ready); err == nil {
 			break

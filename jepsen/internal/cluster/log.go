@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // LogReader reads a shard's log from the members' archives, to find where each command was committed.
@@ -73,7 +74,7 @@ func (l *LogReader) collect(
 			return nil
 		})
 		if err != nil { // the archive is damaged; treat the remainder as missing
-			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", Name(i), "error", err)
+			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", localcluster.NodeName(i), "error", err)
 			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
 		}
 		if last = max(last, reached); i == 0 {

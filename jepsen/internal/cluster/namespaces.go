@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // namespaces manages one network namespace per member, all connected by a bridge. The bridge has one IP address per
@@ -111,7 +113,9 @@ func newNamespaces(memberCount int) (_ *namespaces, err error) {
 	return s, err
 }
 
-func (s *namespaces) name(i int) string          { return fmt.Sprintf("%s-%s", s.bridge, Name(i)) }
+func (s *namespaces) name(i int) string {
+	return fmt.Sprintf("%s-%s", s.bridge, localcluster.NodeName(i))
+}
 func (s *namespaces) memberAddress(i int) string { return fmt.Sprintf("%s.%d", s.subnet, i+1) }
 func (s *namespaces) proxyAddress(i int) string  { return fmt.Sprintf("%s.%d", s.subnet, i+101) }
 

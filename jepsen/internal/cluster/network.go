@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/testhooks"
 )
 
@@ -26,7 +27,8 @@ type network struct {
 	mu            sync.Mutex        // held while packet filters change
 }
 
-func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
+// newNetwork creates the network, and sets the addresses and command prefixes of the members.
+func newNetwork(useNamespaces bool, members []localcluster.Machine) (_ *network, err error) {
 	n := &network{memberCount: len(members), directions: map[[2]int]*direction{}, peers: map[[2]int]*proxy{}}
 	defer func() {
 		if err != nil {
@@ -47,7 +49,7 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 		return n, err
 	}
 	for to, m := range members {
-		n.raftAddresses = append(n.raftAddresses, m.raftAddress)
+		n.raftAddresses = append(n.raftAddresses, m.RaftAddress)
 		l, err := listenLocal()
 		if err != nil {
 			return n, err
@@ -56,11 +58,12 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 			n.clients,
 			newProxy(
 				l,
-				n.dialClients(to, m.clientAddress),
+				n.dialClients(to, m.ClientAddress),
 				n.directions[[2]int{Clients, to}],
 				n.directions[[2]int{to, Clients}],
 			),
 		)
+		members[to].Endpoint = n.clients[to].address()
 		for from := range members {
 			if from == to {
 				continue
@@ -70,7 +73,7 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 			}
 			n.peers[[2]int{from, to}] = newProxy(
 				l,
-				n.dialAs(from, m.raftAddress),
+				n.dialAs(from, m.RaftAddress),
 				n.directions[[2]int{from, to}],
 				n.directions[[2]int{to, from}],
 			)
@@ -80,19 +83,22 @@ func newNetwork(useNamespaces bool, members []*member) (_ *network, err error) {
 }
 
 // assignAddresses chooses the members' addresses.
-func (n *network) assignAddresses(members []*member) error {
+func (n *network) assignAddresses(members []localcluster.Machine) error {
 	if n.namespaces != nil {
-		for i, m := range members {
-			m.raftAddress, m.clientAddress = n.namespaces.memberAddress(i)+":7300", fmt.Sprintf("127.0.0.1:%d", 7400+i)
+		for i := range members {
+			members[i].RaftAddress = n.namespaces.memberAddress(i) + ":7300"
+			members[i].ClientAddress = fmt.Sprintf("127.0.0.1:%d", 7400+i)
+			members[i].Prefix = n.namespaces.commandPrefix(i)
 		}
 		return nil
 	}
-	for _, m := range members {
+	for i := range members {
 		addresses, err := loopback.Reserve(2)
 		if err != nil {
 			return err
 		}
-		m.raftAddress, m.clientAddress = addresses[0], addresses[1]
+		members[i].RaftAddress = addresses[0]
+		members[i].ClientAddress = addresses[1]
 	}
 	return nil
 }
@@ -137,14 +143,6 @@ func (n *network) routes(member int) testhooks.Routes {
 		}
 	}
 	return r
-}
-
-// commandPrefix returns the command prefix that runs a program in a member's namespace.
-func (n *network) commandPrefix(member int) []string {
-	if n.namespaces == nil {
-		return nil
-	}
-	return n.namespaces.commandPrefix(member)
 }
 
 func (n *network) set(from, to int, l Link) error {

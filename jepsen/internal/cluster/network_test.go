@@ -5,20 +5,22 @@ package cluster
 import (
 	"net/netip"
 	"testing"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // The proxies listen on ephemeral ports, before the members start. When the members' ports were ephemeral too, a proxy
 // took one in 2 % of all starts.
 func TestMembersAvoidEphemeralPorts(t *testing.T) {
 	const firstEphemeral = 32768
-	members := []*member{{}, {}}
+	members := make([]localcluster.Machine, 2)
 	n, err := newNetwork(false, members)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer n.Close()
 	for _, m := range members {
-		for _, address := range []string{m.raftAddress, m.clientAddress} {
+		for _, address := range []string{m.RaftAddress, m.ClientAddress} {
 			if netip.MustParseAddrPort(address).Port() >= firstEphemeral {
 				t.Errorf("a member has the address %s", address)
 			}

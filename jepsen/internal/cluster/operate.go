@@ -11,10 +11,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -28,16 +30,23 @@ func (c *Cluster) spare() int { return c.Members() }
 // not answer, it returns the name.
 func (c *Cluster) spareID() string {
 	s, _ := c.status(c.spare())
-	return cmp.Or(s.GetId(), Name(c.spare()))
+	return cmp.Or(s.GetId(), localcluster.NodeName(c.spare()))
 }
 
 // cliTimeout is the time limit for one CLI command. It must be long enough for a newly added member to catch up.
 const cliTimeout = time.Minute
 
+const identityEnv = "HOLDFAST_IDENTITY="
+
+// operatorEnv returns the environment with which the holdfast CLI reaches the cluster as an operator.
+func (c *Cluster) operatorEnv() []string {
+	return []string{identityEnv + c.local.OperatorDir(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")}
+}
+
 // RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
 func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
 	return c.runCLI(
-		[]string{c.operatorEnv(), "HOLDFAST_ENDPOINTS=" + strings.Join(c.Endpoints(), ",")},
+		c.operatorEnv(),
 		append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...),
 	)
 }
@@ -63,7 +72,7 @@ func (c *Cluster) changeMembers(args ...string) error {
 
 // AddSpare makes the spare machine a member.
 func (c *Cluster) AddSpare() error {
-	return errors.Join(c.Start(c.spare()), c.changeMembers("add", Name(c.spare())))
+	return errors.Join(c.Start(c.spare()), c.changeMembers("add", localcluster.NodeName(c.spare())))
 }
 
 // RemoveSpare removes the spare machine from the cluster and deletes its data.
@@ -75,12 +84,12 @@ func (c *Cluster) RemoveSpare() error {
 
 // ReplaceMemberWithSpare replaces a dead member with the spare machine.
 func (c *Cluster) ReplaceMemberWithSpare(i int) error {
-	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", Name(i), Name(c.spare())))
+	return errors.Join(c.Start(c.spare()), c.changeMembers("replace", localcluster.NodeName(i), localcluster.NodeName(c.spare())))
 }
 
 // ReplaceSpareWithMember replaces the spare machine with member i, which starts with an empty disk.
 func (c *Cluster) ReplaceSpareWithMember(i int) error {
-	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", c.spareID(), Name(i)))
+	err := errors.Join(c.Wipe(i), c.Start(i), c.changeMembers("replace", c.spareID(), localcluster.NodeName(i)))
 	c.Kill(c.spare())
 	return errors.Join(err, c.Wipe(c.spare()))
 }
@@ -93,7 +102,7 @@ func (c *Cluster) PromoteWiped() error {
 		learners, err = c.learners()
 	}
 	for _, i := range learners {
-		err = errors.Join(err, c.changeMembers("replace", Name(i)))
+		err = errors.Join(err, c.changeMembers("replace", localcluster.NodeName(i)))
 	}
 	if len(learners) > 0 && err == nil {
 		err = c.Await(cliTimeout)
@@ -132,26 +141,15 @@ func (c *Cluster) Backup() error {
 // Restore restores the latest backup to the spare machine, and returns a client for it. All members must be stopped.
 func (c *Cluster) Restore() (*client.Client, error) {
 	i := c.spare()
-	certificate, err := c.issue(identity.Member, Name(i))
-	if err != nil {
-		return nil, err
-	}
-	command := append(
-		c.network.commandPrefix(i),
-		c.cfg.Binary,
-		"backup",
-		"restore",
-		c.backups(),
-		"--key",
-		c.backupKey(),
-		"--name",
-		Name(i),
-		"--data-dir",
-		c.DataDir(i),
-		"--listen-raft",
-		c.members[i].raftAddress,
-	)
-	if _, err := c.runCLI([]string{identityEnv + certificate}, command); err != nil {
+	spare := c.nodes[i]
+	command := slices.Concat(spare.Prefix, []string{
+		c.cfg.Binary, "backup", "restore", c.backups(),
+		"--key", c.backupKey(),
+		"--name", spare.Name,
+		"--data-dir", spare.Dir,
+		"--listen-raft", spare.RaftAddress,
+	})
+	if _, err := c.runCLI([]string{identityEnv + c.local.IdentityDir(identity.Member, spare.Name)}, command); err != nil {
 		return nil, err
 	}
 	if err := c.Start(i); err != nil {
@@ -159,7 +157,7 @@ func (c *Cluster) Restore() (*client.Client, error) {
 	}
 	return client.New(
 		[]string{c.Address(i)},
-		client.WithCredentials(c.harnessIdentity.ClientCredentials()),
+		client.WithCredentials(c.Credentials()),
 		client.WithTimeout(cliTimeout),
 	)
 }

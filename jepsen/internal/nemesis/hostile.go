@@ -7,7 +7,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
-	"strings"
 	"sync"
 	"time"
 
@@ -59,7 +58,7 @@ func hangProvider(target *Target, _ *rand.Rand) (heal func() error, err error) {
 func flood(target *Target, send func(ctx context.Context, frontend int)) (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	for i := range target.Shop.Frontends() {
+	for i := range target.Shop.Frontends {
 		for range hostileConns {
 			running.Go(func() {
 				for ctx.Err() == nil {
@@ -87,7 +86,7 @@ const (
 func attack(requestStart string) func(*Target, *rand.Rand) (func() error, error) {
 	return func(target *Target, _ *rand.Rand) (heal func() error, err error) {
 		return flood(target, func(ctx context.Context, i int) {
-			sendSlowly(ctx, strings.TrimPrefix(target.Shop.Addresses()[i], "http://"), requestStart)
+			sendSlowly(ctx, target.Shop.Frontends[i].ClientAddress, requestStart)
 		}), nil
 	}
 }

@@ -5,7 +5,7 @@ package nemesis
 import (
 	"math/rand/v2"
 
-	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // maintenanceFaults are maintenance tasks, such as adding a member, that are run through the CLI while a sale is in
@@ -40,7 +40,7 @@ var maintenanceFaults = []Fault{
 		SingleMember: true,
 		Exclusive:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			name := cluster.Name(target.randomMember(r))
+			name := localcluster.NodeName(target.randomMember(r))
 			return cliCommand(
 					target,
 					"cluster",
@@ -62,7 +62,7 @@ var maintenanceFaults = []Fault{
 		SingleMember: true,
 		Exclusive:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			name := cluster.Name(target.leader(r))
+			name := localcluster.NodeName(target.leader(r))
 			return cliCommand(target, "node", "drain", name, "--end"), cliCommand(target, "node", "drain", name)()
 		},
 	},

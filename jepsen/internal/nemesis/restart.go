@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // restartFaults are faults that stop members gracefully and start them again, as an operator would.
@@ -24,7 +24,7 @@ var restartFaults = []Fault{
 					return noHeal, err
 				}
 				if !graceful {
-					return noHeal, fmt.Errorf("%s did not stop in time and was killed", cluster.Name(i))
+					return noHeal, fmt.Errorf("%s did not stop in time and was killed", localcluster.NodeName(i))
 				}
 				if err := target.Cluster.Await(20 * time.Second); err != nil {
 					return noHeal, err
@@ -42,7 +42,7 @@ var restartFaults = []Fault{
 			if !target.Cluster.Stop(i, 10*time.Second) {
 				return func() error { return target.Cluster.Start(i) }, fmt.Errorf(
 					"%s did not stop in time and was killed",
-					cluster.Name(i),
+					localcluster.NodeName(i),
 				)
 			}
 			return func() error { return target.Cluster.Start(i) }, nil

@@ -17,9 +17,8 @@ var shopFaults = []Fault{
 		Description: "a frontend is killed and restarted",
 		Unavailable: needsShop,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			i := r.IntN(target.Shop.Frontends())
-			target.Shop.KillFrontend(i)
-			return func() error { return target.Shop.StartFrontend(i) }, nil
+			frontend := target.Shop.Frontends[r.IntN(len(target.Shop.Frontends))]
+			return frontend.Start, frontend.Kill()
 		},
 	},
 	{
@@ -27,15 +26,16 @@ var shopFaults = []Fault{
 		Description: "all frontends are killed at the same time",
 		Unavailable: needsShop,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			for i := range target.Shop.Frontends() {
-				target.Shop.KillFrontend(i)
+			var err error
+			for _, frontend := range target.Shop.Frontends {
+				err = errors.Join(err, frontend.Kill())
 			}
 			return func() (err error) {
-				for i := range target.Shop.Frontends() {
-					err = errors.Join(err, target.Shop.StartFrontend(i))
+				for _, frontend := range target.Shop.Frontends {
+					err = errors.Join(err, frontend.Start())
 				}
 				return err
-			}, nil
+			}, err
 		},
 	},
 	{
@@ -43,9 +43,9 @@ var shopFaults = []Fault{
 		Description: "a frontend is stopped, and continues with outdated state",
 		Unavailable: needsShop,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			i := r.IntN(target.Shop.Frontends())
-			target.Shop.PauseFrontend(i, true)
-			return func() error { target.Shop.PauseFrontend(i, false); return nil }, nil
+			frontend := target.Shop.Frontends[r.IntN(len(target.Shop.Frontends))]
+			frontend.Pause()
+			return func() error { frontend.Resume(); return nil }, nil
 		},
 	},
 	{
@@ -83,8 +83,7 @@ var shopFaults = []Fault{
 		Description: "the payment provider is killed, and restarts with its journal",
 		Unavailable: needsShop,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			target.Shop.KillProvider()
-			return target.Shop.StartProvider, nil
+			return target.Shop.SandboxProcess.Start, target.Shop.SandboxProcess.Kill()
 		},
 	},
 }

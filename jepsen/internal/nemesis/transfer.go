@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/jepsen/internal/cluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
 // transferFaults are leadership transfers requested by an operator.
@@ -48,7 +48,7 @@ const transferTimeout = 2 * time.Second
 func transfer(target *Target, shard holdfast.ShardID, to int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), transferTimeout)
 	defer cancel()
-	err := admin.Of(target.Cluster.Client()).TransferLeadership(ctx, shard, cluster.Name(to))
+	err := admin.Of(target.Cluster.Client()).TransferLeadership(ctx, shard, localcluster.NodeName(to))
 	switch holdfast.KindOf(err) {
 	case holdfast.Unavailable, holdfast.NotLeader, holdfast.Unknown, holdfast.Overloaded, holdfast.Halted:
 		return nil

@@ -22,3 +22,17 @@ func CPUTime(pid int) time.Duration {
 	}
 	return time.Duration(t.Nano())
 }
+
+// Pause stops the process with SIGSTOP. It does nothing if the process is not running.
+func (p *Process) Pause() { p.setPaused(syscall.SIGSTOP, true) }
+
+// Resume continues a paused process. It does nothing if the process is not running.
+func (p *Process) Resume() { p.setPaused(syscall.SIGCONT, false) }
+
+func (p *Process) setPaused(signal syscall.Signal, paused bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.running() && p.signal(signal) == nil {
+		p.last.paused = paused
+	}
+}

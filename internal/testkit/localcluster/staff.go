@@ -13,7 +13,9 @@ import (
 )
 
 // Secrets returns the secrets that the frontends share.
-func (s *Shop) Secrets() (*frontend.Secrets, error) { return frontend.ReadSecrets(s.secretFile, nil) }
+func (s *Shop) Secrets() (*frontend.Secrets, error) {
+	return frontend.ReadSecrets(s.cluster.SecretFile(), nil)
+}
 
 // SignInLink adds a user, and returns a link that signs that user in to the dashboard.
 func (s *Shop) SignInLink(ctx context.Context, c *client.Client, user holdfast.User) (string, error) {

@@ -12,3 +12,6 @@ func childAttributes() *syscall.SysProcAttr { return nil }
 
 // CPUTime always returns 0; it is implemented only on Linux.
 func CPUTime(int) time.Duration { return 0 }
+
+// Resume does nothing, because processes are paused only on Linux.
+func (p *Process) Resume() {}
