@@ -72,3 +72,6 @@ func (s *Spec) Published(sale holdfast.SaleState, queue holdfast.QueueState) boo
 		s.Queue.DrawMs != 0 ||
 		s.Queue.SaleMs != 0
 }
+
+// NoReturns is a value for Postponement.RefundUntil: buyers cannot return their tickets themselves.
+const NoReturns = "none"

@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -55,7 +55,7 @@ func Command(shared *cli.App) *cobra.Command {
 
 // orderRun holds the state of one invocation of an order subcommand.
 type orderRun struct {
-	orderdesk.Desk
+	ordersearch.Finder
 	a   *app
 	cmd *cobra.Command
 	id  holdfast.OrderID // set for commands that take an ORDER argument
@@ -78,7 +78,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		if takesOrder {
 			// Only "show" takes a ticket for its order: "refund K7M3QXA-2" must not refund all tickets of the order.
 			if cmd.Name() == "show" && checkOrderName(args[1]) != nil {
-				args[1] = orderdesk.TrimTicketNumber(args[1])
+				args[1] = ordersearch.TrimTicketNumber(args[1])
 			}
 			if err := checkOrderName(args[1]); err != nil {
 				return err
@@ -88,7 +88,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 		if err != nil {
 			return err
 		}
-		r.StaffClient, r.DataClient, r.Event, a.Layout = cluster, cluster, &e, e.Layout
+		r.Client, r.Event, a.Layout = cluster, &e, e.Layout
 		if takesOrder {
 			if r.id, err = r.OrderID(cmd.Context(), args[1]); err != nil {
 				return err
@@ -102,7 +102,7 @@ func (a *app) orderDesk(c *cobra.Command, run func(r *orderRun, args []string) e
 			if err != nil {
 				return err
 			}
-			r.Vault = person.NewVault(masters, person.StoreOf(r.StaffClient))
+			r.Vault = person.NewVault(masters, person.StoreOf(r.Client))
 		}
 		return run(r, args)
 	}

@@ -4,40 +4,38 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
 // This file has the changes of an event that mail all its buyers, and their previews.
 
 func init() {
 	handleChange(organizer.PostponeEvent, func(c *Call, in *organizer.Postponement) error {
-		to, err := c.newDate(in)
+		to, err := parseNewDate(*in, &c.Event.Spec, c.now())
 		if err != nil {
 			return err
 		}
-		options := append(confirmed(in.Confirm), client.IfVersion(c.Event.Version))
-		return c.Client.PostponeEvent(c, c.Event.EventRef, to, options...)
+		return c.send(to.command(c.Event, in.Confirm))
 	}, showEvent)
 	handleChange(organizer.ChangeVenue, func(c *Call, in *organizer.VenueChange) error {
-		return c.Client.ChangeVenue(c, c.Event.EventRef, newVenue(in), confirmed(in.Confirm)...)
+		return c.send(&command.ChangeVenue{Venue: newVenue(in), Confirm: in.Confirm})
 	}, showEvent)
 	handleChange(organizer.CancelEvent, func(c *Call, in *organizer.Cancellation) error {
-		return c.Client.CancelEvent(c, c.Event.EventRef, confirmed(in.Confirm)...)
+		return c.send(&command.CancelEvent{Confirm: in.Confirm})
 	}, showEvent)
 
 	handle(organizer.PreviewPostponement, func(c *Call, in *organizer.Postponement) (organizer.Announcement, error) {
-		to, err := c.newDate(in)
+		to, err := parseNewDate(*in, &c.Event.Spec, c.now())
 		if err != nil {
 			return organizer.Announcement{}, err
 		}
-		change := orderdesk.DescribeDate(to, c.Event.Spec.TimeZone.Name)
+		change := describeDate(to, c.Event.Spec.TimeZone.Name)
 		return c.announcement(holdfast.NotificationPostponed, change, func(s *eventspec.Spec, o *holdfast.Order) {
 			d := &s.Details
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
@@ -67,11 +65,6 @@ func init() {
 			}
 		})
 	})
-}
-
-func (c *Call) newDate(in *organizer.Postponement) (client.NewDate, error) {
-	date := orderdesk.NewDate{Starts: in.Starts, Doors: in.Doors, Ends: in.Ends, RefundUntil: in.RefundUntil}
-	return date.Parse(&c.Event.Spec, c.now())
 }
 
 func newVenue(in *organizer.VenueChange) eventspec.Venue {

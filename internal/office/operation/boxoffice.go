@@ -60,7 +60,7 @@ func sell(c *Call, in *organizer.SellRequest) (out organizer.Order, err error) {
 	if !repeated {
 		c.rememberKey(request)
 	}
-	o, err := c.Desk().Order(c, h.ID.Order())
+	o, err := c.finder().Order(c, h.ID.Order())
 	if err != nil {
 		return out, &holdfast.Error{Kind: holdfast.Unknown, Op: "sell", Err: err,
 			Message: fmt.Sprintf("%s is sold, but could not be read", h.ID.Order())}

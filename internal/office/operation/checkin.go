@@ -165,7 +165,7 @@ func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ err
 	}
 	defer free()
 	out.Guests = []organizer.Guest{}
-	for guest, err := range c.Desk().FindGuests(c, in.Text) {
+	for guest, err := range c.finder().FindGuests(c, in.Text) {
 		if out.More = len(out.Guests) == guestsMax; out.More || err != nil {
 			return out, err
 		}

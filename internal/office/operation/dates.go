@@ -4,7 +4,6 @@ package operation
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 func init() {
@@ -24,17 +22,6 @@ func init() {
 		}
 		return list, err
 	})
-	handleChange(organizer.MoveTickets, func(c *Call, in *organizer.MoveRequest) error {
-		date, err := c.otherDate(in.Date)
-		if err != nil {
-			return err
-		}
-		o, err := c.Order(in.Order)
-		if err != nil {
-			return err
-		}
-		return c.Desk().MoveTickets(c, &o, in.Tickets, &date, in.Seats)
-	}, showMovedOrder)
 }
 
 // firstDateOf returns the oldest date of the caller's show of this name.
@@ -68,40 +55,6 @@ func (a *caller) noSuchEvent(ctx context.Context, row *organizer.Row, name strin
 func (a *caller) worksFor(organization string) bool {
 	return a.operator ||
 		slices.ContainsFunc(a.roles, func(u holdfast.User) bool { return u.Organization == organization })
-}
-
-// otherDate reads another date of the call's show.
-func (c *Call) otherDate(name string) (view.Event, error) {
-	errDate := apierror.Invalid("date", "give another date of the show %s; nothing was moved", c.Event.Spec.ShowName())
-	if name == "" {
-		return view.Event{}, errDate
-	}
-	date, err := c.DataClient.Event(c, ParseEventRef(name))
-	if errors.Is(err, holdfast.NotFound) ||
-		err == nil && (date.ID == c.Event.ID || !slices.Contains(c.Event.Dates, date.ID)) {
-		return view.Event{}, errDate
-	}
-	return date, err
-}
-
-// showMovedOrder returns the latest order on the request's date that has got tickets of the request's order.
-func showMovedOrder(c *Call, in *organizer.MoveRequest) (out organizer.Order, _ error) {
-	date, err := c.otherDate(in.Date)
-	if err != nil {
-		return out, err
-	}
-	o, err := c.Order(in.Order)
-	if err != nil {
-		return out, err
-	}
-	for _, move := range slices.Backward(o.MovedTo) {
-		if move.Event == date.ID {
-			there := *c
-			there.Event = &date
-			return showOrder(&there, &organizer.OrderRef{Order: move.Order.String()})
-		}
-	}
-	return out, apierror.NotFound("order")
 }
 
 // newDateMove returns the JSON form of a link. earlier is the code of the order that the tickets came from.

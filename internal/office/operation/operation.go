@@ -20,9 +20,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/cache"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -88,9 +88,9 @@ func (s *Service) now() time.Time {
 	return s.Now()
 }
 
-// Desk returns the order desk of the call's event.
-func (c *Call) Desk() orderdesk.Desk {
-	return orderdesk.Desk{Event: c.Event, StaffClient: c.Client, DataClient: c.DataClient, Vault: c.Vault}
+// send sends a command about the call's event, with the caller's rights.
+func (c *Call) send(cmd command.Command) error {
+	return conn.Of(c.Client).Send(c, c.Event.EventRef, cmd)
 }
 
 // TicketSigner returns the signer of ticket codes, or an error that tells an operator how to get it.

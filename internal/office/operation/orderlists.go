@@ -14,7 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -112,7 +112,7 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 	defer free()
 	found := in.Cursor == ""
 	afterCursor := func(yield func(report.Order, error) bool) {
-		for o, err := range c.Desk().Find(c, in.Query) {
+		for o, err := range c.finder().Find(c, in.Query) {
 			if !found && err == nil {
 				found = o.ID.String() == in.Cursor
 			} else if !yield(o, err) {
@@ -121,7 +121,7 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 		}
 	}
 	list.Items = []organizer.Order{}
-	for o, err := range orderdesk.InState(afterCursor, in.State) {
+	for o, err := range ordersearch.InState(afterCursor, in.State) {
 		if err != nil {
 			return list, err
 		}
@@ -137,7 +137,7 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 }
 
 func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err error) {
-	format, desk := cmp.Or(in.Format, sheet.JSON), c.readingDesk()
+	format, finder := cmp.Or(in.Format, sheet.JSON), c.finderForRole()
 	switch {
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
@@ -149,12 +149,12 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	if file = TableFile(c.Event.Name+"-orders", format, desk.Table(c, in.Query, in.State)); format == sheet.JSON {
+	if file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State)); format == sheet.JSON {
 		file.Write = func(w io.Writer) error {
 			buffered := bufio.NewWriter(w)
 			lines := json.NewEncoder(buffered)
 			lines.SetEscapeHTML(false)
-			for o, err := range orderdesk.InState(desk.Find(c, in.Query), in.State) {
+			for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
 				if err == nil {
 					err = lines.Encode(NewOrder(o, c.Event))
 				}

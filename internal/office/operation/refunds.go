@@ -7,7 +7,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -59,9 +58,9 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, er
 	case in.AmountMinor != nil && *in.AmountMinor <= 0:
 		err = apierror.Invalid("amount_minor", "it must be more than 0; nothing was refunded")
 	case len(in.Tickets) > 0:
-		q.Seats, err = orderdesk.TicketSeats(&o.Order, in.Tickets)
+		q.Seats, err = seatsOfTickets(&o.Order, in.Tickets)
 	case named:
-		q.Seats, err = c.Desk().Seats(&o.Order, in.Seats)
+		q.Seats, err = c.seatsNamed(&o.Order, in.Seats)
 	}
 	if err == nil && in.CommandID != "" {
 		if q.CommandID, err = holdfast.ParseCommandID(in.CommandID); err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -51,7 +51,7 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 	ctx, cancel := context.WithTimeout(c, SearchTimeMax)
 	defer cancel()
 	// A code or a whole address is looked up without decrypting anything else, so try that in all events first.
-	if len(events) > 1 && orderdesk.CanLookUp(in.Query) {
+	if len(events) > 1 && ordersearch.CanLookUp(in.Query) {
 		if out, err = s.run(ctx, events, true); err != nil || len(out.Items) > 0 {
 			return out, err
 		}
@@ -131,9 +131,9 @@ type ranking struct{ exact, similar []organizer.FoundOrder }
 func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp bool, found *ranking) error {
 	c := *s.Call
 	c.Event = e
-	search := c.Desk().Search
+	search := c.finder().Search
 	if lookUp {
-		search = c.Desk().LookUp
+		search = c.finder().LookUp
 	}
 	for match, err := range search(ctx, s.in.Query) {
 		if err != nil {
@@ -143,7 +143,7 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 		if match.Similar {
 			list = &found.similar
 		}
-		if len(*list) <= s.limit && orderdesk.IsInState(&match.Order, s.in.State) {
+		if len(*list) <= s.limit && ordersearch.IsInState(&match.Order, s.in.State) {
 			*list = append(*list, organizer.FoundOrder{Order: c.ShowOrder(match.Order), Similar: match.Similar,
 				EventName: e.Name, EventTitle: eventinfo.Title(&e.Spec), StartsAt: utc(e.Spec.Details.Starts),
 				TimeZone: e.Spec.TimeZone.Name})

@@ -3,7 +3,7 @@
 //
 // Holdfast's own programs send any command and make any read with it, on the connection of a *client.Client:
 //
-//	result, err := conn.Of(c).Submit(ctx, event, &command.Block{Seats: seats})
+//	err := conn.Of(c).Send(ctx, event, &command.Block{Seats: seats})
 //	sales, err := conn.Ask(ctx, c, event, query.Sales, query.None{})
 //
 // For each shard a Conn has one stream with a bounded queue: a goroutine packs the queued commands of all callers into

@@ -40,6 +40,16 @@ func (c *Conn) Submit(ctx context.Context, event holdfast.EventRef, cmd command.
 	return EventResult{results[0], event}, results[0].refusal(cmd)
 }
 
+// Send is Submit for a caller that needs no result. A value that does not fit the event gives an error of kind
+// holdfast.Invalid, like one that fits no event.
+func (c *Conn) Send(ctx context.Context, event holdfast.EventRef, cmd command.Command) error {
+	result, err := c.Submit(ctx, event, cmd)
+	if result.Outcome == holdfast.EventInvalid && result.Field != "" {
+		return WithOp(opOfCommand(cmd), Invalid(result.Field, "%s; nothing was changed", result.Reason))
+	}
+	return err
+}
+
 // SubmitWithPerson is like Submit, for a command about a hold. Unless person is empty, it first stores these encrypted
 // personal data for the hold, in the same log entry. If the shard knows cmd's idempotency key, it stores nothing,
 // because the buyer may have entered newer data since.

@@ -141,7 +141,7 @@ func checkMachineFile(name string, f *ast.File) (violations []string) {
 
 // bannedInDashboard matches the packages that reach the cluster. The dashboard may use them only through operations.
 const bannedInDashboard = `client|client/admin|rpc(/.*)?|internal/protocol/(conn|command|query)|` +
-	`internal/office/(eventplan|eventcheck|orderdesk)`
+	`internal/office/(eventplan|eventcheck|ordersearch)`
 
 // checkDashboardFile makes sure that the dashboard neither makes a client of the cluster, nor borrows that of another
 // package.

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -187,9 +187,13 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		t.Errorf("two changes gave %d notices and %d entries of the audit log", notices, entries)
 	}
 
-	desk := orderdesk.Desk{Event: s.cachedEvent().Settings(), StaffClient: g.client, DataClient: g.client,
-		Vault: s.cfg.Persons}
-	must(t, desk.ChangeBuyer(t.Context(), id, "", "heir@example.org"))
+	office := operation.New(operation.Config{DataClient: g.client, Vault: s.cfg.Persons})
+	change := organizer.BuyerChange{Mail: "heir@example.org"}
+	change.Event = g.event.Name
+	change.Order = id.String()
+	if _, err := organizer.ChangeBuyer.Call(t.Context(), office.AsOperator(""), change); err != nil {
+		t.Fatal(err)
+	}
 	for _, path := range []string{at, at + "/pay", link, "/api/v1/orders/" + id.String() + "/tickets"} {
 		buyer.get(s, path).want(410).wantText("address of this order was changed")
 	}

@@ -1,4 +1,4 @@
-package orderdesk
+package ordersearch
 
 import (
 	"context"
@@ -20,27 +20,21 @@ type Guest struct {
 
 // FindGuests returns the tickets that match an order code, the name of a ticket, or parts of the holder's name. Unlike
 // Find, it does not search mail addresses, so door staff cannot test for one. An error ends the sequence.
-func (d Desk) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, error] {
+func (f Finder) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Guest, error) bool) {
 		if utf8.RuneCountInString(text) < 2 || len(text) > queryBytesMax {
 			yield(Guest{}, invalid("text", "give at least two letters, and at most %d", queryBytesMax))
 			return
 		}
-		words, orders := strings.Fields(
-			foldForSearch(text),
-		), report.Orders(
-			ctx,
-			d.DataClient,
-			d.Vault,
-			d.Event.EventRef,
-		)
+		words := strings.Fields(foldForSearch(text))
+		orders := report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef)
 		matches := func(g Guest) bool {
 			name := foldForSearch(g.Name)
 			return len(words) > 0 &&
 				!slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) })
 		}
-		if o, err := d.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
+		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
 			only, _ := holdfast.ParseTicketName(text)
 			orders = func(yield func(report.Order, error) bool) { yield(o, err) }
 			matches = func(g Guest) bool { return only.Number == 0 || only.Number == g.Ticket.Ref.Number }
@@ -60,14 +54,14 @@ func (d Desk) FindGuests(ctx context.Context, text string) iter.Seq2[Guest, erro
 }
 
 // orderWithCode returns an error of kind holdfast.NotFound if the text is not the code of an order.
-func (d Desk) orderWithCode(ctx context.Context, text string) (report.Order, error) {
+func (f Finder) orderWithCode(ctx context.Context, text string) (report.Order, error) {
 	code, err := holdfast.ParseOrderCode(text)
 	if err != nil {
 		return report.Order{}, holdfast.OrderUnknown
 	}
-	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code)
+	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code)
 	if err != nil {
 		return report.Order{}, err
 	}
-	return d.Order(ctx, o.ID)
+	return f.Order(ctx, o.ID)
 }

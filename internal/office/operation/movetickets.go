@@ -1,4 +1,4 @@
-package orderdesk
+package operation
 
 // This file moves tickets to another date of their show.
 
@@ -8,50 +8,57 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
-// MoveTickets moves tickets of an order to another date. names are as for TicketSeats; none means all valid ones that the
-// buyer holds. seats are as for Desk.Seats, one for each ticket that is no extra; none means the same seats as before.
+func init() { handleChange(organizer.MoveTickets, moveTickets, showMovedOrder) }
+
+// moveTickets moves tickets of an order to another date. If the request names no tickets, those are all valid ones that
+// the buyer holds. If it names no seats, they get the same seats as before.
 //
 // It holds the new seats, stores the buyer with that hold, and then sends the one command that changes tickets. So after
 // any error the buyer has either the old tickets or the new ones.
-func (d Desk) MoveTickets(
-	ctx context.Context,
-	o *report.Order,
-	names []string,
-	date *view.Event,
-	seats []string,
-) error {
-	if d.Vault == nil && (o.MailHash != holdfast.MailHash{} || len(d.Event.Spec.AllQuestions()) > 0) {
+func moveTickets(c *Call, in *organizer.MoveRequest) error {
+	date, err := c.otherDate(in.Date)
+	if err != nil {
+		return err
+	}
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	if c.Vault == nil && (o.MailHash != holdfast.MailHash{} || len(c.Event.Spec.AllQuestions()) > 0) {
 		return errNoVault
 	}
-	tickets, err := ticketsToMove(&o.Order, names)
+	tickets, err := ticketsToMove(&o.Order, in.Tickets)
 	if err != nil {
 		return err
 	}
-	there := d
-	there.Event = date
-	h, tickets, err := there.holdInPlaceOf(ctx, d.Event, tickets, seats)
+	there := *c
+	there.Event = &date
+	h, tickets, err := there.holdInPlaceOf(c.Event, tickets, in.Seats)
 	if err != nil {
 		return err
 	}
-	request := client.MoveTicketsRequest{Event: d.Event.EventRef, Order: o.ID, To: h.ID}
+	cmd := &command.MoveTickets{Order: o.ID, To: h.ID}
 	for _, t := range tickets {
-		request.Tickets = append(request.Tickets, t.Number)
+		cmd.Tickets = append(cmd.Tickets, t.Number)
 	}
 	if buyer := buyerOn(o.Person, tickets, h.Seats); buyer != (person.Person{}) {
-		request.MailHash, err = d.Vault.MailHash(date.ID, buyer.Mail), there.storeBuyer(ctx, h.ID.Order(), buyer)
+		cmd.MailHash = c.Vault.MailHash(date.ID, buyer.Mail)
+		err = there.storeBuyer(h.ID.Order(), buyer)
 	}
 	if err == nil {
-		err = d.StaffClient.MoveTickets(ctx, request)
+		err = c.send(cmd)
 	}
 	if err != nil { // if the move has happened after all, this is refused; if it fails, the hold expires
-		_ = d.DataClient.Release(
-			context.WithoutCancel(ctx),
+		_ = c.DataClient.Release(
+			context.WithoutCancel(c),
 			client.HoldRef{Event: date.EventRef, Hold: h.ID, Buyer: h.Buyer},
 		)
 	}
@@ -69,9 +76,9 @@ func ticketsToMove(o *holdfast.Order, names []string) (tickets []holdfast.Ticket
 		case err != nil:
 			return nil, err
 		case !t.Valid():
-			return nil, invalid("tickets", "ticket %s is not valid, but %s; nothing was moved", name, t.Status)
+			return nil, invalidOrder("tickets", "ticket %s is not valid, but %s; nothing was moved", name, t.Status)
 		case !t.Holder.IsZero():
-			return nil, invalid(
+			return nil, invalidOrder(
 				"tickets",
 				"a friend has ticket %s: give it back to the buyer first; nothing was moved",
 				name,
@@ -87,16 +94,16 @@ func ticketsToMove(o *holdfast.Order, names []string) (tickets []holdfast.Ticket
 		)
 	}
 	if !slices.ContainsFunc(tickets, func(t holdfast.Ticket) bool { return !t.Extra }) {
-		return nil, invalid("tickets", "choose at least one valid ticket; extras move only with one; nothing was moved")
+		return nil, invalidOrder("tickets", "choose at least one valid ticket; extras move only with one; nothing was moved")
 	}
 	return tickets, nil
 }
 
-// holdInPlaceOf holds seats and extras of the desk's event for tickets of another date. It returns the tickets in the
+// holdInPlaceOf holds seats and extras of the call's event for tickets of another date. It returns the tickets in the
 // order of the hold's seats.
-func (d Desk) holdInPlaceOf(ctx context.Context, from *view.Event, tickets []holdfast.Ticket,
+func (c *Call) holdInPlaceOf(from *view.Event, tickets []holdfast.Ticket,
 	seats []string) (h holdfast.Hold, sorted []holdfast.Ticket, err error) {
-	request := client.StaffHoldRequest{Event: d.Event.EventRef}
+	request := client.StaffHoldRequest{Event: c.Event.EventRef}
 	var same []string
 	var extras []holdfast.Ticket
 	for _, t := range tickets {
@@ -105,7 +112,7 @@ func (d Desk) holdInPlaceOf(ctx context.Context, from *view.Event, tickets []hol
 			continue
 		}
 		priceType := from.Layout.PriceType(t.Type)
-		if _, err := d.Event.Spec.FindPriceType(priceType); err != nil {
+		if _, err := c.Event.Spec.FindPriceType(priceType); err != nil {
 			priceType = ""
 		}
 		sorted, same = append(sorted, t), append(same, from.Layout.Label(t.Seat))
@@ -114,14 +121,14 @@ func (d Desk) holdInPlaceOf(ctx context.Context, from *view.Event, tickets []hol
 	if len(seats) == 0 {
 		seats = same
 	} else if len(seats) != len(same) {
-		return h, nil, invalid(
+		return h, nil, invalidOrder(
 			"seats",
 			"give one seat for each ticket (%d), not %d; nothing was moved",
 			len(same),
 			len(seats),
 		)
 	}
-	units, err := d.freeSeats(ctx, seats)
+	units, err := c.freeSeats(seats)
 	if err != nil {
 		return h, nil, err
 	}
@@ -137,24 +144,24 @@ func (d Desk) holdInPlaceOf(ctx context.Context, from *view.Event, tickets []hol
 		})
 		request.Selections = append(request.Selections, client.Extra{Name: name, Count: len(sorted) - before})
 	}
-	h, err = d.StaffClient.StaffHold(ctx, request)
+	h, err = c.Client.StaffHold(c, request)
 	return h, sorted, err
 }
 
 // freeSeats finds the named seats, and fails if one is not free.
-func (d Desk) freeSeats(ctx context.Context, names []string) ([]holdfast.SeatIndex, error) {
-	states, err := d.DataClient.Seats(ctx, d.Event.EventRef)
+func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
+	states, err := c.DataClient.Seats(c, c.Event.EventRef)
 	if err != nil {
 		return nil, err
 	}
-	units, err := d.findSeats(
+	units, err := c.findSeats(
 		names,
 		func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free },
 	)
 	for _, unit := range units {
 		if state := states.States[unit]; state != holdfast.Free {
-			return nil, invalid("seats", "%s is %s on that date: choose another seat; nothing was moved",
-				d.Event.Layout.Label(unit), state)
+			return nil, invalidOrder("seats", "%s is %s on that date: choose another seat; nothing was moved",
+				c.Event.Layout.Label(unit), state)
 		}
 	}
 	return units, err
@@ -175,4 +182,38 @@ func buyerOn(old person.Person, tickets []holdfast.Ticket, seats []holdfast.Seat
 	buyer := person.Person{Mail: old.Mail, Name: old.Name, Language: old.Language}
 	buyer.Answers, _ = person.NewAnswers(answers) // cannot fail: they are no more than before
 	return buyer
+}
+
+// otherDate reads another date of the call's show.
+func (c *Call) otherDate(name string) (view.Event, error) {
+	errDate := apierror.Invalid("date", "give another date of the show %s; nothing was moved", c.Event.Spec.ShowName())
+	if name == "" {
+		return view.Event{}, errDate
+	}
+	date, err := c.DataClient.Event(c, ParseEventRef(name))
+	if errors.Is(err, holdfast.NotFound) ||
+		err == nil && (date.ID == c.Event.ID || !slices.Contains(c.Event.Dates, date.ID)) {
+		return view.Event{}, errDate
+	}
+	return date, err
+}
+
+// showMovedOrder returns the latest order on the request's date that has got tickets of the request's order.
+func showMovedOrder(c *Call, in *organizer.MoveRequest) (out organizer.Order, _ error) {
+	date, err := c.otherDate(in.Date)
+	if err != nil {
+		return out, err
+	}
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return out, err
+	}
+	for _, move := range slices.Backward(o.MovedTo) {
+		if move.Event == date.ID {
+			there := *c
+			there.Event = &date
+			return showOrder(&there, &organizer.OrderRef{Order: move.Order.String()})
+		}
+	}
+	return out, apierror.NotFound("order")
 }

@@ -1,29 +1,56 @@
-package orderdesk
+package operation
+
+// This file reads the new date of a postponed event.
 
 import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
-// NewDate holds a postponed event's new times as entered by staff, in the formats of timezone.Parse. Only Starts is
-// required.
-type NewDate struct {
-	Starts      string
-	Doors, Ends string // if empty, they keep their distance from the start by the clock on the wall
-	RefundUntil string // defaults to one day before the start; see also organizer.NoReturns
+// newDate is when a postponed event takes place. Times in the venue's time zone stay the same on the clock if that zone's
+// rules change.
+type newDate struct {
+	Doors, Starts, Ends time.Time // Doors and Ends are zero unless the event has them
+	// RefundUntil is the deadline for buyers to return their orders themselves. If zero, only the organizer can refund.
+	RefundUntil time.Time
 }
 
-// Parse interprets n's times in the venue's time zone. If one cannot be read, the error says which. The shard decides
-// whether they fit the event.
-func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, err error) {
+// command returns the command that postpones e.
+func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
+	zone := e.Spec.TimeZone.Name
+	return &command.PostponeEvent{ExpectedVersion: e.Version, Confirm: confirm,
+		Doors: localTime(to.Doors, zone), Starts: localTime(to.Starts, zone), Ends: localTime(to.Ends, zone),
+		RefundUntilMs: holdfast.WallMs(to.RefundUntil)}
+}
+
+// localTime converts t. It keeps the time on the clock too if t is in the given zone, unless that time occurs twice.
+func localTime(t time.Time, zone string) eventspec.LocalTime {
+	out, clock := eventspec.LocalTime{UnixMs: holdfast.WallMs(t)}, t.Format(time.DateTime)
+	if t.IsZero() || zone == "" || t.Location().String() != zone || t.Nanosecond() != 0 {
+		return out
+	}
+	for d := 30 * time.Minute; d <= 2*time.Hour; d += 30 * time.Minute {
+		if t.Add(d).Format(time.DateTime) == clock || t.Add(-d).Format(time.DateTime) == clock {
+			return out
+		}
+	}
+	out.Local = strings.TrimSuffix(clock, ":00")
+	return out
+}
+
+// parseNewDate interprets a request's times in the venue's time zone. If one cannot be read, the error says which. The
+// shard decides whether they fit the event.
+func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time) (to newDate, err error) {
 	zone, old := spec.TimeZone.Name, &spec.Details
 	if to.Starts, err = parseTime(n.Starts, zone); err != nil {
-		return to, invalid("starts", "%v", err)
+		return to, invalidOrder("starts", "%v", err)
 	}
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
 	to.Doors, to.Ends = shifted(old.Doors, old.Starts, starts, zone), shifted(old.Ends, old.Starts, starts, zone)
@@ -40,7 +67,7 @@ func (n NewDate) Parse(spec *eventspec.Spec, now time.Time) (to client.NewDate, 
 			continue
 		}
 		if *f.time, err = parseTime(f.text, zone); err != nil {
-			return to, invalid(f.field, "%v", err)
+			return to, invalidOrder(f.field, "%v", err)
 		}
 	}
 	return to, nil
@@ -90,8 +117,8 @@ func onTheWall(t time.Time) time.Time {
 	return t.UTC().Add(time.Duration(offset) * time.Second)
 }
 
-// DescribeDate returns a sentence with all times of a new date, in the venue's time zone.
-func DescribeDate(to client.NewDate, zone string) string {
+// describeDate returns a sentence with all times of a new date, in the venue's time zone.
+func describeDate(to newDate, zone string) string {
 	var parts []string
 	for _, f := range []struct {
 		text string

@@ -1,22 +1,53 @@
-package orderdesk
+// Package ordersearch finds the orders of an event by whatever a caller can tell the staff: a name as it was heard, an
+// address, a seat, a code or a reference.
+package ordersearch
 
 import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"iter"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
+
+// Finder reads and searches the orders of one event. It is safe for concurrent use. Its errors never contain a buyer's
+// name or mail address.
+type Finder struct {
+	Event *view.Event
+	// Client reads orders and, with a Vault, buyers' personal data. Those require a certificate with the settlement or
+	// operator role, so the caller must check the permissions of the person who asks.
+	Client *client.Client
+	Vault  *person.Vault // decrypts personal data; nil means names and mail addresses are not available
+}
+
+// Order reads an order together with its buyer's personal data. If the order belongs to an event other than f.Event, it
+// returns an error of kind holdfast.NotFound.
+func (f Finder) Order(ctx context.Context, id holdfast.OrderID) (o report.Order, err error) {
+	if o.Order, err = f.Client.GetOrder(ctx, f.Event.EventRef, id); err == nil && f.Vault != nil {
+		o.Person, _, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, id.Hold())
+		if err == nil {
+			o.Holders, err = f.Vault.LookupHolders(ctx, person.StoreOf(f.Client), f.Event.EventRef, &o.Order)
+		}
+	}
+	return o, err
+}
+
+func invalid(field, format string, args ...any) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "order", Field: field, Message: fmt.Sprintf(format, args...)}
+}
 
 // queryBytesMax limits the search text. It is large enough for a pasted order link.
 const queryBytesMax = 512
@@ -39,18 +70,18 @@ type Match struct {
 //
 // Unless the text names one order or is a buyer's complete address, Search reads all orders of the event, because names
 // are encrypted and have no index. An error ends the sequence.
-func (d Desk) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
+func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Match, error) bool) {
-		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
+		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) {
 			return
 		}
-		q, err := d.parseQuery(ctx, text)
+		q, err := f.parseQuery(ctx, text)
 		if err != nil {
 			yield(Match{}, err)
 			return
 		}
-		for o, err := range report.Orders(ctx, d.DataClient, d.Vault, d.Event.EventRef) {
+		for o, err := range report.Orders(ctx, f.Client, f.Vault, f.Event.EventRef) {
 			fits := same
 			if err == nil && text != "" {
 				fits = q.likenessOf(&o)
@@ -63,9 +94,9 @@ func (d Desk) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
 }
 
 // Find is Search without the orders that are only similar.
-func (d Desk) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
+func (f Finder) Find(ctx context.Context, text string) iter.Seq2[report.Order, error] {
 	return func(yield func(report.Order, error) bool) {
-		for match, err := range d.Search(ctx, text) {
+		for match, err := range f.Search(ctx, text) {
 			if !match.Similar && !yield(match.Order, err) {
 				return
 			}
@@ -83,24 +114,24 @@ func CanLookUp(text string) bool {
 }
 
 // LookUp is the cheap part of Search. It finds orders by id, order code, ticket code or a complete address.
-func (d Desk) LookUp(ctx context.Context, text string) iter.Seq2[Match, error] {
+func (f Finder) LookUp(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
 	return func(yield func(Match, error) bool) {
-		if d.findNamed(ctx, text, yield) || d.findByAddress(ctx, text, yield) {
+		if f.findNamed(ctx, text, yield) || f.findByAddress(ctx, text, yield) {
 			return
 		}
-		if o, err := d.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
+		if o, err := f.orderWithCode(ctx, TrimTicketNumber(text)); !errors.Is(err, holdfast.NotFound) {
 			yield(Match{Order: o}, err)
 		}
 	}
 }
 
 // findNamed reports whether the text names one order, and passes that to yield if the event has it.
-func (d Desk) findNamed(ctx context.Context, text string, yield func(Match, error) bool) bool {
-	id, named, err := d.namedOrder(ctx, text)
+func (f Finder) findNamed(ctx context.Context, text string, yield func(Match, error) bool) bool {
+	id, named, err := f.namedOrder(ctx, text)
 	var o report.Order
 	if named && err == nil {
-		o, err = d.Order(ctx, id)
+		o, err = f.Order(ctx, id)
 	}
 	if named && !errors.Is(err, holdfast.NotFound) {
 		yield(Match{Order: o}, err)
@@ -110,18 +141,18 @@ func (d Desk) findNamed(ctx context.Context, text string, yield func(Match, erro
 
 // findByAddress is the fast path of Search for a complete email address: the shard looks up the orders by the address's
 // hash. It passes them to yield, and reports whether it called yield at all.
-func (d Desk) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
-	if d.Vault == nil {
+func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
+	if f.Vault == nil {
 		return false
 	}
-	contact := d.Vault.MailHash(d.Event.ID, text)
+	contact := f.Vault.MailHash(f.Event.ID, text)
 	if contact == (holdfast.MailHash{}) {
 		return false
 	}
-	for order, err := range d.DataClient.OrdersOf(ctx, d.Event.EventRef, contact) {
+	for order, err := range f.Client.OrdersOf(ctx, f.Event.EventRef, contact) {
 		o, hasPerson := report.Order{Order: order}, false
 		if err == nil {
-			o.Person, hasPerson, err = d.Vault.Lookup(ctx, person.StoreOf(d.DataClient), d.Event.EventRef, o.ID.Hold())
+			o.Person, hasPerson, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue
@@ -141,7 +172,7 @@ var (
 )
 
 // namedOrder returns the order that text identifies directly, by a full id or a ticket code.
-func (d Desk) namedOrder(ctx context.Context, text string) (id holdfast.OrderID, named bool, err error) {
+func (f Finder) namedOrder(ctx context.Context, text string) (id holdfast.OrderID, named bool, err error) {
 	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
 		_, err := hex.Decode(id[:], []byte(match[1]))
 		return id, true, err
@@ -150,8 +181,8 @@ func (d Desk) namedOrder(ctx context.Context, text string) (id holdfast.OrderID,
 	if !named {
 		return id, false, nil
 	}
-	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code.Ticket.Order)
-	if err == nil && (code.Ticket.Event != d.Event.ID || code.Ticket.Check != o.ID.Check()) {
+	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code.Ticket.Order)
+	if err == nil && (code.Ticket.Event != f.Event.ID || code.Ticket.Check != o.ID.Check()) {
 		err = holdfast.OrderUnknown
 	}
 	return o.ID, true, err
@@ -161,17 +192,17 @@ func (d Desk) namedOrder(ctx context.Context, text string) (id holdfast.OrderID,
 func TrimTicketNumber(text string) string { return ticketNumberSuffix.ReplaceAllString(text, "$1") }
 
 // OrderID returns the id of the order that text names by its id or its short code.
-func (d Desk) OrderID(ctx context.Context, text string) (holdfast.OrderID, error) {
+func (f Finder) OrderID(ctx context.Context, text string) (holdfast.OrderID, error) {
 	code, err := holdfast.ParseOrderCode(text)
 	if err != nil {
 		return holdfast.ParseOrderID(text)
 	}
-	o, err := d.DataClient.OrderByCode(ctx, d.Event.EventRef, code)
+	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code)
 	return o.ID, err
 }
 
-// A query holds each possible interpretation of a search text. Fields that do not apply are zero.
-type query struct {
+// A parsedQuery holds each possible interpretation of a search text. Fields that do not apply are zero.
+type parsedQuery struct {
 	text           string
 	words          []nameWord
 	partialOrderID string
@@ -184,19 +215,19 @@ type query struct {
 	orders         map[holdfast.OrderID]bool // orders that match by access code, payment attempt or outbox task
 }
 
-func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) {
+func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err error) {
 	switch {
 	case text == "":
 		return q, nil
 	case len(text) > queryBytesMax:
 		return q, invalid("query", "%d bytes, at most %d", len(text), queryBytesMax)
 	}
-	q = query{text: text, words: nameWords(text), seat: newSeatQuery(d.Event.Layout, text),
+	q = parsedQuery{text: text, words: nameWords(text), seat: newSeatQuery(f.Event.Layout, text),
 		orders: map[holdfast.OrderID]bool{}}
 	if lower := strings.ToLower(text); partialOrderIDPattern.MatchString(lower) {
 		q.partialOrderID = lower
 	}
-	q.seats, _ = d.Event.Layout.FindSeats(text) // lists, and labels without letters or digits
+	q.seats, _ = f.Event.Layout.FindSeats(text) // lists, and labels without letters or digits
 	q.orderCode, _ = holdfast.ParseOrderCode(TrimTicketNumber(text))
 	q.buyer, _ = holdfast.ParseBuyerID(text)
 	q.mailHash, _ = holdfast.ParseMailHash(text)
@@ -207,14 +238,14 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 	if err != nil {
 		code = eventspec.AccessCodeOf(text)
 	}
-	for o, err := range d.DataClient.OrdersWithCode(ctx, d.Event.EventRef, code) {
+	for o, err := range f.Client.OrdersWithCode(ctx, f.Event.EventRef, code) {
 		if err != nil {
 			return q, err
 		}
 		q.orders[o.ID] = true
 	}
 	// Ignore a permission error: if the user's role may not read payments, the search continues without this lookup.
-	if err := d.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
+	if err := f.findByPaymentOrEffect(ctx, &q); !errors.Is(err, holdfast.Denied) {
 		return q, err
 	}
 	return q, nil
@@ -222,9 +253,9 @@ func (d Desk) parseQuery(ctx context.Context, text string) (q query, err error) 
 
 // findByPaymentOrEffect adds an order to q.orders if the search text is the id of one of its payments (such as
 // pi_3Mt1abc), or of one of its effects (background tasks), for example a pending refund (such as eff_1).
-func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
+func (f Finder) findByPaymentOrEffect(ctx context.Context, q *parsedQuery) error {
 	if id, err := holdfast.ParseEffectID(q.text); err == nil {
-		for e, err := range conn.Of(d.DataClient).Effects(ctx, d.Event.Shard) {
+		for e, err := range conn.Of(f.Client).Effects(ctx, f.Event.Shard) {
 			if err != nil || e.ID == id {
 				q.orders[e.Hold.Order()] = err == nil
 				return err
@@ -234,7 +265,7 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	if !strings.HasPrefix(q.text, "pi_") {
 		return nil
 	}
-	all, err := d.DataClient.Payments(ctx, d.Event.EventRef)
+	all, err := f.Client.Payments(ctx, f.Event.EventRef)
 	for _, p := range all.Payments {
 		if p.Ref == q.text {
 			q.orders[p.Hold.Order()] = true
@@ -243,7 +274,7 @@ func (d Desk) findByPaymentOrEffect(ctx context.Context, q *query) error {
 	return err
 }
 
-func (q *query) likenessOf(o *report.Order) likeness {
+func (q *parsedQuery) likenessOf(o *report.Order) likeness {
 	switch {
 	case q.orders[o.ID],
 		o.Payment == q.text,
@@ -288,9 +319,9 @@ func InState(orders iter.Seq2[report.Order, error], state string) iter.Seq2[repo
 
 // Table returns the orders that match a search text and a state, as a spreadsheet. If text and state are both empty,
 // the table has one row for each ticket. Otherwise it has one row for each order.
-func (d Desk) Table(ctx context.Context, text, state string) sheet.Table {
+func (f Finder) Table(ctx context.Context, text, state string) sheet.Table {
 	if text == "" && state == "" {
-		return report.TicketTable(d.Event, d.Find(ctx, ""))
+		return report.TicketTable(f.Event, f.Find(ctx, ""))
 	}
-	return report.OrderTable(d.Event, InState(d.Find(ctx, text), state))
+	return report.OrderTable(f.Event, InState(f.Find(ctx, text), state))
 }

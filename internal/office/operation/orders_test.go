@@ -1,6 +1,7 @@
-package orderdesk_test
+package operation
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,8 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
-	"github.com/holdfast-db/holdfast/internal/office/orderdesk"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -27,9 +27,33 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// desk finds the orders of an event, and changes them with the handlers of the operations.
+type desk struct {
+	ordersearch.Finder
+	StaffClient *client.Client
+}
+
+func (d desk) call(ctx context.Context) *Call {
+	return &Call{Context: ctx, Service: New(Config{DataClient: d.Client, Vault: d.Vault}), Event: d.Event,
+		Client: d.StaffClient}
+}
+
+func (d desk) changeBuyer(ctx context.Context, id holdfast.OrderID, name, mail string) error {
+	in := organizer.BuyerChange{Name: name, Mail: mail}
+	in.Order = id.String()
+	return changeBuyer(d.call(ctx), &in)
+}
+
+// reseatFirst moves the first ticket of an order.
+func (d desk) reseatFirst(ctx context.Context, id holdfast.OrderID, to ...string) error {
+	in := organizer.ReseatRequest{Tickets: []string{"1"}, To: to}
+	in.Order = id.String()
+	return reseat(d.call(ctx), &in)
+}
+
 // newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
 // access code and two payment attempts.
-func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other view.Event) {
+func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event) {
 	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
 	spec := eventspec.Spec{
 		Name:     "gala",
@@ -47,12 +71,8 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 	cluster, ctx := testcluster.New(t, testcluster.Config{Shards: 1}), t.Context()
 	event, c := cluster.LoadEvent(spec), cluster.Client()
 	e := must(c.Event(ctx, event))
-	d = orderdesk.Desk{
-		Event:       &e,
-		StaffClient: c,
-		DataClient:  c,
-		Vault:       person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
-	}
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
+	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
 	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
@@ -89,7 +109,7 @@ func newDesk(t *testing.T) (d orderdesk.Desk, orders []holdfast.OrderID, other v
 	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
 }
 
-func finds(t *testing.T, d orderdesk.Desk, want []holdfast.OrderID, texts ...any) {
+func finds(t *testing.T, d desk, want []holdfast.OrderID, texts ...any) {
 	t.Helper()
 	for _, text := range texts {
 		var got []holdfast.OrderID
@@ -150,10 +170,10 @@ func TestSearchForgivesSpelling(t *testing.T) {
 
 func TestChangesKeepTheRest(t *testing.T) {
 	d, orders, _ := newDesk(t)
-	ctx, first := t.Context(), []holdfast.SeatIndex{0}
+	ctx := t.Context()
 	for _, err := range []error{
-		d.ChangeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.Reseat(ctx, orders[0], first, []string{"Stalls/A/2"}, false),
-		d.Reseat(ctx, orders[0], first, []string{"Roof"}, false), d.Reseat(ctx, orders[0], first, nil, false),
+		d.changeBuyer(ctx, orders[0], "Jürgen", "jürgen"), d.reseatFirst(ctx, orders[0], "Stalls/A/2"),
+		d.reseatFirst(ctx, orders[0], "Roof"), d.reseatFirst(ctx, orders[0]),
 	} {
 		if !errors.Is(err, holdfast.Invalid) || strings.Contains(err.Error(), "rgen") {
 			t.Errorf("bad input: %v", err)
@@ -165,9 +185,9 @@ func TestChangesKeepTheRest(t *testing.T) {
 	// Changing the buyer's details can add an encryption key, and an order can have only a few. Repeating the same
 	// change must not use them up.
 	for range 10 {
-		must(0, d.ChangeBuyer(ctx, orders[0], "", "jg@example.org"))
+		must(0, d.changeBuyer(ctx, orders[0], "", "jg@example.org"))
 	}
-	must(0, d.Reseat(ctx, orders[0], first, []string{"Stalls/A/5"}, false))
+	must(0, d.reseatFirst(ctx, orders[0], "Stalls/A/5"))
 	o := must(d.Order(ctx, orders[0]))
 	if got := fmt.Sprint(
 		o.Person.Name,
@@ -201,7 +221,7 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 			Amount: h.Amount, MailHash: holdfast.MailHash{1}})).ID
 		send := func(name, mail string, ticketVersion uint16) {
 			t.Helper()
-			must(0, d.ChangeBuyer(ctx, id, name, mail))
+			must(0, d.changeBuyer(ctx, id, name, mail))
 			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
 				t.Errorf(
 					"%s, %s: ticketVersion %d, want %d; language %s",
@@ -217,46 +237,10 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 		send("Ann", "A@example.org", 0)
 		broken := d
 		broken.StaffClient = closed
-		if broken.ChangeBuyer(ctx, id, "", "b@example.org") == nil {
+		if broken.changeBuyer(ctx, id, "", "b@example.org") == nil {
 			t.Fatal("the mail was sent without a cluster")
 		}
 		send("", "b@example.org", 1)
 		send("", "b@example.org", 1)
-	}
-}
-
-func TestNewDate(t *testing.T) {
-	const zone, form = "Europe/Berlin", "2006-01-02 15:04 MST"
-	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}}
-	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", zone))
-	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", zone))
-	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
-	to := must(orderdesk.NewDate{Starts: summer, RefundUntil: organizer.NoReturns}.Parse(&spec, now))
-	if to.Doors.Format(form) != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
-		t.Errorf("%+v", to)
-	}
-	for field, date := range map[string]orderdesk.NewDate{"starts": {Starts: "2027-03-28 02:30"},
-		"doors": {Starts: summer, Doors: "18:00"}, "refund-until": {Starts: summer, RefundUntil: "soon"}} {
-		var e *holdfast.Error
-		if _, err := date.Parse(&spec, now); !errors.As(err, &e) || e.Field != field {
-			t.Errorf("%s: %v", field, err)
-		}
-	}
-
-	// A festival keeps its days and hours if the clocks change during the old date, the new one, or both.
-	for _, c := range []struct{ starts, ends, newStart, newEnd string }{
-		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-03-26 14:00", "2032-03-28 23:00 CEST"},
-		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-10-29 14:00", "2032-10-31 23:00 CET"},
-		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-06-11 14:00", "2032-06-13 23:00 CEST"},
-		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-10-29T12:00:00Z", "2032-10-31 23:00 CET"},
-		{"2031-06-13 22:00", "2031-06-14 02:30", "2032-03-27 22:00", "2032-03-28 03:30 CEST"}, // 02:30 does not exist
-	} {
-		spec.Details = eventspec.Details{
-			Starts: must(timezone.Parse(c.starts, zone)),
-			Ends:   must(timezone.Parse(c.ends, zone)),
-		}
-		if to := must(orderdesk.NewDate{Starts: c.newStart}.Parse(&spec, now)); to.Ends.Format(form) != c.newEnd {
-			t.Errorf("%+v: it ends at %s", c, to.Ends.Format(form))
-		}
 	}
 }

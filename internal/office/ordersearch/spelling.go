@@ -1,4 +1,4 @@
-package orderdesk
+package ordersearch
 
 import (
 	"slices"

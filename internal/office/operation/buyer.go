@@ -1,0 +1,69 @@
+package operation
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file corrects the buyer of an order.
+
+func init() { handleChange(organizer.ChangeBuyer, changeBuyer, showOrder) }
+
+var errNoVault = invalidOrder("master-keys-file", "names, addresses and answers need the master keys; nothing was changed")
+
+// changeBuyer corrects the name or the mail address of an order, and mails the order to the buyer. An empty field
+// stays unchanged. If the order has no address, no mail is sent. It is safe to retry after an error.
+func changeBuyer(c *Call, in *organizer.BuyerChange) error {
+	o, err := c.Order(in.Order)
+	if err != nil {
+		return err
+	}
+	if c.Vault == nil {
+		return errNoVault
+	}
+	name := strings.TrimSpace(in.Name)
+	buyer := o.Person
+	buyer.Name = cmp.Or(name, buyer.Name)
+	buyer.Mail = cmp.Or(in.Mail, buyer.Mail)
+	// The MailOrder command reissues the tickets and increments the order's ticket version if it is passed a new hash
+	// of the email address. That must happen only if the address has really changed. The hash stored in the order
+	// cannot show this: it may be missing, or computed with a key that has since been removed.
+	//
+	// So when the address changes, store the next ticket version in TicketVersionMin, and keep passing the hash until
+	// the order has reached that version. A retry then works even if the new address is already stored.
+	mailHash := c.Vault.MailHash(c.Event.ID, buyer.Mail)
+	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
+	if hadAddress && mailHash != c.Vault.MailHash(c.Event.ID, o.Person.Mail) {
+		buyer.TicketVersionMin, buyer.PreviousMail = o.TicketVersion+1, o.Person.Mail
+	}
+	firstAddress := o.MailHash == holdfast.MailHash{}
+	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {
+		mailHash = holdfast.MailHash{}
+	}
+	// Skip needless writes. Each write creates a new encryption key, and the number of keys per order is limited.
+	if buyer != o.Person {
+		if err := c.storeBuyer(o.ID, buyer); err != nil {
+			return err
+		}
+	}
+	if buyer.Mail == "" {
+		if name == "" {
+			return invalidOrder("mail", "the order has no address; nothing was sent")
+		}
+		return nil
+	}
+	return c.send(&command.MailOrder{Order: o.ID, MailHash: mailHash})
+}
+
+func (c *Call) storeBuyer(id holdfast.OrderID, buyer person.Person) error {
+	blob, err := c.Vault.Encrypt(c, c.Event.ID, id.Hold(), buyer)
+	if err != nil {
+		return err
+	}
+	return person.StoreOf(c.DataClient).PutPerson(c, c.Event.EventRef, id.Hold(), blob)
+}

@@ -1,0 +1,48 @@
+package operation
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+)
+
+func TestNewDate(t *testing.T) {
+	const zone, form = "Europe/Berlin", "2006-01-02 15:04 MST"
+	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}}
+	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", zone))
+	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", zone))
+	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
+	to := must(parseNewDate(organizer.Postponement{Starts: summer, RefundUntil: organizer.NoReturns}, &spec, now))
+	if to.Doors.Format(form) != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
+		t.Errorf("%+v", to)
+	}
+	for field, date := range map[string]organizer.Postponement{"starts": {Starts: "2027-03-28 02:30"},
+		"doors": {Starts: summer, Doors: "18:00"}, "refund-until": {Starts: summer, RefundUntil: "soon"}} {
+		var e *holdfast.Error
+		if _, err := parseNewDate(date, &spec, now); !errors.As(err, &e) || e.Field != field {
+			t.Errorf("%s: %v", field, err)
+		}
+	}
+
+	// A festival keeps its days and hours if the clocks change during the old date, the new one, or both.
+	for _, c := range []struct{ starts, ends, newStart, newEnd string }{
+		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-03-26 14:00", "2032-03-28 23:00 CEST"},
+		{"2031-06-13 14:00", "2031-06-15 23:00", "2032-10-29 14:00", "2032-10-31 23:00 CET"},
+		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-06-11 14:00", "2032-06-13 23:00 CEST"},
+		{"2032-03-26 14:00", "2032-03-28 23:00", "2032-10-29T12:00:00Z", "2032-10-31 23:00 CET"},
+		{"2031-06-13 22:00", "2031-06-14 02:30", "2032-03-27 22:00", "2032-03-28 03:30 CEST"}, // 02:30 does not exist
+	} {
+		spec.Details = eventspec.Details{
+			Starts: must(timezone.Parse(c.starts, zone)),
+			Ends:   must(timezone.Parse(c.ends, zone)),
+		}
+		if to := must(parseNewDate(organizer.Postponement{Starts: c.newStart}, &spec, now)); to.Ends.Format(form) != c.newEnd {
+			t.Errorf("%+v: it ends at %s", c, to.Ends.Format(form))
+		}
+	}
+}

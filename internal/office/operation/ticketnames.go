@@ -1,0 +1,89 @@
+package operation
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+)
+
+// This file finds the tickets of an order that a request names, by their seats or their numbers.
+
+// seatsNamed converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
+// prints. Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on
+// selects any such unit in the order, but is refused if that would choose between price types.
+func (c *Call) seatsNamed(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
+	layout := c.Event.Layout
+	var untyped []holdfast.Ticket // chosen by a name without a price type
+	seats, err := c.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
+		i := slices.IndexFunc(
+			o.Tickets,
+			func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved },
+		)
+		if i >= 0 && priceType == "" {
+			untyped = append(untyped, o.Tickets[i])
+		}
+		return i >= 0 && (priceType == "" || priceType == layout.PriceType(o.Tickets[i].Type))
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, chosen := range untyped {
+		place := layout.Label(chosen.Seat)
+		for _, t := range o.Tickets {
+			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) &&
+				layout.Label(t.Seat) == place {
+				return nil, invalidOrder("seat", "%q fits both %q and %q; give one of these names", place,
+					place+" ("+layout.PriceType(chosen.Type)+")", place+" ("+layout.PriceType(t.Type)+")")
+			}
+		}
+	}
+	return seats, nil
+}
+
+// seatsOfTickets returns the seats of the named tickets of order o. A name is a ticket's number in the order, its name
+// such as K7M3QXA-2, or its id, in any case.
+func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatIndex, err error) {
+	for _, name := range names {
+		t, err := ticketNamed(o, name)
+		switch {
+		case err != nil:
+			return nil, err
+		case t.Status == holdfast.TicketMoved:
+			return nil, invalidOrder(
+				"ticket",
+				"ticket %s has moved to another date: use its new order; nothing was changed",
+				name,
+			)
+		case t.SeatReturned && t.Status != holdfast.TicketReturned:
+			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
+		}
+		seats = append(seats, t.Seat)
+	}
+	return seats, nil
+}
+
+func ticketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
+	for _, t := range o.Tickets {
+		if name == strconv.Itoa(int(t.Number)) || strings.EqualFold(name, o.TicketID(t).String()) ||
+			strings.EqualFold(name, ordersummary.TicketName(o.Code, t.Number)) {
+			return t, nil
+		}
+	}
+	return holdfast.Ticket{},
+		invalidOrder("ticket", "order %s has the tickets 1 to %d, and no ticket %q", o.Code, len(o.Tickets), name)
+}
+
+// findSeats is Layout.PickSeats for the seats of one order.
+func (c *Call) findSeats(names []string, fits func(holdfast.SeatIndex, string) bool) ([]holdfast.SeatIndex, error) {
+	if len(names) > holdfast.UnitsPerHoldMax {
+		return nil, invalidOrder("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
+	}
+	units, err := c.Event.Layout.PickSeats(names, fits)
+	if err != nil {
+		return nil, invalidOrder("seat", "%v", err)
+	}
+	return units, nil
+}
