@@ -38,6 +38,11 @@ type FieldError struct {
 	Line    int    // 0 if the description comes from no file
 	Field   string // such as sections[3].tier, numbered as in the file
 	Message string
+
+	// Missing is set if Field is required, and the file does not have it.
+	Missing bool
+	// OneOf is set if the entry at Field must have exactly one of these fields, such as price and price_minor.
+	OneOf []string
 }
 
 func (f *FieldError) Error() string {

@@ -89,15 +89,9 @@ func (f *reader) value(n *yaml.Node, path []string) any {
 			key := n.Content[i]
 			if line := lines[key.Value]; line != 0 {
 				_, _, field := f.find(path)
-				f.errs = append(
-					f.errs,
-					&FieldError{
-						f.name,
-						key.Line,
-						join(field, key.Value),
-						fmt.Sprintf("is already set in line %d", line),
-					},
-				)
+				message := fmt.Sprintf("is already set in line %d", line)
+				f.errs = append(f.errs,
+					&FieldError{File: f.name, Line: key.Line, Field: join(field, key.Value), Message: message})
 			}
 			lines[key.Value] = key.Line
 			m[key.Value] = f.value(n.Content[i+1], append(path, key.Value))
@@ -127,8 +121,10 @@ var number = regexp.MustCompile(`^-?(0|[1-9][0-9_]*)(\.[0-9]+)?$`)
 // addSchemaError translates a schema validation error into readable messages with line numbers, and records them.
 func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 	n, line, field := f.find(e.InstanceLocation)
-	add := func(field, format string, args ...any) {
-		f.errs = append(f.errs, &FieldError{f.name, line, field, fmt.Sprintf(format, args...)})
+	add := func(field, format string, args ...any) *FieldError {
+		added := &FieldError{File: f.name, Line: line, Field: field, Message: fmt.Sprintf(format, args...)}
+		f.errs = append(f.errs, added)
+		return added
 	}
 	at := cmp.Or(field, "event")
 	switch k := e.ErrorKind.(type) {
@@ -140,14 +136,14 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 		}
 	case *kind.Required:
 		for _, name := range k.Missing {
-			add(join(field, name), "is missing")
+			add(join(field, name), "is missing").Missing = true
 		}
 	case *kind.OneOf:
 		var names []string
 		for _, s := range schemaAt(e.SchemaURL).OneOf {
 			names = append(names, s.Required...)
 		}
-		add(at, "needs either %s", strings.Join(names, " or "))
+		add(at, "needs either %s", strings.Join(names, " or ")).OneOf = names
 	case *kind.AnyOf:
 		// The schema allows several forms for this value, and none matches. Report only the error for the last form,
 		// which is the one most often used.

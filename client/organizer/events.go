@@ -125,6 +125,7 @@ type Check struct {
 	Check   string `json:"check"`
 	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
 	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
+	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the advice says why
 }
 
 // DeleteEvent deletes a draft that was never opened, and frees its name.

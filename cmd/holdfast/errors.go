@@ -177,7 +177,7 @@ func (a *app) describeError(err error) errorOutput {
 			e.Hint = "it may have been executed: repeat it only with --command-id " + e.Command
 		case holdfast.NotLeader, holdfast.Unavailable, holdfast.Overloaded, holdfast.Halted:
 			e.Retryable, e.Hint = true, `nothing was changed; "holdfast cluster status" shows which nodes are reachable`
-			if failure.Op == "join" || strings.Contains(failure.Message, "TLS") {
+			if failure.Op == "join" || failure.Subcode == holdfast.SubcodeTLS {
 				e.Hint = "" // that command would fail in the same way
 			}
 		}

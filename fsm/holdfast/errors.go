@@ -65,7 +65,10 @@ func (k Kind) Error() string { return k.String() }
 // processed and refused, for example because a seat is taken, gets an Outcome instead.
 type Error struct {
 	Kind Kind
-	Op   string // the operation, such as "hold create"
+	// Subcode tells errors of one Kind apart for programs, such as SubcodeTLS. Most errors have none, and
+	// nodes send none.
+	Subcode string
+	Op      string // the operation, such as "hold create"
 	// Message says what happened, what it means for the seats and the money, and what to do next.
 	Message    string
 	Field      string        // for Invalid: the name of the invalid field
@@ -75,6 +78,9 @@ type Error struct {
 	Command    CommandID     // for Unknown: the id to repeat the command with
 	Err        error         // the cause
 }
+
+// SubcodeTLS marks an error of the kind Unavailable that has its cause in a missing or refused certificate.
+const SubcodeTLS = "tls"
 
 func (e *Error) Error() string {
 	var b strings.Builder

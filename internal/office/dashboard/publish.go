@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -48,15 +49,15 @@ func (d *Dashboard) publishPage(req *request) error {
 		Timeline []milestone
 	}{Hall: previewHall(&written), Timeline: timeline(&written)}
 	for _, r := range checks.Checks {
-		if strings.HasPrefix(r.Advice, "not checked") && r.Problem == "" {
+		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
 		}
-		r.Problem, _, _ = strings.Cut(r.Problem, `: see "holdfast code`)
-		r.Problem = strings.TrimSuffix(r.Problem, ": correct the event's file and apply it")
-		for _, field := range req.Event.Spec.MissingFields() {
-			if r.Check == "description" {
-				r.Problem = strings.Replace(r.Problem, field, "“"+eventform.Label(field)+"”", 1)
+		if r.Check == "description" {
+			var labels []string
+			for _, field := range req.Event.Spec.MissingFields() {
+				labels = append(labels, "“"+eventform.Label(field)+"”")
 			}
+			r.Problem = eventcheck.Incomplete(labels)
 		}
 		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
 	}

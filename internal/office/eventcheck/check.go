@@ -28,10 +28,11 @@ type Result struct {
 	Check   string `json:"check"`
 	Problem string `json:"problem,omitempty"` // what is wrong and how to fix it; empty if the check passed
 	Advice  string `json:"advice,omitempty"`  // a recommendation that does not block the sale
+	Skipped bool   `json:"skipped,omitempty"` // the check was not made, or only in part; the advice says why
 }
 
 // Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
-// If a mail sender is given, it also signs in to the mail server. If a check has to be skipped, its Advice says so.
+// If a mail sender is given, it also signs in to the mail server. It skips the checks that it may not make.
 func Run(
 	ctx context.Context,
 	c *client.Client,
@@ -41,7 +42,7 @@ func Run(
 	now time.Time,
 ) []Result {
 	return []Result{
-		{Check: "description", Problem: checkDescription(&e.Spec)},
+		{Check: "description", Problem: Incomplete(e.Spec.MissingFields())},
 		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
@@ -69,8 +70,9 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-func checkDescription(s *eventspec.Spec) string {
-	if missing := s.MissingFields(); len(missing) > 0 {
+// Incomplete returns the problem of a description that lacks the named things, or "" if there are none.
+func Incomplete(missing []string) string {
+	if len(missing) > 0 {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""
@@ -85,7 +87,7 @@ func checkSeller(s *eventspec.Spec) string {
 
 func checkPrices(e *view.Event) Result {
 	if e.CodesHidden() {
-		return Result{Check: "prices", Advice: "not checked: your role may not see the event's codes"}
+		return Result{Check: "prices", Skipped: true, Advice: "not checked: your role may not see the event's codes"}
 	}
 	return Result{Check: "prices", Problem: errorText(e.Spec.ValidateNew())}
 }
@@ -116,7 +118,7 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 		Op:    "event",
 		Field: field,
 		Message: fmt.Sprintf(
-			"%s, but %s, so buyers could not pay: correct the event's file and apply it",
+			"%s, but %s, so buyers could not pay: correct the event's checkout",
 			problem,
 			served,
 		),
@@ -139,7 +141,7 @@ phases:
 				continue phases
 			}
 		}
-		return fmt.Sprintf("phase %q needs an access code, but no code is valid in it: see \"holdfast code create\"", p.Name)
+		return fmt.Sprintf("phase %q needs an access code, but no code is valid in it: create one", p.Name)
 	}
 	return ""
 }
@@ -187,6 +189,7 @@ func MailServer(ctx context.Context, sender mail.Sender) Result {
 	if server, ok := sender.(*mail.SMTP); ok {
 		r.Problem = errorText(server.Probe(ctx))
 	} else {
+		r.Skipped = true
 		r.Advice = `not checked: this needs --mail-config; or run "holdfast settings check"`
 	}
 	return r
@@ -199,6 +202,7 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 	for effect, err := range conn.Of(c).Effects(ctx, e.Shard) {
 		switch {
 		case errors.Is(err, holdfast.Denied):
+			r.Skipped = true
 			r.Advice = needsOperator
 			return r
 		case err != nil:
@@ -270,6 +274,7 @@ func checkCluster(ctx context.Context, c *client.Client, e *view.Event, endpoint
 		return r
 	}
 	if len(endpoints) == 0 {
+		r.Skipped = true
 		r.Advice = needsOperator
 	}
 	var problems []string

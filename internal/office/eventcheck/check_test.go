@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -148,11 +149,13 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 		if err := cmp.Or(err, failed); err != nil {
 			t.Fatal(err)
 		}
-		got := fmt.Sprint(eventcheck.Run(t.Context(), c, &e, nil, nil, time.UnixMilli(opens-1)))
+		results := eventcheck.Run(t.Context(), c, &e, nil, nil, time.UnixMilli(opens-1))
+		got := fmt.Sprint(results)
 		if strings.Contains(got, `phase "Members" needs`) == (i == 1) || !strings.Contains(got, "none in all") {
 			t.Errorf("with a code of %+v: %s", terms, got)
 		}
-		if strings.Count(got, "not checked") != 2 {
+		skipped := slices.DeleteFunc(results, func(r eventcheck.Result) bool { return !r.Skipped })
+		if len(skipped) != 2 || strings.Count(got, "not checked") != 2 {
 			t.Errorf("the mail server and the cluster were skipped, but the result is %s", got)
 		}
 	}

@@ -39,8 +39,8 @@ func (f *Form) Build() (eventfile.File, bool) {
 		}
 		for _, e := range errs {
 			name := f.inputAt(e.Field)
-			if either := needsEither.FindStringSubmatch(e.Message); either != nil {
-				name = f.inputAt(e.Field + "." + either[1])
+			if len(e.OneOf) > 0 {
+				name = f.inputAt(e.Field + "." + e.OneOf[0])
 			}
 			row := name[:strings.LastIndex(name, "]")+1]
 			switch {
@@ -50,7 +50,7 @@ func (f *Form) Build() (eventfile.File, bool) {
 			case earlier[name] || name == row && hasPrefix(earlier, row):
 				skipped[row] = true
 			default:
-				f.Fail(name, e.Message)
+				f.Fail(name, messageAtInput(e))
 				skipped[name] = true
 			}
 		}
@@ -61,8 +61,21 @@ func (f *Form) Build() (eventfile.File, bool) {
 	return eventfile.File{}, false
 }
 
-// needsEither matches the error of an entry that lacks one of two fields. It is shown at the first of them.
-var needsEither = regexp.MustCompile(`^needs either (\w+) or`)
+// messageAtInput returns what a form says at the input of an error. A form has no fields that could be missing, and
+// often only one way to write what a file can say in two.
+func messageAtInput(e *eventfile.FieldError) string {
+	var first string
+	if len(e.OneOf) > 0 {
+		first = e.OneOf[0]
+	}
+	switch {
+	case e.Missing, first == "name", first == "price", first == "code":
+		return "fill this in"
+	case first == "until":
+		return "give a date, a number of seats, or both"
+	}
+	return e.Message
+}
 
 func hasPrefix(names map[string]bool, prefix string) bool {
 	for name := range names {

@@ -61,7 +61,7 @@ func (f *Form) Cards() (cards []Card) {
 				Remove: r.name + removeKey,
 				Gone:   f.typed[r.name+removeKey] != "",
 				Title:  cmp.Or(f.typed[r.prefix+"name"], fmt.Sprint("number ", i+1)),
-				Error:  friendly(f.errors[r.name]),
+				Error:  f.errors[r.name],
 			}
 			for j, x := range r.fields {
 				in := f.input(r.prefix+x.key, x)
@@ -85,7 +85,7 @@ func (f *Form) input(name string, x field) Input {
 		Example: x.example,
 		Hint:    x.hint,
 		Width:   cmp.Or(x.width, 4),
-		Error:   friendly(f.errors[name]),
+		Error:   f.errors[name],
 	}
 	switch x.kind {
 	case price:
@@ -109,17 +109,6 @@ func (f *Form) input(name string, x field) Input {
 		}
 	}
 	return in
-}
-
-// friendly rewords the messages that speak of a file.
-func friendly(message string) string {
-	return cmp.Or(map[string]string{
-		"is missing":                        "fill this in",
-		"needs either name or names":        "fill this in",
-		"needs either price or price_minor": "fill this in",
-		"needs either until or seats":       "give a date, a number of seats, or both",
-		"needs either code or hash":         "fill this in",
-	}[message], message)
 }
 
 // Mistakes returns all mistakes, in the order of the form.

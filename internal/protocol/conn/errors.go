@@ -84,6 +84,7 @@ func ToError(err error) *holdfast.Error {
 		e.Kind, e.Err = kind, contextErrors[s.Code()]
 	}
 	if advice := tlsAdvice(e.Message); advice != "" && s.Code() == codes.Unavailable && len(s.Details()) == 0 {
+		e.Subcode = holdfast.SubcodeTLS
 		e.Message = advice + " (" + e.Message + ")"
 	}
 	for _, detail := range s.Details() {

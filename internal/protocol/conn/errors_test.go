@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/retry"
 	"github.com/holdfast-db/holdfast/rpc"
 )
 
@@ -57,5 +58,15 @@ func TestCallQueueIsFIFO(t *testing.T) {
 			}
 			want++
 		}
+	}
+}
+
+func TestARefusedCertificateHasItsSubcode(t *testing.T) {
+	refused := ToError(status.Error(codes.Unavailable, "connection error: remote error: tls: bad certificate"))
+	if e := retry.NotSent(nil, refused); e.Subcode != holdfast.SubcodeTLS {
+		t.Errorf("%+v", e)
+	}
+	if e := ToError(status.Error(codes.Unavailable, "connection refused")); e.Subcode != "" {
+		t.Errorf("a dead node: %+v", e)
 	}
 }

@@ -213,7 +213,9 @@ func NotSent(cause error, connectErr *holdfast.Error) *holdfast.Error {
 		Err:     cause,
 	}
 	if connectErr != nil {
-		e.Shard, e.Message = connectErr.Shard, e.Message+": "+connectErr.Message
+		e.Shard = connectErr.Shard
+		e.Subcode = connectErr.Subcode
+		e.Message += ": " + connectErr.Message
 	}
 	return e
 }

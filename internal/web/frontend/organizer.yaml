@@ -1379,6 +1379,7 @@ components:
         check: {type: string}
         problem: {type: string, description: what is wrong and how to fix it; empty if the check passed}
         advice: {type: string, description: a recommendation that does not block the sale}
+        skipped: {type: boolean, description: 'the check was not made, or only in part; the advice says why'}
       additionalProperties: false
       type: object
       required: [check]
