@@ -15,11 +15,11 @@ import (
 // Allocation is a group of seats that is not on public sale.
 type Allocation struct {
 	// Name of the allocation.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"sponsor"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"sponsor"`
 	// Who sells or uses the seats.
-	Owner string `yaml:"owner,omitempty" spec:"Owner" example:"ACME"`
+	Owner string `yaml:"owner,omitempty" example:"ACME"`
 	// When the seats that are left go on general sale.
-	Release Time `yaml:"release,omitempty" spec:"Release" example:"2027-03-01 12:00"`
+	Release Time `yaml:"release,omitempty" example:"2027-03-01 12:00"`
 	// List of its seats.
 	Seats []AllocationSeats `yaml:"seats,omitempty"`
 }
@@ -42,7 +42,7 @@ func (f *reader) readAllocations(in []Allocation) {
 	spans := 0
 	for i := range in {
 		var a eventspec.Allocation
-		f.readTagged(&in[i], &a, fmt.Sprintf("allocations[%d]", i))
+		f.readLinked(&in[i], &a, fmt.Sprintf("allocations[%d]", i))
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
@@ -214,7 +214,7 @@ func formatAllocations(s *eventspec.Spec) (out []Allocation) {
 			continue
 		}
 		one := Allocation{Seats: formatSpans(s, a.Spans)}
-		formatTagged(&one, &a, s.Currency)
+		formatLinked(&one, &a, s.Currency)
 		out = append(out, one)
 	}
 	return out

@@ -17,57 +17,57 @@ type Checkout struct {
 	// Whether payments are real. It cannot be changed after the sale has opened.
 	Mode string `yaml:"mode,omitempty" jsonschema:"required" enum:"test live" example:"live"`
 	// Account of the payment keys that the frontends have. `acct_sandbox` is the account of the test provider.
-	Account string `yaml:"account,omitempty" spec:"Account" jsonschema:"required" example:"acct_1PqrStUvWxYz"`
+	Account string `yaml:"account,omitempty" jsonschema:"required" example:"acct_1PqrStUvWxYz"`
 	// Fees that buyers pay in addition to the prices.
-	Fees Fees `yaml:"fees,omitempty" spec:"."`
+	Fees Fees `yaml:"fees,omitempty"`
 	// Tax on prices and fees.
-	Tax Tax `yaml:"tax,omitempty" spec:"."`
+	Tax Tax `yaml:"tax,omitempty"`
 	// Smallest total that the provider charges.
-	Least Price `yaml:"least,omitempty" spec:"MinimumTotalMinor" example:"0.50"`
+	Least Price `yaml:"least,omitempty" example:"0.50"`
 	// How long the buyer of an unpaid order can pay again.
-	PayAgain time.Duration `yaml:"pay_again,omitempty" spec:"PayAgainMs" default:"PayAgainMsDefault"`
+	PayAgain time.Duration `yaml:"pay_again,omitempty" default:"PayAgainMsDefault"`
 	// How long a payment may take with payment methods that charge at once.
-	AtOnce time.Duration `yaml:"at_once,omitempty" spec:"AutoCaptureWindowMs" default:"AutoCaptureWindowMsDefault"`
+	AtOnce time.Duration `yaml:"at_once,omitempty" default:"AutoCaptureWindowMsDefault"`
 	// The organizer can sell by invoice.
-	Invoices bool `yaml:"invoices,omitempty" spec:"AllowInvoices"`
+	Invoices bool `yaml:"invoices,omitempty"`
 	// List of promotion codes.
-	Promos []Promo `yaml:"promos,omitempty" spec:"Promos"`
+	Promos []Promo `yaml:"promos,omitempty"`
 }
 
 // Fees are what buyers pay in addition to the prices.
 type Fees struct {
 	// What the fees are for, as buyers read it.
-	Name string `yaml:"name,omitempty" spec:"FeeName" default:"Fees" example:"Booking fee"`
+	Name string `yaml:"name,omitempty" default:"Fees" example:"Booking fee"`
 	// For each seat that is not free.
-	PerSeat Price `yaml:"per_seat,omitempty" spec:"FeePerUnitMinor" example:"1.50"`
+	PerSeat Price `yaml:"per_seat,omitempty" example:"1.50"`
 	// For each order.
-	PerOrder Price `yaml:"per_order,omitempty" spec:"FeePerOrderMinor" example:"2.00"`
+	PerOrder Price `yaml:"per_order,omitempty" example:"2.00"`
 	// Of the price of the seats after the discount.
-	Percent Percent `yaml:"percent,omitempty" spec:"FeeBps" example:"2.5"`
+	Percent Percent `yaml:"percent,omitempty" example:"2.5"`
 	// Refunds at the buyer's request do not include the fees.
-	Keep bool `yaml:"keep,omitempty" spec:"KeepFees"`
+	Keep bool `yaml:"keep,omitempty"`
 }
 
 // Tax is the tax on prices and fees.
 type Tax struct {
 	// Rate of the tax on tickets.
-	Percent Percent `yaml:"percent,omitempty" spec:"TaxBps" jsonschema:"required" example:"19"`
+	Percent Percent `yaml:"percent,omitempty" jsonschema:"required" example:"19"`
 	// Rate of the tax on fees.
-	Fees Percent `yaml:"fees,omitempty" spec:"FeeTax" default:"that of tickets" example:"19"`
+	Fees Percent `yaml:"fees,omitempty" default:"that of tickets" example:"19"`
 	// Rate of the tax on extras.
-	Extras Percent `yaml:"extras,omitempty" spec:"ExtraTax" default:"that of tickets" example:"19"`
+	Extras Percent `yaml:"extras,omitempty" default:"that of tickets" example:"19"`
 	// Prices and fees include the tax.
-	Included bool `yaml:"included,omitempty" spec:"TaxIncluded"`
+	Included bool `yaml:"included,omitempty"`
 }
 
 // Seller is the business that receipts and credit notes name.
 type Seller struct {
 	// Its legal name.
-	Name string `yaml:"name,omitempty" spec:"Name" default:"that of the contact" example:"Stadttheater GmbH"`
+	Name string `yaml:"name,omitempty" default:"that of the contact" example:"Stadttheater GmbH"`
 	// Its postal address, in one line.
-	Address string `yaml:"address,omitempty" spec:"Address" example:"Theaterplatz 1, 12345 Neustadt"`
+	Address string `yaml:"address,omitempty" example:"Theaterplatz 1, 12345 Neustadt"`
 	// Its VAT number or tax number.
-	TaxID string `yaml:"tax_id,omitempty" spec:"TaxID" example:"DE123456789"`
+	TaxID string `yaml:"tax_id,omitempty" example:"DE123456789"`
 }
 
 // Promo is a promotion code.
@@ -77,11 +77,11 @@ type Promo struct {
 	// Hash of a code, instead of `code`. The cluster stores only the hash.
 	Hash string `yaml:"hash,omitempty" example:"promo_26405f6304ffa249e35dbd5069691c79"`
 	// Discount on the seats.
-	Percent Percent `yaml:"percent,omitempty" spec:"Bps" or:"amount" example:"10"`
+	Percent Percent `yaml:"percent,omitempty" or:"amount" example:"10"`
 	// Discount on the order, instead of `percent`.
-	Amount Price `yaml:"amount,omitempty" spec:"AmountMinor" example:"5.00"`
+	Amount Price `yaml:"amount,omitempty" example:"5.00"`
 	// How many orders can use it.
-	Uses uint32 `yaml:"uses,omitempty" spec:"UsesMax" default:"no limit" example:"100"`
+	Uses uint32 `yaml:"uses,omitempty" default:"no limit" example:"100"`
 }
 
 func (f *reader) readCheckout(in *Checkout) {

@@ -26,9 +26,9 @@ import (
 // Venue is where the event takes place.
 type Venue struct {
 	// Name of the venue.
-	Name string `yaml:"name,omitempty" spec:"Name" example:"Stadttheater"`
+	Name string `yaml:"name,omitempty" example:"Stadttheater"`
 	// Address in one line, as a map finds it.
-	Address string `yaml:"address,omitempty" spec:"Address" example:"Theaterplatz 1, 10115 Berlin, Germany"`
+	Address string `yaml:"address,omitempty" example:"Theaterplatz 1, 10115 Berlin, Germany"`
 	// IANA time zone of the venue. All times in this file without an offset are local times of this zone. If its rules
 	// change, `holdfast event plan` shows which times move.
 	TimeZone string `yaml:"time_zone,omitempty" example:"Europe/Berlin"`
@@ -40,9 +40,9 @@ type Venue struct {
 // Contact is whom buyers can ask.
 type Contact struct {
 	// Name of the organizer.
-	Name string `yaml:"name,omitempty" spec:"Name" example:"Stadttheater"`
+	Name string `yaml:"name,omitempty" example:"Stadttheater"`
 	// Mail address for questions.
-	Mail string `yaml:"mail,omitempty" spec:"Mail" example:"tickets@example.org"`
+	Mail string `yaml:"mail,omitempty" example:"tickets@example.org"`
 }
 
 // Picture is either the name of a file, or the hash and size of a picture that is already in the cluster.

@@ -13,59 +13,59 @@ import (
 // left out has its default or is refused. Format writes the fields in this order.
 type Event struct {
 	// Identifies the event in addresses and commands: lower-case letters, digits and dashes. It cannot be changed.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"hamlet-2027-03-12"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"hamlet-2027-03-12"`
 	// What buyers read.
-	Title string `yaml:"title,omitempty" spec:"Title" example:"Hamlet"`
+	Title string `yaml:"title,omitempty" example:"Hamlet"`
 	// The organization that owns the event: its users may see and change it. Without one, only operators may. It
 	// cannot be changed.
-	Organization string `yaml:"organization,omitempty" spec:"Organization" example:"stadttheater"`
+	Organization string `yaml:"organization,omitempty" example:"stadttheater"`
 	// An organization's events with the same show are its dates. Write it only for dates that have files of their own,
 	// such as those of a tour. Without it, the show is `name`. It cannot be changed.
-	Show string `yaml:"show,omitempty" spec:"Details.Show" example:"hamlet"`
+	Show string `yaml:"show,omitempty" example:"hamlet"`
 	// What buyers read about the show. Markdown with paragraphs, headings, lists, emphasis and links; no pictures and
 	// no HTML.
-	Description string `yaml:"description,omitempty" spec:"Details.Description" example:"The *Danish* play."`
+	Description string `yaml:"description,omitempty" example:"The *Danish* play."`
 	// Markdown file with the description, which the dates of a show can share. Its name is relative to this file.
 	DescriptionFile string `yaml:"description_file,omitempty" example:"hamlet.md"`
 	// JPEG, PNG or WebP file beside the event file, up to 512 KiB. 1600 × 900 pixels look good everywhere. `event show
 	// -o yaml` prints the hash and the size of a stored picture instead of a file.
 	Picture *Picture `yaml:"picture,omitempty" example:"hamlet.jpg"`
 	// The place of the event. An event cannot be published without its name and its time zone.
-	Venue Venue `yaml:"venue,omitempty" spec:"Details.Venue"`
+	Venue Venue `yaml:"venue,omitempty"`
 	// When the doors open.
-	Doors Time `yaml:"doors,omitempty" spec:"Details.Doors" example:"2027-03-12 18:45"`
+	Doors Time `yaml:"doors,omitempty" example:"2027-03-12 18:45"`
 	// When the event starts. An event cannot be published without it.
-	Starts Time `yaml:"starts,omitempty" spec:"Details.Starts" example:"2027-03-12 19:30"`
+	Starts Time `yaml:"starts,omitempty" example:"2027-03-12 19:30"`
 	// When it ends.
-	Ends Time `yaml:"ends,omitempty" spec:"Details.Ends" example:"2027-03-12 22:15"`
+	Ends Time `yaml:"ends,omitempty" example:"2027-03-12 22:15"`
 	// List of the dates of a show, instead of `doors`, `starts` and `ends`. Each is an event with seats and a sale of its
 	// own, and the rest of this file describes them all. They share codes and limits per person.
 	Dates []Date `yaml:"dates,omitempty"`
 	// Who performs.
-	Performers []string `yaml:"performers,omitempty" spec:"Details.Performers" example:"[Ensemble]"`
+	Performers []string `yaml:"performers,omitempty" example:"[Ensemble]"`
 	// Whom buyers can ask: the organizer's name and mail address.
-	Contact Contact `yaml:"contact,omitempty" spec:"Details.Contact"`
+	Contact Contact `yaml:"contact,omitempty"`
 	// Up to 16 sites that may show the event's shop in a frame, or `any`. `https://*.example.org` means all subdomains.
-	Embed []string `yaml:"embed,omitempty" spec:"Embed" example:"[https://www.example.org]"`
+	Embed []string `yaml:"embed,omitempty" example:"[https://www.example.org]"`
 	// Who sells the tickets, as receipts and credit notes say. A change applies to those that are issued later.
-	Seller Seller `yaml:"seller,omitempty" spec:"Seller"`
+	Seller Seller `yaml:"seller,omitempty"`
 	// Currency of all prices: an ISO 4217 code in lower case.
-	Currency string `yaml:"currency,omitempty" spec:"Currency" jsonschema:"required" example:"eur"`
+	Currency string `yaml:"currency,omitempty" jsonschema:"required" example:"eur"`
 	// Holds and limits.
-	Rules HoldRules `yaml:"rules,omitempty" spec:"HoldRules"`
+	Rules HoldRules `yaml:"rules,omitempty"`
 	// The waiting room. Buyers who join before the draw get a random position, later ones queue behind them, and only
 	// buyers who have been called can hold seats. Without this block there is no waiting room. Without a time, the
 	// organizer does that step with `holdfast queue`.
-	Queue *Queue `yaml:"queue,omitempty" spec:"Queue"`
+	Queue *Queue `yaml:"queue,omitempty"`
 	// Every event has a waitlist for returned tickets. This block changes its settings.
-	Waitlist Waitlist `yaml:"waitlist,omitempty" spec:"."`
+	Waitlist Waitlist `yaml:"waitlist,omitempty"`
 	// Whether people can pass their tickets on. Without this block they cannot.
-	Transfers *Transfers `yaml:"transfers,omitempty" spec:"Transfers"`
+	Transfers *Transfers `yaml:"transfers,omitempty"`
 	// Whether buyers can return single tickets for resale. Without this block they cannot.
-	Resale *Resale `yaml:"resale,omitempty" spec:"Resale"`
+	Resale *Resale `yaml:"resale,omitempty"`
 	// List of prices for different people, such as adult and child. Buyers choose one for each seat. The first type is
 	// the default. Without this list each tier has one price.
-	PriceTypes []PriceType `yaml:"price_types,omitempty" spec:"Prices.Types"`
+	PriceTypes []PriceType `yaml:"price_types,omitempty"`
 	// List of price categories.
 	Tiers []Tier `yaml:"tiers" jsonschema:"required"`
 	// List of the parts of the venue, unless `venue.plan` has them. Each has rows of numbered seats, or is general
@@ -75,41 +75,41 @@ type Event struct {
 	Shapes []Shape `yaml:"shapes,omitempty"`
 	// How wheelchair spaces and companion seats are sold. Buyers who need them tick a box; a code or proof is not
 	// necessary.
-	Accessible *Accessible `yaml:"accessible,omitempty" spec:"Accessible"`
+	Accessible *Accessible `yaml:"accessible,omitempty"`
 	// List of seats that are not on public sale.
 	Allocations []Allocation `yaml:"allocations,omitempty"`
 	// List of the parts of the sale, in order: who may buy what, and when. They open and close by themselves, and
 	// nothing is on sale between them. Without phases there is one sale for everyone.
-	Phases []Phase `yaml:"phases,omitempty" spec:"Phases"`
+	Phases []Phase `yaml:"phases,omitempty"`
 	// List of things without a seat that buyers can add to their tickets, such as parking. They are reserved, paid and
 	// refunded with the seats. Tax, percentage fees and discounts apply to them; fees and limits per seat do not.
 	Extras []Extra `yaml:"extras,omitempty"`
 	// List of fields that buyers fill in at the checkout. The answers are encrypted and erased with the buyer's name.
-	Questions []Question `yaml:"questions,omitempty" spec:"Questions"`
+	Questions []Question `yaml:"questions,omitempty"`
 	// How buyers pay. Without this block the event cannot be paid for on holdfast's pages. A free event needs none.
-	Checkout *Checkout `yaml:"checkout,omitempty" spec:"PaymentRules"`
+	Checkout *Checkout `yaml:"checkout,omitempty"`
 	// Send orders to the organizer's webhook.
-	Notify bool `yaml:"notify,omitempty" spec:"Notify"`
+	Notify bool `yaml:"notify,omitempty"`
 }
 
 // HoldRules are the time limits and seat limits for holds.
 type HoldRules struct {
 	// How long a hold lasts.
-	HoldTTL time.Duration `yaml:"hold_ttl,omitempty" spec:"HoldTTLMs" default:"HoldTTLMsDefault"`
+	HoldTTL time.Duration `yaml:"hold_ttl,omitempty" default:"HoldTTLMsDefault"`
 	// How long a payment may take.
-	PayWindow time.Duration `yaml:"pay_window,omitempty" spec:"PayWindowMs" default:"PayWindowMsDefault"`
+	PayWindow time.Duration `yaml:"pay_window,omitempty" default:"PayWindowMsDefault"`
 	// How much time a buyer gets who asks for more, once for each hold, or `none`.
 	Extension DurationOrNone `yaml:"extension,omitempty" default:"ExtensionMsDefault"`
 	// How long buyers must wait after they let a hold expire, or `none`.
 	CoolDown DurationOrNone `yaml:"cool_down,omitempty" default:"CoolDownMsDefault"`
 	// Largest hold, and so the largest order.
-	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" spec:"SeatsPerHold" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
+	SeatsPerHold uint8 `yaml:"seats_per_hold,omitempty" max:"UnitsPerHoldMax" default:"SeatsPerHoldDefault" example:"6"`
 	// How many seats one buyer may hold and buy in total, on all dates of the show together.
-	SeatsPerBuyer uint16 `yaml:"seats_per_buyer,omitempty" spec:"SeatsPerBuyer" default:"no limit" example:"8"`
+	SeatsPerBuyer uint16 `yaml:"seats_per_buyer,omitempty" default:"no limit" example:"8"`
 	// Refuse a choice that leaves a single free seat, if another choice would not.
-	NoOrphans bool `yaml:"no_orphans,omitempty" spec:"NoOrphans"`
+	NoOrphans bool `yaml:"no_orphans,omitempty"`
 	// Allow several open holds per buyer.
-	ManyOpenHolds bool `yaml:"many_open_holds,omitempty" spec:"ManyOpenHolds"`
+	ManyOpenHolds bool `yaml:"many_open_holds,omitempty"`
 }
 
 // Tier is a price category.
@@ -133,7 +133,7 @@ func (f *reader) readEvent(in *Event) {
 	s := &f.spec
 	s.Currency = holdfast.Currency(in.Currency)
 	f.readTimeZone(in.Venue.TimeZone)
-	f.readTagged(in, s, "")
+	f.readLinked(in, s, "")
 	f.readDetails(in)
 	s.HoldRules.ExtensionMs, s.HoldRules.NoExtension = in.Rules.Extension.split()
 	s.HoldRules.CoolDownMs, s.HoldRules.SkipCoolDown = in.Rules.CoolDown.split()
@@ -165,7 +165,7 @@ func Describe(spec *eventspec.Spec) Event {
 		Allocations: formatAllocations(s),
 		Extras:      formatExtras(s),
 	}
-	formatTagged(&out, s, s.Currency)
+	formatLinked(&out, s, s.Currency)
 	formatDetails(&out, s)
 	formatQueue(&out, s)
 	formatPhases(out.Phases, s)

@@ -26,19 +26,19 @@ const extrasPerOrderDefault = 4
 // Question is a field that buyers fill in at the checkout.
 type Question struct {
 	// Identifies the answers in the API and in reports: lower-case letters, digits and dashes.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"guest"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"guest"`
 	// What buyers read.
-	Label string `yaml:"label,omitempty" spec:"Label" jsonschema:"required" example:"Name of the guest"`
+	Label string `yaml:"label,omitempty" jsonschema:"required" example:"Name of the guest"`
 	// `text` is one line, `choice` is one of `choices`, and `consent` is a box to tick. Default: text.
-	Type string `yaml:"type,omitempty" spec:"Kind" enum:"text choice consent" example:"choice"`
+	Type string `yaml:"type,omitempty" enum:"text choice consent" example:"choice"`
 	// Whether it is asked once for the `order`, or for each `ticket`. Tickets show their answers. Default: order.
-	Per string `yaml:"per,omitempty" spec:"PerTicket" enum:"order ticket" example:"ticket"`
+	Per string `yaml:"per,omitempty" enum:"order ticket" example:"ticket"`
 	// Buyers cannot pay without an answer, or without their consent.
-	Required bool `yaml:"required,omitempty" spec:"Required"`
+	Required bool `yaml:"required,omitempty"`
 	// The possible answers of a choice.
-	Choices []string `yaml:"choices,omitempty" spec:"Choices" example:"[Fish, Vegetarian]"`
+	Choices []string `yaml:"choices,omitempty" example:"[Fish, Vegetarian]"`
 	// Page with more, such as the terms to which buyers consent.
-	URL string `yaml:"url,omitempty" spec:"URL" example:"https://example.org/terms"`
+	URL string `yaml:"url,omitempty" example:"https://example.org/terms"`
 }
 
 func (f *reader) readExtras(in []Extra) {

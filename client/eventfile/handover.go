@@ -3,15 +3,15 @@ package eventfile
 // Transfers configures the passing on of tickets.
 type Transfers struct {
 	// Let people pass a ticket on to a friend, who gets a new code.
-	Enabled bool `yaml:"enabled,omitempty" spec:"Enabled"`
+	Enabled bool `yaml:"enabled,omitempty"`
 	// Offers are made and accepted until this many hours before the start.
-	HoursBefore uint16 `yaml:"until_hours_before,omitempty" spec:"HoursBefore" max:"HoursBeforeMax" default:"until the start" example:"2"`
+	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"2"`
 }
 
 // Resale configures the return of single tickets.
 type Resale struct {
 	// Let buyers return single tickets. They are refunded when their seats are sold again.
-	Enabled bool `yaml:"enabled,omitempty" spec:"Enabled"`
+	Enabled bool `yaml:"enabled,omitempty"`
 	// Tickets can be returned until this many hours before the start.
-	HoursBefore uint16 `yaml:"until_hours_before,omitempty" spec:"HoursBefore" max:"HoursBeforeMax" default:"until the start" example:"24"`
+	HoursBefore uint16 `yaml:"until_hours_before,omitempty" max:"HoursBeforeMax" default:"until the start" example:"24"`
 }

@@ -19,24 +19,24 @@ import (
 // Phase is a part of the sale, such as a presale.
 type Phase struct {
 	// What buyers read.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"Members' presale"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Members' presale"`
 	// When the sale opens for this phase.
-	Opens Time `yaml:"opens,omitempty" spec:"Opens" jsonschema:"required" example:"2027-01-12 10:00"`
+	Opens Time `yaml:"opens,omitempty" jsonschema:"required" example:"2027-01-12 10:00"`
 	// When it closes. Without it, when the next phase or its waiting room opens.
-	Closes Time `yaml:"closes,omitempty" spec:"Closes" example:"2027-01-14 22:00"`
+	Closes Time `yaml:"closes,omitempty" example:"2027-01-14 22:00"`
 	// Who may buy: `everyone`, `codes` for buyers with an access code (see `holdfast code`), or a list of mail
 	// addresses. For a list, set the queue's `identity: link`.
 	Audience Audience `yaml:"audience,omitempty" default:"everyone" example:"codes"`
 	// Names of the allocations that are on sale. `public` are the seats that are in no allocation.
 	Allocations []string `yaml:"allocations,omitempty" default:"public" example:"[public, members]"`
 	// Largest order, instead of `rules.seats_per_hold`.
-	SeatsPerOrder uint8 `yaml:"seats_per_order,omitempty" spec:"SeatsPerOrder" max:"UnitsPerHoldMax" example:"4"`
+	SeatsPerOrder uint8 `yaml:"seats_per_order,omitempty" max:"UnitsPerHoldMax" example:"4"`
 	// How many seats of the event one buyer may have, earlier phases included, instead of `rules.seats_per_buyer`.
-	SeatsPerPerson uint16 `yaml:"seats_per_person,omitempty" spec:"SeatsPerPerson" example:"4"`
+	SeatsPerPerson uint16 `yaml:"seats_per_person,omitempty" example:"4"`
 	// Buyers wait in a queue of this phase, by the rules in `queue`. The order is drawn when the phase opens.
-	WaitingRoom bool `yaml:"waiting_room,omitempty" spec:"WaitingRoom"`
+	WaitingRoom bool `yaml:"waiting_room,omitempty"`
 	// How long before the phase opens buyers can join its waiting room.
-	JoinBefore time.Duration `yaml:"join_before,omitempty" spec:"JoinLeadMs" default:"JoinLeadMsDefault" example:"1h"`
+	JoinBefore time.Duration `yaml:"join_before,omitempty" default:"JoinLeadMsDefault" example:"1h"`
 }
 
 // Audience says who may buy during a sale phase: "everyone", "codes" (holders of an access code), or a list of email

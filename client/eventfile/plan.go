@@ -26,9 +26,9 @@ type Shape struct {
 type Accessible struct {
 	// Others can buy these seats when all other seats are sold: in the house, in the section, or in the price
 	// category. Seats that are blocked or kept back in an allocation do not count.
-	Release string `yaml:"release,omitempty" spec:"Release" enum:"house section tier never" default:"house" example:"section"`
+	Release string `yaml:"release,omitempty" enum:"house section tier never" default:"house" example:"section"`
 	// How many wheelchair spaces an order may have. It may have three companion seats for each, and none without one.
-	PerOrder uint8 `yaml:"per_order,omitempty" spec:"SpacesPerOrder" max:"UnitsPerHoldMax" default:"SpacesPerOrderDefault" example:"1"`
+	PerOrder uint8 `yaml:"per_order,omitempty" max:"UnitsPerHoldMax" default:"SpacesPerOrderDefault" example:"1"`
 }
 
 const accessibleName = "accessible"

@@ -15,26 +15,26 @@ import (
 // PriceType is a kind of ticket with its own prices, such as adult or child.
 type PriceType struct {
 	// Name of the price type.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"child"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"child"`
 	// How many tickets of this type an order may have. The first type has no limit.
-	PerOrder uint8 `yaml:"per_order,omitempty" spec:"PerOrderMax" max:"UnitsPerHoldMax" default:"no limit" example:"4"`
+	PerOrder uint8 `yaml:"per_order,omitempty" max:"UnitsPerHoldMax" default:"no limit" example:"4"`
 	// Only for buyers with an access code for this type: see `holdfast code create --price-type`.
-	NeedsCode bool `yaml:"needs_code,omitempty" spec:"NeedsCode"`
+	NeedsCode bool `yaml:"needs_code,omitempty"`
 }
 
 // PriceStep is an earlier price of a tier, such as an early bird price. It needs Until, Seats or both.
 type PriceStep struct {
 	// Name of the step.
-	Name string `yaml:"name,omitempty" spec:"Name" jsonschema:"required" example:"Early bird"`
+	Name string `yaml:"name,omitempty" jsonschema:"required" example:"Early bird"`
 	// Price of a seat.
 	Price Price `yaml:"price,omitempty" jsonschema:"required" example:"39.00"`
 	// Prices of the other price types, as in the tier.
 	Prices map[string]Price `yaml:"prices,omitempty" example:"{child: '15.00'}"`
 	// When the step ends.
-	Until Time `yaml:"until,omitempty" spec:"Until" jsonschema:"anyof_required=until" example:"2027-01-31 23:59"`
+	Until Time `yaml:"until,omitempty" jsonschema:"anyof_required=until" example:"2027-01-31 23:59"`
 	// The step ends when this many seats of the tier are reserved or sold. In the order that reaches the number,
 	// further seats have the next price.
-	Seats uint32 `yaml:"seats,omitempty" spec:"Seats" jsonschema:"anyof_required=seats" max:"UnitsPerEventMax" example:"200"`
+	Seats uint32 `yaml:"seats,omitempty" jsonschema:"anyof_required=seats" max:"UnitsPerEventMax" example:"200"`
 }
 
 // readPrices reads, for each tier, the price of each price type and any temporary prices (steps).
@@ -56,7 +56,7 @@ func (f *reader) readPrices(tiers []Tier) {
 			f.fileFields[fmt.Sprintf("price_steps[%d]", len(p.Steps))] = at
 			out := eventspec.PriceStep{Tier: eventspec.TierOf(holdfast.TierIndex(i)),
 				TypeMinor: f.typePrices(f.price(step.Price, at+".price"), step.Prices, at+".prices")}
-			f.readTagged(&step, &out, at)
+			f.readLinked(&step, &out, at)
 			p.Steps = append(p.Steps, out)
 		}
 	}
@@ -95,7 +95,7 @@ func formatTier(s *eventspec.Spec, tier int) Tier {
 				Price:  formatMinor(step.TypeMinor[0], s.Currency),
 				Prices: formatTypePrices(s, step.TypeMinor),
 			}
-			formatTagged(&one, &step, s.Currency)
+			formatLinked(&one, &step, s.Currency)
 			out.Steps = append(out.Steps, one)
 		}
 	}

@@ -20,24 +20,24 @@ type Queue struct {
 	// When the sale opens and the first buyers are called.
 	Sale Time `yaml:"sale,omitempty" example:"2026-11-27 10:00"`
 	// Sessions at a time.
-	Ceiling uint32 `yaml:"ceiling,omitempty" spec:"Ceiling" max:"CeilingMax" default:"CeilingDefault"`
+	Ceiling uint32 `yaml:"ceiling,omitempty" max:"CeilingMax" default:"CeilingDefault"`
 	// Buyers called per second, at most.
-	Rate uint32 `yaml:"rate,omitempty" spec:"RatePerSecond" max:"RateMax" default:"no limit" example:"100"`
+	Rate uint32 `yaml:"rate,omitempty" max:"RateMax" default:"no limit" example:"100"`
 	// Length of a session.
-	Session time.Duration `yaml:"session,omitempty" spec:"SessionMs" default:"SessionMsDefault"`
+	Session time.Duration `yaml:"session,omitempty" default:"SessionMsDefault"`
 	// A session ends after this time without activity, such as using the seat map.
-	Idle time.Duration `yaml:"idle,omitempty" spec:"IdleMs" default:"IdleMsDefault"`
+	Idle time.Duration `yaml:"idle,omitempty" default:"IdleMsDefault"`
 	// How long a called buyer may take to come.
-	Call time.Duration `yaml:"call,omitempty" spec:"CallMs" default:"CallMsDefault"`
+	Call time.Duration `yaml:"call,omitempty" default:"CallMsDefault"`
 	// How long returned tickets are held for a buyer of the waitlist who gave no mail address.
-	Offer time.Duration `yaml:"offer,omitempty" spec:"OfferMs" default:"OfferMsDefault"`
+	Offer time.Duration `yaml:"offer,omitempty" default:"OfferMsDefault"`
 	// How buyers prove who they are: not at all, with a link in a mail, with an account at a provider, or with an
 	// account of the shop that embeds the waiting room.
-	Identity string `yaml:"identity,omitempty" spec:"Identity" enum:"anonymous link oidc assertion" default:"anonymous" example:"link"`
+	Identity string `yaml:"identity,omitempty" enum:"anonymous link oidc assertion" default:"anonymous" example:"link"`
 	// What slows down bots that join.
-	Challenge string `yaml:"challenge,omitempty" spec:"Challenge" enum:"none work captcha" default:"none" example:"work"`
+	Challenge string `yaml:"challenge,omitempty" enum:"none work captcha" default:"none" example:"work"`
 	// Difficulty of `challenge: work`. Each bit doubles the time.
-	WorkBits uint8 `yaml:"work_bits,omitempty" spec:"WorkBits" max:"WorkBitsMax" example:"18"`
+	WorkBits uint8 `yaml:"work_bits,omitempty" max:"WorkBitsMax" example:"18"`
 	// Public randomness that is unknown before the draw. Frontends fetch it from drand.
 	Beacon *Beacon `yaml:"beacon,omitempty"`
 }
@@ -46,7 +46,7 @@ type Queue struct {
 type Waitlist struct {
 	// How long returned tickets are held for a buyer who gets the offer by mail. Shortly before the show it is half of
 	// the time that is left.
-	Offer time.Duration `yaml:"offer,omitempty" spec:"WaitlistOfferMs" default:"WaitlistOfferMsDefault"`
+	Offer time.Duration `yaml:"offer,omitempty" default:"WaitlistOfferMsDefault"`
 }
 
 // Beacon is a public source of randomness for the draw.

@@ -158,7 +158,7 @@ func (f *File) check(n *yaml.Node, key string, t reflect.Type) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	_, decodesItself := reflect.PointerTo(t).MethodByName("UnmarshalYAML")
+	decodesItself := reflect.PointerTo(t).Implements(reflect.TypeFor[yaml.Unmarshaler]())
 	switch f.values++; {
 	case f.values > valuesMax:
 		if f.values == valuesMax+1 {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -62,6 +63,30 @@ func testLookingAhead(t *testing.T, head Header) {
 		b, unit, named := BuyerAndFirstSeatOf(cmd)
 		if b != buyer || named != c.named || named && unit != 300 {
 			t.Errorf("BuyerAndFirstSeatOf is %s, %d, %t", b, unit, named)
+		}
+	}
+}
+
+func TestEveryCommandWithAHoldOrAnOrderNamesIt(t *testing.T) {
+	for _, kind := range Kinds() {
+		c := kind.New()
+		if _, isNew := c.(*JoinWaitlist); isNew || kind.IsClaim() { // its hold does not exist yet
+			continue
+		}
+		var want holdfast.HoldID
+		for _, field := range reflect.ValueOf(c).Elem().Fields() {
+			isID := field.Type() == reflect.TypeFor[holdfast.HoldID]() || field.Type() == reflect.TypeFor[holdfast.OrderID]()
+			if isID && want.IsZero() {
+				want = holdfast.HoldID{7}
+				field.Set(reflect.ValueOf(want).Convert(field.Type()))
+			}
+		}
+		var got holdfast.HoldID
+		if about, ok := c.(aboutHold); ok {
+			got = about.hold()
+		}
+		if got != want {
+			t.Errorf("%s needs a method hold that returns its first hold or order: see holdof.go", kind)
 		}
 	}
 }

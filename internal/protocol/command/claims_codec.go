@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/binary"
-	"reflect"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -149,16 +148,6 @@ func HoldOf(cmd []byte) holdfast.HoldID {
 		return holdfast.HoldID{}
 	}
 	return holdfast.HoldID(cmd[at:])
-}
-
-// holdInFields returns the value of a command's field Hold or Order.
-func holdInFields(cmd []byte) (id holdfast.HoldID) {
-	if i := table[KindOf(cmd)].holdField; i != nil {
-		if c, err := Decode(cmd); err == nil {
-			reflect.Copy(reflect.ValueOf(id[:]), reflect.ValueOf(c).Elem().FieldByIndex(i))
-		}
-	}
-	return id
 }
 
 // SaleKindOf returns how the order in an encoded Sell command is paid.

@@ -138,12 +138,11 @@ const (
 )
 
 type row struct {
-	name      string
-	roles     role.Set
-	flags     flags
-	zero      Command // a nil pointer to the command's struct
-	holdField []int   // index of the struct's field Hold or Order; nil if it has neither
-	decode    func(d *Decoder, cmd []byte) (Command, error)
+	name   string
+	roles  role.Set
+	flags  flags
+	zero   Command // a nil pointer to the command's struct
+	decode func(d *Decoder, cmd []byte) (Command, error)
 }
 
 // Pointer is the type *C, for a command struct C.
@@ -154,8 +153,7 @@ type Pointer[C any] interface {
 
 // define returns the row of a command whose body is the struct C in CBOR.
 func define[C any, P Pointer[C]](name string, roles role.Set, flags flags) row {
-	hold, _ := reflect.TypeFor[C]().FieldByNameFunc(func(name string) bool { return name == "Hold" || name == "Order" })
-	return row{name, roles, flags, P(nil), hold.Index, func(_ *Decoder, cmd []byte) (Command, error) {
+	return row{name, roles, flags, P(nil), func(_ *Decoder, cmd []byte) (Command, error) {
 		c := P(new(C))
 		return c, decodeCBOR(cmd, c)
 	}}
@@ -164,7 +162,7 @@ func define[C any, P Pointer[C]](name string, roles role.Set, flags flags) row {
 // claim returns the row of a command that has its own decoder.
 func claim[P Command](name string, decode func(*Decoder, []byte) (P, error), roles role.Set, flags flags) row {
 	var zero P
-	return row{name, roles, flags, zero, nil, func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }}
+	return row{name, roles, flags, zero, func(d *Decoder, cmd []byte) (Command, error) { return decode(d, cmd) }}
 }
 
 // Kinds returns all kinds of commands, in the order of their numbers.

@@ -68,7 +68,8 @@ func TestEveryFieldHasANumberOfItsOwn(t *testing.T) {
 // Validate must limit every text and list, and refuse text that is not UTF-8.
 func TestEveryTextAndListIsChecked(t *testing.T) {
 	for _, kind := range command.Kinds() {
-		if _, hasSpec := reflect.TypeOf(kind.New()).Elem().FieldByName("Spec"); hasSpec || kind.IsClaim() {
+		isSpec := func(f reflect.StructField) bool { return f.Type == reflect.TypeFor[eventspec.Spec]() }
+		if kind.IsClaim() || slices.ContainsFunc(reflect.VisibleFields(reflect.TypeOf(kind.New()).Elem()), isSpec) {
 			continue
 		}
 		for seed := range uint64(4) {

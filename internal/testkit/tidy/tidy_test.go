@@ -187,15 +187,19 @@ func checkPackageName(dir string) (violations []string) {
 var leftovers = map[*regexp.Regexp]string{
 	regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b`): "finish the work, or describe it in an issue",
 	regexp.MustCompile(`time\.LoadLocation\(`):                          "use timezone.Load, which has current rules",
-	errorText: "use errors.Is or errors.As instead of the error text",
+	errorText:   "use errors.Is or errors.As instead of the error text",
+	fieldByName: "use an embedded type or an interface, so that a rename fails to compile",
 }
 
-var errorText = regexp.MustCompile(`strings\.Contains\(err`)
+var (
+	errorText   = regexp.MustCompile(`strings\.Contains\(err`)
+	fieldByName = regexp.MustCompile(`\.(Field|Method)ByName`)
+)
 
 func checkLeftovers(name, source string) (violations []string) {
 	for mark, instead := range leftovers {
-		if mark == errorText && strings.HasSuffix(name, "_test.go") {
-			continue // tests may check the text of a message
+		if (mark == errorText || mark == fieldByName) && strings.HasSuffix(name, "_test.go") {
+			continue // tests may check the text of a message, and look into types of other packages
 		}
 		if m := mark.FindString(source); m != "" {
 			violations = append(violations, fmt.Sprintf("%s: %q: %s", name, m, instead))
@@ -276,6 +280,7 @@ func TestRulesCatchViolations(t *testing.T) {
 		"clock in a state machine":   len(checkMachineFile("fsm/x.go", impure)),
 		"dashboard with a client":    len(checkDashboardFile("x.go", ownClient)),
 		"dashboard borrows a client": len(checkDashboardFile("x.go", borrowedClient)),
+		"field found by its name":    len(checkLeftovers("x.go", `v.FieldByName("Event")`)),
 		"vague package name":         len(checkPackageName("node/util")),
 		"leftover mark":              len(checkLeftovers("x.go", "// TO"+"DO: later")),
 		"old time zone rules":        len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),

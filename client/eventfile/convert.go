@@ -11,41 +11,24 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file converts the fields that have a spec tag, in both directions. To add a field to events:
-//
-//   - add it to eventspec.Spec or one of its parts, and check its range in Validate;
-//   - add it to Event or one of its parts. Its comment becomes its description in the schema and in docs/reference/events.md;
-//   - run go test ./fsm/eventspec ./client/eventfile -rewrite, and go test ./cmd/holdfast -run Reference -rewrite.
-//
-// The tags of a field are:
-//
-//	yaml        its key in the file
-//	spec        the field of eventspec.Spec that it becomes, relative to that of the enclosing struct; "." is that
-//	            struct itself. Without this tag, a read… method and a format… function convert the field.
-//	enum        the words allowed. A word is stored as its position in the list.
-//	max         the constant that limits the number, or the length of the list
-//	default     a constant, or a text
-//	example     a value for the docs; without it, the default
-//	or          the key of another field; exactly one of the two must be set
-//	jsonschema  "required", and the other keywords of github.com/invopop/jsonschema
+// This file converts the fields that fields.go links, in both directions.
 
-// eachTagged calls visit for each field of the struct `file` that has a spec tag, with its counterpart in `spec`.
-func eachTagged(file, spec reflect.Value, visit func(file, spec reflect.Value, tag reflect.StructTag)) {
+// eachLinked calls visit for each linked field of the struct `file`, with its counterpart in `spec`.
+func eachLinked(file, spec reflect.Value, visit func(file, spec reflect.Value, tag reflect.StructTag)) {
+	links := linksOf(file.Addr().Interface(), spec.Addr().Interface())
 	for field, value := range file.Fields() {
-		path, ok := field.Tag.Lookup("spec")
-		if !ok {
+		if !field.IsExported() {
 			continue
 		}
-		counterpart := spec
-		for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
-			counterpart = counterpart.FieldByName(name)
+		address := value.Addr().Interface()
+		if at := slices.IndexFunc(links, func(l link) bool { return l.file == address }); at >= 0 {
+			visit(value, reflect.ValueOf(links[at].spec).Elem(), field.Tag)
 		}
-		visit(value, counterpart, field.Tag)
 	}
 }
 
-// readTagged sets the fields of *spec from the tagged fields of *file, whose path in the file is `field`.
-func (f *reader) readTagged(file, spec any, field string) {
+// readLinked sets the fields of *spec from the linked fields of *file, whose path in the file is `field`.
+func (f *reader) readLinked(file, spec any, field string) {
 	f.readValue(reflect.ValueOf(file), reflect.ValueOf(spec).Elem(), "", field)
 }
 
@@ -82,7 +65,7 @@ func (f *reader) readValue(file, spec reflect.Value, tag reflect.StructTag, fiel
 		case reflect.Pointer:
 			f.readValue(file.Elem(), spec, tag, field)
 		case reflect.Struct:
-			eachTagged(file, spec, func(file, spec reflect.Value, tag reflect.StructTag) {
+			eachLinked(file, spec, func(file, spec reflect.Value, tag reflect.StructTag) {
 				key, _, _ := strings.Cut(tag.Get("yaml"), ",")
 				f.readValue(file, spec, tag, join(field, key))
 			})
@@ -98,8 +81,8 @@ func (f *reader) readValue(file, spec reflect.Value, tag reflect.StructTag, fiel
 	}
 }
 
-// formatTagged sets the tagged fields of *file from the fields of *spec.
-func formatTagged(file, spec any, currency holdfast.Currency) {
+// formatLinked sets the linked fields of *file from the fields of *spec.
+func formatLinked(file, spec any, currency holdfast.Currency) {
 	formatValue(reflect.ValueOf(file).Elem(), reflect.ValueOf(spec).Elem(), "", currency)
 }
 
@@ -138,7 +121,7 @@ func formatValue(file, spec reflect.Value, tag reflect.StructTag, currency holdf
 				file.Set(value)
 			}
 		case reflect.Struct:
-			eachTagged(file, spec, func(file, spec reflect.Value, tag reflect.StructTag) {
+			eachLinked(file, spec, func(file, spec reflect.Value, tag reflect.StructTag) {
 				formatValue(file, spec, tag, currency)
 			})
 		case reflect.Slice:

@@ -7,20 +7,20 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 )
 
-// The compiler does not check spec tags. This test converts every tagged field in both directions, which panics if a
-// tag names no field or one of another type.
-func TestEveryTaggedFieldIsConvertedBothWays(t *testing.T) {
+// The compiler does not check that the two fields of a link fit. This test converts every link in both directions, which
+// panics if they do not.
+func TestEveryLinkedFieldIsConvertedBothWays(t *testing.T) {
 	var full eventspec.Spec
 	fill(reflect.ValueOf(&full).Elem())
 	for _, c := range []struct{ file, spec any }{
 		{&Event{}, &full}, {&Allocation{}, &full.Allocations[0]}, {&PriceStep{}, &full.Prices.Steps[0]},
 	} {
-		formatTagged(c.file, c.spec, "eur")
+		formatLinked(c.file, c.spec, "eur")
 		f := &reader{spec: eventspec.Spec{Currency: "eur"}}
 		spec := reflect.New(reflect.TypeOf(c.spec).Elem()).Interface()
-		f.readTagged(c.file, spec, "")
+		f.readLinked(c.file, spec, "")
 		again := reflect.New(reflect.TypeOf(c.file).Elem())
-		if formatTagged(
+		if formatLinked(
 			again.Interface(),
 			spec,
 			"eur",

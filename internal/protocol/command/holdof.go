@@ -1,0 +1,43 @@
+package command
+
+import "github.com/holdfast-db/holdfast/fsm/holdfast"
+
+// aboutHold is a command, other than a claim, that acts on one hold or order: see HoldOf.
+type aboutHold interface {
+	hold() holdfast.HoldID
+}
+
+func (c *StaffHold) hold() holdfast.HoldID              { return c.Hold }
+func (c *MarkInvoicePaid) hold() holdfast.HoldID        { return c.Order.Hold() }
+func (c *CancelInvoice) hold() holdfast.HoldID          { return c.Order.Hold() }
+func (c *Refund) hold() holdfast.HoldID                 { return c.Order.Hold() }
+func (c *MailOrder) hold() holdfast.HoldID              { return c.Order.Hold() }
+func (c *ReseatOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *MoveTickets) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *ReturnOrder) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *CancelPayment) hold() holdfast.HoldID          { return c.Hold }
+func (c *AttachPayment) hold() holdfast.HoldID          { return c.Hold }
+func (c *FailPayment) hold() holdfast.HoldID            { return c.Hold }
+func (c *ReportUnmatchedPayment) hold() holdfast.HoldID { return c.Hold }
+func (c *PutPerson) hold() holdfast.HoldID              { return c.Hold }
+func (c *ErasePerson) hold() holdfast.HoldID            { return c.Hold }
+func (c *SetPriceTypes) hold() holdfast.HoldID          { return c.Hold }
+func (c *OfferTicket) hold() holdfast.HoldID            { return c.Order.Hold() }
+func (c *WithdrawOffer) hold() holdfast.HoldID          { return c.Order.Hold() }
+func (c *AcceptTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
+func (c *RecallTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
+func (c *ReturnTicket) hold() holdfast.HoldID           { return c.Order.Hold() }
+func (c *WithdrawReturn) hold() holdfast.HoldID         { return c.Order.Hold() }
+func (c *ClaimOffer) hold() holdfast.HoldID             { return c.Hold }
+
+// holdInFields returns the hold of an encoded command that is aboutHold, and otherwise zero.
+func holdInFields(cmd []byte) holdfast.HoldID {
+	if _, ok := table[KindOf(cmd)].zero.(aboutHold); !ok {
+		return holdfast.HoldID{}
+	}
+	c, err := Decode(cmd)
+	if err != nil {
+		return holdfast.HoldID{}
+	}
+	return c.(aboutHold).hold()
+}
