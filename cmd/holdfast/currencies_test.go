@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
@@ -45,7 +46,7 @@ func newBrowserShell(t *testing.T) *browserShell {
 			Name:     "f1",
 			Client:   s.cluster.Client(),
 			Listener: listener,
-			Secret:   frontend.NewSecrets(secretfile.Secret{1}),
+			Secret:   clustersecret.New(secretfile.Secret{1}),
 			Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
 			Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public),
 		},

@@ -37,6 +37,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/reload"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -124,7 +125,7 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 		&f.secretFile,
 		"secret-file",
 		"",
-		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+frontend.SecretEnv,
+		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+clustersecret.Env,
 	)
 	flags.StringVar(
 		&f.masterKeysFile,
@@ -277,14 +278,14 @@ func (f *frontendFlags) openListener() (err error) {
 
 // readFiles reads the files that the flags name: secrets, certificates and settings.
 func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
-	if f.secretFile == "" && os.Getenv(frontend.SecretEnv) == "" {
+	if f.secretFile == "" && os.Getenv(clustersecret.Env) == "" {
 		return console.Usage(
 			cmd,
 			"--secret-file or %s is required; create the secret with: openssl rand -hex 32 > FILE; chmod 600 FILE",
-			frontend.SecretEnv,
+			clustersecret.Env,
 		)
 	}
-	if f.Secret, err = frontend.ReadSecrets(f.secretFile, f.Logger); err != nil {
+	if f.Secret, err = clustersecret.Read(f.secretFile, f.Logger); err != nil {
 		return err
 	}
 	for _, text := range f.trustedProxies {

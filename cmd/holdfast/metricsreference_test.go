@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/nodemetrics"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -27,8 +28,8 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	server, err := rpc.New(rpc.Config{Node: &node.Node{}, Listener: listener})
 	must(t, err)
 	defer server.Close()
-	t.Setenv(frontend.SecretEnv, strings.Repeat("ab", 32))
-	secrets, err := frontend.ReadSecrets("", nil)
+	t.Setenv(clustersecret.Env, strings.Repeat("ab", 32))
+	secrets, err := clustersecret.Read("", nil)
 	must(t, err)
 	shop, err := frontend.New(
 		frontend.Config{Name: "f1", Client: &client.Client{}, Listener: listener, Secret: secrets},

@@ -28,6 +28,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -356,7 +357,7 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
 	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
 		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.
-		if out.signIn, err = front.Secret.DashboardLink(operator, front.PublicURL, owner, time.Hour); err != nil {
+		if out.signIn, err = officehttp.DashboardLink(front.Secret, operator, front.PublicURL, owner, time.Hour); err != nil {
 			return err
 		}
 	}

@@ -31,7 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
-	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -179,7 +179,7 @@ func (f *serveFlags) sharedFiles(s *settings.Settings) (func(nodeOnly bool) (map
 		return nil, err
 	}
 	fromEnvironment := map[string][]byte{}
-	for flag, variable := range map[string]string{"secret-file": frontend.SecretEnv,
+	for flag, variable := range map[string]string{"secret-file": clustersecret.Env,
 		"payments-key-file": payments.StripeKeyEnv, "payments-webhook-file": payments.StripeWebhookEnv} {
 		if value := os.Getenv(
 			variable,

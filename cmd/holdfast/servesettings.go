@@ -17,7 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
-	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 )
 
 // This file has the defaults in which serve differs from a node and a frontend.
@@ -94,7 +94,7 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	s.Default("shards", f.last.Shards, byLastStart)
 	s.Default("name", "n1", byServe)
 	s.Default("payments", payments.ProviderSandbox, byServe)
-	if os.Getenv(frontend.SecretEnv) == "" {
+	if os.Getenv(clustersecret.Env) == "" {
 		s.Default("secret-file", f.dir.Path(servedir.ClusterSecret), byServe)
 	}
 	s.Default("master-keys-file", f.dir.Path(servedir.MasterKeys), byServe)

@@ -31,6 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/node"
@@ -171,7 +172,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 			Listener:  listen("shop"),
 			Now:       w.Now,
 			PublicURL: "http://shop",
-			Secret: frontend.NewSecrets(
+			Secret: clustersecret.New(
 				secretfile.Secret{1},
 			),
 			Persons: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),

@@ -12,7 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
-	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -94,7 +95,7 @@ not needed, and MAIL only if there are several owners.`,
 			if err != nil {
 				return err
 			}
-			secrets, err := frontend.ReadSecrets(secretFile, nil)
+			secrets, err := clustersecret.Read(secretFile, nil)
 			if err != nil {
 				return err
 			}
@@ -102,7 +103,7 @@ not needed, and MAIL only if there are several owners.`,
 			if err != nil {
 				return err
 			}
-			link, err := secrets.DashboardLink(self, site, address, life)
+			link, err := officehttp.DashboardLink(secrets, self, site, address, life)
 			if err != nil {
 				return err
 			}
@@ -110,7 +111,7 @@ not needed, and MAIL only if there are several owners.`,
 		},
 	}
 	c.Flags().
-		StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+frontend.SecretEnv)
+		StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+clustersecret.Env)
 	c.Flags().DurationVar(&life, "valid", 15*time.Minute, "how long the link can be used")
 	return c
 }

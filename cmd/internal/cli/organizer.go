@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
-	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -26,7 +26,7 @@ func AddMasterKeysFlag(c *cobra.Command) *string {
 // AddSecretFlags adds the flags with which an operator gives Organizer what ticket codes and links need.
 func AddSecretFlags(c *cobra.Command) (secretFile, publicURL *string) {
 	secretFile = c.Flags().
-		String("secret-file", "", "file with the secrets of the frontends; without it they come from "+frontend.SecretEnv)
+		String("secret-file", "", "file with the secrets of the frontends; without it they come from "+clustersecret.Env)
 	return secretFile, c.Flags().
 		String("public-url", "", "address of the frontends, for the link; without it only the path is printed")
 }
@@ -64,8 +64,8 @@ func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Ca
 		}
 		cfg.Vault = person.NewVault(masters, person.StoreOf(c))
 	}
-	if f := cmd.Flags().Lookup("secret-file"); f != nil && f.Value.String()+os.Getenv(frontend.SecretEnv) != "" {
-		secrets, err := frontend.ReadSecrets(f.Value.String(), slog.New(slog.DiscardHandler))
+	if f := cmd.Flags().Lookup("secret-file"); f != nil && f.Value.String()+os.Getenv(clustersecret.Env) != "" {
+		secrets, err := clustersecret.Read(f.Value.String(), slog.New(slog.DiscardHandler))
 		if err != nil {
 			return nil, err
 		}

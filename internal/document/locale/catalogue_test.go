@@ -73,7 +73,10 @@ func sources(t *testing.T) map[message][]string {
 // errorPackages lists the packages whose error messages buyers see, and which therefore need translations. Messages
 // that contain formatted values are exempt, because they are meant for API clients.
 var errorPackages = []string{
-	"../../web/frontend", "../../web/queue", "../../web/checkout", "../../web/eventcache",
+	"../../web/frontend", "../../web/server", "../../web/signin", "../../web/queuehttp", "../../web/shop",
+	"../../web/orders", "../../web/checkouthttp", "../../web/officehttp", "../../web/clustersecret",
+	"../../web/codecheck", "../../web/mailer", "../../web/present", "../../web/seatwish",
+	"../../web/queue", "../../web/checkout", "../../web/eventcache",
 	"../../document/ticket", "../../document/wallet",
 }
 
@@ -160,9 +163,9 @@ func goMessages(t *testing.T, file string, add func(text, plural string)) {
 				add(texts[0], "")
 			case name == "Plural" && len(texts) == 2:
 				add(texts[0], texts[1])
-			case name == "limitExceeded" && len(texts) == 0:
-				t.Errorf("%s: pass a string literal to limitExceeded, so that the message gets a translation", file)
-			case errors && (source(n.Fun) == "apierror.New" || name == "limitExceeded") && len(texts) > 0:
+			case name == "LimitExceeded" && len(texts) == 0:
+				t.Errorf("%s: pass a string literal to LimitExceeded, so that the message gets a translation", file)
+			case errors && (source(n.Fun) == "apierror.New" || name == "LimitExceeded") && len(texts) > 0:
 				add(texts[len(texts)-1], "")
 			}
 		}

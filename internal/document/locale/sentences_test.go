@@ -2,6 +2,7 @@ package locale
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -29,7 +30,8 @@ func TestSentences(t *testing.T) {
 func TestErrorsHaveNoJargon(t *testing.T) {
 	jargon := regexp.MustCompile(`\b([Tt]he hold|this hold|shard|cluster|token|frontend|Idempotency|bytes|challenge)\b`)
 	for m, files := range sources(t) {
-		forPrograms := files[0] == "web/frontend/organizer.go" || strings.HasPrefix(m.text, "only frontends")
+		forPrograms := slices.Contains([]string{"web/officehttp/operations.go", "web/server/organizererrors.go"}, files[0]) ||
+			strings.HasPrefix(m.text, "only frontends")
 		if text := English.Sentences(m.text); !forPrograms && jargon.MatchString(text) {
 			t.Errorf("a buyer would read %q (%s): add a row to plainEnglish", text, files[0])
 		}

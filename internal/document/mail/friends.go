@@ -18,7 +18,7 @@ import (
 // This file writes the mails to friends: people to whom a ticket is offered or was passed on. They name that one ticket,
 // and nothing else of the order.
 
-// FriendLinks makes the paths that friends open. *frontend.Secrets implements it.
+// FriendLinks makes the paths that friends open. *clustersecret.Secrets implements it.
 type FriendLinks interface {
 	AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address string) string
 	HolderPath(ticket holdfast.TicketID, transfer holdfast.TransferID) string

@@ -24,7 +24,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -36,7 +38,7 @@ type site struct {
 	client  *client.Client
 	server  *frontend.Server
 	vault   *person.Vault
-	secrets *frontend.Secrets
+	secrets *clustersecret.Secrets
 	event   holdfast.EventRef
 	ahead   atomic.Int64 // offset of the frontend's clock, in nanoseconds
 	log     record
@@ -80,7 +82,7 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 	s := &site{
 		T:       t,
 		cluster: testcluster.New(t, testcluster.Config{}),
-		secrets: frontend.NewSecrets(secretfile.Secret{1}),
+		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
@@ -145,7 +147,7 @@ func (s *site) as(role holdfast.UserRole) *browser {
 }
 
 func (s *site) link(mail string, life time.Duration) string {
-	link, err := s.secrets.DashboardLink(nil, "", mail, life)
+	link, err := officehttp.DashboardLink(s.secrets, nil, "", mail, life)
 	s.must(err)
 	return link
 }

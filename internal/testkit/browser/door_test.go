@@ -27,7 +27,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -40,7 +42,7 @@ type venue struct {
 	cluster *testcluster.Cluster
 	client  *client.Client
 	event   holdfast.EventRef
-	secrets *frontend.Secrets
+	secrets *clustersecret.Secrets
 	vault   *person.Vault
 }
 
@@ -56,7 +58,7 @@ func newVenue(t *testing.T) *venue {
 	v := &venue{
 		T:       t,
 		cluster: testcluster.New(t, testcluster.Config{}),
-		secrets: frontend.NewSecrets(secretfile.Secret{1}),
+		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	v.cluster.SetWall(time.Now())
 	v.event, v.client = v.cluster.LoadEvent(spec), v.cluster.Client()
@@ -147,7 +149,7 @@ func (v *venue) openScanner(door, host string) *scanner {
 		window.setTimeout = (f, ms, ...rest) => later(f, f.name === 'showReady' ? 600000 : ms, ...rest);
 		AbortSignal.timeout = (ms) => timeout(10 * ms);
 	}`)
-	link, err := v.secrets.DashboardLink(nil, "", "door@example.org", time.Hour)
+	link, err := officehttp.DashboardLink(v.secrets, nil, "", "door@example.org", time.Hour)
 	must(v, err)
 	s.open(link)
 	s.open(doorPages + "/scanner")

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -67,7 +68,7 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 	rand.Read(secret[:])
 	cfg := frontend.Config{
 		Client:   s.client,
-		Secret:   frontend.NewSecrets(secret),
+		Secret:   clustersecret.New(secret),
 		Persons:  person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client)),
 		Payments: s.payments(options),
 	}

@@ -29,7 +29,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -377,7 +379,7 @@ func isForStaff(pattern string) bool {
 func (tr *trial) tryRoutes(own *tenant) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	tr.must(err)
-	site, secrets := "http://"+listener.Addr().String(), frontend.NewSecrets(secretfile.Secret{1})
+	site, secrets := "http://"+listener.Addr().String(), clustersecret.New(secretfile.Secret{1})
 	server, err := frontend.New(frontend.Config{Name: "f1", Listener: listener, PublicURL: site, Secret: secrets,
 		Persons: tr.vault, Identity: tr.frontend,
 		Client: tr.cluster.Client(client.WithCredentials(tr.frontend.ClientCredentials()))})
@@ -387,7 +389,7 @@ func (tr *trial) tryRoutes(own *tenant) {
 	browser := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	defer browser.CloseIdleConnections()
 	signIn := func(name string) (session string) {
-		link, err := secrets.DashboardLink(tr.frontend, site, name+"@example.org", time.Hour)
+		link, err := officehttp.DashboardLink(secrets, tr.frontend, site, name+"@example.org", time.Hour)
 		tr.must(err)
 		response, err := browser.Get(link)
 		tr.must(err)

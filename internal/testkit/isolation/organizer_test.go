@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
 
@@ -34,7 +35,7 @@ func newSite(t *testing.T) *site {
 	w.must(err)
 	s := &site{w, "http://" + listener.Addr().String()}
 	server, err := frontend.New(frontend.Config{Name: "f1", Listener: listener, PublicURL: s.url,
-		Secret: frontend.NewSecrets(secretfile.Secret{1}), Persons: w.vault, Identity: w.frontend,
+		Secret: clustersecret.New(secretfile.Secret{1}), Persons: w.vault, Identity: w.frontend,
 		Client: w.cluster.Client(client.WithCredentials(w.frontend.ClientCredentials()))})
 	w.must(err)
 	w.must(server.Open(t.Context()))

@@ -9,12 +9,13 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
-	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 )
 
 // Secrets returns the secrets that the frontends share.
-func (s *Shop) Secrets() (*frontend.Secrets, error) {
-	return frontend.ReadSecrets(s.cluster.SecretFile(), nil)
+func (s *Shop) Secrets() (*clustersecret.Secrets, error) {
+	return clustersecret.Read(s.cluster.SecretFile(), nil)
 }
 
 // SignInLink adds a user, and returns a link that signs that user in to the dashboard.
@@ -26,7 +27,7 @@ func (s *Shop) SignInLink(ctx context.Context, c *client.Client, user holdfast.U
 	if err != nil {
 		return "", err
 	}
-	return secrets.DashboardLink(nil, s.Addresses[0], user.Mail, 24*time.Hour)
+	return officehttp.DashboardLink(secrets, nil, s.Addresses[0], user.Mail, 24*time.Hour)
 }
 
 // SignIn adds a user, and returns a session for the organizers' API.

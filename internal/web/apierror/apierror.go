@@ -1,5 +1,5 @@
 // Package apierror defines errors that carry their own HTTP status and error code. For all other errors, such as
-// commands that the cluster refused, package frontend chooses the status and code.
+// commands that the cluster refused, package server chooses the status and code.
 package apierror
 
 import (

@@ -6,7 +6,11 @@ import (
 	"net/url"
 
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // An access is one row of accessTable. It lists the response that each kind of visitor must get from a route when they
@@ -57,7 +61,7 @@ func refused(status int) expected { return expected{isRefused, status} }
 func (e expected) is(got answer, isPageRoute bool) bool {
 	no := got.status >= http.StatusBadRequest
 	for _, c := range (&http.Response{Header: got.header}).Cookies() {
-		if raw, err := b64.DecodeString(c.Value); c.Name == cookieNotice && err == nil && len(raw) > 0 {
+		if raw, err := b64.DecodeString(c.Value); c.Name == server.CookieNotice && err == nil && len(raw) > 0 {
 			no = no || page.NoticeKind(raw[0]) == page.NoticeRefusal || page.NoticeKind(raw[0]) == page.NoticeFailure
 		}
 	}
@@ -78,7 +82,7 @@ const (
 
 var (
 	twoSeats = bestSeats(2)
-	details  = checkoutRequest{Mail: "other@example.org", Name: "Otto Other"}
+	details  = checkouthttp.CheckoutRequest{Mail: "other@example.org", Name: "Otto Other"}
 	noFields = url.Values{}
 	twoBest  = url.Values{"count": {"2"}}
 	payForm  = url.Values{"mail": {details.Mail}, "name": {details.Name}, "action": {"pay"}}
@@ -92,7 +96,7 @@ func paymentOf(a *accessTest, o *seatOwner) any {
 		"hold":     h.ID.String(),
 		"attempt":  h.Attempt,
 		"amount":   h.Amount,
-		"since_ms": a.s.now().UnixMilli(),
+		"since_ms": a.s.cfg.Now().UnixMilli(),
 	}
 }
 
@@ -128,7 +132,7 @@ var accessTable = map[string]access{
 		newcomer: own(200),
 		other:    own(200),
 		signedIn: own(200),
-		body:     joinQueueRequest{},
+		body:     queuehttp.JoinQueueRequest{},
 	},
 	"GET /api/v1/events/{event}/queue/entry":     {stranger: refused(401), other: own(200), signedIn: refused(401)},
 	"POST /api/v1/events/{event}/queue/activity": {stranger: refused(401), other: own(200), signedIn: refused(401)},
@@ -137,7 +141,7 @@ var accessTable = map[string]access{
 		stranger: refused(401),
 		other:    own(200),
 		signedIn: refused(401),
-		body:     joinWaitlistRequest{Count: 2},
+		body:     shop.JoinWaitlistRequest{Count: 2},
 	},
 	"DELETE /api/v1/events/{event}/waitlist": {stranger: refused(401), other: own(204), signedIn: refused(401)},
 
@@ -161,7 +165,7 @@ var accessTable = map[string]access{
 		stranger: refused(401),
 		other:    refused(403),
 		signedIn: refused(403),
-		body:     priceTypesRequest{Seats: []seatPriceTypeRequest{{PriceType: "adult"}}},
+		body:     shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{PriceType: "adult"}}},
 	},
 	beginPayment: {
 		stranger: refused(401),

@@ -18,8 +18,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // TestAccess checks that no route lets a visitor see or change another buyer's data. It calls every route as several
@@ -28,17 +34,17 @@ import (
 func TestAccess(t *testing.T) {
 	soak.Parallel(t)
 	for _, identity := range []eventspec.Identity{eventspec.ByLink, eventspec.Anonymous} {
-		t.Run(identityNames[identity], func(t *testing.T) {
+		t.Run(signin.IdentityNames[identity], func(t *testing.T) {
 			a := newAccessTest(t, identity)
 			a.ownersSeeTheirSecrets()
 			for _, r := range a.s.routes() {
-				if row, ok := accessTable[r.pattern]; ok {
-					t.Run(r.pattern, func(t *testing.T) {
+				if row, ok := accessTable[r.Pattern]; ok {
+					t.Run(r.Pattern, func(t *testing.T) {
 						a.T = t
-						a.try(r.pattern, row)
+						a.try(r.Pattern, row)
 					})
 				} else {
-					t.Errorf("%s has no row in accessTable: add one with the permitted access", r.pattern)
+					t.Errorf("%s has no row in accessTable: add one with the permitted access", r.Pattern)
 				}
 			}
 		})
@@ -49,7 +55,7 @@ func TestAccess(t *testing.T) {
 func TestAccessTableHasNoOldRoutes(t *testing.T) {
 	routes := newTestCluster(t, hallSpec("evening")).serve().routes()
 	for pattern := range accessTable {
-		if !slices.ContainsFunc(routes, func(r route) bool { return r.pattern == pattern }) {
+		if !slices.ContainsFunc(routes, func(r server.Route) bool { return r.Pattern == pattern }) {
 			t.Errorf("accessTable has a row for %s, which is not in the route table", pattern)
 		}
 	}
@@ -134,7 +140,7 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	o := a.addOwner("waitlist entry")
 	a.enter(10)
 	o.secrets["number on pages"] = fmt.Sprintf("%d,%03d", (o.entry.Number+1)/1000, (o.entry.Number+1)%1000)
-	a.call(o.browser, joinWaitlist, o, joinWaitlistRequest{Count: 2}).want(http.StatusOK)
+	a.call(o.browser, joinWaitlist, o, shop.JoinWaitlistRequest{Count: 2}).want(http.StatusOK)
 	return a
 }
 
@@ -181,7 +187,7 @@ func (a *accessTest) signIn(b *browser, address string) {
 func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) {
 	a.Helper()
 	o.browser.poll(a.s)
-	h := a.call(o.browser, holdSeats, o, createHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
+	h := a.call(o.browser, holdSeats, o, shop.CreateHoldRequest{Seats: seats}).want(http.StatusCreated).hold()
 	id, err := holdfast.ParseHoldID(h.ID)
 	must(a, err)
 	event := a.s.g.event.ID
@@ -190,8 +196,8 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	if card == "" {
 		return
 	}
-	var c checkoutResponse
-	a.call(o.browser, beginPayment, o, checkoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
+	var c checkouthttp.CheckoutResponse
+	a.call(o.browser, beginPayment, o, checkouthttp.CheckoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
 		want(http.StatusOK).
 		into(&c)
 	o.secrets["client secret of the payment"], o.paths["{action}"] = c.ClientSecret, "begin"
@@ -200,12 +206,12 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	}
 	a.money.pay(c.ClientSecret, card)
 	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
-	o.paths["{order}"], o.secrets["order link"] = id.Order().String(), a.s.cfg.Secret.orderToken(event, id.Order(), 0)
+	o.paths["{order}"], o.secrets["order link"] = id.Order().String(), a.s.cfg.Secret.OrderToken(event, id.Order(), 0)
 	until(a, "the order is paid or unpaid", func() bool {
 		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
 		return err == nil && order.State != holdfast.OrderCapturing
 	})
-	var tickets ticketsResponse
+	var tickets orders.TicketsResponse
 	a.call(o.browser, listTickets, o, nil).want(http.StatusOK).into(&tickets)
 	if code := tickets.Tickets[0].Code; code != "" {
 		o.secrets["ticket code"] = code
@@ -388,7 +394,7 @@ func (a *accessTest) try(pattern string, row access) {
 	}
 }
 
-func isPageRoute(path string) bool { return isPage(&http.Request{URL: &url.URL{Path: path}}) }
+func isPageRoute(path string) bool { return server.IsPage(&http.Request{URL: &url.URL{Path: path}}) }
 
 // tryAs sends one request as a visitor of kind v. It checks the response, and that the seat owner's data is unchanged.
 func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row access) {
@@ -400,7 +406,7 @@ func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row acce
 	address := path
 	if strings.Contains(pattern, "{order}") && v.name != stranger {
 		// Attach a token that is valid for a different order. It must not give access to the requested order.
-		address += "?t=" + a.s.cfg.Secret.orderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
+		address += "?t=" + a.s.cfg.Secret.OrderToken(a.s.g.event.ID, holdfast.OrderID{1}, 0)
 	}
 	var got answer
 	switch body := row.body.(type) {
@@ -435,7 +441,7 @@ func (a *accessTest) findSecrets(about, sent, shown string, got answer) {
 			}
 		}
 		for _, token := range queueToken.FindAllString(text, -1) {
-			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.keys(forQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
+			parsed, err := queue.ParseToken(token, a.s.cfg.Secret.Keys(clustersecret.ForQueueTokens, a.s.g.event.ID), a.s.g.event.ID)
 			if err != nil || parsed.Key == o.entry.Key {
 				a.Errorf("the answer contains a place token of the owner of the %s (%v): %s", o.what, err, about)
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
 // presaleSpec returns an event with an open access-code presale and a general sale that opens in an hour.
@@ -61,10 +62,10 @@ func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
 	g.putCode("GOLD-2027", holdfast.CodeTerms{UsesMax: 1})
 	one, two := g.serve(), g.serve()
 	join := func(s *testFrontend) answer {
-		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"})
+		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{Code: "GOLD-2027"})
 	}
 	first := newBrowser(t)
-	first.api(one, "POST", "/api/v1/events/evening/queue", joinQueueRequest{Code: "GOLD-2027"}).want(200)
+	first.api(one, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{Code: "GOLD-2027"}).want(200)
 	for _, s := range []*testFrontend{one, two} {
 		if got := join(s); got.code() != "code_used_up" {
 			t.Errorf("another browser with the same code: %s", got.body)

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // openapi.yaml must describe exactly the routes that the API serves.
@@ -19,15 +22,15 @@ func TestOpenAPIDescribesAllRoutes(t *testing.T) {
 			}
 		}
 	}
-	s := &Server{metrics: &metrics{}}
+	s := newTestCluster(t, hallSpec("evening")).serve()
 	for _, r := range s.routes() {
-		if !strings.Contains(r.pattern, " /api/") {
+		if !strings.Contains(r.Pattern, " /api/") {
 			continue
 		}
-		if !unserved[r.pattern] {
-			t.Errorf("%s is served, but not described", r.pattern)
+		if !unserved[r.Pattern] {
+			t.Errorf("%s is served, but not described", r.Pattern)
 		}
-		delete(unserved, r.pattern)
+		delete(unserved, r.Pattern)
 	}
 	for left := range unserved {
 		t.Errorf("%s is described, but not served", left)
@@ -53,7 +56,7 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 		b.api(s, "GET", path, nil).want(status)
 	}
 	b.api(s, "PATCH", "/api/v1/holds/"+holdfast.HoldID{}.String(), bestSeats(1)).want(404)
-	var e eventResponse
+	var e shop.EventResponse
 	b.api(s, "GET", "/api/v1/events/evening", nil).into(&e)
 	if e.Free != 44 || e.Total != 46 || e.Queue == nil || e.Queue.State != "open" || e.Queue.Commitment == "" ||
 		*e.Tiers[0].Free != 18 ||
@@ -96,7 +99,7 @@ func TestRefusedHolds(t *testing.T) {
 	ann, bob := newBrowser(t), newBrowser(t)
 	h := ann.hold(s, theSeats(3, 4))
 	a := bob.requestHold(s, theSeats(4, 5)).want(409)
-	var e errorResponse
+	var e server.ErrorResponse
 	a.into(&e)
 	if e.Error.Code != "seat_held" || len(e.Error.UnavailableSeats) != 1 || e.Error.UnavailableSeats[0] != 4 ||
 		len(e.Error.Alternatives) != 2 {
@@ -112,13 +115,13 @@ func TestRefusedHolds(t *testing.T) {
 		status int
 		field  string
 	}{
-		"nothing":          {createHoldRequest{}, 400, "seats"},
+		"nothing":          {shop.CreateHoldRequest{}, 400, "seats"},
 		"too many":         {bestSeats(100), 400, "best.count"},
 		"a misspelt field": {map[string]any{"seat": 1}, 400, "seat"},
 		"no such seat":     {theSeats(4000), 400, ""},
 		"more than a hold": {bestSeats(20), 400, ""},
 		"set apart":        {theSeats(18), 403, ""},
-		"a wrong code":     {createHoldRequest{Seats: []holdfast.SeatIndex{18}, Code: "x"}, 403, "code"},
+		"a wrong code":     {shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{18}, Code: "x"}, 403, "code"},
 	} {
 		a := bob.requestHold(s, c.in).want(c.status)
 		a.into(&e)
@@ -130,7 +133,7 @@ func TestRefusedHolds(t *testing.T) {
 	bob.hold(s, theSeats(9))
 	bob.api(s, "GET", "/api/v1/holds/"+h.ID, nil).wantError(403, "hold_not_yours")
 	bob.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(403)
-	bob.requestCheckout(s, h, checkoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
+	bob.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob"}).want(403)
 	// Ann owns the hold, so she passes the access check. She gets 503 because no payment provider is configured.
 	ann.requestCheckout(s, h, annsDetails).want(503)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
@@ -147,7 +150,7 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	g.putCode("SESAME", holdfast.CodeTerms{Allocation: 1})
 	s := g.serve()
-	h := newBrowser(t).hold(s, createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"})
+	h := newBrowser(t).hold(s, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: "SESAME"})
 	if len(h.Seats) != 2 {
 		t.Errorf("%+v", h)
 	}

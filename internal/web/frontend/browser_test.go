@@ -14,6 +14,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // This file simulates visitors, and has helpers that check the responses they get.
@@ -53,7 +59,7 @@ type answer struct {
 	body   []byte
 }
 
-// newRequest builds a request with body encoded as JSON. body may be nil.
+// server.NewRequest builds a request with body encoded as JSON. body may be nil.
 func newRequest(t testing.TB, method, address string, body any) *http.Request {
 	t.Helper()
 	var reader io.Reader
@@ -142,27 +148,29 @@ func newFormRequest(t testing.TB, address string, fields url.Values) *http.Reque
 func (b *browser) signInByMail(s *testFrontend, address string) {
 	b.t.Helper()
 	secret := make([]byte, 32)
-	b.setCookie(s, &http.Cookie{Name: cookieLink, Value: b64.EncodeToString(secret)})
-	link, err := url.Parse(s.signInLink(address, "/e/evening/queue", secret))
+	b.setCookie(s, &http.Cookie{Name: signin.CookieLink, Value: b64.EncodeToString(secret)})
+	link, err := url.Parse(s.signIn.SignInLink(address, "/e/evening/queue", secret))
 	must(b.t, err)
 	b.get(s, link.RequestURI()).want(http.StatusSeeOther)
 }
 
-func (b *browser) join(s *testFrontend) queueEntryResponse {
+func (b *browser) join(s *testFrontend) queuehttp.EntryResponse {
 	b.t.Helper()
 	return b.api(s, "POST", "/api/v1/events/"+s.g.event.Name+"/queue", map[string]any{}).entry()
 }
 
-func (b *browser) poll(s *testFrontend) queueEntryResponse {
+func (b *browser) poll(s *testFrontend) queuehttp.EntryResponse {
 	b.t.Helper()
 	return b.api(s, "GET", "/api/v1/events/"+s.g.event.Name+"/queue/entry", nil).entry()
 }
 
-func bestSeats(count int) createHoldRequest {
-	return createHoldRequest{Best: &bestRequest{Count: count}}
+func bestSeats(count int) shop.CreateHoldRequest {
+	return shop.CreateHoldRequest{Best: &shop.BestRequest{Count: count}}
 }
 
-func theSeats(seats ...holdfast.SeatIndex) createHoldRequest { return createHoldRequest{Seats: seats} }
+func theSeats(seats ...holdfast.SeatIndex) shop.CreateHoldRequest {
+	return shop.CreateHoldRequest{Seats: seats}
+}
 
 func (b *browser) requestHold(s *testFrontend, in any, headers ...string) answer {
 	b.t.Helper()
@@ -170,27 +178,27 @@ func (b *browser) requestHold(s *testFrontend, in any, headers ...string) answer
 }
 
 // hold creates a hold through the API, and fails the test if the request is refused.
-func (b *browser) hold(s *testFrontend, in createHoldRequest, headers ...string) holdResponse {
+func (b *browser) hold(s *testFrontend, in shop.CreateHoldRequest, headers ...string) shop.HoldResponse {
 	b.t.Helper()
 	return b.requestHold(s, in, headers...).want(201).hold()
 }
 
-var annsDetails = checkoutRequest{Mail: "ann@example.org", Name: "Ann"}
+var annsDetails = checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann"}
 
-func (b *browser) requestCheckout(s *testFrontend, h holdResponse, in checkoutRequest) answer {
+func (b *browser) requestCheckout(s *testFrontend, h shop.HoldResponse, in checkouthttp.CheckoutRequest) answer {
 	b.t.Helper()
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/checkout", in)
 }
 
 // checkout starts the payment for a hold, and fails the test if the request is refused.
-func (b *browser) checkout(s *testFrontend, h holdResponse, in checkoutRequest) (c checkoutResponse) {
+func (b *browser) checkout(s *testFrontend, h shop.HoldResponse, in checkouthttp.CheckoutRequest) (c checkouthttp.CheckoutResponse) {
 	b.t.Helper()
 	b.requestCheckout(s, h, in).want(200).into(&c)
 	return c
 }
 
 // confirm asks for the result of a hold's payment.
-func (b *browser) confirm(s *testFrontend, h holdResponse) answer {
+func (b *browser) confirm(s *testFrontend, h shop.HoldResponse) answer {
 	b.t.Helper()
 	return b.api(s, "POST", "/api/v1/holds/"+h.ID+"/confirm", nil)
 }
@@ -200,7 +208,7 @@ func (b *browser) confirm(s *testFrontend, h holdResponse) answer {
 func (b *browser) awaitOrder(s *testFrontend, order, state string) {
 	b.t.Helper()
 	until(b.t, "the order is "+state, func() bool {
-		var o orderResponse
+		var o orders.OrderResponse
 		b.api(s, "GET", "/api/v1/orders/"+order, nil).want(200).into(&o)
 		return o.State == state
 	})
@@ -248,7 +256,7 @@ func (a answer) wantNoText(texts ...string) {
 	}
 }
 
-func (a answer) wantPayment(state string) (status paymentStatusResponse) {
+func (a answer) wantPayment(state string) (status checkouthttp.PaymentStatusResponse) {
 	a.t.Helper()
 	if a.want(200).into(&status); status.State != state {
 		a.t.Fatalf("want a payment that is %s: %s", state, a.body)
@@ -274,10 +282,10 @@ func (a answer) into(v any) {
 }
 
 func (a answer) code() string {
-	var e errorResponse
+	var e server.ErrorResponse
 	_ = json.Unmarshal(a.body, &e)
 	return e.Error.Code
 }
 
-func (a answer) entry() (p queueEntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
-func (a answer) hold() (h holdResponse)        { a.t.Helper(); a.into(&h); return h }
+func (a answer) entry() (p queuehttp.EntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
+func (a answer) hold() (h shop.HoldResponse)        { a.t.Helper(); a.into(&h); return h }

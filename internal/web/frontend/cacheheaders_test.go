@@ -59,7 +59,7 @@ func (c *cacheAudit) check(state string, s *testFrontend) {
 		"PUT /find", "OPTIONS /api/v1/events", "GET /dashboard",
 		"GET /dashboard/static/live.js", "GET /dashboard/static/none", "GET /dashboard/none"}
 	for _, r := range s.routes() {
-		patterns = append(patterns, r.pattern)
+		patterns = append(patterns, r.Pattern)
 	}
 	for _, pattern := range patterns {
 		method, path, _ := strings.Cut(pattern, " ")

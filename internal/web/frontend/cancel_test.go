@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // cancelPoint is the moment at which a browser cancels its request.
@@ -114,12 +115,12 @@ func (q *cancellingBrowser) sendHalf(r *http.Request) {
 	if _, err := conn.Write(whole.Bytes()[:whole.Len()-1]); err != nil {
 		q.t.Fatal(err)
 	}
-	until(q.t, "the frontend waits for the rest", func() bool { return q.site.uploads.Load() > 0 })
+	until(q.t, "the frontend waits for the rest", func() bool { return q.site.server.Uploads() > 0 })
 }
 
 func (q *cancellingBrowser) handlersEnd(name string) {
 	q.t.Helper()
-	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.uploads.Load() == 0 })
+	until(q.t, name+" has left the frontend", func() bool { return q.site.gate.InFlight()+q.site.server.Uploads() == 0 })
 }
 
 // newCancellingBrowser returns a visitor of an event with two seats. The frontend allows only four concurrent requests,
@@ -174,7 +175,7 @@ func (q *cancellingBrowser) buyAndLeave() {
 	other := newBrowser(q.t)
 	other.join(q.site)
 	waits := &cancellingBrowser{browser: other, site: q.site, when: q.when}
-	waits.api("POST", event+"/waitlist", joinWaitlistRequest{Count: 2}, 200)
+	waits.api("POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}, 200)
 	waits.api("DELETE", event+"/waitlist", nil, 204)
 	waits.api("DELETE", event+"/queue/entry", nil, 204)
 	q.api("DELETE", "/api/v1/holds/"+h.ID, nil, 204)

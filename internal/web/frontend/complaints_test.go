@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // Each test checks that holdfast avoids one well-known failure of ticket sales.
@@ -34,19 +36,19 @@ func TestOverloadAtTheOpening(t *testing.T) {
 	tr := &http.Transport{MaxIdleConnsPerHost: 200}
 	defer tr.CloseIdleConnections()
 	crowd := &http.Client{Transport: tr, Timeout: 10 * time.Second}
-	join := func(secret [32]byte) (queueEntryResponse, int, string) {
-		body, _ := json.Marshal(joinQueueRequest{Secret: b64.EncodeToString(secret[:])})
+	join := func(secret [32]byte) (queuehttp.EntryResponse, int, string) {
+		body, _ := json.Marshal(queuehttp.JoinQueueRequest{Secret: b64.EncodeToString(secret[:])})
 		began := time.Now()
 		resp, err := crowd.Post(s.base+"/api/v1/events/evening/queue", "application/json", bytes.NewReader(body))
 		if err != nil {
 			t.Error(err)
-			return queueEntryResponse{}, 0, ""
+			return queuehttp.EntryResponse{}, 0, ""
 		}
 		defer resp.Body.Close()
 		if took := time.Since(began); soak.Enabled() && took > 5*time.Second {
 			t.Errorf("an answer took %v", took)
 		}
-		var p queueEntryResponse
+		var p queuehttp.EntryResponse
 		_ = json.NewDecoder(resp.Body).Decode(&p)
 		return p, resp.StatusCode, resp.Header.Get("Retry-After")
 	}
@@ -119,17 +121,17 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 	ann := newBrowser(t)
 	h := ann.hold(
 		f,
-		createHoldRequest{
-			Best:    &bestRequest{Count: 2, Section: new(1)},
+		shop.CreateHoldRequest{
+			Best:    &shop.BestRequest{Count: 2, Section: new(1)},
 			Seats:   []holdfast.SeatIndex{0},
-			General: &generalRequest{Section: 2, Count: 3},
+			General: &shop.GeneralRequest{Section: 2, Count: 3},
 		},
 	)
 	if len(h.Seats) != 6 {
 		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
 	}
 	bob := newBrowser(t)
-	bob.requestHold(f, createHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &generalRequest{Section: 2, Count: 3}}).
+	bob.requestHold(f, shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{0}, General: &shop.GeneralRequest{Section: 2, Count: 3}}).
 		want(409)
 	if e, err := free.client.Event(t.Context(), free.event); err != nil || e.Total.Held != 6 {
 		t.Errorf("a refused hold changed the seats: %+v %v", e.Total, err)

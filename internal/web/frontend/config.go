@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"cmp"
-	"crypto/ed25519"
 	"crypto/tls"
 	"log/slog"
 	"net"
@@ -23,8 +22,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -34,11 +35,11 @@ const BatchDelayMax = 32 * time.Millisecond
 
 // Config configures a frontend. All fields that are not marked as required may be left zero.
 type Config struct {
-	Name     string         // this frontend's name in logs and in the list of signing keys; required
-	Client   *client.Client // required; Server.Close does not close it
-	Listener net.Listener   // required; Server.Close closes it
-	TLS      *tls.Config    // nil means plain HTTP, for loopback and behind a proxy
-	Secret   *Secrets       // the cluster secret, which all frontends share; required
+	Name     string                 // this frontend's name in logs and in the list of signing keys; required
+	Client   *client.Client         // required; Server.Close does not close it
+	Listener net.Listener           // required; Server.Close closes it
+	TLS      *tls.Config            // nil means plain HTTP, for loopback and behind a proxy
+	Secret   *clustersecret.Secrets // the cluster secret, which all frontends share; required
 
 	// PublicURL is the address of the site, like https://tickets.example.org; required for mailed links and sign-in.
 	PublicURL string
@@ -53,10 +54,10 @@ type Config struct {
 	// without certificates. Staff can sign in at this frontend only if Identity is nil or has the role "settlement".
 	Identity *identity.Identity
 
-	OIDC    *OIDCConfig    // lets visitors and staff sign in with OpenID Connect
-	Shops   []ShopConfig   // outside shops that may sign their customers in
-	Captcha *queue.Captcha // needed for events whose waiting room has a captcha
-	Mail    mail.Sender    // nil means that no mails are sent
+	OIDC    *signin.OIDCConfig  // lets visitors and staff sign in with OpenID Connect
+	Shops   []signin.ShopConfig // outside shops that may sign their customers in
+	Captcha *queue.Captcha      // needed for events whose waiting room has a captcha
+	Mail    mail.Sender         // nil means that no mails are sent
 	// Persons stores buyers' names and mail addresses, encrypted. If it is nil, they are not stored, and orders cannot
 	// be found by mail address.
 	Persons *person.Vault
@@ -193,22 +194,6 @@ func IsOrigin(text string) bool {
 	return err == nil && u.Host != "" && u.Scheme+"://"+u.Host == text && (u.Scheme == "https" || u.Scheme == "http")
 }
 
-// OIDCConfig configures an OpenID Connect provider.
-type OIDCConfig struct {
-	Issuer, ClientID string
-	ClientSecret     string // from a file; never printed
-}
-
-// ShopConfig describes an external web shop that embeds this site. The shop signs its customers in here by giving them
-// an assertion, which is a signed JWT. Set either Ed25519 or HMAC.
-type ShopConfig struct {
-	Issuer  string            // must match the "iss" claim of the shop's assertions
-	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
-	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
-	// Organization owns the shop, which signs in only for that one's events. Empty means the operator's shop, for all events.
-	Organization string
-}
-
 // Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens at each
 // limit.
 type Limits struct {
@@ -258,6 +243,10 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
+// callsMax limits the concurrent calls to each outside service to an eighth of InFlightMax, so that one slow service
+// cannot block all other requests.
+func (l *Limits) callsMax() int64 { return max(int64(l.InFlightMax)/8, 1) }
+
 func setDefault[T int | float64](limit *T, value T) {
 	if *limit <= 0 {
 		*limit = value
@@ -277,6 +266,5 @@ const ConnsMaxDefault = 20_000
 const (
 	readHeaderTimeout = 5 * time.Second
 	readTimeout       = 15 * time.Second
-	writeTimeout      = 30 * time.Second // streams extend their own write deadline
 	idleTimeout       = 75 * time.Second
 )

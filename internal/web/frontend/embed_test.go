@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 func ancestorsOf(a answer) string {
@@ -57,10 +59,10 @@ func TestCookiesArePartitionedOnlyInAFrameOfAnotherSite(t *testing.T) {
 	}{
 		{"document", "cross-site", "", false},
 		{"iframe", "same-site", "", false},
-		{"iframe", "same-origin", cookieVisitor + "=" + b64.EncodeToString(make([]byte, 32)), false},
+		{"iframe", "same-origin", server.CookieVisitor + "=" + b64.EncodeToString(make([]byte, 32)), false},
 		{"iframe", "cross-site", "", true},
 		{"iframe", "same-origin", "", true}, // after a shared page, without JavaScript
-		{"empty", "same-origin", cookieFramed + "=1", true},
+		{"empty", "same-origin", server.CookieFramed + "=1", true},
 	} {
 		a := newBrowser(
 			t,
@@ -72,7 +74,7 @@ func TestCookiesArePartitionedOnlyInAFrameOfAnotherSite(t *testing.T) {
 				t.Errorf("%+v: %s", c, cookie)
 			}
 		}
-		if len(cookies) == 0 || (cookies[0].Name == cookieFramed) != (c.partitioned && c.cookie == "") {
+		if len(cookies) == 0 || (cookies[0].Name == server.CookieFramed) != (c.partitioned && c.cookie == "") {
 			t.Errorf("%+v: %v", c, cookies)
 		}
 	}
@@ -103,7 +105,7 @@ func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 	}
 	open(s, "evening", "A"+pass, "same-origin").want(403)
 	open(s, "matinee", pass, "same-origin").want(403)
-	later := s.now().Add(tabLife + time.Minute)
+	later := s.cfg.Now().Add(signin.TabLife + time.Minute)
 	open(
 		g.serve(func(c *Config) { c.Now = func() time.Time { return later } }),
 		"evening",

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 func TestOpenedEventIsVisibleAtOnce(t *testing.T) {
@@ -61,7 +62,7 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		if list := b.get(s, "/"); more {
 			list.wantNoText(never)
 		}
-		var event eventResponse
+		var event shop.EventResponse
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(200).into(&event)
 		if want := spec.Allocations[0].Release.UnixMs; event.MoreTicketsMs != want {
 			t.Errorf("more tickets at %d, want %d", event.MoreTicketsMs, want)

@@ -9,6 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // dinnerSpec returns an event with two seats (20.00 plus a 1.00 fee each), three parking spaces (8.00 each) and three
@@ -28,16 +31,16 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 	b := newBrowser(t)
 	seats := []holdfast.SeatIndex{0, 1}
 	for _, extras := range []map[string]int{{"Parking": 3}, {"Parking": -1}, {"Floor": 1}} {
-		b.requestHold(s, createHoldRequest{Seats: seats, Extras: extras}).want(400).wantText(`"extras"`)
+		b.requestHold(s, shop.CreateHoldRequest{Seats: seats, Extras: extras}).want(400).wantText(`"extras"`)
 	}
-	h := b.hold(s, createHoldRequest{Seats: seats, Extras: map[string]int{"Parking": 2}})
+	h := b.hold(s, shop.CreateHoldRequest{Seats: seats, Extras: map[string]int{"Parking": 2}})
 	path := "/api/v1/holds/" + h.ID
-	h = b.api(s, "PATCH", path, createHoldRequest{Extras: map[string]int{"Parking": 1}}).want(200).hold()
+	h = b.api(s, "PATCH", path, shop.CreateHoldRequest{Extras: map[string]int{"Parking": 1}}).want(200).hold()
 	if h.Amount.AmountMinor != 5000 || len(h.Seats) != 3 || !h.Seats[2].Extra || h.Seats[2].PriceMinor != 800 {
 		t.Fatalf("two seats with parking: %+v", h)
 	}
 
-	in := checkoutRequest{Mail: "ada@example.org", Name: "Ada",
+	in := checkouthttp.CheckoutRequest{Mail: "ada@example.org", Name: "Ada",
 		Answers: map[string]string{"guest.0": "Ada Vogel", "guest.1": "Ben <Vogel>", "meal.1": "Fish", "terms": "yes"}}
 	for _, c := range [][3]string{{"guest.1", " ", "answers.guest.1"}, {"guest.1", "a\nb", "answers.guest.1"},
 		{"meal.0", "Beef", "answers.meal.0"}, {"terms", "no", "answers.terms"}, {"guest.2", "The car", "answers"}} {
@@ -54,19 +57,19 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 	paid := b.confirm(s, h).wantPayment("sold")
 	b.get(s, "/o/"+paid.Order).wantText("Ada Vogel", "Ben &lt;Vogel&gt;", "Fish", "Voucher, no admission")
 
-	var got ticketsResponse
+	var got orders.TicketsResponse
 	until(t, "the tickets are valid", func() bool {
 		b.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200).into(&got)
 		return got.Tickets[0].Valid
 	})
-	verifier, _ := ticket.NewVerifier(s.ticketSigner.Public())
+	verifier, _ := ticket.NewVerifier(s.ticketSigner().Public())
 	for i, want := range []error{nil, nil, ticket.ErrVoucher} {
 		if _, err := verifier.Verify(got.Tickets[i].Code); !errors.Is(err, want) {
 			t.Errorf("code %d at the door: %v, want %v", i, err, want)
 		}
 	}
 	until(t, "the event is sold out although parking is left", func() bool {
-		var e eventResponse
+		var e shop.EventResponse
 		b.api(s, "GET", "/api/v1/events/family", nil).want(200).into(&e)
 		return e.Free == 0 && e.Sold == 2 && e.Total == 2 && *e.Tiers[1].Free == 2 && len(e.Questions) == 3
 	})
@@ -77,7 +80,7 @@ func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	s, b := g.serve(), newBrowser(t)
 	b.get(s, "/").wantText("from <strong>€21.00")
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"1"}}).want(303)
-	newBrowser(t).hold(s, createHoldRequest{Best: &bestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}})
+	newBrowser(t).hold(s, shop.CreateHoldRequest{Best: &shop.BestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}})
 	const at = "/e/family/checkout"
 	form := url.Values{
 		"action":          {"pay"},
@@ -113,6 +116,6 @@ func TestWaitlistRefusesExtras(t *testing.T) {
 	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
 	s := g.serve(withPersons)
 	b.get(s, "/e/family/waitlist").want(200)
-	in := joinWaitlistRequest{Count: 1, Tier: &parking, Mail: "ada@example.org"}
+	in := shop.JoinWaitlistRequest{Count: 1, Tier: &parking, Mail: "ada@example.org"}
 	b.api(s, "POST", "/api/v1/events/family/waitlist", in).want(400).wantText(`"tier"`)
 }

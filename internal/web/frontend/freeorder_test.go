@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // TestEveryWayToPayLittle covers very small totals. A total of 0 needs no payment. A total below the provider's minimum
@@ -48,15 +51,15 @@ func TestEveryWayToPayLittle(t *testing.T) {
 			b := newBrowser(t)
 			h := b.hold(s, bestSeats(1))
 			before := len(money.Payments())
-			a := b.requestCheckout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).
+			a := b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: c.promo}).
 				want(c.status)
-			var got checkoutResponse
+			var got checkouthttp.CheckoutResponse
 			a.into(&got)
 			if c.free != (got.Order != "") || (len(money.Payments()) > before) != (c.status == 200 && !c.free) {
 				t.Errorf("%s: %d payments were created", a.body, len(money.Payments())-before)
 			}
 			if c.free {
-				var tickets ticketsResponse
+				var tickets orders.TicketsResponse
 				b.api(s, "GET", "/api/v1/orders/"+got.Order+"/tickets", nil).want(200).into(&tickets)
 				if len(tickets.Tickets) != 1 || !tickets.Tickets[0].Valid {
 					t.Errorf("%+v", tickets)
@@ -101,14 +104,14 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	spec := pricedSpec()
 	spec.PaymentRules.Promos = []eventspec.Promo{{Code: eventspec.PromoOf("PRESS"), Bps: 10_000}}
 	s, money := newPaidShop(t, spec)
-	declined := func(t *testing.T) (b *browser, h holdResponse, first checkoutResponse) {
+	declined := func(t *testing.T) (b *browser, h shop.HoldResponse, first checkouthttp.CheckoutResponse) {
 		b = newBrowser(t)
 		h = b.hold(s, bestSeats(1))
 		first = b.checkout(s, h, annsDetails)
 		money.pay(first.ClientSecret, "pm_card_visa_chargeDeclined")
 		return b, h, first
 	}
-	pay := func(t *testing.T, b *browser, h holdResponse) {
+	pay := func(t *testing.T, b *browser, h shop.HoldResponse) {
 		t.Helper()
 		c := b.checkout(s, h, annsDetails)
 		money.pay(c.ClientSecret, "pm_card_visa")
@@ -145,7 +148,7 @@ func TestBuyerContinuesAfterADeclinedCard(t *testing.T) {
 	})
 	t.Run("a code for the full price", func(t *testing.T) {
 		b, h, _ := declined(t)
-		c := b.checkout(s, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"})
+		c := b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "PRESS"})
 		if c.Order == "" || c.Quote.Total.AmountMinor != 0 {
 			t.Errorf("%+v", c)
 		}

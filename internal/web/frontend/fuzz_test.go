@@ -29,7 +29,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/commandtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // This file is a fuzzer for a whole shop: real nodes, two frontends, and the sandbox as payment provider. Requests come
@@ -208,7 +211,7 @@ func (f *shopFuzzer) step() {
 	case n < 64:
 		pattern := takeAny(f, &f.routes, func() (all []string) {
 			for _, r := range f.frontends[0].routes() {
-				all = append(all, r.pattern)
+				all = append(all, r.Pattern)
 			}
 			return all
 		})
@@ -247,22 +250,22 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 	switch {
 	case v.hold == "":
 		if v.event.spec.Queue.Enabled {
-			call("POST /api/v1/events/{event}/queue", joinQueueRequest{})
+			call("POST /api/v1/events/{event}/queue", queuehttp.JoinQueueRequest{})
 			f.survive("draw", f.g.client.Draw(f.t.Context(), v.event.ref, holdfast.BeaconRound{}))
 			f.submit(v.event, &command.SetQueue{Change: holdfast.QueueResume})
 			f.submit(v.event, &command.AdvanceQueue{Count: uint32(1 + f.IntN(3))})
 			call("GET /api/v1/events/{event}/queue/entry", nil)
 		}
 		if call(holdSeats, f.seats(v.event)).status == http.StatusConflict && f.oneIn(3) {
-			call(joinWaitlist, joinWaitlistRequest{Count: 1, Mail: pick(f, "", f.mail())})
+			call(joinWaitlist, shop.JoinWaitlistRequest{Count: 1, Mail: pick(f, "", f.mail())})
 		}
 	case f.oneIn(5):
 		call("PATCH /api/v1/holds/{hold}", f.seats(v.event))
 	case f.oneIn(5):
-		var in priceTypesRequest
+		var in shop.PriceTypesRequest
 		for _, seat := range call("GET /api/v1/holds/{hold}", nil).hold().Seats {
 			if !seat.Extra {
-				in.Seats = append(in.Seats, seatPriceTypeRequest{seat.Index, pick(f, "Adult", "Child")})
+				in.Seats = append(in.Seats, shop.SeatPriceTypeRequest{seat.Index, pick(f, "Adult", "Child")})
 			}
 		}
 		call("POST /api/v1/holds/{hold}/price-types", in)
@@ -270,7 +273,7 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		call("DELETE /api/v1/holds/{hold}", nil)
 		v.hold, v.secret = "", ""
 	case v.secret == "":
-		in := checkoutRequest{Mail: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
+		in := checkouthttp.CheckoutRequest{Mail: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
 		if a := call("GET /api/v1/holds/{hold}", nil); a.status == http.StatusOK && len(v.event.spec.Questions) > 0 {
 			in.Promo, in.Answers = "", map[string]string{"terms": "yes"}
 			for _, seat := range a.hold().Seats {
@@ -293,9 +296,9 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 }
 
 // seats returns a request for seats that suits the event.
-func (f *shopFuzzer) seats(e *fuzzedEvent) createHoldRequest {
+func (f *shopFuzzer) seats(e *fuzzedEvent) shop.CreateHoldRequest {
 	if e.spec.Sections[0].General() {
-		return createHoldRequest{General: &generalRequest{Count: 1 + f.IntN(3)}}
+		return shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1 + f.IntN(3)}}
 	}
 	seats := pick(f, bestSeats(1+f.IntN(2)), theSeats(holdfast.SeatIndex(f.IntN(12))))
 	if len(e.spec.Questions) > 0 {

@@ -2,11 +2,13 @@ package frontend
 
 import (
 	"bytes"
+	"encoding/base64"
 	"flag"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strconv"
 	"strings"
@@ -23,10 +25,13 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 func TestMain(m *testing.M) {
@@ -47,7 +52,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-var testSecrets = NewSecrets(secretfile.Secret{1, 2, 3})
+var testSecrets = clustersecret.New(secretfile.Secret{1, 2, 3})
 
 // testCluster is an in-memory cluster with one event. Its serve method starts frontends for it.
 type testCluster struct {
@@ -362,3 +367,18 @@ func solve(value string, bits int) string {
 		}
 	}
 }
+
+// ticketSigner returns the frontend's signer of ticket codes, or nil if it has none.
+func (s *testFrontend) ticketSigner() *ticketcode.Signer {
+	signer, _ := s.orders.TicketSigner(s.g.t.Context())
+	return signer
+}
+
+// request returns a request from 127.0.0.1, as a handler would get it.
+func (s *testFrontend) request() *server.Request {
+	r := httptest.NewRequest("GET", "/", nil)
+	r.RemoteAddr = "127.0.0.1:1000"
+	return s.server.NewRequest(httptest.NewRecorder(), r)
+}
+
+var b64 = base64.RawURLEncoding

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // livez is the liveness probe.
-func (s *Server) livez(r *request) error {
-	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+func (s *Server) livez(r *server.Request) error {
+	return r.Bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
 // clusterTimeout is how long the whole cluster may be unreachable before /readyz fails and load balancers send visitors
@@ -32,7 +33,7 @@ const healthCheckWindow = 2 * time.Minute
 // the load balancer notices before the port closes. All requests are served as usual meanwhile.
 func (s *Server) AnnounceStop(delay time.Duration) {
 	s.health.stopping.Store(true)
-	if s.now().Sub(time.UnixMilli(s.health.previousMs.Load())) < healthCheckWindow {
+	if s.cfg.Now().Sub(time.UnixMilli(s.health.previousMs.Load())) < healthCheckWindow {
 		timing.Sleep(s.ctx, delay)
 	}
 }
@@ -43,16 +44,16 @@ func (s *Server) Ready() error {
 	if s.health.stopping.Load() || s.draining.Load() {
 		return errors.New("draining")
 	}
-	if _, err := s.events.List(s.ctx); err != nil || s.now().Sub(s.events.LoadedAt()) > clusterTimeout {
+	if _, err := s.events.List(s.ctx); err != nil || s.cfg.Now().Sub(s.events.LoadedAt()) > clusterTimeout {
 		return errors.New("no member of the cluster answers")
 	}
-	s.health.previousMs.Store(s.health.lastMs.Swap(s.now().UnixMilli()))
+	s.health.previousMs.Store(s.health.lastMs.Swap(s.cfg.Now().UnixMilli()))
 	return nil
 }
 
-func (s *Server) readyz(r *request) error {
+func (s *Server) readyz(r *server.Request) error {
 	if err := s.Ready(); err != nil {
-		return r.bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
+		return r.Bytes(http.StatusServiceUnavailable, "text/plain; charset=utf-8", []byte(err.Error()+"\n"))
 	}
-	return r.bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
+	return r.Bytes(http.StatusOK, "text/plain; charset=utf-8", []byte("ready\n"))
 }

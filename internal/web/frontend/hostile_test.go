@@ -15,8 +15,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // behindProxy makes the frontend trust X-Forwarded-For from loopback, so that tests can simulate different IP
@@ -36,7 +41,7 @@ func floorSpec(places uint32) eventspec.Spec {
 	return spec
 }
 
-var oneGeneralTicket = createHoldRequest{General: &generalRequest{Count: 1}}
+var oneGeneralTicket = shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 1}}
 
 // Many buyers on a campus or mobile network may share one IP address. The rate limits must let all of them pay.
 func TestCampusPaysFromOneAddress(t *testing.T) {
@@ -44,7 +49,7 @@ func TestCampusPaysFromOneAddress(t *testing.T) {
 	for i := range 60 {
 		b := newBrowser(t)
 		h := b.hold(s, oneGeneralTicket)
-		b.checkout(s, h, checkoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
+		b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: fmt.Sprintf("s%d@uni.example", i), Name: "Ann"})
 	}
 }
 
@@ -54,7 +59,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	g := newTestCluster(t, floorSpec(1040))
 	s := g.serve(withoutLimits, behindProxy)
 	hold := func(b *browser, from string) answer {
-		return b.requestHold(s, createHoldRequest{General: &generalRequest{Count: 8}}, "X-Forwarded-For", from)
+		return b.requestHold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}, "X-Forwarded-For", from)
 	}
 	for _, c := range []struct {
 		network string // address template; %x gives each request a different address
@@ -93,7 +98,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 	}
 	// Seats that were exchanged or released no longer count towards the limit on held seats per IP network.
 	for range 40 {
-		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").
+		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 4}}, "X-Forwarded-For", "198.51.100.1").
 			want(200)
 	}
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").want(204)
@@ -121,7 +126,7 @@ func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
 		visitors[i].join(s)
 	}
 	s.admit(len(visitors))
-	eight, held := createHoldRequest{General: &generalRequest{Count: 8}}, 0
+	eight, held := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}, 0
 	for _, b := range visitors[1:] {
 		if b.poll(s); b.requestHold(s, eight).status == 201 {
 			held += 8
@@ -148,10 +153,10 @@ func TestStrangersCannotLockAMailboxOut(t *testing.T) {
 		ask(newBrowser(t), fmt.Sprintf("2001:db8:7:%x::1", i), "/signin/link")
 		ask(neighbour, "198.51.100.1", "/signin/link")
 	}
-	if sent := len(box.all()); sent != linksPerNetworkBurst+3 {
+	if sent := len(box.all()); sent != mailer.LinksPerNetworkBurst+3 {
 		t.Errorf("one network and one browser have sent %d mails", sent)
 	}
-	for range linksPerNetworkBurst {
+	for range mailer.LinksPerNetworkBurst {
 		ask(newBrowser(t), "198.51.100.1", "/find")
 		ask(newBrowser(t), "198.51.100.1", "/e/evening/waitlist")
 	}
@@ -170,7 +175,7 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 		if a.status != 200 {
 			return a.status
 		}
-		var c checkoutResponse
+		var c checkouthttp.CheckoutResponse
 		a.into(&c)
 		money.pay(c.ClientSecret, card)
 		// Poll the result twice. A declined card must still count only once.
@@ -193,8 +198,8 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 // If the event has a waiting room, only admitted visitors can try access codes. If it has none, wrong guesses are
 // rate-limited.
 func TestAccessCodesCannotBeGuessed(t *testing.T) {
-	with := func(code string) createHoldRequest {
-		return createHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: code}
+	with := func(code string) shop.CreateHoldRequest {
+		return shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{18, 19}, Code: code}
 	}
 	queued := newTestCluster(t, queuedSpec("evening")).serve()
 	b := newBrowser(t)
@@ -209,7 +214,7 @@ func TestAccessCodesCannotBeGuessed(t *testing.T) {
 	s := g.serve()
 	for i := 0; ; i++ {
 		a := newBrowser(t).requestHold(s, with("GUESS"))
-		if a.status == 429 && i == wrongCodesPerHour {
+		if a.status == 429 && i == codecheck.WrongCodesPerHour {
 			break
 		}
 		if a.code() != "code_invalid" {
@@ -235,21 +240,21 @@ func TestValidCodesInFlightAreNotWrong(t *testing.T) {
 	var s *testFrontend
 	var left atomic.Int64
 	s = newTestCluster(t, pricedSpec()).serve(func(c *Config) {
-		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.wrongCodes))) }}
+		c.Payments = watchedPayments{begin: func() { left.Store(int64(tokensLeft(s.codes.WrongCodes))) }}
 	})
 	b := newBrowser(t)
 	h := b.hold(s, theSeats(0))
-	b.checkout(s, h, checkoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
-	if left.Load() != wrongCodesPerHour {
+	b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "a@example.org", Name: "Ann", Promo: "FRIENDS"})
+	if left.Load() != codecheck.WrongCodesPerHour {
 		t.Errorf("%d tries are left while a valid promotion code waits for the provider", left.Load())
 	}
 
 	// Guessing codes is rate-limited. This address has no tries left, but earns three by using the valid code GOLD.
 	// Then start lookups that never finish: GOLD is free, a, b and c cost one try each, and the rest are refused.
-	r := &request{address: netip.MustParseAddr("127.0.0.1")}
-	s.creditOnce(s.wrongCodes, r.address, eventspec.AccessCodeOf("GOLD"))
+	r := s.request()
+	s.codes.ValidCodes.Grant(r.Address, eventspec.AccessCodeOf("GOLD"))
 	for i, code := range strings.Fields("GOLD GOLD GOLD GOLD a b c d GOLD") {
-		if _, err := s.tryCode(r, code); (err == nil) != (i < 7) {
+		if _, err := s.codes.TryCode(r, code); (err == nil) != (i < 7) {
 			t.Errorf("parallel lookup %d, of %s: %v", i, code, err)
 		}
 	}
@@ -281,7 +286,7 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec(), failedPaymentsPerHour(1))
 	b := newBrowser(t)
 	name, _ := unpaidOrder(t, s, money, b)
-	var c checkoutResponse
+	var c checkouthttp.CheckoutResponse
 	b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil).want(200).into(&c)
 	money.pay(c.ClientSecret, "pm_card_visa_chargeDeclined")
 	b.api(s, "POST", "/api/v1/orders/"+name+"/confirm", nil).want(200)
@@ -311,11 +316,11 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 		money.pay(c.ClientSecret, "pm_card_visa")
 		b.confirm(two, h).want(200)
 		g.clock.advance(time.Hour)
-		one.countOverduePayments()
+		one.checkout.CountOverduePayments(t.Context())
 		if _, ok := one.holds.MayPay(
 			netip.MustParseAddr("127.0.0.1"),
 		); ok != own ||
-			len(one.holds.Overdue(one.now())) > 0 {
+			len(one.holds.Overdue(one.cfg.Now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
 		}
 	}
@@ -329,7 +334,7 @@ func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	for i, status := range []int{200, 200, 429} {
 		b, key := newBrowser(t), fmt.Sprint("a-key-of-visitor-", i)
 		h := b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
-		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, createHoldRequest{General: &generalRequest{Count: 8}}).want(status)
+		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}).want(status)
 		b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
 	}
 }
@@ -352,19 +357,19 @@ func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	for _, code := range strings.Fields("a b c d e f g h i j GOLD gold GOLD") {
 		newBrowser(t).form(s, "/e/evening", "/e/evening/code", url.Values{"code": {code}}).want(303)
 	}
-	if left := tokensLeft(s.wrongCodes); left != 53 {
+	if left := tokensLeft(s.codes.WrongCodes); left != 53 {
 		t.Errorf("%d tries are left after ten wrong codes and one right one, want 60 - 10 + 3", left)
 	}
 
 	b := newBrowser(t)
 	cookies := (&http.Response{Header: b.form(s, "/e/evening", "/signin/link", url.Values{"mail": {"ann@example.org"}}).header}).Cookies()
 	link, _ := url.Parse(s.base + box.link(0))
-	tokensLeft(s.unusedLinks)
+	tokensLeft(s.mailer.UnusedLinks)
 	for range 3 {
 		b.http.Jar.SetCookies(link, cookies)
 		b.do("GET", link.String(), nil).want(303)
 	}
-	if left := tokensLeft(s.unusedLinks); left != 3 {
+	if left := tokensLeft(s.mailer.UnusedLinks); left != 3 {
 		t.Errorf("one link has earned %d more", left)
 	}
 }
@@ -388,10 +393,10 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 	if status := ask("ann@example.org"); status != 429 {
 		t.Errorf("a fourth mail to one mailbox: %d", status)
 	}
-	for i := range unusedLinksPerHour {
+	for i := range mailer.UnusedLinksPerHour {
 		ask(fmt.Sprintf("stranger%d@example.org", i))
 	}
-	if sent := len(box.all()); sent > unusedLinksPerHour {
+	if sent := len(box.all()); sent > mailer.UnusedLinksPerHour {
 		t.Errorf("%d mails were sent", sent)
 	}
 }
@@ -404,7 +409,7 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	path := "/api/v1/events/evening/queue"
-	tickets, bots := make([]string, 2*delayedJoinsPerMinute), make([]*browser, 2*delayedJoinsPerMinute)
+	tickets, bots := make([]string, 2*queuehttp.DelayedJoinsPerMinute), make([]*browser, 2*queuehttp.DelayedJoinsPerMinute)
 	for i := range bots {
 		bots[i] = newBrowser(t)
 		var c struct{ Delay string }
@@ -418,8 +423,8 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 			joined++
 		}
 	}
-	if joined != delayedJoinsPerMinute {
-		t.Errorf("%d joined without work, want %d", joined, delayedJoinsPerMinute)
+	if joined != queuehttp.DelayedJoinsPerMinute {
+		t.Errorf("%d joined without work, want %d", joined, queuehttp.DelayedJoinsPerMinute)
 	}
 }
 
@@ -441,7 +446,7 @@ func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "the requests have arrived", func() bool { return s.uploads.Load() > 20 })
+	until(t, "the requests have arrived", func() bool { return s.server.Uploads() > 20 })
 	if open := s.listener.Open(); open > 110 {
 		t.Errorf("one address has %d of 300 connections", open)
 	}
@@ -459,7 +464,7 @@ func TestHoldIsFoundAfterItsAnswerWasLost(t *testing.T) {
 	b := newBrowser(t)
 	b.get(s, "/e/evening/seats").want(200)
 	h := b.hold(s, theSeats(3))
-	b.setCookie(s, &http.Cookie{Name: cookieHold, MaxAge: -1})
+	b.setCookie(s, &http.Cookie{Name: shop.CookieHold, MaxAge: -1})
 	b.get(s, "/e/evening/checkout").want(200).wantText("Parkett")
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	b.form(s, "/e/evening/seats", "/e/evening/release", nil).want(303)

@@ -12,13 +12,16 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // An attacker, Mallory, sends a link that contains her own queue token. A victim who opens it must not end up buying
 // under her identity, which would give her the tickets.
 func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 	for _, who := range []eventspec.Identity{eventspec.Anonymous, eventspec.ByLink} {
-		t.Run(identityNames[who], func(t *testing.T) {
+		t.Run(signin.IdentityNames[who], func(t *testing.T) {
 			g := newTestCluster(t, signInSpec(who))
 			s := g.serve(withMail(&mailbox{}))
 			mallory, victim := newBrowser(t), newBrowser(t)
@@ -58,7 +61,7 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 func TestReplacingOwnQueueEntryNeedsConfirmation(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	s := g.serve(withMail(&mailbox{}))
-	var entries []queueEntryResponse
+	var entries []queuehttp.EntryResponse
 	for _, address := range []string{"ann@example.org", "bob@example.org"} {
 		b := newBrowser(t)
 		b.signInByMail(s, address)
@@ -92,8 +95,8 @@ func TestOldTokenDoesNotCountForAnotherIdentity(t *testing.T) {
 	b := newBrowser(t)
 	b.signInByMail(s, "ann@example.org")
 	p := b.join(s)
-	other := s.encodeAccount(s.newAccount(eventspec.ByAccount, "bob"), g.clock.now().Add(time.Hour))
-	b.setCookie(s, &http.Cookie{Name: cookieAccount, Value: other})
+	other := s.server.EncodeAccount(s.signIn.NewAccount(eventspec.ByAccount, "bob"), g.clock.now().Add(time.Hour))
+	b.setCookie(s, &http.Cookie{Name: server.CookieAccount, Value: other})
 	b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(401)
 	b.signInByMail(s, "ann@example.org")
 	if q := b.poll(s); q.Number != p.Number {
@@ -153,7 +156,7 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	open(ann).wantNoText("Not possible") // opening the link again where it was used is no error
 	// Sign out, as if another person were now using the browser. The sign-in link has already been used, so it must not
 	// work again.
-	ann.setCookie(s, &http.Cookie{Name: cookieAccount, MaxAge: -1})
+	ann.setCookie(s, &http.Cookie{Name: server.CookieAccount, MaxAge: -1})
 	open(ann)
 	ann.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 	other.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
@@ -164,7 +167,7 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	key := []byte(strings.Repeat("k", 32))
 	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
-	s := g.serve(func(c *Config) { c.Shops = []ShopConfig{{Issuer: "https://shop.test", HMAC: key}} })
+	s := g.serve(func(c *Config) { c.Shops = []signin.ShopConfig{{Issuer: "https://shop.test", HMAC: key}} })
 	claims := jwt.MapClaims{
 		"iss": "https://shop.test",
 		"sub": "mallory",
@@ -214,7 +217,9 @@ func TestShopSignsInOnlyForItsOrganization(t *testing.T) {
 	for organization, want := range map[string]int{"acme": 200, "rival": 401} {
 		issuer := "https://" + organization + ".test"
 		s := g.serve(
-			func(c *Config) { c.Shops = []ShopConfig{{Issuer: issuer, HMAC: key, Organization: organization}} },
+			func(c *Config) {
+				c.Shops = []signin.ShopConfig{{Issuer: issuer, HMAC: key, Organization: organization}}
+			},
 		)
 		claims := jwt.MapClaims{
 			"iss": issuer,

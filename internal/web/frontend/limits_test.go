@@ -4,10 +4,8 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"net/url"
 	"strconv"
@@ -15,42 +13,8 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
-
-// Only trusted proxies may set a visitor's address. The right-most untrusted address in X-Forwarded-For is used.
-func TestTrustedProxies(t *testing.T) {
-	s := &Server{
-		log: slog.New(slog.DiscardHandler),
-		cfg: Config{
-			TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("2001:db8::/32")},
-		},
-	}
-	for _, c := range []struct {
-		peer      string
-		forwarded []string
-		want      string
-	}{
-		{"192.0.2.1:1000", nil, "192.0.2.1"},
-		{"192.0.2.1:1000", []string{"198.51.100.7"}, "192.0.2.1"},
-		{"10.0.0.1:1000", nil, "10.0.0.1"},
-		{"10.0.0.1:1000", []string{"198.51.100.7"}, "198.51.100.7"},
-		{"10.0.0.1:1000", []string{"203.0.113.9, 198.51.100.7"}, "198.51.100.7"},
-		{"10.0.0.1:1000", []string{"203.0.113.9, 198.51.100.7, 10.1.2.3"}, "198.51.100.7"},
-		{"10.0.0.1:1000", []string{"203.0.113.9", "198.51.100.7:4711"}, "198.51.100.7"},
-		{"10.0.0.1:1000", []string{"203.0.113.9, nonsense, 10.1.2.3"}, "10.1.2.3"},
-		{"[2001:db8::1]:1000", []string{"[2a00:1::9]:80"}, "2a00:1::9"},
-		{"[::ffff:10.0.0.1]:1000", []string{"198.51.100.7"}, "198.51.100.7"},
-	} {
-		r := httptest.NewRequest("GET", "/", nil)
-		r.RemoteAddr = c.peer
-		for _, f := range c.forwarded {
-			r.Header.Add("X-Forwarded-For", f)
-		}
-		if got := s.address(r); got.String() != c.want {
-			t.Errorf("%s for %q: %v, want %s", c.peer, c.forwarded, got, c.want)
-		}
-	}
-}
 
 // An overloaded frontend refuses less important requests first. This test checks over HTTP which classes of requests
 // are refused at which load.
@@ -69,7 +33,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(c.view)
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
 		b.requestHold(s, bestSeats(1)).want(c.hold)
-		b.api(s, "POST", "/api/v1/events/evening/queue", joinQueueRequest{}).want(c.join)
+		b.api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).want(c.join)
 		if a := newBrowser(
 			t,
 		).get(s, "/e/evening").

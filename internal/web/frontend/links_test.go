@@ -17,6 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // crawler follows every link of a shop as one visitor, and submits every form with every button.
@@ -173,8 +175,8 @@ func (c *crawler) submit() {
 // returns the path at which the crawl starts.
 func (c *crawler) prepare(money *bank, steps string) (start string) {
 	s, g, ctx := c.s, c.s.g, c.t.Context()
-	var h holdResponse
-	var begun checkoutResponse
+	var h shop.HoldResponse
+	var begun checkouthttp.CheckoutResponse
 	start = "/"
 	for step := range strings.FieldsSeq(steps) {
 		switch step {

@@ -15,7 +15,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // mailbox receives the mails of a test.
@@ -73,7 +77,7 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	s, money := newPaidShop(t, spec, withMail(box), withPersons)
 	g, b := s.g, newBrowser(t)
 	h := b.hold(s, bestSeats(1))
-	if c := b.checkout(s, h, checkoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}); c.Order == "" {
+	if c := b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}); c.Order == "" {
 		money.pay(c.ClientSecret, "pm_card_visa")
 	}
 	k := b.confirm(s, h).wantPayment("sold")
@@ -97,9 +101,9 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	}
 	link := box.link(0)
 	// The mailed link is valid for only an hour, so its page must not contain the order's permanent link.
-	lasting := s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, k.Order), 0)
+	lasting := s.cfg.Secret.OrderToken(g.event.ID, mustOrder(t, k.Order), 0)
 	newBrowser(t).get(s, link).want(200).wantNoText(lasting)
-	var order orderResponse
+	var order orders.OrderResponse
 	newBrowser(t).api(s, "GET", "/api/v1/orders/"+k.Order+link[strings.Index(link, "?"):], nil).want(200).into(&order)
 	if !strings.HasSuffix(order.URL, link) {
 		t.Errorf("the order's address is %s, want %s", order.URL, link)
@@ -123,13 +127,13 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 
 	link = box.link(1)
 	newBrowser(t).get(s, link).want(200)
-	g.clock.advance(foundLinkLife + time.Second)
+	g.clock.advance(orders.FoundLinkLife + time.Second)
 	newBrowser(t).get(s, link).want(410).wantText("worked for one hour")
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
-	if s.linkToken(
-		&request{Request: late},
+	if s.orders.LinkToken(
+		&server.Request{Request: late},
 		holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1},
 	) !=
 		late.FormValue(
@@ -198,7 +202,7 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		buyer.get(s, path).want(410).wantText("address of this order was changed")
 	}
 	// Neither does the checkout lead the first browser back to the order.
-	current := s.cfg.Secret.orderToken(g.event.ID, id, 3)
+	current := s.cfg.Secret.OrderToken(g.event.ID, id, 3)
 	for _, a := range []answer{buyer.get(s, "/e/evening/checkout"), buyer.confirm(s, h),
 		buyer.requestCheckout(s, h, annsDetails)} {
 		if strings.Contains(a.header.Get("Location")+string(a.body), current) {
@@ -206,7 +210,7 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		}
 	}
 	wantAddress("heir@example.org", "anna@example.org")
-	friend.get(s, orderPath(id, current)).want(200)
+	friend.get(s, clustersecret.OrderPagePath(id, current)).want(200)
 	newBrowser(t).api(s, "GET", "/api/v1/orders/"+id.String(), nil).wantError(401, "identity_required")
 }
 
@@ -216,5 +220,5 @@ func TestLinkToALostOrderExplainsIt(t *testing.T) {
 	s, b := g.serve(), newBrowser(t)
 	lost := holdfast.HoldID(holdfast.CommandID{1}.ForEvent(g.event.ID)).Order()
 	b.get(s, s.cfg.Secret.OrderPath(g.event.ID, lost, 0)).want(410).wantText("lost in an outage", "refunded in full")
-	b.get(s, orderPath(lost, "forged")).wantNoText("outage")
+	b.get(s, clustersecret.OrderPagePath(lost, "forged")).wantNoText("outage")
 }

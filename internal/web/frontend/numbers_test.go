@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // Nine visitors have positions 0 to 8. The first five are admitted within 20 s, so the estimated wait for the others is
@@ -84,7 +85,7 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 		got.RemainingMs < left-slow {
 		t.Errorf("%d ms are left, want %d", got.RemainingMs, left)
 	}
-	var e eventResponse
+	var e shop.EventResponse
 	until(t, "the hold is counted", func() bool {
 		b.api(s, "GET", "/api/v1/events/evening", nil).want(200).into(&e)
 		return e.Held > 0

@@ -36,7 +36,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // TestOnePriceFromFileToReport checks I13. It follows random orders over four days, from the event file to the hold,
@@ -282,7 +286,7 @@ func (w *priceWorld) checkAdvertised(e *pricedEvent) {
 }
 
 func (w *priceWorld) buy(e *pricedEvent) {
-	b, request := newBrowser(w.t), createHoldRequest{Extras: map[string]int{"Parking": w.random.IntN(3)}}
+	b, request := newBrowser(w.t), shop.CreateHoldRequest{Extras: map[string]int{"Parking": w.random.IntN(3)}}
 	var types []map[string]any
 	wanted := map[holdfast.SeatIndex]billLine{}
 	for range 1 + w.random.IntN(4) {
@@ -291,7 +295,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		request.Seats, wanted[seat], e.nextSeat = append(request.Seats, seat), l, e.nextSeat+1
 		types = append(types, map[string]any{"index": seat, "price_type": []string{"adult", "child"}[l.priceType]})
 	}
-	priced := func(h holdResponse, withTypes, promo bool) *wantedOrder {
+	priced := func(h shop.HoldResponse, withTypes, promo bool) *wantedOrder {
 		var tickets []billLine
 		for _, seat := range h.Seats {
 			l, isSeat := wanted[seat.Index]
@@ -312,7 +316,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		address: fmt.Sprintf("%s-%d@example.org", e.name, len(e.orders))}
 	w.checkSeats("the hold", o.wantedOrder, h.Seats, h.OrderFeeMinor, h.Amount)
 
-	form := checkoutRequest{Mail: o.address, Name: "Ada"}
+	form := checkouthttp.CheckoutRequest{Mail: o.address, Name: "Ada"}
 	const chargeMin = 100 // above the provider's minimum in each currency here
 	if cheaper := priced(h, true, true); w.random.IntN(2) == 0 && (cheaper.total == 0 || cheaper.total > chargeMin) {
 		o.wantedOrder, form.Promo = cheaper, "save"
@@ -337,7 +341,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 func (w *priceWorld) checkSeats(
 	what string,
 	o *wantedOrder,
-	seats []seatResponse,
+	seats []present.SeatResponse,
 	orderFee int64,
 	total holdfast.Money,
 ) {
@@ -408,12 +412,12 @@ func (w *priceWorld) cancel(e *pricedEvent) {
 
 // checkOrder checks what the buyer and the provider see of an order, and returns its code.
 func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) {
-	var order orderResponse
+	var order orders.OrderResponse
 	o.browser.api(w.site, "GET", "/api/v1/orders/"+o.name, nil).want(200).into(&order)
 	w.checkSeats("the order", o.wantedOrder, order.Seats, order.OrderFeeMinor, order.Amount)
 	w.same("refunded", order.RefundedMinor, sumOf(o.refunds))
 
-	var tickets ticketsResponse
+	var tickets orders.TicketsResponse
 	o.browser.api(w.site, "GET", "/api/v1/orders/"+o.name+"/tickets", nil).want(200).into(&tickets)
 	w.same("tickets", len(tickets.Tickets), len(o.tickets))
 	for i, t := range tickets.Tickets {

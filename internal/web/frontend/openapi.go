@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // The OpenAPI documents of the API for buyers and of that for organizers.
@@ -22,15 +23,15 @@ var (
 )
 
 // serveAsJSON returns a handler that sends a YAML document as JSON.
-func serveAsJSON(text []byte) handler {
+func serveAsJSON(text []byte) server.Handler {
 	converted := sync.OnceValues(func() ([]byte, error) { return yamlToJSON(text) })
-	return func(r *request) error {
+	return func(r *server.Request) error {
 		body, err := converted()
 		if err != nil {
 			return err
 		}
-		httpcache.Share(r.w.Header(), "public, max-age=300")
-		return r.bytes(http.StatusOK, "application/json", body)
+		httpcache.Share(r.Writer.Header(), "public, max-age=300")
+		return r.Bytes(http.StatusOK, "application/json", body)
 	}
 }
 

@@ -25,9 +25,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // This file generates the schemas at the end of openapi.yaml from the structs that the handlers read and write.
@@ -44,22 +52,22 @@ type namedBody struct {
 
 // bodies gives the structs their names in the document. Any other struct is described where it is used.
 var bodies = []namedBody{
-	{"Failure", errorResponse{}}, {"Money", holdfast.Money{}}, {"Keys", keysResponse{}},
+	{"Failure", server.ErrorResponse{}}, {"Money", holdfast.Money{}}, {"Keys", queuehttp.KeysResponse{}},
 
-	{"Events", eventListResponse{}}, {"Tier", eventcache.Tier{}}, {"Section", eventcache.Section{}},
-	{"Queue", queueResponse{}}, {"Event", eventResponse{}}, {"Details", detailsResponse{}},
-	{"Question", questionResponse{}}, {"Phase", phaseResponse{}}, {"Map", eventcache.MapDocument{}},
+	{"Events", shop.EventListResponse{}}, {"Tier", eventcache.Tier{}}, {"Section", eventcache.Section{}},
+	{"Queue", queuehttp.QueueResponse{}}, {"Event", shop.EventResponse{}}, {"Details", shop.DetailsResponse{}},
+	{"Question", shop.QuestionResponse{}}, {"Phase", shop.PhaseResponse{}}, {"Map", eventcache.MapDocument{}},
 	{"Seats", eventcache.SeatsDocument{}},
 
-	{"Challenge", queue.Challenge{}}, {"JoinQueue", joinQueueRequest{}}, {"QueueDocument", queue.StatusDocument{}},
-	{"TierStock", queue.TierStock{}}, {"QueueEntry", queueEntryResponse{}}, {"JoinWaitlist", joinWaitlistRequest{}},
-	{"WaitlistEntry", waitlistResponse{}},
+	{"Challenge", queue.Challenge{}}, {"JoinQueue", queuehttp.JoinQueueRequest{}}, {"QueueDocument", queue.StatusDocument{}},
+	{"TierStock", queue.TierStock{}}, {"QueueEntry", queuehttp.EntryResponse{}}, {"JoinWaitlist", shop.JoinWaitlistRequest{}},
+	{"WaitlistEntry", shop.WaitlistResponse{}},
 
-	{"PriceTypes", priceTypesRequest{}}, {"SeatSelection", createHoldRequest{}}, {"Wish", wishRequest{}},
-	{"Seat", seatResponse{}},
-	{"Hold", holdResponse{}}, {"Buyer", checkoutRequest{}}, {"Checkout", checkoutResponse{}},
-	{"Confirmation", paymentStatusResponse{}}, {"Order", orderResponse{}}, {"Tickets", ticketsResponse{}},
-	{"Offer", offerRequest{}}, {"Accept", acceptRequest{}}, {"Accepted", acceptResponse{}},
+	{"PriceTypes", shop.PriceTypesRequest{}}, {"SeatSelection", shop.CreateHoldRequest{}}, {"Wish", seatwish.Wish{}},
+	{"Seat", present.SeatResponse{}},
+	{"Hold", shop.HoldResponse{}}, {"Buyer", checkouthttp.CheckoutRequest{}}, {"Checkout", checkouthttp.CheckoutResponse{}},
+	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
+	{"Offer", orders.OfferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
 
 	{"DeviceLogin", staff.DeviceResponse{}}, {"DeviceLoginRequest", staff.DeviceRequest{}},
 	{"MailLoginRequest", staff.MailRequest{}}, {"MailLogin", staff.MailResponse{}}, {"MailCode", staff.CodeRequest{}},
@@ -73,13 +81,13 @@ func enums(t *testing.T) map[string][]string {
 		"QueueState":      namesOf[holdfast.QueueState](),
 		"QueueEntryState": namesOf[holdfast.QueueEntryState](),
 		"HoldState":       namesOf[holdfast.HoldState](),
-		"OrderState":      append(namesOf[holdfast.OrderState](), orderDisputed),
+		"OrderState":      append(namesOf[holdfast.OrderState](), orders.OrderDisputed),
 		"TicketStatus":    namesOf[holdfast.TicketStatus](),
 		"UserRole":        namesOf[holdfast.UserRole](),
 		"QuestionKind":    namesOf[eventspec.QuestionKind](),
 		"Screen":          namesOf[page.Screen](),
-		"Identity":        namesIn(identityNames),
-		"Audience":        namesIn(audienceNames),
+		"Identity":        namesIn(signin.IdentityNames),
+		"Audience":        namesIn(shop.AudienceNames),
 		"Challenge":       namesIn(queue.ChallengeNames),
 		"Availability":    constantsOf[queue.Availability](t),
 		"WaitReason":      constantsOf[queue.WaitReason](t),

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // This file generates organizer.yaml and its reference from the table of operations. A description is the comment of the
@@ -114,7 +115,7 @@ func (g schemaGenerator) writeParameters(out *bytes.Buffer, row *organizer.Row) 
 
 // organizerBodies returns the named structs in the requests and responses of all operations.
 func organizerBodies() []namedBody {
-	found := map[string]any{"Failure": errorResponse{}}
+	found := map[string]any{"Failure": server.ErrorResponse{}}
 	var add, addFields func(reflect.Type)
 	add = func(of reflect.Type) {
 		switch kind := of.Kind(); {

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 // Every page shows the event's date and venue, and buyers can add the event to their calendar.
@@ -157,16 +158,6 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 	}
 }
 
-func TestReturnAddresses(t *testing.T) {
-	s := &Server{cfg: Config{ReturnTo: []string{"https://shop.test"}}}
-	for to, ok := range map[string]bool{"": true, "/e/evening": true, "https://shop.test/thanks?x=1": true, "//evil.test": false, "https://evil.test": false,
-		"https://shop.test.evil.test/": false, "https://u@shop.test/": false, "javascript:alert(1)": false, "/\\evil.test": false, "evil": false} {
-		if _, err := s.redirectTarget(to); (err == nil) != ok {
-			t.Errorf("%q: %v", to, err)
-		}
-	}
-}
-
 func TestErrorsAreShownAsPages(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
@@ -210,7 +201,7 @@ func TestLanguageOfPages(t *testing.T) {
 	reads("/e/evening/queue?lang=xx", "en", "Waiting room")
 	a := b.form(s, "/e/evening/seats?lang=de", "/e/evening/hold", url.Values{"count": {"2"}})
 	reads(a.header.Get("Location"), "de", "Für diese Veranstaltung gibt es eine Warteschlange")
-	var refused errorResponse
+	var refused server.ErrorResponse
 	if b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
 		into(&refused); !strings.HasPrefix(
 		refused.Error.Message,

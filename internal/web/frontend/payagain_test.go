@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 )
 
 // unpaidOrder buys two seats with a card that is authorized but then fails to be charged. It returns the order's API id
@@ -55,7 +56,7 @@ func TestCancelledPaymentIsFollowedByAnotherAttempt(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec())
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
-	who := checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}
+	who := checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}
 	first := b.checkout(s, h, who)
 	intent, _, _ := strings.Cut(first.ClientSecret, "_secret_")
 	must(t, money.Act(payment.Ref(intent), sandbox.ActCancel, sandbox.ActArguments{}))
@@ -78,7 +79,7 @@ func TestRepeatedRequestToPayAgainBeginsNoAttempt(t *testing.T) {
 	pay := func(key string) answer {
 		return b.api(s, "POST", "/api/v1/orders/"+name+"/pay", nil, "Idempotency-Key", key)
 	}
-	var c checkoutResponse
+	var c checkouthttp.CheckoutResponse
 	pay("first").want(200)
 	pay("second").want(200).into(&c)
 	intent, _, _ := strings.Cut(c.ClientSecret, "_secret_")

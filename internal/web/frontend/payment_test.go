@@ -18,6 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -143,9 +145,9 @@ func TestSeatsArePaidFor(t *testing.T) {
 	b := newBrowser(t)
 	h := b.hold(one, theSeats(2, 3))
 	b.confirm(one, h).wantError(409, "payment_not_begun")
-	b.requestCheckout(one, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "NONE"}).
+	b.requestCheckout(one, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "NONE"}).
 		wantError(400, "promo_unknown")
-	c := b.checkout(one, h, checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "friends"})
+	c := b.checkout(one, h, checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "friends"})
 	if c.Attempt != 1 || c.ClientSecret == "" || c.Provider != "sandbox" || c.Quote.Total.AmountMinor != 9000+300 ||
 		!c.TestMode ||
 		c.RemainingMs <= 0 {
@@ -173,7 +175,7 @@ func TestSeatsArePaidFor(t *testing.T) {
 	}
 	b.confirm(two, h).want(200) // confirming again is harmless
 	b.awaitOrder(two, k.Order, "paid")
-	var tickets ticketsResponse
+	var tickets orders.TicketsResponse
 	b.api(two, "GET", "/api/v1/orders/"+k.Order+"/tickets", nil).want(200).into(&tickets)
 	if len(tickets.Tickets) != 2 || !tickets.Tickets[0].Valid {
 		t.Errorf("%+v", tickets)
@@ -206,7 +208,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	b.confirm(s, h).wantPayment("pending") // the buyer has not confirmed at the bank yet
 	must(t, money.Act(payment.Ref(id), sandbox.ActAuthenticate, sandbox.ActArguments{}))
 	k := b.confirm(s, h).wantPayment("sold")
-	var o orderResponse
+	var o orders.OrderResponse
 	if b.api(s, "GET", "/api/v1/orders/"+k.Order, nil).want(200).into(&o); o.State != "paid" {
 		t.Errorf("%+v", o)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // familySpec sells seats for 20.00, and for 12.00 to children, with a booking fee of 1.00 a seat.
@@ -102,8 +103,8 @@ func TestPriceTypesInTheAPI(t *testing.T) {
 		t.Errorf("a new hold: %+v", h)
 	}
 	path := "/api/v1/holds/" + h.ID
-	child := func(name string) priceTypesRequest {
-		return priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: h.Seats[1].Index, PriceType: name}}}
+	child := func(name string) shop.PriceTypesRequest {
+		return shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: h.Seats[1].Index, PriceType: name}}}
 	}
 	h = b.api(s, "POST", path+"/price-types", child("cHILD")).want(200).hold()
 	if h.Amount.AmountMinor != 3400 || h.Seats[0].PriceType != "Adult" || h.Seats[1].PriceType != "Child" ||
@@ -124,7 +125,7 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 	spec.Prices.Steps = []eventspec.PriceStep{
 		{Name: "Early", Tier: eventspec.TierOf(0), TypeMinor: []int64{1500, 700}, Seats: 2}}
 	s, b := newTestCluster(t, spec).serve(), newBrowser(t)
-	want := func(h holdResponse, prices string) {
+	want := func(h shop.HoldResponse, prices string) {
 		t.Helper()
 		var got [][]int64
 		for _, seat := range h.Seats {
@@ -148,7 +149,7 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 		b.get(s, "/e/family/"+page).want(200).find(
 			`(?s)(Adult, €16.00.*Child, €13.00.*Adult, €16.00.*Child, €13.00.*Adult, €21.00.*Child, €13.00)`)
 	}
-	child := priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
+	child := shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
 	want(
 		b.api(s, "POST", path+"/price-types", child).want(200).hold(),
 		"[[1300 2100 1300] [1600 1600 1300] [2100 2100 1300]]",

@@ -11,7 +11,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // TestQueueToTickets runs a whole purchase over HTTP. A visitor joins the queue, is admitted after the lottery, holds
@@ -58,7 +64,7 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("swapped: %+v", h)
 	}
 	b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(200)
-	b.requestCheckout(s, h, checkoutRequest{Mail: "no address", Name: "Ann"}).want(400)
+	b.requestCheckout(s, h, checkouthttp.CheckoutRequest{Mail: "no address", Name: "Ann"}).want(400)
 	paid := b.checkout(s, h, annsDetails)
 	if paid.Order == "" {
 		t.Fatalf("an order that costs nothing is not paid at once: %+v", paid)
@@ -67,7 +73,7 @@ func TestQueueToTickets(t *testing.T) {
 		t.Fatalf("confirmed: %+v", confirmed)
 	}
 	b.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(200)
-	var tickets ticketsResponse
+	var tickets orders.TicketsResponse
 	b.api(s, "GET", "/api/v1/orders/"+paid.Order+"/tickets", nil).want(200).into(&tickets)
 	if len(tickets.Tickets) != 2 || !tickets.Tickets[0].Valid || tickets.Tickets[0].Code == "" ||
 		tickets.Tickets[0].QR == "" {
@@ -79,7 +85,7 @@ func TestQueueToTickets(t *testing.T) {
 	stranger.join(s)
 	stranger.api(s, "GET", "/api/v1/orders/"+paid.Order, nil).want(404)
 	linked := newBrowser(t)
-	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.orderToken(g.event.ID, mustOrder(t, paid.Order), 0), nil).
+	linked.api(s, "GET", "/api/v1/orders/"+paid.Order+"?t="+s.cfg.Secret.OrderToken(g.event.ID, mustOrder(t, paid.Order), 0), nil).
 		want(200)
 }
 
@@ -220,8 +226,8 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	}
 	b.get(s, "/signin/link?t=AAAA&to=/").want(303)
 	secret := make([]byte, 32)
-	away, _ := url.Parse(s.signInLink("a@example.org", "https://evil.test/", secret))
-	b.get(s, away.RequestURI(), "Cookie", cookieLink+"="+b64.EncodeToString(secret)).want(400)
+	away, _ := url.Parse(s.signIn.SignInLink("a@example.org", "https://evil.test/", secret))
+	b.get(s, away.RequestURI(), "Cookie", signin.CookieLink+"="+b64.EncodeToString(secret)).want(400)
 }
 
 // A mailed recovery link restores a visitor's queue entry on another device. It works even at a different frontend,
@@ -246,10 +252,10 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 		t.Errorf("%d mails", len(box.all()))
 	}
 	newBrowser(t).get(two, "/e/evening/queue?token=hf1.AAAA.AAAA.AAAA").want(303)
-	if _, ok := one.decryptAddress(account{}, one.encryptAddress(account{}, "ann@example.org")[1:]); ok {
+	if _, ok := one.signIn.DecryptAddress(server.Account{}, one.signIn.EncryptAddress(server.Account{}, "ann@example.org")[1:]); ok {
 		t.Error("an altered address is accepted")
 	}
-	if _, ok := one.decryptAddress(account{hash: [32]byte{1}}, one.encryptAddress(account{}, "ann@example.org")); ok {
+	if _, ok := one.signIn.DecryptAddress(server.Account{Hash: [32]byte{1}}, one.signIn.EncryptAddress(server.Account{}, "ann@example.org")); ok {
 		t.Error("another identity can decrypt the address")
 	}
 }
@@ -264,22 +270,22 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 	b.api(s, "POST", path, map[string]any{}).wantError(403, "challenge_required")
 	var c queue.Challenge
 	b.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).
+	b.api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: "x"}}).
 		want(403)
 	// A correct proof of work is refused if its challenge was issued to a different visitor.
 	newBrowser(
 		t,
-	).api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
+	).api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
 		want(403)
-	b.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
+	b.api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
 		want(200)
 
 	slow := newBrowser(t)
 	slow.api(s, "GET", path+"/challenge", nil).want(200).into(&c)
-	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
+	slow.api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
 		wantError(429, "challenge_wait")
 	g.clock.advance(time.Duration(c.DelayMs) * time.Millisecond)
-	slow.api(s, "POST", path, joinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
+	slow.api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: c.WaitToken}}).
 		want(200)
 }
 
@@ -321,7 +327,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	if p := buyer.poll(one); p.State != "admitted" {
 		t.Fatalf("%+v", p)
 	}
-	h := buyer.hold(one, createHoldRequest{General: &generalRequest{Section: 2, Count: 1}})
+	h := buyer.hold(one, shop.CreateHoldRequest{General: &shop.GeneralRequest{Section: 2, Count: 1}})
 	buyer.checkout(one, h, annsDetails)
 	call(func() bool { return truth(1) == holdfast.EntryCalled })
 	g.cluster.Advance(eventspec.CallMsDefault*time.Millisecond + time.Second)
@@ -329,7 +335,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	for _, s := range []*testFrontend{one, two} {
 		until(t, "the frontend knows the end of the sale", func() bool {
 			c, err := s.events.Get(t.Context(), "evening")
-			v := c.Summary(s.now())
+			v := c.Summary(s.cfg.Now())
 			return err == nil && v.SaleEnded()
 		})
 	}
@@ -359,7 +365,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 
 // The proof method converts the HTTP response for joining a queue into a QueueEntryRef, including the Merkle proof that
 // the shard verifies.
-func (g *testCluster) proof(t *testing.T, p queueEntryResponse) queue.EntryRef {
+func (g *testCluster) proof(t *testing.T, p queuehttp.EntryResponse) queue.EntryRef {
 	t.Helper()
 	ref := queue.EntryRef{
 		Event:  g.event,

@@ -16,6 +16,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
 // withoutLimits lifts the per-IP rate limits and makes the frontend evict cached events constantly.
@@ -206,7 +208,7 @@ func (v *shopper) visit(queued bool) (order string) {
 			v.ask("DELETE", api+"/queue/entry", nil)
 			return ""
 		}
-		var paid checkoutResponse
+		var paid checkouthttp.CheckoutResponse
 		if a := v.ask("POST", hold+"/checkout", annsDetails); a.status == http.StatusOK {
 			a.into(&paid)
 			v.ask("GET", "/api/v1/orders/"+paid.Order+"/tickets", nil)
@@ -232,7 +234,7 @@ func (v *shopper) wait(queue string) bool {
 		return false
 	}
 	for range 500 {
-		var p queueEntryResponse
+		var p queuehttp.EntryResponse
 		if a := v.ask("GET", queue+"/entry", nil); a.status == http.StatusOK {
 			a.into(&p)
 		}

@@ -22,7 +22,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // sentRequest is an HTTP request that the test has sent with an Idempotency-Key, and the first response to it.
@@ -76,13 +79,13 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 	soak.Parallel(t)
 	ann := sentRequest{method: "POST", path: "/checkout", body: annsDetails}
-	bob := sentRequest{method: "POST", path: "/checkout", body: checkoutRequest{Mail: "bob@example.org", Name: "Bob"}}
+	bob := sentRequest{method: "POST", path: "/checkout", body: checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob"}}
 	promo := sentRequest{method: "POST", path: "/checkout",
-		body: checkoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
+		body: checkouthttp.CheckoutRequest{Mail: "ann@example.org", Name: "Ann", Promo: "FRIENDS"}}
 	change := sentRequest{method: "PATCH", body: theSeats(0, 1)}
 	free := sentRequest{method: "PATCH", body: theSeats(20)}
 	child := sentRequest{method: "POST", path: "/price-types",
-		body: priceTypesRequest{Seats: []seatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}}
+		body: shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}}
 	for name, c := range map[string]struct {
 		requests  []sentRequest
 		duplicate int
@@ -125,7 +128,7 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	w, b := newRepeatWorld(t), newBrowser(t)
 	s := w.frontends[0]
 	w.holds = []string{b.hold(s, theSeats(0)).ID}
-	refused := func(in checkoutRequest, key string) {
+	refused := func(in checkouthttp.CheckoutRequest, key string) {
 		t.Helper()
 		before := w.state()
 		a := b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", in, "Idempotency-Key", key)
@@ -134,11 +137,11 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 		}
 	}
 	ann := annsDetails
-	refused(checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
+	refused(checkouthttp.CheckoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "WRONG"}, "first")
 	refused(ann, "first")
 	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
 	refused(
-		checkoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
+		checkouthttp.CheckoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
 		"third",
 	)
 }
@@ -188,7 +191,7 @@ func (w *repeatWorld) request(t *rapid.T) {
 	}
 	// Seats 0 and 1 have a price, and 20 and 21 are free of charge. No payment succeeds here, so only 20 and 21 are
 	// ever sold.
-	seats := createHoldRequest{
+	seats := shop.CreateHoldRequest{
 		Seats: rapid.SliceOfNDistinct(rapid.SampledFrom([]holdfast.SeatIndex{0, 1, 20, 21}), 1, 2, rapid.ID).
 			Draw(t, "seats"),
 	}
@@ -210,12 +213,12 @@ func (w *repeatWorld) request(t *rapid.T) {
 	case "change":
 		r.method, r.body = "PATCH", seats
 	case "price types":
-		seat := seatPriceTypeRequest{seats.Seats[0], rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type")}
-		r.method, r.path, r.body = "POST", r.path+"/price-types", priceTypesRequest{Seats: []seatPriceTypeRequest{seat}}
+		seat := shop.SeatPriceTypeRequest{seats.Seats[0], rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type")}
+		r.method, r.path, r.body = "POST", r.path+"/price-types", shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{seat}}
 	case "release":
 		r.method = "DELETE"
 	case "buy":
-		r.method, r.path, r.body = "POST", r.path+"/checkout", checkoutRequest{Mail: "ann@example.org",
+		r.method, r.path, r.body = "POST", r.path+"/checkout", checkouthttp.CheckoutRequest{Mail: "ann@example.org",
 			Name: r.key, Promo: rapid.SampledFrom([]string{"", "FRIENDS"}).Draw(t, "promo")}
 	}
 	if r.first = w.send(t, &r); r.first.status == 503 || r.first.status == 429 {
@@ -302,7 +305,7 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	var token string
 	join := func(visitor string) holdfast.QueueNumber {
 		s, b = g.serve(), newBrowser(t)
-		in := joinQueueRequest{Secret: strings.Repeat(visitor, 64)}
+		in := queuehttp.JoinQueueRequest{Secret: strings.Repeat(visitor, 64)}
 		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").entry()
 		token = p.Token
 		return holdfast.QueueNumber(p.Number)
@@ -345,7 +348,7 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	var joining sync.WaitGroup
 	for v := range answers {
 		for i := range answers[v] {
-			b, in := newBrowser(t), joinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
+			b, in := newBrowser(t), queuehttp.JoinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
 			joining.Go(func() {
 				answers[v][i] = b.api(
 					frontends[i%2],
@@ -383,7 +386,7 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
 	b.api(s, "POST", path, annsDetails, "Idempotency-Key", "first").want(200)
-	b.api(s, "POST", path, checkoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
+	b.api(s, "POST", path, checkouthttp.CheckoutRequest{Mail: "bob@example.org", Name: "Bob", Promo: "FRIENDS"}).want(200)
 	id, _ := holdfast.ParseHoldID(w.holds[0])
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)

@@ -3,12 +3,9 @@ package frontend
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -118,22 +115,6 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 		g.clock.advance(2 * time.Second)
 		return b.get(s, "/readyz").status == 200
 	})
-}
-
-func TestPanicOfAHandlerIsLogged(t *testing.T) {
-	var log strings.Builder
-	s := &Server{
-		log:     slog.New(slog.NewTextHandler(&log, nil)),
-		metrics: newTestCluster(t, hallSpec("hall")).serve().metrics,
-	}
-	defer func() {
-		if cause := recover(); cause != http.ErrAbortHandler ||
-			!strings.Contains(log.String(), "route=/bug panic=broken") {
-			t.Errorf("the handler ended with %v, and the log has %q", cause, log.String())
-		}
-	}()
-	handler := s.withMetrics("/bug", func(http.ResponseWriter, *http.Request) { panic("broken") })
-	handler(httptest.NewRecorder(), httptest.NewRequest("GET", "/bug", nil))
 }
 
 // A stopping frontend fails its health check, and serves everything else until a load balancer can have noticed.

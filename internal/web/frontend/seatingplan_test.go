@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // arenaSpec returns an event with two irregularly numbered rows. The first has seats 1 to 11, then wheelchair spaces
@@ -49,7 +50,7 @@ func arenaSpec(name string) eventspec.Spec {
 func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	g := newTestCluster(t, arenaSpec("handball"))
 	s := g.serve()
-	labels := func(h holdResponse) (all []string) {
+	labels := func(h shop.HoldResponse) (all []string) {
 		for _, seat := range h.Seats {
 			all = append(all, seat.Label)
 		}
@@ -57,13 +58,13 @@ func TestRealHallsSellWithTheirSeatLabels(t *testing.T) {
 	}
 	for _, c := range []struct {
 		what string
-		in   createHoldRequest
+		in   shop.CreateHoldRequest
 		want []string // the expected seats, or nil if the request must be refused
 	}{
 		{"a wheelchair space without asking for it", theSeats(12), nil},
-		{"a wheelchair space", createHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},
-		{"the best wheelchair space", createHoldRequest{Best: &bestRequest{Count: 1}, Accessible: true}, []string{"Block D, row 6, seat 13"}},
-		{"with other seats in the same hold", createHoldRequest{Seats: []holdfast.SeatIndex{10, 13}, Accessible: true}, []string{"Block D, row 6, seat 11", "Block D, row 6, seat 17"}},
+		{"a wheelchair space", shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{12}, Accessible: true}, []string{"Block D, row 6, seat 15"}},
+		{"the best wheelchair space", shop.CreateHoldRequest{Best: &shop.BestRequest{Count: 1}, Accessible: true}, []string{"Block D, row 6, seat 13"}},
+		{"with other seats in the same hold", shop.CreateHoldRequest{Seats: []holdfast.SeatIndex{10, 13}, Accessible: true}, []string{"Block D, row 6, seat 11", "Block D, row 6, seat 17"}},
 		{"ten seats beside one another", bestSeats(10), []string{"Block D, row 6, seat 1", "…", "Block D, row 6, seat 10"}},
 		{"two seats on one side of the aisle", bestSeats(2), []string{"Block D, row 7, seat 3", "Block D, row 7, seat 1"}},
 		{"two more", bestSeats(2), []string{"Block D, row 7, seat 2", "Block D, row 7, seat 4"}},

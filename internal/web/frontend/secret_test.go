@@ -6,15 +6,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 )
-
-func TestKeysDifferByPurposeAndEvent(t *testing.T) {
-	s := NewSecrets(secretfile.Secret{1, 2, 3})
-	a, b := string(s.keys(forQueueTokens, 1)[0]), string(s.keys(forQueueTokens, 2)[0])
-	if a == b || a == string(s.keys(forChallenges, 1)[0]) || a != string(s.keys(forQueueTokens, 1)[0]) {
-		t.Error("keys for different purposes or events are equal")
-	}
-}
 
 // The cluster secret is rotated during a sale, and the frontends load the new one at different times. Queue entries,
 // sign-ins, open forms, holds and order links must all stay valid.
@@ -27,9 +20,7 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {
-			c.Secret, c.PublicURL, c.Mail = &Secrets{
-				current: func() *secretfile.Set { return sets[i] },
-			}, "http://shop.test", &mailbox{}
+			c.Secret, c.PublicURL, c.Mail = clustersecret.Following(func() *secretfile.Set { return sets[i] }), "http://shop.test", &mailbox{}
 		})
 	}
 	one, two := serve(0), serve(1)

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // Settings are the sections of the settings file that configure outside services, the pages and the limits. They
@@ -68,7 +69,7 @@ func (c *Config) readSecrets(s *Settings) (err error) {
 		if err != nil {
 			return fmt.Errorf("oidc: %w", err)
 		}
-		c.OIDC = &OIDCConfig{Issuer: s.OIDC.Issuer, ClientID: s.OIDC.ClientID, ClientSecret: secret.Reveal()}
+		c.OIDC = &signin.OIDCConfig{Issuer: s.OIDC.Issuer, ClientID: s.OIDC.ClientID, ClientSecret: secret.Reveal()}
 	}
 	if s.Captcha != nil {
 		secret, err := payment.ReadSecret(s.Captcha.SecretFile, "HOLDFAST_CAPTCHA_SECRET")
@@ -84,7 +85,7 @@ func (c *Config) readSecrets(s *Settings) (err error) {
 		}
 	}
 	for i, shop := range s.Shops {
-		shopConfig := ShopConfig{Issuer: shop.Issuer, Organization: shop.Organization}
+		shopConfig := signin.ShopConfig{Issuer: shop.Issuer, Organization: shop.Organization}
 		var err error
 		switch {
 		case shop.Ed25519File != "" && shop.HMACFile == "":

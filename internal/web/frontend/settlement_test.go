@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 )
 
@@ -72,7 +73,7 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		t.Errorf("a request for an unknown hold: %v", err)
 	}
 	for what, c := range map[string]*checkout.ForwardedPayments{
-		"another secret":       clientOf(NewSecrets(secretfile.Secret{4}).SettlementKeys, settles.base, 0),
+		"another secret":       clientOf(clustersecret.New(secretfile.Secret{4}).SettlementKeys, settles.base, 0),
 		"a clock that is slow": clientOf(key, settles.base, -2*checkout.SignatureAgeMax),
 		"a clock that is fast": clientOf(key, settles.base, 2*checkout.SignatureAgeMax),
 	} {
@@ -110,15 +111,15 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	sold, err := g.client.GetOrder(t.Context(), g.event, order)
 	must(t, err)
 	ticket := ticketcode.Ticket{TicketRef: sold.TicketRef(sold.Tickets[1])}
-	code, link, b := settles.ticketSigner.Code(ticket), testSecrets.OrderPath(g.event.ID, order, 0), newBrowser(t)
+	code, link, b := settles.ticketSigner().Code(ticket), testSecrets.OrderPath(g.event.ID, order, 0), newBrowser(t)
 	b.do("GET", edge.base+link, nil).want(200).wantText(code)
 
-	guess, err := ticketcode.NewSigner(testSecrets.oldestKey(forTicketCodes, 0))
+	guess, err := ticketcode.NewSigner(testSecrets.OldestKey(clustersecret.ForTicketCodes, 0))
 	must(t, err)
-	if edge.ticketSigner != nil || guess.Code(ticket) == code {
+	if edge.ticketSigner() != nil || guess.Code(ticket) == code {
 		t.Error("an edge frontend has the key")
 	}
-	if g.serve().ticketSigner.Code(ticket) != code {
+	if g.serve().ticketSigner().Code(ticket) != code {
 		t.Error("two settlement frontends have different keys")
 	}
 	b.do("POST", settles.base+checkout.SettlementPath+checkout.ActionTickets, struct{}{}).want(401)

@@ -22,6 +22,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 func wantShared(t *testing.T, a answer) {
@@ -40,7 +42,7 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
 	s, other := g.serve(), g.serve()
-	joined := map[*browser]queueEntryResponse{}
+	joined := map[*browser]queuehttp.EntryResponse{}
 	for i := range 12 {
 		if i == 8 {
 			g.draw()
@@ -210,7 +212,7 @@ func TestPagesOfARushStayPersonal(t *testing.T) {
 		for range 3 * httpcache.SpikeRequestsPerSecond {
 			holder.get(s, path).want(200).wantText("/e/evening/checkout")
 			a := newBrowser(t).get(s, path).want(200)
-			a.wantNoText(hold.ID, csrfPlaceholder, noncePlaceholder)
+			a.wantNoText(hold.ID, server.CSRFPlaceholder, server.NoncePlaceholder)
 			tokens[a.find(`name="csrf" content="([^"]+)"`)] = true
 			if nonce := a.find(`nonce="([^"]+)"`); !strings.Contains(a.header.Get("Content-Security-Policy"), nonce) {
 				t.Fatalf("%s: the policy does not allow the page's script", path)

@@ -23,6 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // issuer is a fake OIDC provider that signs in every browser with the identity that the test sets.
@@ -100,7 +102,7 @@ func newIssuer(t *testing.T) *issuer {
 
 // configure makes a frontend use this fake sign-in provider.
 func (i *issuer) configure(c *Config) {
-	c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
+	c.PublicURL, c.OIDC = "http://shop.test", &signin.OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
 }
 
 // begin starts a sign-in at path, and makes the fake provider accept the authorization code "c1" for that sign-in. It
@@ -172,8 +174,8 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	carol.setCookie(
 		two,
 		&http.Cookie{
-			Name:  cookieMail,
-			Value: two.encryptAddress(two.newAccount(eventspec.ByAccount, "another"), "ann@example.org"),
+			Name:  signin.CookieMail,
+			Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), "ann@example.org"),
 		},
 	)
 	carol.join(two)
@@ -261,7 +263,7 @@ func TestTamperedSignInIsRefused(t *testing.T) {
 	provider.nonce = ""
 	late := newBrowser(t)
 	state := provider.begin(late, s, "/signin/oidc").Get("state")
-	g.clock.advance(signInLife + time.Second)
+	g.clock.advance(signin.SignInLife + time.Second)
 	late.get(s, callback+state).want(403)
 	newBrowser(t).get(s, "/signin/oidc?to=https://evil.test/").want(400)
 }
@@ -332,7 +334,7 @@ func TestShopAssertions(t *testing.T) {
 	shared := []byte(strings.Repeat("k", 32))
 	g := newTestCluster(t, signInSpec(eventspec.ByAssertion))
 	s := g.serve(func(c *Config) {
-		c.Shops = []ShopConfig{
+		c.Shops = []signin.ShopConfig{
 			{Issuer: "https://shop.test", Ed25519: public},
 			{Issuer: "https://other.test", HMAC: shared},
 		}
@@ -356,17 +358,17 @@ func TestShopAssertions(t *testing.T) {
 	path := "/api/v1/events/evening/queue"
 	p := newBrowser(
 		t,
-	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
 		entry()
 	if q := newBrowser(
 		t,
-	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
 		entry(); q.Number != p.Number {
 		t.Errorf("one account has the queue numbers %d and %d", p.Number, q.Number)
 	}
 	newBrowser(
 		t,
-	).api(s, "POST", path, joinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).
+	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).
 		want(200)
 	for what, bad := range map[string]string{
 		"another event":           sign(jwt.SigningMethodEdDSA, private, claims(func(c jwt.MapClaims) { c["aud"] = "matinee" })),
@@ -383,7 +385,7 @@ func TestShopAssertions(t *testing.T) {
 	} {
 		if a := newBrowser(
 			t,
-		).api(s, "POST", path, joinQueueRequest{Assertion: bad}).
+		).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: bad}).
 			want(401); a.code() != "assertion_invalid" {
 			t.Errorf("%s: %s", what, a.body)
 		}
@@ -440,7 +442,7 @@ limits: {connections: 7, frontends: 2}
 func TestStaffSignInAtTheProvider(t *testing.T) {
 	provider, g := newIssuer(t), newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) {
-		c.PublicURL, c.OIDC = "http://shop.test", &OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
+		c.PublicURL, c.OIDC = "http://shop.test", &signin.OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
 	must(
 		t,

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // silentServer accepts requests and never answers them.
@@ -56,7 +57,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			}
 		}},
 		"sign_in": {func(t *testing.T, c *Config) {
-			c.OIDC = &OIDCConfig{Issuer: silentServer(t), ClientID: "tickets", ClientSecret: "s3"}
+			c.OIDC = &signin.OIDCConfig{Issuer: silentServer(t), ClientID: "tickets", ClientSecret: "s3"}
 		}, func(t *testing.T, _ *testCluster, s *testFrontend, _ *bank) request {
 			return func(int) (*browser, *http.Request) {
 				return newBrowser(t), newRequest(t, "GET", s.base+"/signin/oidc", nil)
@@ -114,7 +115,7 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 				waiting.Go(send)
 			}
 			until(t, "only requests that wait for the service are left, and others were refused", func() bool {
-				for _, outside := range s.external.all() {
+				for _, outside := range s.external {
 					if outside.Name == service && outside.Refused() > 0 && s.gate.InFlight() == outside.Waiting() {
 						return returned.Load()+outside.Waiting() == int64(len(requests))
 					}

@@ -21,8 +21,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
 // stored is a test fixture for backward compatibility. It holds requests with links, cookies and tokens issued by an
@@ -132,10 +135,10 @@ func writeStored(t *testing.T, g *testCluster) {
 	must(t, err)
 	f := stored{At: at, Signer: by.Public, PlaceKey: make([]byte, 32)}
 	f.PlaceKey[0] = 5
-	once := visitor{secret: [32]byte{7}, hasSecret: true}
+	once := server.Visitor{Secret: [32]byte{7}, HasSecret: true}
 	again := once
-	again.rejoins = map[holdfast.EventID]uint8{1: 2}
-	keys := []holdfast.QueueKey{anonymousKey(&once, 1, 1), anonymousKey(&again, 1, 1), holdfast.QueueKey(f.PlaceKey)}
+	again.Rejoins = map[holdfast.EventID]uint8{1: 2}
+	keys := []holdfast.QueueKey{signin.AnonymousKey(&once, 1, 1), signin.AnonymousKey(&again, 1, 1), holdfast.QueueKey(f.PlaceKey)}
 	for _, key := range keys {
 		f.Buyers = append(f.Buyers, key.Buyer().String())
 	}
@@ -157,7 +160,7 @@ func ordersStored(s *testFrontend) []storedRequest {
 	link := s.cfg.Secret.OrderPath(1, storedOrder(0), 0)
 	_, token, _ := strings.Cut(link, "?")
 	order, _ := s.cfg.Client.GetOrder(context.Background(), holdfast.EventRef{ID: 1}, storedOrder(0))
-	code := s.ticketSigner.Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
+	code := s.ticketSigner().Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
 	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
 	browser := storedBrowser(7)
 	return []storedRequest{
@@ -178,7 +181,7 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 			State:    queue.TokenWaiting,
 			Key:      holdfast.QueueKey(f.PlaceKey),
 		}
-		return tk.Issue(s.cfg.Secret.keys(forQueueTokens, event), by, issued)
+		return tk.Issue(s.cfg.Secret.Keys(clustersecret.ForQueueTokens, event), by, issued)
 	}
 	link := "/e/crowd/queue?token=" + place(3, f.At.Add(-24*time.Hour))
 	return []storedRequest{
@@ -192,10 +195,10 @@ func (f *stored) queueEntriesStored(s *testFrontend, by *queue.Signer) []storedR
 
 // formsStored returns the test requests that carry a CSRF token, or a cookie with a message for the visitor.
 func formsStored(s *testFrontend) []storedRequest {
-	v := visitor{secret: [32]byte{7}, hasSecret: true}
-	form := url.Values{"csrf": {s.csrf(&v)}, "mail": {"none"}}.Encode()
+	v := server.Visitor{Secret: [32]byte{7}, HasSecret: true}
+	form := url.Values{"csrf": {s.server.CSRF(&v)}, "mail": {"none"}}.Encode()
 	notice := append([]byte{1}, "A stored notice."...)
-	notice = s.cookieKeys().Append(notice, []byte("notice"), notice)
+	notice = s.cfg.Secret.CookieKeys().Append(notice, []byte("notice"), notice)
 	return []storedRequest{
 		{
 			Name:   "a form; 400 since the address is none, past the check of the token",
@@ -215,8 +218,8 @@ func formsStored(s *testFrontend) []storedRequest {
 // which frontends authenticate to each other.
 func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest {
 	account := func(address string) (cookie string, key holdfast.QueueKey) {
-		a := s.newAccount(eventspec.ByLink, address)
-		return "hf_account=" + s.encodeAccount(a, at.Add(accountLife)), s.accountKey(a, 2)
+		a := s.signIn.NewAccount(eventspec.ByLink, address)
+		return "hf_account=" + s.server.EncodeAccount(a, at.Add(server.AccountLife)), s.signIn.AccountKey(a, 2)
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
@@ -225,20 +228,20 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 		WorkBits:  8,
 	}, queue.Challenger{
 		Event:   2,
-		MACKeys: func() mac.Keys { return s.cfg.Secret.keys(forChallenges, 2) },
+		MACKeys: func() mac.Keys { return s.cfg.Secret.Keys(clustersecret.ForChallenges, 2) },
 	}
 	ann, annKey := account("ann@example.org")
 	bob, bobKey := account("bob@example.org")
 	value := c.Issue(&rules, annKey, at).Value
 	work := fmt.Sprintf(`{"challenge":%q,"work":%q}`, value, solve(value, 8))
 	delay := fmt.Sprintf(`{"delay":%q}`, c.Issue(&rules, bobKey, at.Add(-11*time.Second)).WaitToken)
-	signIn := []byte(fmt.Sprintf("state\nnonce\nverifier\n%d\n/", at.Add(signInLife).Unix()))
-	signIn = s.cookieKeys().Append(signIn, []byte("sign in"), signIn)
+	signIn := []byte(fmt.Sprintf("state\nnonce\nverifier\n%d\n/", at.Add(signin.SignInLife).Unix()))
+	signIn = s.cfg.Secret.CookieKeys().Append(signIn, []byte("sign in"), signIn)
 	const look = "/internal/payments/look"
 	now := fmt.Sprint(at.Unix())
 	edge := s.cfg.Secret.SettlementKeys().Append(nil, []byte(look), []byte{0}, []byte(now), []byte{0}, []byte("{}"))
 	return []storedRequest{
-		{Name: "a mailed sign-in link", Method: "GET", Path: s.signInLink("ann@example.org", "/", make([]byte, 32)),
+		{Name: "a mailed sign-in link", Method: "GET", Path: s.signIn.SignInLink("ann@example.org", "/", make([]byte, 32)),
 			Cookie: "hf_link=" + b64.EncodeToString(make([]byte, 32)), Status: 303, Answer: "hf_mail="},
 		{Name: "an account with a proof of work", Method: "POST", Path: line, Cookie: ann, Header: asJSON, Body: work,
 			Status: 200, Answer: "hf1."},

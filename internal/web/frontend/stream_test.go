@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // sse is one server-sent event.
@@ -102,7 +103,7 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 		t.Errorf("resumed: %+v", e)
 	}
 	must(t, g.client.PauseSale(t.Context(), g.event))
-	var sale saleMessage
+	var sale shop.SaleMessage
 	for sale.Sale != "paused" {
 		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))
 	}

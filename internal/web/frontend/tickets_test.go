@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
 	"github.com/holdfast-db/holdfast/internal/document/wallet/wallettest"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 )
 
 func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
@@ -44,7 +46,7 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 		t.Error(got)
 	}
 	b.get(s, strings.Replace(receipt, "E1-000001", "E1-000002", 1)).want(404)
-	var listed ticketsResponse
+	var listed orders.TicketsResponse
 	buyer.api(s, "GET", "/api/v1/orders/"+id.String()+"/tickets", nil).want(200).into(&listed)
 	if got := listed.Tickets[1].ApplePass; !strings.HasSuffix(got, apple) {
 		t.Errorf("%s, want %s", got, apple)
@@ -88,8 +90,8 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 
 	// Only a lasting link leaves a copy in the browser.
 	buyer.get(s, "/o/"+id.String()).want(200).wantNoText("data-until")
-	temporary := testSecrets.orderTokenUntil(g.event.ID, id, 0, g.clock.now().Add(time.Hour))
-	b.get(s, orderPath(id, temporary)).want(200).wantNoText("data-until")
+	temporary := testSecrets.OrderTokenUntil(g.event.ID, id, 0, g.clock.now().Add(time.Hour))
+	b.get(s, clustersecret.OrderPagePath(id, temporary)).want(200).wantNoText("data-until")
 
 	buyer.form(s, link, "/o/"+id.String()+"/mail", url.Values{"mail": {"anna@example.org"}}).want(303)
 	for _, revoked := range []string{pdf, apple, google} {

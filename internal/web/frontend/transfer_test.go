@@ -17,7 +17,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // handoverShop is a shop that allows transfers and returns, in which Ann has paid for two tickets.
@@ -54,10 +57,10 @@ func newHandoverShop(t *testing.T) *handoverShop {
 	return w
 }
 
-func (w *handoverShop) buy(seats createHoldRequest, address string) holdfast.OrderID {
+func (w *handoverShop) buy(seats shop.CreateHoldRequest, address string) holdfast.OrderID {
 	b := newBrowser(w.T)
 	h := b.hold(w.s, seats)
-	w.money.pay(b.checkout(w.s, h, checkoutRequest{Mail: address, Name: "Ann Vogel"}).ClientSecret, "pm_card_visa")
+	w.money.pay(b.checkout(w.s, h, checkouthttp.CheckoutRequest{Mail: address, Name: "Ann Vogel"}).ClientSecret, "pm_card_visa")
 	id := b.confirm(w.s, h).wantPayment("sold").Order
 	b.awaitOrder(w.s, id, "paid")
 	return mustOrder(w.T, id)
@@ -96,8 +99,8 @@ func apiOf(link, path string) string {
 	return "/api/v1/orders/" + below(strings.TrimPrefix(link, "/o/"), path)
 }
 
-func (w *handoverShop) tickets(link string) []ticketResponse {
-	var out ticketsResponse
+func (w *handoverShop) tickets(link string) []orders.TicketResponse {
+	var out orders.TicketsResponse
 	newBrowser(w.T).api(w.s, "GET", apiOf(link, "/tickets"), nil).want(200).into(&out)
 	return out.Tickets
 }
@@ -168,12 +171,12 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
 		t.Errorf("guests: %v", guests)
 	}
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).want(204)
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), offerRequest{"eve@example.org"}).
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{"eve@example.org"}).want(204)
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{"eve@example.org"}).
 		wantError(409, "transfer_pending")
 	_, accept = w.mailTo("eve@example.org", "is offered to you")
-	var eves acceptResponse
-	b.api(s, "POST", apiOf(accept, ""), acceptRequest{"Eve"}).want(200).into(&eves)
+	var eves orders.AcceptResponse
+	b.api(s, "POST", apiOf(accept, ""), orders.AcceptRequest{"Eve"}).want(200).into(&eves)
 	b.get(s, bobs).want(410)
 	w.mailTo("bob@example.org", "was passed on")
 
@@ -214,7 +217,7 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	other.api(w.s, "DELETE", "/api/v1/holds/"+held.ID, nil)
 	w.buy(theSeats(first.Seat.Index), "bob@example.org")
 	w.mailTo("ann@example.org", "Your refund")
-	var order orderResponse
+	var order orders.OrderResponse
 	if b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order); order.RefundedMinor != first.Seat.PriceMinor-150 {
 		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor, first.Seat.PriceMinor)
 	}

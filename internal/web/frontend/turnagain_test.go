@@ -1,13 +1,11 @@
 package frontend
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -41,12 +39,4 @@ func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 		t.Errorf("a poll does not open the session: %+v", p)
 	}
 	byForm.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/seats")
-}
-
-func TestDeclinedText(t *testing.T) {
-	for code, want := range map[string]string{"insufficient_funds": "not enough money", "payment_intent_authentication_failure": "that it is you", "generic_decline": "Try another card"} {
-		if said := declinedText(locale.English, code); !strings.Contains(said, want) || strings.Contains(said, "_") {
-			t.Errorf("%s: %q", code, said)
-		}
-	}
 }

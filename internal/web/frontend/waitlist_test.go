@@ -10,8 +10,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 // Returned seats are held for the first visitor on the waitlist, and for no one else.
@@ -32,12 +36,12 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	s.admit(1)
 	first.poll(s)
 	event := "/api/v1/events/evening"
-	first.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}).want(409) // seats are still free
+	first.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(409) // seats are still free
 	h := first.hold(s, bestSeats(2))
-	second.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}).want(401)
+	second.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(401)
 	second.join(s)
-	var r waitlistResponse
-	second.api(s, "POST", event+"/waitlist", joinWaitlistRequest{Count: 2}).want(200).into(&r)
+	var r shop.WaitlistResponse
+	second.api(s, "POST", event+"/waitlist", shop.JoinWaitlistRequest{Count: 2}).want(200).into(&r)
 	if !r.Joined || r.Rank != 0 {
 		t.Errorf("on the waitlist: %+v", r)
 	}
@@ -61,8 +65,8 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	if p.Hold != offer || p.Page != "admitted" {
 		t.Errorf("the queue entry does not show the offer: %+v", p)
 	}
-	var c checkoutResponse
-	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkoutRequest{Mail: "b@example.org", Name: "Bob"}).
+	var c checkouthttp.CheckoutResponse
+	second.api(s, "POST", "/api/v1/holds/"+offer+"/checkout", checkouthttp.CheckoutRequest{Mail: "b@example.org", Name: "Bob"}).
 		want(200).
 		into(&c)
 	if c.Order == "" {
@@ -86,11 +90,11 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 			s.admit(3)
 			buyer.poll(s)
 		}
-		h := buyer.hold(s, createHoldRequest{General: &generalRequest{Count: 8}})
+		h := buyer.hold(s, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}})
 		for i, b := range []*browser{bot, laptop} {
 			b.get(s, "/find")
-			var r waitlistResponse
-			in := joinWaitlistRequest{Count: 1, Mail: []string{"made-up@example.org", "ann@example.org"}[i]}
+			var r shop.WaitlistResponse
+			in := shop.JoinWaitlistRequest{Count: 1, Mail: []string{"made-up@example.org", "ann@example.org"}[i]}
 			b.api(s, "POST", "/api/v1/events/evening/waitlist", in).want(200).into(&r)
 			if !r.ConfirmationSent || r.Joined != queued {
 				t.Errorf("before the confirmation: %+v", r)
@@ -99,7 +103,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		confirm := func(event, link, want string) {
 			t.Helper()
 			_, text, _ := strings.Cut(link, "=")
-			phone.form(s, link, "/e/"+event+"/waitlist", url.Values{waitlistLinkField: {text}}).want(303)
+			phone.form(s, link, "/e/"+event+"/waitlist", url.Values{shop.WaitlistLinkField: {text}}).want(303)
 			phone.get(s, "/e/"+event+"/waitlist").wantText(want)
 		}
 		confirm("other", box.link(1), "older than one hour")
@@ -117,7 +121,7 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 		if !slices.Equal(mailed, []string{"ann@example.org"}) {
 			t.Errorf("with a queue: %t; offers are mailed to %v", queued, mailed)
 		}
-		g.clock.advance(waitlistLinkLife + time.Second)
+		g.clock.advance(shop.WaitlistLinkLife + time.Second)
 		confirm("evening", box.link(0), "older than one hour")
 	}
 }
@@ -130,7 +134,7 @@ func anonymousKeyOf(t *testing.T, s *testFrontend, b *browser) holdfast.QueueKey
 
 func decodeHex(t *testing.T, text string) []byte {
 	t.Helper()
-	secret, ok := parseSecret(text)
+	secret, ok := server.ParseSecret(text)
 	if !ok {
 		t.Fatalf("%q is not 32 bytes in hex", text)
 	}
@@ -142,9 +146,9 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	one, two := g.serve(), g.serve()
 	old := newBrowser(t).join(one)
-	before := one.signingKeys.Signer().ID
-	one.signingKeys.Rotate(t.Context())
-	if one.signingKeys.Signer().ID == before {
+	before := one.queue.SigningKeys.Signer().ID
+	one.queue.SigningKeys.Rotate(t.Context())
+	if one.queue.SigningKeys.Signer().ID == before {
 		t.Fatal("the key was not renewed")
 	}
 	fresh := newBrowser(t).join(one)
@@ -152,9 +156,9 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	for _, s := range []*testFrontend{one, two} {
 		c := s.cachedEvent()
 		for what, text := range map[string]string{"old": old.Token, "new": fresh.Token} {
-			tk, err := queue.ParseToken(text, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+			tk, err := queue.ParseToken(text, s.cfg.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
 			if err == nil {
-				err = s.signingKeys.Verify(t.Context(), &tk, text)
+				err = s.queue.SigningKeys.Verify(t.Context(), &tk, text)
 			}
 			if err != nil {
 				t.Errorf("signed by the %s key: %v", what, err)
@@ -164,10 +168,10 @@ func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	stranger, _ := queue.NewSigner(g.clock.now())
 	c := two.cachedEvent()
 	tk := queue.Token{Event: c.Ref.ID, Position: queue.NotRequeued, State: queue.TokenWaiting}
-	text := tk.Issue(two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
-	opened, err := queue.ParseToken(text, two.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+	text := tk.Issue(two.cfg.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), stranger, g.clock.now())
+	opened, err := queue.ParseToken(text, two.cfg.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
 	must(t, err)
-	if err := two.signingKeys.Verify(t.Context(), &opened, text); err == nil {
+	if err := two.queue.SigningKeys.Verify(t.Context(), &opened, text); err == nil {
 		t.Error("a token of an unpublished key is accepted")
 	}
 }
@@ -182,12 +186,12 @@ func TestEntryOutlivesAnUnpublishedSigningKey(t *testing.T) {
 	g.draw()
 	g.cluster.AdvanceQueue(g.event, 1)
 	c := s.cachedEvent()
-	tk, err := queue.ParseToken(p.Token, s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), c.Ref.ID)
+	tk, err := queue.ParseToken(p.Token, s.cfg.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), c.Ref.ID)
 	must(t, err)
 	stranger, err := queue.NewSigner(g.clock.now())
 	must(t, err)
 	poll := func(tk queue.Token) answer {
-		text := tk.Issue(s.cfg.Secret.keys(forQueueTokens, c.Ref.ID), stranger, g.clock.now())
+		text := tk.Issue(s.cfg.Secret.Keys(clustersecret.ForQueueTokens, c.Ref.ID), stranger, g.clock.now())
 		return newBrowser(t).api(s, "GET", "/api/v1/events/evening/queue/entry", nil, "Authorization", "Queue "+text)
 	}
 	until(t, "the frontend knows that a visitor is called", func() bool { return c.Queue().CalledUpTo > 0 })

@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
 func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
@@ -20,7 +23,7 @@ func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
 	s.draw() // those who join later queue in order of arrival
 	first.join(s)
 	second.join(s)
-	wish := createHoldRequest{Wish: &wishRequest{Count: 4, Sections: []int{1}}}
+	wish := shop.CreateHoldRequest{Wish: &seatwish.Wish{Count: 4, Sections: []int{1}}}
 	first.requestHold(s, wish).wantError(http.StatusForbidden, "session_required")
 
 	s.admit(1)
@@ -37,11 +40,11 @@ func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
 
 func TestARefusedWishOffersChoicesThatCanBeSentBack(t *testing.T) {
 	s := newTestCluster(t, hallSpec("evening")).serve()
-	var refusal errorResponse
-	wish := wishRequest{Count: 7, Sections: []int{1}}
+	var refusal server.ErrorResponse
+	wish := seatwish.Wish{Count: 7, Sections: []int{1}}
 	newBrowser(
 		t,
-	).requestHold(s, createHoldRequest{Wish: &wish}).
+	).requestHold(s, shop.CreateHoldRequest{Wish: &wish}).
 		wantError(http.StatusConflict, "wish_unmet").
 		into(&refusal)
 	want := []struct {
@@ -53,21 +56,21 @@ func TestARefusedWishOffersChoicesThatCanBeSentBack(t *testing.T) {
 		t.Fatalf("got %+v", refusal.Error.Choices)
 	}
 	for i, c := range refusal.Error.Choices {
-		h := newBrowser(t).hold(s, createHoldRequest{Wish: &c.Wish})
+		h := newBrowser(t).hold(s, shop.CreateHoldRequest{Wish: &c.Wish})
 		if len(h.Seats) != want[i].seats || h.Seats[0].Section != want[i].section ||
 			h.Seats[0].PriceMinor != want[i].price || c.PriceMinor != want[i].price {
 			t.Errorf("%+v got %+v", c, h.Seats)
 		}
 	}
 	wish.OrAnywhere = true
-	newBrowser(t).hold(s, createHoldRequest{Wish: &wish})
+	newBrowser(t).hold(s, shop.CreateHoldRequest{Wish: &wish})
 
-	for field, bad := range map[string]createHoldRequest{
+	for field, bad := range map[string]shop.CreateHoldRequest{
 		"wish":                 {Wish: &wish, Seats: []holdfast.SeatIndex{1}},
-		"wish.count":           {Wish: &wishRequest{Count: 257}},
-		"wish.wheelchairs":     {Wish: &wishRequest{Count: 2, Wheelchairs: 1}},
-		"wish.price_max_minor": {Wish: &wishRequest{Count: 2, PriceMaxMinor: -1}},
-		"wish.sections":        {Wish: &wishRequest{Count: 2, Sections: make([]int, 8)}},
+		"wish.count":           {Wish: &seatwish.Wish{Count: 257}},
+		"wish.wheelchairs":     {Wish: &seatwish.Wish{Count: 2, Wheelchairs: 1}},
+		"wish.price_max_minor": {Wish: &seatwish.Wish{Count: 2, PriceMaxMinor: -1}},
+		"wish.sections":        {Wish: &seatwish.Wish{Count: 2, Sections: make([]int, 8)}},
 	} {
 		if newBrowser(t).requestHold(s, bad).want(http.StatusBadRequest).into(&refusal); refusal.Error.Field != field {
 			t.Errorf("got %+v, want an error in %s", refusal.Error, field)

@@ -147,3 +147,8 @@ func (n *NetworkBuckets) Credit(addr netip.Addr, tokens int) {
 		return 0, true
 	})
 }
+
+// NewNetworkShare returns one frontend's share of a limit that is a total for the site.
+func NewNetworkShare(perSecond float64, burst, frontends int) *NetworkBuckets {
+	return NewNetworkBuckets(perSecond/float64(frontends), max(burst/frontends, 1))
+}

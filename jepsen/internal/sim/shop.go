@@ -26,6 +26,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -378,7 +379,7 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 		Name:       name,
 		Client:     c,
 		Listener:   listener,
-		Secret:     frontend.NewSecrets(secretfile.Secret{1}),
+		Secret:     clustersecret.New(secretfile.Secret{1}),
 		Persons:    person.NewVault(s.masterKeys, person.StoreOf(c)),
 		Logger:     logger,
 		FetchRound: fetchRound,

@@ -79,7 +79,7 @@ export async function claim() {
     }
     store(null);
     if (r.ok || code === 'buyer_has_hold') return `${shop}/checkout`;
-    // internal/web/frontend/wishpages.go reads this form of a choice.
+    // internal/web/seatwish/wish.go reads this form of a choice.
     const text = ({ wish: w, price_minor: price }) => [w.count, w.wheelchairs || 0, Number(!!w.allow_split), price, 0, ...w.sections || []].join('.');
     return `${shop}/seats${choices.length || code === 'wish_unmet' ? `?choices=${choices.map(text).join('_')}` : ''}`;
   }

@@ -1,0 +1,170 @@
+package checkouthttp
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+type CheckoutRequest struct {
+	Mail   string `json:"mail"`
+	Name   string `json:"name"`
+	Method string `json:"method,omitempty" jsonschema:"enum=card"` // optional: there is no other method yet
+	Promo  string `json:"promo,omitempty"`                         // promotion code
+	// By the name of the question, for a ticket with the index of its seat: guest.17. A consent is yes.
+	Answers map[string]string `json:"answers,omitempty"`
+}
+
+// CheckoutResponse describes the started payment or, if the total is zero, the completed order.
+type CheckoutResponse struct {
+	Quote          ordersummary.Bill `json:"quote"`
+	Attempt        uint32            `json:"attempt,omitempty"`
+	Provider       string            `json:"provider,omitempty"`
+	PublishableKey string            `json:"publishable_key,omitempty"`
+	ClientSecret   string            `json:"client_secret,omitempty"`
+	TestMode       bool              `json:"test_mode,omitempty"`
+	// The payment form must offer exactly these, by the names of the provider.
+	PaymentMethods []string `json:"payment_methods,omitempty"`
+	RemainingMs    int64    `json:"remaining_ms,omitempty"`
+	Order          string   `json:"order,omitempty"`
+	URL            string   `json:"url,omitempty"`
+}
+
+type PaymentStatusResponse struct {
+	State       string `json:"state" jsonschema:"enum=pending,enum=sold,enum=failed,enum=declined"`
+	Message     string `json:"message,omitempty"`
+	Order       string `json:"order,omitempty"`
+	URL         string `json:"url,omitempty"`
+	RemainingMs int64  `json:"remaining_ms,omitempty"`
+	NextPollMs  int64  `json:"next_poll_ms,omitempty"`
+}
+
+// paymentPollInterval is how often a browser asks whether a payment succeeded.
+const paymentPollInterval = 1500 * time.Millisecond
+
+// buyer validates the fields of the request, and returns them as a checkout.BuyerDetails.
+func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, error) {
+	address, err := mailer.ParseAddress(body.Mail)
+	switch {
+	case err != nil:
+		return checkout.BuyerDetails{}, err
+	case strings.TrimSpace(body.Name) == "" || len(body.Name) > 200:
+		return checkout.BuyerDetails{}, apierror.Invalid("name", "%s", locale.Message("a name of 1 to 200 bytes"))
+	case body.Method != "" && body.Method != "card":
+		return checkout.BuyerDetails{}, apierror.Invalid("method", "only card is supported")
+	case len(body.Promo) > 64:
+		return checkout.BuyerDetails{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
+	}
+	return checkout.BuyerDetails{
+		Mail:      address,
+		Name:      body.Name,
+		PromoCode: body.Promo,
+		Language:  l.Tag,
+		Answers:   body.Answers,
+	}, nil
+}
+
+func (s *Service) beginCheckout(r *server.Request, ref client.HoldRef) error {
+	if err := s.limitPayments(r); err != nil {
+		return err
+	}
+	var body CheckoutRequest
+	if err := r.ReadJSON(&body); err != nil {
+		return err
+	}
+	p, err := s.beginPayment(r, ref, &body)
+	if err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, s.newCheckoutResponse(r.Event, p, s.cfg.Orders.BuyerLinkToken(r, ref.Hold.Order())))
+}
+
+// beginPayment begins the payment for a hold. It also updates the counters that limit wrong promotion codes and failed
+// payments.
+func (s *Service) beginPayment(r *server.Request, ref client.HoldRef, body *CheckoutRequest) (checkout.BeginResult, error) {
+	details, err := body.buyer(r.Language())
+	if err != nil {
+		return checkout.BeginResult{}, err
+	}
+	done, err := s.cfg.Codes.TryCode(r, details.PromoCode)
+	if err != nil {
+		return checkout.BeginResult{}, err
+	}
+	details.OnPromoAccepted = func() { done(false) }
+	p, err := s.cfg.Checkout.Begin(r.Context(), r.Event, ref.Buyer, ref.Hold, details, ref.IdempotencyKey)
+	done(checkout.IsPromoError(err))
+	if err == nil {
+		s.paymentBegun(r, &p, false)
+	}
+	return p, err
+}
+
+// newCheckoutResponse builds the API response for a payment. orders.LinkToken is the access token for the order's URL.
+func (s *Service) newCheckoutResponse(event *eventcache.Event, p checkout.BeginResult, linkToken string) CheckoutResponse {
+	if p.Order != nil {
+		return CheckoutResponse{Quote: p.Quote, Order: p.Order.ID.String(), URL: s.cfg.Orders.URL(p.Order.ID, linkToken)}
+	}
+	provider, currency := s.cfg.Payments.ProviderInfo(), p.Quote.Total.Currency
+	return CheckoutResponse{
+		PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
+		Quote:          p.Quote,
+		Attempt:        uint32(p.Hold.Attempt),
+		ClientSecret:   p.ClientSecret,
+		RemainingMs:    s.timeUntil(p.Expires).Milliseconds(),
+		Provider:       provider.Name,
+		PublishableKey: provider.PublishableKey,
+		TestMode:       provider.TestMode,
+	}
+}
+
+// timeUntil returns the time left until t, or 0 if t has passed. Call it after any slow call to the payment provider,
+// so that the result is current.
+func (s *Service) timeUntil(t time.Time) time.Duration { return max(t.Sub(s.cfg.Now()), 0) }
+
+func (s *Service) getPaymentStatus(r *server.Request, ref client.HoldRef) error {
+	status, expires, err := s.cfg.Checkout.Status(r.Context(), r.Event, ref.Buyer, ref.Hold)
+	if err != nil {
+		return err
+	}
+	s.paymentChecked(ref.Hold, status)
+	order := ref.Hold.Order()
+	return r.JSON(http.StatusOK, s.newPaymentStatusResponse(r, order, s.cfg.Orders.BuyerLinkToken(r, order), status, expires))
+}
+
+func (s *Service) newPaymentStatusResponse(
+	r *server.Request,
+	order holdfast.OrderID,
+	linkToken string,
+	status checkout.PaymentStatus,
+	expires time.Time,
+) PaymentStatusResponse {
+	response := PaymentStatusResponse{
+		State:       "pending",
+		RemainingMs: s.timeUntil(expires).Milliseconds(),
+		NextPollMs:  paymentPollInterval.Milliseconds(),
+	}
+	switch {
+	case status.State == checkout.PaymentSold:
+		response = PaymentStatusResponse{State: "sold", Order: order.String(), URL: s.cfg.Orders.URL(order, linkToken)}
+	case status.State == checkout.PaymentFailed:
+		response.State, response.Message, response.NextPollMs = "failed", r.Language().
+			Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way."),
+			0
+	case status.DeclineCode != "":
+		response.State, response.Message, response.NextPollMs = "declined", declinedText(
+			r.Language(),
+			status.DeclineCode,
+		), 0
+	}
+	return response
+}

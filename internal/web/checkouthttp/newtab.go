@@ -1,0 +1,64 @@
+package checkouthttp
+
+import (
+	"cmp"
+	"net/http"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// newTabForm returns the form that continues the payment of a hold in a new tab, or nil outside a frame.
+func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) *page.NewTab {
+	if !server.IsFramed(p.Request.Request) {
+		return nil
+	}
+	event := p.Event.Ref.ID
+	pass := signin.TabPass{Event: event, Until: s.cfg.Now().Add(signin.TabLife).Unix(), To: to,
+		Cookies: map[string]string{server.CookieLanguage: p.Locale.Tag}}
+	if key, err := s.cfg.SignIn.QueueKey(p.Request); err == nil && key.Buyer() == h.Buyer {
+		pass.Key, pass.Cookies[shop.CookieHold] = key[:], h.ID.String()
+		for _, name := range []string{queuehttp.TokenCookie(event), codecheck.CodeCookie(event)} {
+			pass.Cookies[name] = p.CookieValue(name)
+		}
+	}
+	return &page.NewTab{Action: "/e/" + p.Event.Ref.Name + "/tab", Pass: s.cfg.SignIn.SignTabPass("new tab", pass)}
+}
+
+var errTabPass = apierror.New(http.StatusForbidden, "csrf",
+	"this tab cannot continue your purchase; nothing was charged: close it, and load the other page again")
+
+// continueInTab receives the form of newTabForm. With the field bank, it leads on to the sandbox's page of a bank.
+func (s *Service) continueInTab(r *server.Request) error {
+	pass, ok := s.cfg.SignIn.OpenTabPass(r, "new tab", r.PostFormValue("pass"))
+	// The form has no CSRF token, so a browser must say where it comes from.
+	if !ok || r.Header.Get("Sec-Fetch-Site") != "same-origin" {
+		return errTabPass
+	}
+	for name, value := range pass.Cookies {
+		if value != "" {
+			r.SetCookie(name, value, signin.TabLife)
+		}
+	}
+	if pass.Key != nil {
+		r.SetCookie(
+			server.CookieTab,
+			s.cfg.SignIn.SignTabPass("tab", signin.TabPass{Event: pass.Event, Until: pass.Until, Key: pass.Key}),
+			signin.TabLife,
+		)
+	}
+	if bank := r.PostFormValue("bank"); bank != "" && s.cfg.Payments != nil {
+		if provider := s.cfg.Payments.ProviderInfo(); provider.Name == "sandbox" &&
+			strings.HasPrefix(bank, cmp.Or(provider.SandboxURL, s.cfg.PublicURL)+"/sandbox/") {
+			return r.SeeOther(bank)
+		}
+	}
+	return r.SeeOther(pass.To)
+}

@@ -1,0 +1,295 @@
+package checkouthttp
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+)
+
+// This file serves the checkout pages. With JavaScript, the page starts the payment through the API. Without it, the
+// buyer submits a form, pays on the page of the test payment provider (the sandbox), and returns to see the result.
+
+func (s *Service) checkoutPage(p *server.PageRequest) error {
+	h, held := s.cfg.Shop.OpenHold(p)
+	if !held {
+		if order := s.lastOrder(p); order != "" {
+			return p.SeeOther(order)
+		}
+		return s.cfg.Shop.WriteExpired(p, s.cfg.Queue.SessionOrNone(p), true)
+	}
+	v := page.CheckoutView{State: page.CheckoutDetails, Promo: p.FormValue("promo")}
+	switch h.State {
+	case holdfast.HoldPaying:
+		v.State = page.CheckoutPaying
+		var sold bool
+		if sold, v.Failure = s.checkPayment(p, h); sold {
+			return p.SeeOther(s.cfg.Secret.OrderPath(p.Event.Ref.ID, h.ID.Order(), 0))
+		}
+	case holdfast.HoldClosing, holdfast.HoldCancelling:
+		v.State = page.CheckoutClosing
+	}
+	return s.writeCheckout(p, v, h)
+}
+
+// checkPayment checks the payment when the buyer returns to the checkout page, and reports whether the seats are sold.
+// If the payment has failed, it also returns what to tell the buyer.
+func (s *Service) checkPayment(p *server.PageRequest, h holdfast.Hold) (sold bool, failure string) {
+	status, expires, err := s.cfg.Checkout.Status(p.Context(), p.Event, h.Buyer, h.ID)
+	if err != nil {
+		return false, ""
+	}
+	s.paymentChecked(h.ID, status)
+	out := s.newPaymentStatusResponse(p.Request, h.ID.Order(), "", status, expires)
+	return status.State == checkout.PaymentSold, out.Message
+}
+
+// lastOrder returns the path of the order created from the browser's last hold, or "" if that hold was not sold.
+func (s *Service) lastOrder(p *server.PageRequest) string {
+	id, ok := shop.LastHold(p)
+	if !ok {
+		return ""
+	}
+	order, err := s.cfg.Orders.OwnOrder(p.Request, id.Order())
+	if err != nil {
+		return ""
+	}
+	return s.cfg.Secret.OrderPath(p.Event.Ref.ID, order.ID, order.TicketVersion)
+}
+
+// writeCheckout completes the view v with the details of hold h, and renders the checkout page.
+func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h holdfast.Hold) error {
+	ctx := p.Context()
+	var quote ordersummary.Bill
+	err := s.cfg.Codes.UseCode(p.Request, v.Promo, checkout.IsPromoError, func() (err error) {
+		quote, err = s.cfg.Checkout.Quote(ctx, p.Event, h, v.Promo)
+		return err
+	})
+	if checkout.IsPromoError(err) || v.Promo != "" && errors.Is(err, holdfast.AmountTooSmall) {
+		v.Errors = map[string]string{"promo": server.ErrorText(p.Locale, err)}
+		quote, err = s.cfg.Checkout.Quote(ctx, p.Event, h, "")
+	} else if err == nil && v.Promo != "" {
+		v.PromoOK = true
+	}
+	if errors.Is(err, holdfast.AmountTooSmall) {
+		// Show the checkout with a notice instead of an error page, so that the buyer can choose other seats.
+		p.Frame.Notice, err = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}, nil
+	}
+	if err != nil {
+		return err
+	}
+	v.Event, v.Hold, v.Bill = present.EventHead(p), *present.Hold(p, h), present.Bill(p, quote)
+	if v.State == page.CheckoutDetails {
+		v.Extras, v.Questions = present.Extras(p, h.Seats), questions(p, &v)
+		v.Hold.Seats = shop.WithPriceTypeChoices(
+			p,
+			h,
+			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }),
+		)
+	}
+	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
+		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
+		// Show the payment's amount.
+		v.Bill = present.Bill(p, checkout.AmountDue(p.Event, h))
+	}
+	if v.Total.AmountMinor > 0 && s.cfg.Payments != nil {
+		v.Pay = s.payView(p, s.cfg.PublicURL+"/e/"+p.Event.Ref.Name+"/checkout", v.Total.Currency)
+		if v.State == page.CheckoutPaying {
+			// A payment is already in progress at the provider, so GetOrCreate returns it instead of making a new one.
+			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
+			if errors.Is(err, checkout.ErrAttemptFailed) {
+				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
+				v.State, v.Bill = page.CheckoutDetails, present.Bill(p, quote)
+			} else if err != nil {
+				s.cfg.Log.Warn("the checkout page cannot show the payment under way", "err", err)
+			}
+		}
+	}
+	v.NewTab = s.newTabForm(p, h, "/e/"+p.Event.Ref.Name+"/checkout")
+	shop.ShowTimer(p, h, queue.Status{})
+	if v.State == page.CheckoutDetails {
+		p.Frame.Timer.Form = "pay"
+	}
+	p.Policy.Pay, v.Frame = v.Pay, p.Frame
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Checkout(w, v) })
+}
+
+// checkoutForm handles a submitted checkout form. Normally it starts the payment. If the buyer applied a promotion code
+// or changed the order, it shows the form again with the new total instead.
+func (s *Service) checkoutForm(p *server.PageRequest) error {
+	h, held := s.cfg.Shop.OpenHold(p)
+	if !held {
+		return p.Redirect("/checkout")
+	}
+	body := CheckoutRequest{
+		Mail:  p.PostFormValue("mail"),
+		Name:  p.PostFormValue("name"),
+		Promo: p.PostFormValue("promo"),
+	}
+	v := page.CheckoutView{State: page.CheckoutDetails, Mail: body.Mail, Name: body.Name, Promo: body.Promo}
+	body.Answers = answers(p, h.Seats)
+	h, changed, err := s.changePriceTypes(p, h)
+	if extras := changedExtras(p, h.Seats); err == nil && len(extras) > 0 {
+		h, err = s.cfg.Shop.SetExtras(p, h, extras)
+		changed = true
+	}
+	action := p.PostFormValue("action")
+	if err == nil && action == "time" {
+		h, err = s.cfg.Shop.ExtendOpenHold(p, h)
+	}
+	if err != nil {
+		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
+	}
+	// If the total may have changed or the hold cannot be paid, show the form again instead of starting the payment. Do
+	// so even if the buyer pressed Pay: without JavaScript, they have not seen the new total yet.
+	if action == "promo" || action == "prices" || action == "time" || changed || err != nil ||
+		h.State != holdfast.HoldHeld && h.State != holdfast.HoldPaying {
+		return s.writeCheckout(p, v, h)
+	}
+	payment, err := s.beginFormPayment(p, h, &body)
+	var invalid *holdfast.Error
+	switch {
+	case checkout.IsPromoError(err), errors.Is(err, holdfast.AmountTooSmall):
+		return s.writeCheckout(p, v, h)
+	case errors.As(err, &invalid) && invalid.Kind == holdfast.Invalid && invalid.Field != "":
+		v.Errors = map[string]string{invalid.Field: server.ErrorText(p.Locale, invalid)}
+		return s.writeCheckout(p, v, h)
+	case err != nil:
+		return p.RedirectError(err, "/checkout")
+	case payment.Order != nil:
+		return p.SeeOther(s.cfg.Secret.OrderPath(p.Event.Ref.ID, payment.Order.ID, 0))
+	default:
+		return p.Redirect("/checkout")
+	}
+}
+
+// changedExtras returns the new quantity of each extra, such as parking, that the buyer changed in the checkout form.
+func changedExtras(p *server.PageRequest, units []holdfast.SeatIndex) map[string]int {
+	changed := map[string]int{}
+	for _, extra := range present.Extras(p, units) {
+		if count, err := strconv.Atoi(p.PostFormValue(extra.Field)); err == nil && count != extra.Count {
+			changed[extra.Name] = count
+		}
+	}
+	return changed
+}
+
+// answers reads the buyer's answers to the organizer's questions from the submitted checkout form.
+func answers(p *server.PageRequest, units []holdfast.SeatIndex) map[string]string {
+	values := map[string]string{}
+	for q, seat := range checkout.Questions(p.View.Event, units) {
+		key := checkout.AnswerKey(q.Name, seat)
+		values[key] = p.PostFormValue(checkout.AnswerFieldPrefix + key)
+	}
+	return values
+}
+
+// questions returns the fields for the event's questions, with what the buyer has entered so far.
+func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.QuestionGroup) {
+	var units []holdfast.SeatIndex
+	for _, seat := range v.Hold.Seats {
+		units = append(units, seat.Index)
+	}
+	for q, seat := range checkout.Questions(p.View.Event, units) {
+		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
+			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
+			if at := slices.Index(units, seat); at >= 0 {
+				group.Seat, group.Ticket = v.Hold.Seats[at], len(groups)+1
+			}
+			groups = append(groups, group)
+		}
+		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
+		group.Questions = append(
+			group.Questions,
+			page.Question{
+				Field:     field,
+				Label:     q.Label,
+				URL:       q.URL,
+				Choices:   q.Choices,
+				Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
+				Consent:   q.Kind == eventspec.AskConsent,
+				Required:  q.Required,
+				Value:     p.PostFormValue(field),
+				Error:     v.Errors[field],
+			},
+		)
+	}
+	return groups
+}
+
+func (s *Service) beginFormPayment(
+	p *server.PageRequest,
+	h holdfast.Hold,
+	body *CheckoutRequest,
+) (checkout.BeginResult, error) {
+	if err := s.limitPayments(p.Request); err != nil {
+		return checkout.BeginResult{}, err
+	}
+	ref, err := s.cfg.Shop.HoldRef(p.Request, h.ID)
+	if err != nil {
+		return checkout.BeginResult{}, err
+	}
+	return s.beginPayment(p.Request, ref, body)
+}
+
+// payView returns what a page needs to know about the payment provider.
+func (s *Service) payView(p *server.PageRequest, returnURL string, currency holdfast.Currency) page.Pay {
+	provider := s.cfg.Payments.ProviderInfo()
+	capture := provider.Methods.CaptureMethod(currency)
+	pay := page.Pay{
+		FormMethods:    provider.Methods.Usable(currency, capture),
+		AtOnce:         capture == holdfast.CaptureAutomatic,
+		Provider:       provider.Name,
+		PublishableKey: provider.PublishableKey,
+		TestMode:       provider.TestMode,
+		SandboxURL:     provider.SandboxURL,
+		ReturnURL:      returnURL,
+	}
+	pay.Slow = payment.Methods(pay.FormMethods).FirstSlow() != ""
+	for _, card := range provider.TestCards {
+		pay.Methods = append(pay.Methods, testCard(p.Locale, card))
+	}
+	return pay
+}
+
+// priceTypeField returns the name of the form field in which the buyer picks a seat's price type, such as "child".
+func priceTypeField(seat holdfast.SeatIndex) string {
+	return "type-" + strconv.FormatUint(uint64(seat), 10)
+}
+
+// changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
+func (s *Service) changePriceTypes(p *server.PageRequest, h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
+	var seats []command.SeatPriceType
+	for _, t := range h.Tickets {
+		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(t.Seat)), 10, 8)
+		if err == nil && holdfast.PriceTypeIndex(kind) != t.Type {
+			seats = append(seats, command.SeatPriceType{Seat: t.Seat, Type: holdfast.PriceTypeIndex(kind)})
+		}
+	}
+	if len(seats) == 0 {
+		return h, false, nil
+	}
+	next, err := s.cfg.Checkout.SetPriceTypes(
+		p.Context(),
+		client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID},
+		seats,
+	)
+	if err != nil {
+		return h, false, err
+	}
+	return next, true, nil
+}

@@ -1,0 +1,41 @@
+package clustersecret
+
+import (
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file makes and checks the links of friends: the one that accepts an offered ticket, and the one that opens it.
+// A holder's page has the ticket's id where an order's page has the order's, so withOrder never accepts it.
+
+// HolderPath returns the path, with its token, of the page on which a friend sees the ticket that they have accepted. It
+// works for as long as they hold it.
+func (s *Secrets) HolderPath(ticket holdfast.TicketID, transfer holdfast.TransferID) string {
+	return s.HolderPathUntil(ticket, transfer, time.Time{})
+}
+
+// HolderPathUntil is like HolderPath, for a link that expires unless until is zero. The token's layout is:
+// transfer id | expiry uint64 (optional) | MAC.
+func (s *Secrets) HolderPathUntil(ticket holdfast.TicketID, transfer holdfast.TransferID, until time.Time) string {
+	body := slices.Clone(transfer[:])
+	if !until.IsZero() {
+		body = binary.LittleEndian.AppendUint64(body, uint64(until.Unix()))
+	}
+	token := s.Keys(ForOrderLinks, ticket.Order.Event()).Append(body, []byte(HolderPurpose(ticket)), body)
+	return "/o/" + ticket.String() + "?t=" + b64.EncodeToString(token)
+}
+
+func HolderPurpose(ticket holdfast.TicketID) string { return "holder link " + ticket.String() + "\x00" }
+
+// AcceptPath returns the path, with its token, of the page on which a friend accepts an offered ticket. The token has
+// the friend's address, encrypted, because an edge frontend stores it again with the name, and may not read it from the
+// shard.
+func (s *Secrets) AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address string) string {
+	token := s.Encrypt(AcceptPurpose(order), append(transfer[:], address...))
+	return "/o/" + order.String() + "/accept?t=" + token
+}
+
+func AcceptPurpose(order holdfast.OrderID) []byte { return []byte("accept link " + order.String()) }

@@ -1,0 +1,271 @@
+package frontend
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
+	"github.com/holdfast-db/holdfast/internal/web/orders"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/shop"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// This file builds the parts of a frontend, and gives each what it needs.
+
+// New creates a frontend. It does not contact the cluster or accept requests until Open is called.
+func New(cfg Config) (*Server, error) {
+	cfg = cfg.withDefaults()
+	if err := cfg.validate(); err != nil {
+		return nil, err
+	}
+	pages, err := page.New(page.Config{
+		Theme:        cfg.Theme,
+		Locale:       cfg.Locale,
+		StaticSuffix: cfg.StaticSuffix,
+		TestMode:     cfg.inTestMode(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{cfg: cfg, pages: pages, registry: prometheus.NewRegistry(), serveResult: make(chan error, 1)}
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	if cfg.Payments != nil {
+		bounded := checkout.LimitConcurrency(cfg.Payments, cfg.Limits.callsMax())
+		s.cfg.Payments = bounded
+		s.external = append(s.external, bounded.Buyers, bounded.Webhooks)
+	}
+	s.buildShared()
+	s.buildWaitingRoom()
+	s.buildShop()
+	s.buildOffice()
+	s.external = append(s.external, s.signIn.Calls, s.queue.Calls, s.mailer.Calls, s.orders.Calls)
+	s.buildHTTP()
+	s.registerMetrics()
+	return s, nil
+}
+
+// buildShared builds what several parts use.
+func (s *Server) buildShared() {
+	cfg := &s.cfg
+	limits := &cfg.Limits
+	s.gate.Capacity = int64(limits.InFlightMax)
+	failedPerHour := limits.AddressFailedPaymentsPerHour / float64(limits.Frontends)
+	s.holds = overload.NewHoldLimiter(failedPerHour/3600, max(int(failedPerHour), 1))
+	s.brands = brand.NewCache(cfg.Client, cfg.Theme)
+	s.events = eventcache.New(s.ctx, &s.wg, eventcache.Config{
+		Client:        cfg.Client,
+		Now:           cfg.Now,
+		LeaderTimeout: cfg.LeaderTimeout,
+		EventsMax:     cfg.eventsMax,
+		Prepare:       func(e *eventcache.Event) { s.queue.PrepareEvent(s.ctx, &s.wg, e) },
+	})
+	s.server = server.New(server.Config{
+		Secret:         cfg.Secret,
+		Events:         s.events,
+		Brands:         s.brands,
+		Pages:          s.pages,
+		Locale:         cfg.Locale,
+		PublicURL:      cfg.PublicURL,
+		UsesHTTPS:      cfg.usesHTTPS(),
+		TrustedProxies: cfg.TrustedProxies,
+		Origins:        cfg.Origins,
+		ReturnTo:       cfg.ReturnTo,
+		Gate:           &s.gate,
+		PerAddress:     overload.NewNetworkShare(limits.AddressPerSecond, limits.AddressBurst, limits.Frontends),
+		ReadsOwnBody:   dashboard.ReadsOwnBody,
+		Registry:       s.registry,
+		Tracer:         cfg.Tracer,
+		Log:            cfg.Logger,
+		Now:            cfg.Now,
+	})
+	s.mailer = mailer.New(mailer.Config{
+		Sender:    cfg.Mail,
+		Secret:    cfg.Secret,
+		PublicURL: cfg.PublicURL,
+		Frontends: limits.Frontends,
+		CallsMax:  limits.callsMax(),
+		Log:       cfg.Logger,
+	})
+	s.signIn = signin.New(s.ctx, signin.Config{
+		Secret:    cfg.Secret,
+		Mailer:    s.mailer,
+		OIDC:      cfg.OIDC,
+		Shops:     cfg.Shops,
+		PublicURL: cfg.PublicURL,
+		Origins:   cfg.Origins,
+		ReturnTo:  cfg.ReturnTo,
+		CallsMax:  limits.callsMax(),
+		Log:       cfg.Logger,
+		Now:       cfg.Now,
+	})
+	s.codes = codecheck.New(cfg.Client, s.signIn, limits.Frontends)
+}
+
+func (s *Server) buildWaitingRoom() {
+	cfg := &s.cfg
+	s.queue = queuehttp.New(queuehttp.Config{
+		Client:                cfg.Client,
+		Secret:                cfg.Secret,
+		Events:                s.events,
+		Pages:                 s.pages,
+		SignIn:                s.signIn,
+		Codes:                 s.codes,
+		Mailer:                s.mailer,
+		Name:                  cfg.Name,
+		PublicURL:             cfg.PublicURL,
+		Locale:                cfg.Locale,
+		Captcha:               cfg.Captcha,
+		CallsMax:              cfg.Limits.callsMax(),
+		Frontends:             cfg.Limits.Frontends,
+		JoinsPerSecond:        cfg.Limits.JoinsPerSecond,
+		AddressJoinsPerMinute: cfg.Limits.AddressJoinsPerMinute,
+		PollsPerSecond:        cfg.Limits.PollsPerSecond,
+		SessionPerSecond:      cfg.Limits.SessionPerSecond,
+		SessionBurst:          cfg.Limits.SessionBurst,
+		Gate:                  &s.gate,
+		Draining:              s.draining.Load,
+		Log:                   cfg.Logger,
+		Now:                   cfg.Now,
+	})
+	s.beaconFetcher = queue.BeaconFetcher{
+		Relays:       cfg.DrandRelays,
+		Fetch:        cfg.FetchRound,
+		Client:       cfg.Client,
+		ListEvents:   s.events.List,
+		Log:          cfg.Logger,
+		PollInterval: cfg.beaconInterval,
+	}
+}
+
+// buildShop builds the parts that lead from a seat to a ticket.
+func (s *Server) buildShop() {
+	cfg := &s.cfg
+	purchases := &checkout.Service{Client: cfg.Client, Payments: cfg.Payments, Vault: cfg.Persons, Now: cfg.Now}
+	s.shop = shop.New(shop.Config{
+		Client:     cfg.Client,
+		Secret:     cfg.Secret,
+		Events:     s.events,
+		Brands:     s.brands,
+		Pages:      s.pages,
+		Persons:    cfg.Persons,
+		Checkout:   purchases,
+		SignIn:     s.signIn,
+		Queue:      s.queue,
+		Codes:      s.codes,
+		Mailer:     s.mailer,
+		PublicURL:  cfg.PublicURL,
+		Frontends:  cfg.Limits.Frontends,
+		StreamsMax: cfg.Limits.StreamsMax,
+		Holds:      s.holds,
+		Gate:       &s.gate,
+		Draining:   s.draining.Load,
+		Closed:     s.ctx.Done(),
+		Now:        cfg.Now,
+	})
+	s.orders = orders.New(orders.Config{
+		Client:     cfg.Client,
+		Secret:     cfg.Secret,
+		Events:     s.events,
+		Brands:     s.brands,
+		Pages:      s.pages,
+		Persons:    cfg.Persons,
+		Checkout:   purchases,
+		SignIn:     s.signIn,
+		Mailer:     s.mailer,
+		Printer:    cfg.Printer,
+		Wallets:    cfg.Wallets,
+		Settlement: cfg.Settlement,
+		CallsMax:   cfg.Limits.callsMax(),
+		PublicURL:  cfg.PublicURL,
+		Locale:     cfg.Locale,
+		Log:        cfg.Logger,
+		Now:        cfg.Now,
+	})
+	s.checkout = checkouthttp.New(checkouthttp.Config{
+		Client:    cfg.Client,
+		Secret:    cfg.Secret,
+		Events:    s.events,
+		Pages:     s.pages,
+		Checkout:  purchases,
+		Payments:  cfg.Payments,
+		SignIn:    s.signIn,
+		Queue:     s.queue,
+		Codes:     s.codes,
+		Shop:      s.shop,
+		Orders:    s.orders,
+		PublicURL: cfg.PublicURL,
+		Holds:     s.holds,
+		Log:       cfg.Logger,
+		Now:       cfg.Now,
+	})
+}
+
+func (s *Server) buildOffice() {
+	cfg := &s.cfg
+	s.office = officehttp.New(officehttp.Config{
+		Client:       cfg.Client,
+		Identity:     cfg.Identity,
+		Secret:       cfg.Secret,
+		Brands:       s.brands,
+		Persons:      cfg.Persons,
+		Printer:      cfg.Printer,
+		Server:       s.server,
+		SignIn:       s.signIn,
+		Mailer:       s.mailer,
+		TicketSigner: s.orders.TicketSigner,
+		Preview:      s.shop.PreviewEvent,
+		PublicURL:    cfg.PublicURL,
+		UsesHTTPS:    cfg.usesHTTPS(),
+		TestMode:     cfg.inTestMode(),
+		OfferExample: cfg.Sandbox != nil,
+		Locale:       cfg.Locale,
+		Webhooks:     cfg.Webhooks,
+		Mailbox:      cfg.Mailbox,
+		Setup:        cfg.Setup,
+		Frontends:    cfg.Limits.Frontends,
+		Draining:     s.draining.Load,
+		Log:          cfg.Logger,
+		Now:          cfg.Now,
+	})
+}
+
+func (s *Server) buildHTTP() {
+	cfg := &s.cfg
+	s.listener = &overload.Listener{
+		Listener:       cfg.Listener,
+		ConnsMax:       int64(cfg.Limits.ConnsMax),
+		Plaintext:      cfg.TLS == nil,
+		IsTrustedProxy: s.server.IsTrustedProxy,
+	}
+	// A proxy that ends TLS may go on by HTTP/2 without TLS (h2c).
+	var protocols http.Protocols
+	protocols.SetHTTP1(true)
+	protocols.SetHTTP2(true)
+	protocols.SetUnencryptedHTTP2(true)
+	s.http = &http.Server{
+		Protocols:         &protocols,
+		Handler:           s.handler(),
+		TLSConfig:         cfg.TLS,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       cfg.readTimeout,
+		WriteTimeout:      server.WriteTimeout,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    headerBytesMax,
+		ErrorLog:          slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
+	}
+}

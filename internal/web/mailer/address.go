@@ -1,0 +1,23 @@
+package mailer
+
+import (
+	"net/mail"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// AddressBytesMax is the longest mail address, in bytes.
+const AddressBytesMax = 254
+
+func ParseAddress(text string) (string, error) {
+	parsed, err := mail.ParseAddress(text)
+	if err != nil || len(parsed.Address) > AddressBytesMax || strings.ContainsAny(parsed.Address, "\r\n") {
+		return "", apierror.Invalid("mail", "%s", locale.Message("this is not a mail address"))
+	}
+	return parsed.Address, nil
+}
+
+// NormalizeAddress normalizes a mail address for comparison.
+func NormalizeAddress(address string) string { return strings.ToLower(strings.TrimSpace(address)) }

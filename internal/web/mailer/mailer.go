@@ -1,0 +1,157 @@
+// Package mailer sends the mails that a request to a frontend causes, such as a sign-in link, and limits how many one
+// person can cause. Tickets and receipts do not go through it: the shard's outbox sends those.
+package mailer
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// Config configures a Mailer.
+type Config struct {
+	Sender    mail.Sender // nil means that no mails are sent
+	Secret    *clustersecret.Secrets
+	PublicURL string
+	Frontends int   // how many frontends share the limits per IP address
+	CallsMax  int64 // how many requests may wait for the mail server at a time
+	Log       *slog.Logger
+}
+
+// Mailer sends and limits mails. It is safe for concurrent use.
+type Mailer struct {
+	cfg     Config
+	pending chan email // see SendLater
+
+	// Calls limits the requests that wait for the mail server.
+	Calls *overload.ServiceLimiter
+	// UnusedLinks limits, for each client network, the links that are mailed but not opened.
+	UnusedLinks     *overload.NetworkBuckets
+	openedLinks     *overload.Credits
+	perMailbox      *overload.Buckets[mailKey] // mails to one address, or about one order
+	linksPerNetwork *overload.Buckets[mailKey] // see LimitLinks
+}
+
+type email struct {
+	to     string
+	letter mail.Letter
+}
+
+const (
+	// pendingMax limits the mails that wait after SendLater. Further ones are dropped.
+	pendingMax  = 4096
+	senders     = 4 // number of goroutines that send these mails
+	sendTimeout = 20 * time.Second
+)
+
+var errMailUnavailable = &apierror.Error{
+	Status:     http.StatusServiceUnavailable,
+	Code:       "mail_unavailable",
+	Field:      "mail",
+	RetryAfter: 5 * time.Second,
+	Message:    "the mail could not be sent; try again",
+}
+
+// New returns a Mailer. Call Run to send the mails of SendLater.
+func New(cfg Config) *Mailer {
+	unusedLinks := overload.NewNetworkShare(UnusedLinksPerHour/3600.0, UnusedLinksPerHour, cfg.Frontends)
+	return &Mailer{
+		cfg:     cfg,
+		pending: make(chan email, pendingMax),
+		Calls: &overload.ServiceLimiter{
+			Name:     "mail",
+			CallsMax: cfg.CallsMax,
+			Timeout:  sendTimeout,
+			ErrBusy:  errMailUnavailable,
+		},
+		UnusedLinks:     unusedLinks,
+		openedLinks:     overload.NewCredits(unusedLinks),
+		perMailbox:      overload.NewBuckets[mailKey](1/mailInterval.Seconds(), 3),
+		linksPerNetwork: overload.NewBuckets[mailKey](3/mailInterval.Seconds(), LinksPerNetworkBurst),
+	}
+}
+
+// CanSend reports whether the shop has a mail server. The methods that send must not be called without one.
+func (m *Mailer) CanSend() bool { return m.cfg.Sender != nil }
+
+// Letter returns an empty mail to the sender of a request.
+func (m *Mailer) Letter(r *server.Request) mail.Letter {
+	return m.LetterOf(r.LookUpBrand(), r.Language())
+}
+
+// LetterOf returns an empty mail with a brand and a language.
+func (m *Mailer) LetterOf(b *brand.Brand, l *locale.Locale) mail.Letter {
+	return mail.Letter{Brand: b, Locale: l, Site: m.cfg.PublicURL}
+}
+
+// Deliver hands a letter to the mail server. It is for background work; a handler calls Send or SendNow.
+func (m *Mailer) Deliver(ctx context.Context, address string, letter mail.Letter) error {
+	to, err := person.Clean(person.Person{Mail: address})
+	if err != nil {
+		return err
+	}
+	message, err := letter.To(to)
+	if err != nil {
+		return err
+	}
+	return m.cfg.Sender.Deliver(ctx, message)
+}
+
+// Send is Deliver with a timeout, and within the limit on requests that wait for the mail server.
+func (m *Mailer) Send(ctx context.Context, to string, letter mail.Letter) error {
+	return m.Calls.Do(ctx, func(ctx context.Context) error { return m.Deliver(ctx, to, letter) })
+}
+
+// SendNow sends a mail that the visitor waits for. It logs why that failed, and returns an error for the visitor.
+func (m *Mailer) SendNow(r *server.Request, to string, letter mail.Letter) error {
+	if err := m.Send(r.Context(), to, letter); err != nil {
+		m.cfg.Log.Warn("a mail could not be sent", "err", err)
+		return errMailUnavailable
+	}
+	return nil
+}
+
+// SendLater sends a mail in the background. It returns false, and drops the mail, if too many wait.
+func (m *Mailer) SendLater(to string, letter mail.Letter) bool {
+	select {
+	case m.pending <- email{to, letter}:
+		return true
+	default:
+		return false
+	}
+}
+
+// Run sends the mails of SendLater until ctx ends.
+func (m *Mailer) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	for range senders {
+		wg.Go(func() { m.sendPending(ctx) })
+	}
+	wg.Wait()
+}
+
+func (m *Mailer) sendPending(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case next := <-m.pending:
+			ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+			if err := m.Deliver(ctx, next.to, next.letter); err != nil {
+				m.cfg.Log.Warn("a mail could not be sent", "err", err)
+			}
+			cancel()
+		}
+	}
+}

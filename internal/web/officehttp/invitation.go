@@ -1,0 +1,52 @@
+package officehttp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+)
+
+// invitationsPerHour limits the invitations that one organization mails through one frontend.
+const invitationsPerHour = 100
+
+// mailer.Invitation tells a person of an invitation. It returns why it could not, or "".
+func (s *Service) mailInvitation(ctx context.Context, organization string, i organizer.Invitation) string {
+	if !s.cfg.Mailer.CanSend() {
+		return "this shop has no mail server"
+	}
+	_, ok := s.invitations.Take(organization)
+	if ok {
+		_, ok = s.cfg.Mailer.AllowTo(mailer.Invitation, organization+"/"+i.Mail)
+	}
+	if !ok {
+		return "too many invitations were just sent"
+	}
+	b, _ := s.cfg.Brands.Of(ctx, organization) // the mail does not fail without it
+	name := cmp.Or(b.Profile.Name, organization)
+	token, err := s.staff.InvitationLink(i.Mail)
+	letter := s.cfg.Mailer.LetterOf(b, locale.English) // like the dashboard
+	letter.Subject = "You are invited to work for " + name
+	letter.Paragraphs = []string{
+		fmt.Sprintf("%s invites you to the ticket shop of %s.", cmp.Or(i.InvitedBy, "An owner"), name),
+		fmt.Sprintf("Your role is %s. You can accept until %s, and need no password.",
+			dashboard.DescribeRole(i.Role), i.ExpiresAt.Format("2 January 2006")),
+	}
+	letter.Buttons = []brand.Link{
+		{Text: "See the invitation", URL: s.cfg.PublicURL + dashboard.Path + "/invitations/" + token},
+	}
+	letter.Footnote = "The link signs you in, so please do not pass it on. If you did not expect this mail, ignore it."
+	if err == nil {
+		err = s.cfg.Mailer.Send(ctx, i.Mail, letter)
+	}
+	if err != nil {
+		s.cfg.Log.Warn("a mail could not be sent", "err", err)
+		return "the mail server did not take it"
+	}
+	return ""
+}

@@ -1,0 +1,142 @@
+package orders
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file mails buyers the links to their orders, when they ask for them.
+
+// requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
+// address. The search reads the orders of all events, so it runs in the background, for one address at a time.
+func (s *Service) requestOrderLinks(address string, l *locale.Locale) error {
+	if !s.canMailTickets() {
+		return apierror.NotFound("way to find orders: this shop sends no mail")
+	}
+	if wait, ok := s.cfg.Mailer.AllowTo(mailer.FoundOrders, address); !ok {
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: wait,
+			Message:    "a mail was just sent to this address; check your inbox",
+		}
+	}
+	select {
+	case s.orderSearches <- orderSearch{address, l}:
+		return nil
+	default:
+		return &holdfast.Error{
+			Kind:       holdfast.Overloaded,
+			RetryAfter: time.Minute,
+			Message:    "many people are looking for their orders right now; try again in a minute",
+		}
+	}
+}
+
+// RunSearches processes the queued "find my orders" requests until ctx ends.
+func (s *Service) RunSearches(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case search := <-s.orderSearches:
+			if err := s.mailOrderLinks(ctx, search); err != nil {
+				s.cfg.Log.Warn("the orders of a mail address could not be found", "err", err)
+			}
+		}
+	}
+}
+
+func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error {
+	ctx, cancel := context.WithTimeout(ctx, orderSearchTimeout)
+	defer cancel()
+	events, err := s.cfg.Events.List(ctx)
+	if err != nil {
+		return err
+	}
+	var links []brand.Link
+	l, letter := search.locale, s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
+	link := func(e holdfast.EventSummary, path string) brand.Link {
+		return brand.Link{Text: letter.Brand.Text(l, cmp.Or(e.Title, e.Name)), URL: s.cfg.PublicURL + path}
+	}
+	for _, e := range events {
+		contact := s.cfg.Checkout.MailHash(e.ID, search.address)
+		if contact == (holdfast.MailHash{}) {
+			continue // a zero mail hash would match all orders without an address
+		}
+		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
+			if err != nil {
+				return err
+			}
+			if len(links) < foundLinksMax {
+				token := s.cfg.Secret.OrderTokenUntil(e.ID, order.ID, order.TicketVersion, s.cfg.Now().Add(FoundLinkLife))
+				links = append(links, link(e, clustersecret.OrderPagePath(order.ID, token)))
+			}
+		}
+		for order, err := range s.cfg.Client.OrdersHeldBy(ctx, e.EventRef, contact, client.AllowStale()) {
+			if err != nil {
+				return err
+			}
+			for _, t := range order.Transfers[:min(len(order.Transfers), foundLinksMax-len(links))] {
+				id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
+				path := s.cfg.Secret.HolderPathUntil(id, t.ID, s.cfg.Now().Add(FoundLinkLife))
+				links = append(links, link(e, path))
+			}
+		}
+	}
+	if len(links) == 0 {
+		return nil
+	}
+	letter.Subject, letter.Buttons = l.Text("Your orders"), links
+	letter.Paragraphs = []string{l.Text("You asked for your orders. These links work for one hour:")}
+	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
+}
+
+func (s *Service) findPage(p *server.PageRequest) error {
+	return p.Render(http.StatusOK, func(w io.Writer) error {
+		return s.cfg.Pages.Find(w, page.FindView{Frame: p.Frame, NoMail: !s.canMailTickets()})
+	})
+}
+
+// findForm handles the form for finding lost orders: it mails links to the orders of the given email address. The
+// response does not reveal whether any orders exist.
+func (s *Service) findForm(p *server.PageRequest) error {
+	v := page.FindView{Frame: p.Frame, Mail: strings.TrimSpace(p.PostFormValue("mail"))}
+	address, err := mailer.ParseAddress(v.Mail)
+	if err != nil {
+		v.Errors = map[string]string{"mail": p.Locale.Text("Please enter an email address like name@example.org.")}
+	} else if err = s.requestOrderLinks(address, p.Locale); err != nil {
+		return err
+	} else {
+		v.Sent = true
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Find(w, v) })
+}
+
+const (
+	orderSearchesMax   = 256
+	orderSearchTimeout = 2 * time.Minute
+	foundLinksMax      = 50 // maximum number of order links in one mail
+	// FoundLinkLife is the lifetime of the links in a "find my orders" mail. It is short, because anybody can trigger
+	// the mail and it may stay in a mailbox for years. If you change it, also change the text on the request page.
+	FoundLinkLife = time.Hour
+)
+
+// orderSearch is a buyer's request to be mailed the links to their orders. locale is the language for that mail.
+type orderSearch struct {
+	address string
+	locale  *locale.Locale
+}

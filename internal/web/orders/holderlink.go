@@ -1,0 +1,84 @@
+package orders
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+var (
+	errHolderLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
+		"this ticket opens only with the complete link from your email")
+	errNoLongerHolder = apierror.New(http.StatusGone, "link_revoked",
+		"this ticket was passed on, or went back to its buyer; your code is no longer valid")
+)
+
+// holdersLink opens a ticket for the friend who holds it.
+func (s *Service) holdersLink(r *server.Request, id holdfast.TicketID) (link ticketLink, err error) {
+	if r.Event, err = s.cfg.Events.Get(r.Context(), id.Order.Event().String()); err != nil {
+		return link, err
+	}
+	var transfer holdfast.TransferID
+	link = ticketLink{only: id.Number, token: r.FormValue("t")}
+	raw, _ := base64.RawURLEncoding.DecodeString(link.token)
+	body, valid := s.cfg.Secret.Keys(clustersecret.ForOrderLinks, r.Event.Ref.ID).Cut(raw, clustersecret.HolderPurpose(id))
+	if !valid {
+		return link, errHolderLinkMissing
+	}
+	expiry := body[copy(transfer[:], body):]
+	if link.permanent = len(
+		expiry,
+	) == 0; !link.permanent &&
+		s.cfg.Now().Unix() >= int64(binary.LittleEndian.Uint64(expiry)) {
+		return link, clustersecret.ErrLinkExpired
+	}
+	switch link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id.Order); {
+	case errors.Is(err, holdfast.NotFound):
+		return link, s.lostOrder(r)
+	case err == nil && (int(id.Number) > len(link.order.Tickets) || link.order.Tickets[id.Number-1].Holder != transfer):
+		return link, errNoLongerHolder
+	}
+	return link, err
+}
+
+// An offerLink is an offer of a ticket, as the friend has opened it.
+type offerLink struct {
+	order    holdfast.Order
+	transfer holdfast.Transfer
+	address  string
+}
+
+func (l offerLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.Ticket-1] }
+
+var errOfferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
+	"this offer was withdrawn or has expired; ask the sender for a new one")
+
+// withOffer wraps a handler of the link that AcceptPath makes. The offer is open, or was accepted.
+func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.Handler {
+	return func(r *server.Request) error {
+		id, err := holdfast.ParseOrderID(r.PathValue("order"))
+		plain, valid := s.cfg.Secret.Decrypt(clustersecret.AcceptPurpose(id), r.FormValue("t"))
+		if err != nil || !valid {
+			return errHolderLinkMissing
+		}
+		var transfer holdfast.TransferID
+		link := offerLink{address: string(plain[copy(transfer[:], plain):])}
+		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
+			return err
+		}
+		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id); err != nil {
+			return err
+		}
+		link.transfer, _ = link.order.Transfer(transfer)
+		if link.transfer.AcceptedAt.IsZero() && !link.transfer.IsOpen(s.cfg.Now()) {
+			return errOfferEnded
+		}
+		return next(r, link)
+	}
+}

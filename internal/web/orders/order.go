@@ -1,0 +1,182 @@
+package orders
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// OrderResponse is an order as its buyer sees it.
+type OrderResponse struct {
+	ID    string                 `json:"id"`
+	Code  string                 `json:"code"` // a short name to read aloud, such as K7M3QXA; it opens no order
+	Event string                 `json:"event"`
+	Title string                 `json:"title"`
+	State string                 `json:"state" jsonschema_extras:"enumOf=OrderState"`
+	Seats []present.SeatResponse `json:"seats"`
+	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
+	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
+	Amount        holdfast.Money `json:"amount"` // as sold; refunds do not change it
+	RefundedMinor int64          `json:"refunded_minor,omitempty"`
+	// FailedRefundMinor is the amount whose refund failed. The organizer must repay it some other way.
+	FailedRefundMinor int64  `json:"failed_refund_minor,omitempty"`
+	SoldAtMs          int64  `json:"sold_at_ms"`
+	URL               string `json:"url"`
+}
+
+var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
+	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined")
+
+// WithOrder wraps a handler that needs an order. It looks up the event and the order that the URL path names, and
+// passes the order to next.
+func (s *Service) WithOrder(next func(*server.Request, holdfast.Order) error) server.Handler {
+	return func(r *server.Request) error {
+		id, err := holdfast.ParseOrderID(r.PathValue("order"))
+		if err != nil || id.Event() == 0 {
+			return apierror.NotFound("order")
+		}
+		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
+			return err
+		}
+		order, err := s.readOrder(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, order)
+	}
+}
+
+// readOrder reads an order. The request must either carry the access token from the order's link, or come from the
+// buyer.
+func (s *Service) readOrder(r *server.Request, id holdfast.OrderID) (holdfast.Order, error) {
+	ticketVersion, linkErr := s.cfg.Secret.VerifyOrderToken(r.FormValue("t"), r.Event.Ref.ID, id, s.cfg.Now())
+	if linkErr == nil {
+		order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id)
+		if errors.Is(err, holdfast.NotFound) {
+			return order, s.lostOrder(r)
+		}
+		if err != nil || order.TicketVersion == ticketVersion {
+			return order, err
+		}
+		linkErr = clustersecret.ErrLinkRevoked
+	}
+	order, err := holdfast.Order{}, error(errOrderByToken)
+	if r.Visitor.Token == "" {
+		order, err = s.OwnOrder(r, id)
+	}
+	_, refused := errors.AsType[*apierror.Error](err)
+	if (refused || errors.Is(err, holdfast.NotFound)) && !errors.Is(linkErr, clustersecret.ErrLinkMissing) {
+		err = linkErr // it explains more
+	}
+	return order, err
+}
+
+var (
+	errOrderLost = apierror.New(http.StatusGone, "order_lost",
+		"this order was lost in an outage, and its tickets are not valid; what you paid online is refunded in full")
+	errOrderRestoring = apierror.New(http.StatusServiceUnavailable, "order_restoring",
+		"the shop is being restored after an outage, and this order is not back yet; open this link again later")
+)
+
+// lostOrder returns the error for a genuine link to an order that does not exist. Only a restore from a backup loses
+// orders, and with them the address to which a mail could go.
+func (s *Service) lostOrder(r *server.Request) error {
+	e, err := s.cfg.Client.Event(r.Context(), r.Event.Ref)
+	switch {
+	case err != nil:
+		return err
+	case e.Suspended:
+		return errOrderRestoring
+	}
+	return errOrderLost
+}
+
+// OwnOrder reads an order, provided that it belongs to the visitor who sent the request.
+func (s *Service) OwnOrder(r *server.Request, id holdfast.OrderID) (holdfast.Order, error) {
+	key, err := s.cfg.SignIn.QueueKey(r)
+	if err != nil {
+		return holdfast.Order{}, clustersecret.ErrLinkMissing
+	}
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id)
+	switch {
+	case err != nil:
+		return holdfast.Order{}, err
+	case order.Buyer != key.Buyer():
+		return holdfast.Order{}, apierror.NotFound("order") // do not reveal that the order exists
+	case !s.isBuyerOf(r, &order):
+		return holdfast.Order{}, clustersecret.ErrLinkRevoked
+	}
+	return order, nil
+}
+
+// cookieCorrected names the cookie that proves that this browser made the latest correction of an order's address.
+const cookieCorrected = "hf_corrected"
+
+// correction returns the contents of cookieCorrected.
+func correction(o *holdfast.Order) []byte {
+	return binary.LittleEndian.AppendUint16(o.ID[:], o.TicketVersion)
+}
+
+// isBuyerOf reports whether the visitor bought the order and still has it. A change of its address takes the order
+// from the buyer, unless the buyer made it in this browser.
+func (s *Service) isBuyerOf(r *server.Request, o *holdfast.Order) bool {
+	key, err := s.cfg.SignIn.QueueKey(r)
+	return err == nil && key.Buyer() == o.Buyer &&
+		(o.TicketVersion == 0 || bytes.Equal(s.cfg.Secret.OpenCookie("corrected", r.CookieValue(cookieCorrected)), correction(o)))
+}
+
+func (s *Service) getOrder(r *server.Request, order holdfast.Order) error {
+	event := r.Event.Settings()
+	return r.JSON(
+		http.StatusOK,
+		OrderResponse{
+			ID:                order.ID.String(),
+			Event:             r.Event.Ref.Name,
+			Title:             event.Spec.Title,
+			State:             orderState(order),
+			Code:              order.Code.String(),
+			Seats:             present.SeatResponses(event, order.Tickets),
+			OrderFeeMinor:     order.OrderFee.Total(),
+			Amount:            order.Amount,
+			RefundedMinor:     promisedRefunds(order, &event.Spec),
+			FailedRefundMinor: failedRefunds(order),
+			SoldAtMs:          order.SoldAt.UnixMilli(),
+			URL:               s.URL(order.ID, s.LinkToken(r, order)),
+		},
+	)
+}
+
+// promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
+// that the organizer still has to return by hand.
+func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
+	if o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled() {
+		return o.Ledger.Refunded
+	}
+	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)
+}
+
+// failedRefunds returns the amount that could not be refunded.
+func failedRefunds(o holdfast.Order) (minor int64) {
+	for _, r := range o.FailedRefunds {
+		minor += r.AmountMinor
+	}
+	return minor
+}
+
+// OrderDisputed is the state that the API shows, instead of the holdfast.OrderState, while an order is disputed.
+const OrderDisputed = "disputed"
+
+func orderState(o holdfast.Order) string {
+	if o.Disputed {
+		return OrderDisputed
+	}
+	return o.State.String()
+}

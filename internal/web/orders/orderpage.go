@@ -1,0 +1,75 @@
+package orders
+
+import (
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+var pageOrderStates = map[holdfast.OrderState]page.OrderState{
+	holdfast.OrderCapturing: page.OrderPaid, // tickets do not wait for the capture
+	holdfast.OrderPaid:      page.OrderPaid,
+	holdfast.OrderUnpaid:    page.OrderUnpaid,
+	holdfast.OrderRefunded:  page.OrderRefunded,
+	holdfast.OrderCancelled: page.OrderCancelled,
+}
+
+func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
+	p := r.NewPage()
+	summary := ordersummary.New(order, p.View.Event.Spec, p.View.Event.Layout)
+	v := page.OrderView{
+		Frame: p.Frame,
+		Order: order.ID,
+		Code:  order.Code,
+		State: pageOrderStates[order.State],
+		Refunded: present.Money(
+			p,
+			promisedRefunds(order, &p.View.Event.Spec),
+		),
+		FailedRefund: present.Money(p, failedRefunds(order)),
+		BoughtMs:     order.SoldAt.UnixMilli(),
+		Bill:         present.Bill(p, summary.Bill),
+	}
+	if v.HasMoved = len(order.MovedTo) > 0; order.PaidBy != nil {
+		v.MovedFrom = order.PaidBy.Code
+	}
+	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
+		changes, newTotal := summary.Changes(p.Locale)
+		v.NewTotal = newTotal
+		for _, c := range changes {
+			v.Changes = append(v.Changes, page.Change{AtMs: c.At.UnixMilli(), Text: c.Text, Amount: c.Amount})
+		}
+	}
+	if order.State == holdfast.OrderCapturing &&
+		!slices.ContainsFunc(order.Tickets, func(t holdfast.Ticket) bool { return !t.Refunded }) {
+		v.State = page.OrderRefunded // the refund follows the capture
+	}
+	if v.State == page.OrderRefunded && order.Amount.AmountMinor == 0 { // a free order has no money to refund
+		v.State = page.OrderCancelled
+	}
+	if order.Disputed {
+		v.State = page.OrderDisputed
+	}
+	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), r.Event, order); err == nil {
+		v.PayAgain, v.PayAgainRemainingMs = &page.Link{
+			Text: p.Locale.Text("Pay again"),
+			URL:  PayAgainPath(order.ID, s.LinkToken(r, order)),
+		}, h.Remaining.Milliseconds()
+	}
+	v.Receipts = receiptLinks(order, s.LinkToken(r, order), p.Locale)
+	v.Return, v.ReturnUntil = s.returnForm(p, order)
+	if s.canMailTickets() {
+		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.LinkToken(r, order)), s.isBuyerOf(r, &order)
+	}
+	var err error
+	if v.TicketList, err = s.ticketList(p, s.buyersLink(r, order)); err != nil {
+		return err
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, v) })
+}

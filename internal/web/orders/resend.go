@@ -1,0 +1,84 @@
+package orders
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// canMailTickets reports whether buyers get their tickets by mail.
+func (s *Service) canMailTickets() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
+
+// mailOrderForm handles the form that resends an order's tickets. The buyer may enter a new mail address, in case the
+// first one had a typo.
+func (s *Service) mailOrderForm(r *server.Request, order holdfast.Order) error {
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	if !s.canMailTickets() {
+		return apierror.NotFound("mail: this shop sends none")
+	}
+	if err := s.mailOrder(r, &order); err != nil {
+		r.SetErrorNotice(err)
+	} else {
+		r.SetNotice(
+			page.NoticeSuccess,
+			r.Language().Text("Your tickets are on their way. The email should arrive within a few minutes."),
+		)
+	}
+	return r.SeeOther(clustersecret.OrderPagePath(order.ID, s.LinkToken(r, order)))
+}
+
+// mailOrder resends an order's tickets, optionally to a new address. Only the buyer may change the address: a link may
+// have been forwarded. A change revokes the old links. In that case mailOrder updates order.TicketVersion, from which
+// the caller builds the new link.
+func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
+	address := strings.TrimSpace(r.PostFormValue("mail"))
+	topic := mailer.Tickets
+	if address != "" {
+		if !s.isBuyerOf(r, order) {
+			return errNotTheBuyer
+		}
+		topic = mailer.AddressChange
+	}
+	wait, ok := s.cfg.Mailer.AllowAbout(topic, order.ID)
+	if ok && address != "" {
+		wait, ok = s.cfg.Mailer.AllowTo(mailer.AddressChange, address)
+	}
+	if !ok {
+		return r.LimitExceeded(wait, "a mail was just sent; check your inbox, and try again later")
+	}
+	var contact holdfast.MailHash
+	if address != "" {
+		var err error
+		if contact, err = s.cfg.Persons.ChangeMail(
+			r.Context(),
+			s.cfg.Client,
+			r.Event.Ref,
+			order.ID,
+			address,
+		); err != nil {
+			return err
+		}
+	}
+	if err := s.cfg.Client.MailOrder(r.Context(), r.Event.Ref, order.ID, contact); err != nil || address == "" {
+		return err
+	}
+	changed, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, order.ID)
+	// Staff may have changed the address again. An edge frontend cannot see the hash, and has only the version to go by.
+	if err == nil && (changed.MailHash == contact ||
+		changed.MailHash == holdfast.MailHash{} && changed.TicketVersion == order.TicketVersion+1) {
+		order.TicketVersion = changed.TicketVersion
+		r.SetCookie(cookieCorrected, s.cfg.Secret.SignCookie("corrected", correction(order)), server.VisitorLife)
+	}
+	return err
+}
+
+var errNotTheBuyer = apierror.New(http.StatusForbidden, "not_the_buyer",
+	"the address can be changed only in the browser in which the tickets were bought; otherwise ask the organizer")

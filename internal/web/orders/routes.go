@@ -1,0 +1,36 @@
+package orders
+
+import (
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// Routes lists the part of the API and the pages that open an order.
+func (s *Service) Routes() (routes server.Routes) {
+	routes.Add("GET /api/v1/orders/{order}", overload.Buyer, s.WithOrder(s.getOrder))
+	routes.Add("GET /api/v1/orders/{order}/tickets", overload.Buyer, s.withTickets(s.getTickets))
+	routes.Add("GET /api/v1/orders/{order}/tickets.pdf", overload.Viewer, s.withTickets(s.ticketsPDF))
+	routes.Add("GET /api/v1/orders/{order}/receipts.pdf", overload.Viewer, s.WithOrder(s.receiptsPDF))
+	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/offer", overload.Viewer, s.ticketChange(s.postOffer))
+	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/offer", overload.Viewer, s.ticketChange(s.withdrawOffer))
+	routes.Add("POST /api/v1/orders/{order}/tickets/{number}/return", overload.Viewer, s.ticketChange(s.returnTicket))
+	routes.Add("DELETE /api/v1/orders/{order}/tickets/{number}/return", overload.Viewer, s.ticketChange(s.withdrawReturn))
+	routes.Add("POST /api/v1/orders/{order}/accept", overload.Viewer, s.withOffer(s.postAccept))
+
+	routes.Add("POST "+checkout.SettlementPath+checkout.ActionTickets, overload.Internal, s.signTickets)
+	routes.Add("GET /o/{order}", overload.Buyer, s.withTickets(s.ticketsPage))
+	routes.Add("GET /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketPage))
+	routes.Add("POST /o/{order}/tickets/{number}", overload.Viewer, s.withHeldTicket(s.changeTicketForm))
+	routes.Add("GET /o/{order}/accept", overload.Viewer, s.withOffer(s.acceptPage))
+	routes.Add("POST /o/{order}/accept", overload.Viewer, s.withOffer(s.acceptForm))
+	routes.Add("GET /o/{order}/tickets.pdf", overload.Viewer, s.withTickets(s.ticketsPDF))
+	routes.Add("GET /o/{order}/receipts.pdf", overload.Viewer, s.WithOrder(s.receiptsPDF))
+	routes.Add("GET /o/{order}/pass", overload.Viewer, s.withTickets(s.walletPass))
+	routes.Add("GET /o/offline.js", overload.Buyer, s.offlineWorker)
+	routes.Add("POST /o/{order}/mail", overload.Buyer, s.WithOrder(s.mailOrderForm))
+	routes.Add("POST /o/{order}/return", overload.Buyer, s.WithOrder(s.returnOrderForm))
+	routes.Add("GET /find", overload.Viewer, server.Page(s.findPage))
+	routes.Add("POST /find", overload.Viewer, server.Form(s.findForm))
+	return routes
+}

@@ -1,0 +1,89 @@
+// Package orders serves what a buyer has bought, as pages and as an API: the order (order.go), its tickets (tickets.go)
+// and its receipts. It also passes tickets on to friends (transfer.go), takes them back (returnorder.go), and mails lost
+// links again (findorder.go, resend.go).
+//
+// An order opens with the signed link from its mail, which package clustersecret makes, or in the buyer's browser.
+package orders
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// Config configures a Service. The fields that frontend.Config has too are described there.
+type Config struct {
+	Client   *client.Client
+	Secret   *clustersecret.Secrets
+	Events   *eventcache.Cache
+	Brands   *brand.Cache
+	Pages    *page.Pages
+	Persons  *person.Vault
+	Checkout *checkout.Service // knows whether an unpaid order can still be paid
+	SignIn   *signin.Service
+	Mailer   *mailer.Mailer
+
+	Printer    *ticket.Printer
+	Wallets    *wallet.Keys
+	Settlement *checkout.ForwardedPayments
+	CallsMax   int64 // how many requests may wait for a settlement frontend at a time
+
+	PublicURL string
+	Locale    *locale.Locale
+	Log       *slog.Logger
+	Now       func() time.Time
+}
+
+// Service serves the orders of all events. It is safe for concurrent use.
+type Service struct {
+	cfg Config
+	// Calls limits the requests that wait for a settlement frontend to sign tickets.
+	Calls         *overload.ServiceLimiter
+	ticketSigner  *ticketcode.Signer // set by Open; nil on edge frontends
+	orderSearches chan orderSearch   // "find my orders" requests that wait for RunSearches
+}
+
+// New returns a Service. Call Open before the first request, and RunSearches in the background.
+func New(cfg Config) *Service {
+	return &Service{
+		cfg: cfg,
+		Calls: &overload.ServiceLimiter{
+			Name:     "ticket_codes",
+			CallsMax: cfg.CallsMax,
+			Timeout:  10 * time.Second,
+			ErrBusy:  errNoTicketCodes,
+		},
+		orderSearches: make(chan orderSearch, orderSearchesMax),
+	}
+}
+
+// Open derives the key that signs tickets, unless this is an edge frontend.
+func (s *Service) Open(ctx context.Context) (err error) {
+	if s.cfg.Settlement == nil {
+		s.ticketSigner, err = s.cfg.Secret.TicketSigner(ctx, s.cfg.Client)
+	}
+	return err
+}
+
+// TicketSigner returns the signer of ticket codes, or an error on an edge frontend.
+func (s *Service) TicketSigner(context.Context) (*ticketcode.Signer, error) {
+	if s.ticketSigner == nil {
+		return nil, errNoTicketCodes
+	}
+	return s.ticketSigner, nil
+}

@@ -1,0 +1,148 @@
+package orders
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file shows the tickets that a link opens: on a page, as a PDF, and as passes for wallets.
+
+// A browser keeps its offline copy of the tickets until keptAfterEvent after the event's end, and at most for keptMax.
+const (
+	keptAfterEvent = 7 * 24 * time.Hour
+	keptMax        = 2 * 365 * 24 * time.Hour
+)
+
+// ticketList returns the tickets of a link for a page, the usable ones first.
+func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.TicketList, error) {
+	list := page.TicketList{Event: present.EventHead(p)}
+	set, wallets, err := s.ticketsOf(p.Request, link, s.holderOf(p.Request, link), p.Locale)
+	if err != nil {
+		return list, err
+	}
+	unusable := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" })
+	for _, t := range append(set.Usable(), unusable...) {
+		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale), Holder: t.Holder}
+		shown.Price = t.Price
+		shown.Change = s.changeLink(p, link, t.Ticket.Ticket)
+		for _, a := range t.Answers {
+			shown.Answers = append(shown.Answers, page.Question{Label: a.Label, Value: a.Value})
+		}
+		if t.Code == "" {
+			shown.InvalidReason = capitalize(p.Locale.Text(t.Reason))
+		} else {
+			var svg bytes.Buffer
+			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
+				return list, err
+			}
+			shown.Code, shown.QR, list.PDF = t.Code, svg.Bytes(), link.path("/tickets.pdf")
+			shown.ApplePass, shown.GooglePass = link.passLinks("", t, wallets)
+		}
+		list.Tickets = append(list.Tickets, shown)
+	}
+	// A copy must not outlast the sign-in or the temporary link with which the page was opened.
+	if list.PDF != "" && link.permanent {
+		list.KeepUntilMs = s.cfg.Now().Add(keptMax).UnixMilli()
+		if end := set.Spec.EndMs(); end != 0 {
+			list.KeepUntilMs = min(list.KeepUntilMs, end+keptAfterEvent.Milliseconds())
+		}
+	}
+	return list, nil
+}
+
+// offlineWorker serves the service worker that opens pages of tickets without a network. Its path is its scope, and stays
+// the same in every build.
+func (s *Service) offlineWorker(r *server.Request) error {
+	return r.Bytes(http.StatusOK, "text/javascript; charset=utf-8", s.cfg.Pages.OfflineWorker())
+}
+
+func (s *Service) ticketsPDF(r *server.Request, link ticketLink) error {
+	set, _, err := s.ticketsOf(r, link, s.holderOf(r, link), r.Language())
+	if err != nil {
+		return err
+	}
+	file, err := s.cfg.Printer.PDF(set, r.Language())
+	if err != nil {
+		return err
+	}
+	r.Writer.Header().Set("Content-Disposition", `attachment; filename="`+set.FileName()+`"`)
+	return r.Bytes(http.StatusOK, ticket.PDFType, file)
+}
+
+// walletPass sends the pass for Apple Wallet, or redirects to Google Wallet.
+func (s *Service) walletPass(r *server.Request, link ticketLink) error {
+	number, err := strconv.Atoi(r.FormValue("ticket"))
+	at := slices.IndexFunc(link.order.Tickets, func(t holdfast.Ticket) bool { return int(t.Number) == number })
+	if err != nil || at < 0 {
+		return apierror.NotFound("ticket")
+	}
+	t := link.order.Tickets[at]
+	pass, err := s.signPass(r, link, s.holderOf(r, link), checkout.PassRequest{Wallet: r.FormValue("wallet"),
+		Ticket: t.Number, Version: t.Version, Only: link.only, Language: r.Language().Tag})
+	switch {
+	case err != nil:
+		return err
+	case r.FormValue("wallet") == wallet.Google:
+		return r.SeeOther(string(pass))
+	}
+	name := ordersummary.TicketName(link.order.Code, t.Number)
+	r.Writer.Header().Set("Content-Disposition", `attachment; filename="ticket-`+name+`.pkpass"`)
+	return r.Bytes(http.StatusOK, wallet.AppleType, pass)
+}
+
+// signPass returns what wallet.Keys.Pass does. An edge frontend asks a settlement frontend.
+func (s *Service) signPass(
+	r *server.Request,
+	link ticketLink,
+	holder person.Person,
+	asked checkout.PassRequest,
+) ([]byte, error) {
+	l := cmp.Or(locale.Find(asked.Language), s.cfg.Locale)
+	set, offered, err := s.ticketsOf(r, link, holder, l)
+	if err != nil {
+		return nil, err
+	}
+	at := slices.IndexFunc(set.Tickets, func(t ticket.Printable) bool {
+		return t.Number == asked.Ticket && t.Version == asked.Version && t.Code != ""
+	})
+	switch {
+	case at < 0:
+		return nil, ticket.ErrNoneValid
+	case !slices.Contains(offered, asked.Wallet):
+		return nil, wallet.ErrNotOffered
+	case s.ticketSigner == nil:
+		signed, err := s.askSettlement(r.Context(),
+			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
+		return signed.Pass, err
+	}
+	return s.cfg.Wallets.Pass(
+		asked.Wallet,
+		set,
+		set.Tickets[at],
+		l,
+		s.cfg.Now(),
+	)
+}
+
+func capitalize(text string) string {
+	first, size := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[size:]
+}

@@ -1,0 +1,279 @@
+package orders
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file gives the tickets that a link opens to the API, and signs them. ticketpages.go shows them.
+
+// A ticketLink is an order, as a request has opened it.
+type ticketLink struct {
+	order holdfast.Order
+	only  holdfast.TicketNumber // see ticket.Holder
+	token string                // for further links
+	// permanent is true if the request itself had the token, and it does not expire.
+	permanent bool
+}
+
+// buyersLink returns the link of a request that WithOrder has accepted.
+func (s *Service) buyersLink(r *server.Request, order holdfast.Order) ticketLink {
+	token := s.LinkToken(r, order)
+	return ticketLink{order: order, token: token,
+		permanent: token == r.FormValue("t") && !clustersecret.IsTemporaryToken(token)}
+}
+
+// withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the friend
+// who holds that ticket. A friend may see nothing else of the link's order.
+func (s *Service) withTickets(next func(*server.Request, ticketLink) error) server.Handler {
+	forBuyer := s.WithOrder(func(r *server.Request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
+	return func(r *server.Request) error {
+		id, err := holdfast.ParseTicketID(r.PathValue("order"))
+		if err != nil {
+			return forBuyer(r)
+		}
+		link, err := s.holdersLink(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, link)
+	}
+}
+
+// path returns the path of the link's page, or of something below it.
+func (l ticketLink) path(below string) string {
+	id := l.order.ID.String()
+	if l.only != 0 {
+		id = holdfast.TicketID{Order: l.order.ID, Number: l.only}.String()
+	}
+	return "/o/" + id + below + "?t=" + l.token
+}
+
+func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
+	return fmt.Sprintf("%s&ticket=%d&wallet=%s", l.path("/pass"), t.Number, wallet)
+}
+
+type TicketsResponse struct {
+	Order   string           `json:"order"`
+	State   string           `json:"state"`
+	Tickets []TicketResponse `json:"tickets"`
+}
+
+// TicketResponse is one ticket. Code and QR are set while it is valid.
+type TicketResponse struct {
+	ID      string               `json:"id"`
+	Name    string               `json:"name"`    // the order's code and the ticket's number, such as K7M3QXA-2
+	Version uint32               `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
+	Seat    present.SeatResponse `json:"seat"`
+	Valid   bool                 `json:"valid"`
+	Reason  string               `json:"reason,omitempty"` // why it is not valid
+	Code    string               `json:"code,omitempty"`
+	QR      string               `json:"qr,omitempty"` // an SVG document
+	// An offer to a friend is open until this time. The ticket stays valid until they accept.
+	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
+	CanPassOn      bool  `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
+	CanReturn      bool  `json:"can_return,omitempty"`  // likewise, for resale
+	// The links that add the ticket to a wallet, if the organizer offers that.
+	ApplePass  string `json:"apple_pass,omitempty"`
+	GooglePass string `json:"google_pass,omitempty"`
+}
+
+func (s *Service) getTickets(r *server.Request, link ticketLink) error {
+	set, wallets, err := s.ticketsOf(r, link, person.Person{}, nil)
+	if err != nil {
+		return err
+	}
+	out := TicketsResponse{Order: link.order.ID.String(), State: orderState(link.order)}
+	slices.SortFunc(set.Tickets, func(a, b ticket.Printable) int { return cmp.Compare(a.Number, b.Number) })
+	for _, t := range set.Tickets {
+		shown := TicketResponse{
+			ID:      link.order.TicketID(t.Ticket.Ticket).String(),
+			Name:    t.Name,
+			Version: t.Version,
+			Seat: present.DescribeSeat(
+				r.Event.Settings(),
+				t.Ticket.Ticket,
+			),
+			Valid:  t.Code != "",
+			Reason: t.Reason,
+			Code:   t.Code,
+		}
+		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
+		choices := s.choicesFor(r, link, t.Ticket.Ticket)
+		if shown.CanPassOn, shown.CanReturn = choices.passOn, choices.canReturn; !choices.offer.ID.IsZero() {
+			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
+		}
+		if shown.Valid {
+			var svg strings.Builder
+			if err := ticket.WriteSVG(&svg, t.Code, "Ticket for "+shown.Seat.Label); err != nil {
+				return err
+			}
+			shown.QR = svg.String()
+			shown.ApplePass, shown.GooglePass = link.passLinks(s.cfg.PublicURL, t, wallets)
+		}
+		out.Tickets = append(out.Tickets, shown)
+	}
+	return r.JSON(http.StatusOK, out)
+}
+
+// passLinks returns the links that add a ticket to each wallet, or "" for one that is not offered.
+func (l ticketLink) passLinks(site string, t ticket.Printable, offered []string) (apple, google string) {
+	link := func(wallet string) string {
+		if !slices.Contains(offered, wallet) {
+			return ""
+		}
+		return site + l.passPath(t, wallet)
+	}
+	return link(wallet.Apple), link(wallet.Google)
+}
+
+// ticketsOf returns the tickets that a link opens, and the wallets for which the organizer has keys. holder is printed
+// on them: see holderOf. The organizer's texts are translated into l, unless that is nil.
+func (s *Service) ticketsOf(
+	r *server.Request,
+	link ticketLink,
+	holder person.Person,
+	l *locale.Locale,
+) (_ ticket.Set, wallets []string, _ error) {
+	event := r.Event.Settings()
+	codes, wallets, err := s.ticketCodes(r.Context(), event, &link.order)
+	if err != nil {
+		return ticket.Set{}, nil, err
+	}
+	var b *brand.Brand
+	if l != nil {
+		b = r.LookUpBrand()
+	}
+	event = b.Event(l, event)
+	summary := ordersummary.New(link.order, event.Spec, event.Layout)
+	shown := ticket.Holder{
+		Person:    holder,
+		Only:      link.only,
+		Translate: func(text string) string { return b.Text(l, text) },
+	}
+	return ticket.For(summary, shown, codes), wallets, nil
+}
+
+// holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets
+// are shown without a name.
+func (s *Service) holderOf(r *server.Request, link ticketLink) person.Person {
+	if link.only != 0 {
+		return s.personOf(r, link.order.Tickets[link.only-1].Holder.Hold())
+	}
+	return s.personOf(r, link.order.ID.Hold())
+}
+
+// personOf returns the personal data that is stored under an id, or nothing if it cannot be read.
+func (s *Service) personOf(r *server.Request, id holdfast.HoldID) (p person.Person) {
+	if s.cfg.Persons != nil && s.cfg.Settlement == nil {
+		p, _, _ = s.cfg.Persons.Lookup(r.Context(), person.StoreOf(s.cfg.Client), r.Event.Ref, id)
+	}
+	return p
+}
+
+var errNoTicketCodes = &apierror.Error{
+	Status:     http.StatusServiceUnavailable,
+	Code:       "unavailable",
+	RetryAfter: server.RetryAfterDefault,
+	Message:    "the tickets cannot be shown right now; your order is safe: try again",
+}
+
+// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that are
+// offered. An edge frontend asks a settlement frontend.
+func (s *Service) ticketCodes(
+	ctx context.Context,
+	event *view.Event,
+	o *holdfast.Order,
+) (codes, wallets []string, err error) {
+	codes = make([]string, len(o.Tickets))
+	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
+		for i, t := range o.Tickets {
+			codes[i] = ticket.Code(s.ticketSigner, o, t)
+		}
+		return codes, s.cfg.Wallets.Offered(event.Spec.Organization, s.cfg.Now()), nil
+	}
+	signed, err := s.askSettlement(ctx, checkout.TicketsRequest{Event: event.ID, Order: o.ID})
+	if err != nil || len(signed.TicketCodes) != len(codes) {
+		return nil, nil, errNoTicketCodes
+	}
+	for i, t := range o.Tickets {
+		if !t.Valid() {
+			continue
+		}
+		// The settlement frontend has read the order later. If its address was changed in between, the link with which it
+		// was opened here must not get the new codes.
+		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
+			return nil, nil, errNoTicketCodes
+		}
+		codes[i] = signed.TicketCodes[i]
+	}
+	return codes, signed.Wallets, nil
+}
+
+func (s *Service) askSettlement(
+	ctx context.Context,
+	asked checkout.TicketsRequest,
+) (signed checkout.ForwardedResponse, err error) {
+	if err := s.Calls.Do(ctx, func(ctx context.Context) (err error) {
+		signed, err = s.cfg.Settlement.SignTickets(ctx, asked)
+		return err
+	}); err != nil {
+		s.cfg.Log.Warn(
+			"no settlement frontend has signed the tickets of an order",
+			"order",
+			asked.Order.String(),
+			"err",
+			err,
+		)
+		return signed, errNoTicketCodes
+	}
+	return signed, nil
+}
+
+// signTickets answers an edge frontend that asks for the codes of an order, or for a pass. It signs what the shard has,
+// never what the request says. A pass has no name, because edge frontends may not learn names.
+func (s *Service) signTickets(r *server.Request) error {
+	asked, err := checkout.ReadTicketsRequest(r.Request, s.cfg.Secret.SettlementKeys(), s.cfg.Now())
+	if err != nil {
+		return err
+	}
+	if s.ticketSigner == nil {
+		return checkout.ErrUnavailable
+	}
+	if r.Event, err = s.cfg.Events.Get(r.Context(), asked.Event.String()); err != nil {
+		return err
+	}
+	order, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, asked.Order)
+	if err != nil {
+		return err
+	}
+	var out checkout.ForwardedResponse
+	if asked.Pass == nil {
+		out.TicketCodes, out.Wallets, err = s.ticketCodes(r.Context(), r.Event.Settings(), &order)
+	} else {
+		out.Pass, err = s.signPass(r, ticketLink{order: order, only: asked.Pass.Only}, person.Person{}, *asked.Pass)
+	}
+	if err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, out)
+}

@@ -1,0 +1,177 @@
+package orders
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file passes tickets on and returns them, for the API and for the pages in transferpages.go. It checks who holds a
+// ticket; the shard decides everything else.
+
+// A heldTicket is a ticket that the person with the link holds, or has returned.
+type heldTicket struct {
+	holdfast.Ticket
+	link ticketLink
+}
+
+func (t heldTicket) request(r *server.Request) client.TicketRequest {
+	return client.TicketRequest{Event: r.Event.Ref, Ticket: t.link.order.TicketID(t.Ticket), Version: t.Version}
+}
+
+// holds reports whether the link is that of the ticket's holder.
+func (l ticketLink) holds(t holdfast.Ticket) bool {
+	return l.only == t.Number || l.only == 0 && t.Holder.IsZero()
+}
+
+var errPassedOn = apierror.New(http.StatusConflict, "passed_on",
+	"this ticket was passed on, and only its new holder can change it")
+
+// withHeldTicket wraps a handler that changes the ticket whose number is in the path.
+func (s *Service) withHeldTicket(next func(*server.Request, heldTicket) error) server.Handler {
+	return s.withTickets(func(r *server.Request, link ticketLink) error {
+		number, err := strconv.Atoi(r.PathValue("number"))
+		switch {
+		case err != nil || number < 1 || number > len(link.order.Tickets), link.only != 0 && int(link.only) != number:
+			return apierror.NotFound("ticket")
+		case !link.holds(link.order.Tickets[number-1]):
+			return errPassedOn
+		}
+		return next(r, heldTicket{link.order.Tickets[number-1], link})
+	})
+}
+
+var errNoTransfersWithoutMail = apierror.NotFound("way to pass tickets on: this shop sends no mail")
+
+// offerTicket offers a ticket to a mail address. The shard's outbox sends the mail.
+func (s *Service) offerTicket(r *server.Request, t heldTicket, address string) error {
+	if !s.canMailTickets() {
+		return errNoTransfersWithoutMail
+	}
+	friend, err := person.Clean(person.Person{Mail: address, Language: r.Language().Tag})
+	if err != nil {
+		return apierror.Invalid("mail", "this is not a mail address")
+	}
+	// The shard limits the offers of a ticket. These limits also cover many tickets, and the keys of refused offers.
+	if wait, ok := s.cfg.Mailer.AllowOffer(r.Address, friend.Mail, t.link.order.ID, t.Ticket); !ok {
+		return r.LimitExceeded(wait, "many offers were just sent; try again later")
+	}
+	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
+		MailHash: s.cfg.Persons.MailHash(r.Event.Ref.ID, friend.Mail)}
+	if offer.Person, err = s.cfg.Persons.Encrypt(
+		r.Context(),
+		r.Event.Ref.ID,
+		offer.Transfer.Hold(),
+		friend,
+	); err == nil {
+		_, err = s.cfg.Client.OfferTicket(r.Context(), offer)
+	}
+	return err
+}
+
+func (s *Service) withdrawOffer(r *server.Request, t heldTicket) error {
+	offer, open := t.link.order.OpenOffer(t.Number, s.cfg.Now())
+	if !open {
+		return nil
+	}
+	return s.cfg.Client.WithdrawOffer(r.Context(), r.Event.Ref, t.link.order.ID, offer.ID)
+}
+
+func (s *Service) returnTicket(r *server.Request, t heldTicket) error {
+	return s.cfg.Client.ReturnTicket(r.Context(), t.request(r))
+}
+
+func (s *Service) withdrawReturn(r *server.Request, t heldTicket) error {
+	return s.cfg.Client.WithdrawReturn(r.Context(), r.Event.Ref, t.request(r).Ticket)
+}
+
+// acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend is
+// the order's buyer, who gets a mail with the order's link.
+func (s *Service) acceptTicket(r *server.Request, link offerLink, name string) (path string, err error) {
+	if link.transfer.AcceptedAt.IsZero() {
+		if !s.canMailTickets() {
+			return "", errNoTransfersWithoutMail
+		}
+		friend, err := person.Clean(person.Person{Mail: link.address, Name: name, Language: r.Language().Tag})
+		if err != nil || friend.Name == "" {
+			return "", apierror.Invalid("name", "a name of one line is required")
+		}
+		accept := client.AcceptRequest{Event: r.Event.Ref, Order: link.order.ID, Transfer: link.transfer.ID}
+		if accept.Person, err = s.cfg.Persons.Encrypt(
+			r.Context(),
+			r.Event.Ref.ID,
+			accept.Transfer.Hold(),
+			friend,
+		); err != nil {
+			return "", err
+		}
+		if err := s.cfg.Client.AcceptTicket(r.Context(), accept); err != nil {
+			return "", err
+		}
+		if link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, link.order.ID); err != nil {
+			return "", err
+		}
+		if link.ticket().Holder.IsZero() {
+			return "", nil
+		}
+	}
+	if link.ticket().Holder != link.transfer.ID {
+		return "", errNoLongerHolder
+	}
+	return s.cfg.Secret.HolderPath(link.order.TicketID(link.ticket()), link.transfer.ID), nil
+}
+
+// OfferRequest offers a ticket to a friend.
+type OfferRequest struct {
+	Mail string `json:"mail"` // gets the link that accepts the ticket
+}
+
+// AcceptRequest accepts an offered ticket.
+type AcceptRequest struct {
+	Name string `json:"name"` // is printed on the ticket
+}
+
+// AcceptResponse says where the new holder finds the ticket.
+type AcceptResponse struct {
+	// The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to
+	// the order's buyer.
+	URL string `json:"url,omitempty"`
+}
+
+func (s *Service) postOffer(r *server.Request, t heldTicket) error {
+	var in OfferRequest
+	if err := r.ReadJSON(&in); err != nil {
+		return err
+	}
+	return s.offerTicket(r, t, in.Mail)
+}
+
+// ticketChange returns the API's handler of a change of a ticket.
+func (s *Service) ticketChange(change func(*server.Request, heldTicket) error) server.Handler {
+	return s.withHeldTicket(func(r *server.Request, t heldTicket) error {
+		if err := change(r, t); err != nil {
+			return err
+		}
+		return r.NoContent()
+	})
+}
+
+func (s *Service) postAccept(r *server.Request, link offerLink) error {
+	var in AcceptRequest
+	if err := r.ReadJSON(&in); err != nil {
+		return err
+	}
+	path, err := s.acceptTicket(r, link, in.Name)
+	if err != nil {
+		return err
+	}
+	if path != "" {
+		path = s.cfg.PublicURL + path
+	}
+	return r.JSON(http.StatusOK, AcceptResponse{URL: path})
+}

@@ -1,0 +1,216 @@
+package orders
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file has the pages on which a ticket is passed on or returned, accepted, and shown to its new holder.
+
+// ticketChoices is what the pages offer for a ticket. The shard may still refuse it.
+type ticketChoices struct {
+	offer                       holdfast.Transfer // zero unless one is open
+	passOn, canReturn, returned bool
+}
+
+func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Ticket) (c ticketChoices) {
+	if !link.holds(t) {
+		return c
+	}
+	event, now := r.Event.Settings(), s.cfg.Now()
+	spec, usable := &event.Spec, t.Valid() && t.ScannedAt.IsZero()
+	if t.Valid() {
+		c.offer, _ = link.order.OpenOffer(t.Number, now)
+	}
+	c.passOn = usable && s.canMailTickets() && spec.Transfers.IsOpen(spec, now.UnixMilli())
+	c.canReturn = usable && link.only == 0 && link.order.PaidBy == nil && spec.Resale.IsOpen(spec, now.UnixMilli()) &&
+		!ordersummary.New(link.order, *spec, event.Layout).PaidExternally
+	c.returned = t.Status == holdfast.TicketReturned && !spec.IsOver(now.UnixMilli())
+	return c
+}
+
+func (l ticketLink) changePath(t holdfast.Ticket) string {
+	return l.path("/tickets/" + strconv.Itoa(int(t.Number)))
+}
+
+// changeLink returns the link from a ticket to changeTicketPage, or nil if that would offer nothing.
+func (s *Service) changeLink(p *server.PageRequest, link ticketLink, t holdfast.Ticket) *page.Link {
+	to := &page.Link{URL: link.changePath(t)}
+	switch c := s.choicesFor(p.Request, link, t); {
+	case !c.offer.ID.IsZero():
+		to.Text = p.Locale.Text("Offered to a friend")
+	case c.returned:
+		to.Text = p.Locale.Text("Take it back")
+	case c.passOn && c.canReturn:
+		to.Text = p.Locale.Text("Pass on or return")
+	case c.passOn:
+		to.Text = p.Locale.Text("Pass on")
+	case c.canReturn:
+		to.Text = p.Locale.Text("Return")
+	default:
+		return nil
+	}
+	return to
+}
+
+// deadline returns the deadline of a setting in words, or "" if there is none.
+func deadline(p *server.PageRequest, h eventspec.Handover) string {
+	spec := &p.View.Event.Spec
+	if ms, dated := h.DeadlineMs(spec); dated {
+		return eventinfo.Date(ms, spec, p.Locale)
+	}
+	return ""
+}
+
+// acceptDeadline returns in words until when an offer can be accepted.
+func acceptDeadline(p *server.PageRequest, offer holdfast.Transfer) string {
+	spec := &p.View.Event.Spec
+	return eventinfo.Date(ordersummary.AcceptUntil(offer, spec).UnixMilli(), spec, p.Locale)
+}
+
+func (s *Service) changeTicketPage(r *server.Request, t heldTicket) error {
+	return s.writeChangeTicket(r.NewPage(), t, nil)
+}
+
+func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong map[string]string) error {
+	spec, c := &p.View.Event.Spec, s.choicesFor(p.Request, t.link, t.Ticket)
+	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, t.Ticket),
+		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Mail: p.PostFormValue("mail"), Errors: wrong,
+		CanPassOn: c.passOn, PassOnUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
+		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
+	if !c.offer.ID.IsZero() {
+		v.OfferedUntil, v.OfferedTo = acceptDeadline(p, c.offer), s.personOf(p.Request, c.offer.ID.Hold()).Mail
+	}
+	if c.canReturn || c.returned {
+		preview, err := s.cfg.Client.PreviewRefund(p.Context(), client.RefundRequest{Event: p.Event.Ref,
+			Order: t.link.order.ID, Seats: []holdfast.SeatIndex{t.Seat}, Reason: holdfast.RefundBuyer})
+		if err != nil {
+			return err
+		}
+		v.Refund, v.Kept = present.Money(p, preview.Entry.AmountMinor), present.Money(p, preview.KeptMinor)
+	}
+	status := http.StatusOK
+	if wrong != nil {
+		status = http.StatusBadRequest
+	}
+	return p.Render(status, func(w io.Writer) error { return s.cfg.Pages.ChangeTicket(w, v) })
+}
+
+// isInvalid reports whether err refuses the value of a form's field.
+func isInvalid(err error, field string) bool {
+	invalid, ok := errors.AsType[*holdfast.Error](err)
+	return ok && invalid.Field == field
+}
+
+var errSeatResold = apierror.New(http.StatusConflict, holdfast.SeatTaken.String(),
+	"someone is buying this seat; if they do not, you can take it back later")
+
+func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
+	err := r.CheckCSRF()
+	if err != nil {
+		return err
+	}
+	l, done := r.Language(), ""
+	switch r.PostFormValue("action") {
+	case "offer":
+		if err = s.offerTicket(r, t, r.PostFormValue("mail")); isInvalid(err, "mail") {
+			return s.writeChangeTicket(
+				r.NewPage(),
+				t,
+				map[string]string{"mail": l.Text("Please enter an email address like name@example.org.")},
+			)
+		}
+		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")
+	case "withdraw-offer":
+		err, done = s.withdrawOffer(r, t), l.Text("The offer is withdrawn. The ticket is still yours.")
+	case "return":
+		err, done = s.returnTicket(r, t), l.Text("Your seat is on sale again. We refund you when it is sold.")
+	case "withdraw-return":
+		if err = s.withdrawReturn(r, t); errors.Is(err, holdfast.SeatTaken) {
+			err = errSeatResold
+		}
+		done = l.Text("The ticket is yours again.")
+	default:
+		return apierror.Invalid("action", "unknown")
+	}
+	if err != nil {
+		r.SetErrorNotice(err)
+	} else {
+		r.SetNotice(page.NoticeSuccess, done)
+	}
+	return r.SeeOther(t.link.path(""))
+}
+
+// acceptPage shows a form instead of accepting at once, because mail scanners open links.
+func (s *Service) acceptPage(r *server.Request, link offerLink) error {
+	if !link.transfer.AcceptedAt.IsZero() {
+		return s.redirectToAccepted(r, link)
+	}
+	return s.writeAccept(r.NewPage(), link, nil)
+}
+
+func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[string]string) error {
+	v := page.AcceptView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, link.ticket()), Action: p.URL.RequestURI(),
+		Until: acceptDeadline(p, link.transfer), Name: p.PostFormValue("name"), Errors: wrong}
+	status := http.StatusOK
+	if wrong != nil {
+		status = http.StatusBadRequest
+	}
+	return p.Render(status, func(w io.Writer) error { return s.cfg.Pages.Accept(w, v) })
+}
+
+func (s *Service) acceptForm(r *server.Request, link offerLink) error {
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	return s.redirectToAccepted(r, link)
+}
+
+// redirectToAccepted accepts the ticket, unless that was done before, and opens it.
+func (s *Service) redirectToAccepted(r *server.Request, link offerLink) error {
+	path, err := s.acceptTicket(r, link, r.PostFormValue("name"))
+	switch {
+	case isInvalid(err, "name"):
+		return s.writeAccept(
+			r.NewPage(),
+			link,
+			map[string]string{"name": r.Language().Text("Please enter your name.")},
+		)
+	case err != nil:
+		return err
+	case path == "":
+		r.SetNotice(
+			page.NoticeSuccess,
+			r.Language().Text("The ticket is back in your order. We have emailed you its link."),
+		)
+		return r.SeeOther("/e/" + r.Event.Ref.Name)
+	}
+	return r.SeeOther(path)
+}
+
+// ticketsPage shows an order to its buyer, or one ticket to its holder.
+func (s *Service) ticketsPage(r *server.Request, link ticketLink) error {
+	if link.only == 0 {
+		return s.orderPage(r, link.order)
+	}
+	p := r.NewPage()
+	list, err := s.ticketList(p, link)
+	if err != nil {
+		return err
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error {
+		return s.cfg.Pages.Holder(w, page.HolderView{Frame: p.Frame, TicketList: list})
+	})
+}

@@ -1,0 +1,243 @@
+// Package present turns events, seats, holds and bills into what buyers see of them: the parts that several pages have
+// in common, and the API's description of a seat. It only reads the request and its cached event.
+package present
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+func EventHead(p *server.PageRequest) page.EventHead { return headOfTranslated(p, &p.View.Event.Spec) }
+
+// EventHeadOf is EventHead for any event, which may be of another organization.
+func EventHeadOf(p *server.PageRequest, spec *eventspec.Spec) page.EventHead {
+	return headOfTranslated(p, p.BrandOf(spec.Organization).Spec(p.Locale, spec))
+}
+
+func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHead {
+	head := page.EventHead{
+		Name:  spec.Name,
+		Title: eventinfo.Title(spec),
+		When:  eventinfo.When(spec, p.Locale),
+		Doors: eventinfo.TimeOfDay(spec.Details.Doors, spec, p.Locale),
+		Where: eventinfo.Where(spec),
+		Zone:  timezone.In(0, spec.TimeZone.Name).Location(),
+	}
+	if text := spec.Details.Description; text != "" {
+		head.About = func() template.HTML { return eventinfo.HTML(text) }
+	}
+	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
+	head.Cancelled, head.PostponedFrom = spec.Status == eventspec.StatusCancelled, eventinfo.Date(
+		spec.Postponed.FromMs,
+		spec,
+		p.Locale,
+	)
+	if picture := spec.Details.Picture; picture.Width > 0 {
+		head.Picture = &page.Picture{
+			URL:    eventinfo.PicturePath(spec),
+			Width:  int(picture.Width),
+			Height: int(picture.Height),
+		}
+	}
+	return head
+}
+
+func SaleOf(v *eventcache.View, now time.Time) page.Sale {
+	sale := page.Sale{
+		State:      v.Sale,
+		Leaderless: v.Leaderless,
+		OpensMs:    v.Event.Spec.Queue.SaleMs,
+		Free:       v.Stock.Free,
+		Held:       v.Stock.Held,
+		Paying:     v.Stock.Paying,
+		Total: TotalSeats(
+			v.Event.Total,
+		),
+		Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled,
+		Over:      v.Event.Over,
+	}
+	if sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt); sale.MoreMs != 0 {
+		sale.Zone = timezone.In(0, v.Event.Spec.TimeZone.Name).Location()
+	}
+	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
+		sale.Presale = spec.Phases[spec.PhaseAt(now.UnixMilli())].Audience != eventspec.ForEveryone
+	}
+	if sale.OpensMs > 0 && v.Sale == holdfast.SaleDraft {
+		sale.OpensInMs = max(0, sale.OpensMs-now.UnixMilli())
+	}
+	return sale
+}
+
+func CurrentSale(p *server.PageRequest) page.Sale { return SaleOf(&p.View, p.Now()) }
+
+func Money(p *server.PageRequest, minor int64) holdfast.Money {
+	return holdfast.Money{AmountMinor: minor, Currency: p.View.Event.Spec.Currency}
+}
+
+// SeatsPerHold returns the most tickets that one order can have, by the limits per order and per person.
+func SeatsPerHold(p *server.PageRequest) int {
+	rules := p.View.Event.Spec.HoldRules.WithDefaults()
+	if rules.SeatsPerBuyer > 0 {
+		return min(int(rules.SeatsPerHold), int(rules.SeatsPerBuyer))
+	}
+	return int(rules.SeatsPerHold)
+}
+
+func Tiers(p *server.PageRequest) []page.Tier {
+	spec, zone := &p.View.Event.Spec, EventHead(p).Zone
+	tiers := make([]page.Tier, len(spec.Tiers))
+	for i, t := range spec.Tiers {
+		n := p.View.Tiers[i]
+		tiers[i] = page.Tier{
+			Index:  holdfast.TierIndex(i),
+			Name:   t.Name,
+			Price:  p.View.Event.FullPrice(holdfast.TierIndex(i), 0),
+			Free:   n.Free,
+			Total:  TotalSeats(n),
+			Zone:   zone,
+			Others: PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
+		}
+		if step := p.View.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
+			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
+		}
+	}
+	return slices.DeleteFunc(tiers, func(t page.Tier) bool {
+		return spec.Tiers[t.Index].Extra || spec.Tiers[t.Index].Removed
+	})
+}
+
+// PriceTypes returns a tier's price for each price type (such as adult or child), including fees and tax. An event
+// without price types yields a single unnamed price. A type that needs an access code is included only if one of the
+// held seats already uses it.
+func PriceTypes(p *server.PageRequest, tier holdfast.TierIndex, held []page.Seat) []page.PriceType {
+	types := make([]page.PriceType, p.View.Event.Spec.PriceTypes())
+	for i := range types {
+		kind := holdfast.PriceTypeIndex(i)
+		types[i] = page.PriceType{
+			Index: kind,
+			Name:  p.View.Event.Layout.PriceType(kind),
+			Price: p.View.Event.FullPrice(tier, kind),
+		}
+	}
+	return slices.DeleteFunc(types, func(t page.PriceType) bool {
+		has := func(s page.Seat) bool { return s.PriceType == t.Name }
+		return t.Index > 0 && p.View.Event.Spec.Prices.Types[t.Index].NeedsCode && !slices.ContainsFunc(held, has)
+	})
+}
+
+func Sections(p *server.PageRequest) []page.Section {
+	spec := &p.View.Event.Spec
+	sections := make([]page.Section, len(spec.Sections))
+	for i := range spec.Sections {
+		sec, n := &spec.Sections[i], p.View.Sections[i]
+		low := p.View.Event.FullPrice(sec.Tier.Index(), 0).AmountMinor
+		high := low
+		add := func(tier holdfast.TierIndex) {
+			price := p.View.Event.FullPrice(tier, 0).AmountMinor
+			if !spec.Tiers[tier].Removed {
+				low, high = min(low, price), max(high, price)
+			}
+		}
+		for _, row := range sec.Rows {
+			tier := row.Tier.Or(sec.Tier.Index())
+			if len(row.Runs) == 0 {
+				add(tier)
+			}
+			for _, run := range row.Runs {
+				add(run.Tier.Or(tier))
+			}
+		}
+		sections[i] = page.Section{
+			Index:   holdfast.SectionIndex(i),
+			Name:    sec.Name,
+			General: sec.General(),
+			From:    Money(p, low),
+			To:      Money(p, high),
+			Tier:    sec.Tier.Index(),
+			Free:    n.Free,
+			Total:   TotalSeats(n),
+		}
+	}
+	sortNumbered(sections)
+	return slices.DeleteFunc(sections, func(s page.Section) bool {
+		// Hide the sections that only sell add-ons, such as parking, and those whose seats were all removed.
+		return spec.IsExtra(s.Index) || TotalSeats(p.View.Event.Sections[s.Index]) == 0
+	})
+}
+
+// sortNumbered sorts each run of sections whose names are numbers. The plan has the best sections first, but a buyer
+// looks for 101 before 104.
+func sortNumbered(sections []page.Section) {
+	named := func(s page.Section) bool { return strings.Trim(s.Name, "0123456789") != "" }
+	for len(sections) > 0 {
+		end := slices.IndexFunc(sections, named)
+		if end < 0 {
+			end = len(sections)
+		}
+		slices.SortFunc(sections[:end], func(a, b page.Section) int {
+			return cmp.Or(cmp.Compare(len(a.Name), len(b.Name)), cmp.Compare(a.Name, b.Name))
+		})
+		sections = sections[min(end+1, len(sections)):]
+	}
+}
+
+// Phases returns the sale's current phase and all later ones.
+func Phases(p *server.PageRequest) (phases []page.Phase) {
+	spec, now, zone := &p.View.Event.Spec, p.Now().UnixMilli(), EventHead(p).Zone
+	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
+		phase := &spec.Phases[i]
+		phases = append(
+			phases,
+			page.Phase{
+				Name:       phase.Name,
+				OpensMs:    phase.Opens.UnixMs,
+				ClosesMs:   spec.PhaseEndMs(i),
+				Open:       phase.Opens.UnixMs <= now,
+				Zone:       zone,
+				ForCodes:   phase.Audience == eventspec.ForCodes,
+				ForInvited: phase.Audience == eventspec.ForAddresses,
+			},
+		)
+	}
+	return phases
+}
+
+func TotalSeats(n holdfast.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
+
+// Extras returns the event's extras, such as parking, each with the quantity that the buyer holds. units lists the
+// seats and extras in the buyer's hold.
+func Extras(p *server.PageRequest, units []holdfast.SeatIndex) (all []page.Extra) {
+	e := p.View.Event
+	for _, section := range e.Spec.Extras() {
+		tier := e.Spec.Sections[section].Tier.Index()
+		extra := page.Extra{
+			Field: fmt.Sprint("extra-", section),
+			Name:  e.Spec.Tiers[tier].Name,
+			Price: e.FullPrice(tier, 0),
+		}
+		for _, unit := range units {
+			if e.Layout.Tier(unit) == tier {
+				extra.Count++
+			}
+		}
+		stock := p.View.Tiers[tier]
+		extra.Max = max(extra.Count, min(int(e.Spec.Tiers[tier].PerOrderMax), extra.Count+stock.Free))
+		// Omit an extra whose entire stock is blocked, which means that the organizer has removed it from the event.
+		if stock.Blocked < TotalSeats(stock) {
+			all = append(all, extra)
+		}
+	}
+	return all
+}

@@ -1,0 +1,75 @@
+package present
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+type SeatResponse struct {
+	Index     holdfast.SeatIndex `json:"index"`
+	Label     string             `json:"label"`
+	Section   string             `json:"section"`
+	Row       string             `json:"row,omitempty"`
+	Number    string             `json:"number,omitempty"`
+	Tier      string             `json:"tier"`
+	PriceType string             `json:"price_type,omitempty"` // such as child, if the event has price types
+	Extra     bool               `json:"extra,omitempty"`      // an extra, such as parking, and no ticket
+	// What this ticket costs, with its discount, fees and tax. In an order it never changes.
+	PriceMinor int64 `json:"price_minor"`
+	// Only in a hold: the full price of this ticket with each price type. If absent, the tier's price types apply.
+	PriceTypes []eventcache.PriceType `json:"price_types,omitempty"`
+	// Only in an order. A refunded ticket stays in its order, even if its seat was sold again.
+	Status string `json:"status,omitempty" jsonschema_extras:"enumOf=TicketStatus"`
+}
+
+func SeatResponses(event *view.Event, tickets []holdfast.Ticket) []SeatResponse {
+	out := make([]SeatResponse, len(tickets))
+	for i, t := range tickets {
+		out[i] = DescribeSeat(event, t)
+	}
+	return out
+}
+
+func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
+	out := SeatResponse{Index: t.Seat, Label: event.Layout.Label(t.Seat), Extra: t.Extra, PriceMinor: t.Amounts.Total()}
+	if t.Status != 0 {
+		out.Status = t.Status.String()
+	}
+	if !t.Extra {
+		out.PriceType = event.Layout.PriceType(t.Type)
+	}
+	// The seat or the tier may have been added so recently that this frontend has not heard of it.
+	if name, ok := event.Layout.SeatName(t.Seat); ok && int(t.Tier) < len(event.Spec.Tiers) {
+		out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[t.Tier].Name
+	}
+	return out
+}
+
+func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
+	seat := DescribeSeat(p.View.Event, t)
+	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
+		Extra: seat.Extra, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor)}
+}
+
+func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
+	v := &page.Hold{ID: h.ID.String(), State: h.State, Total: h.Total(),
+		RemainingMs: h.TimeLeft().Milliseconds()}
+	for _, t := range ordersummary.InSeatOrder(p.View.Event.Layout, h.Tickets) {
+		v.Seats = append(v.Seats, Seat(p, t))
+	}
+	return v
+}
+
+func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
+	out := page.Bill{Total: b.Total, TaxIncluded: Money(p, b.TaxIncludedMinor),
+		FeeName: p.Locale.Text(b.FeeName), FeesIncluded: Money(p, b.FeesIncludedMinor)}
+	for _, item := range b.LineItems {
+		out.LineItems = append(out.LineItems,
+			page.LineItem{Text: p.Locale.Text(item.Text), Count: item.Count, Amount: Money(p, item.AmountMinor)})
+	}
+	return out
+}

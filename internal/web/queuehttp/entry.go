@@ -1,0 +1,88 @@
+package queuehttp
+
+import (
+	"errors"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// Entry is a visitor's entry in the waiting room of the request's event.
+type Entry struct {
+	Token       queue.Token
+	TokenText   string // the token as it was in the request
+	justCreated bool   // true if the current request created the entry
+}
+
+func (entry *Entry) EntryRef(r *server.Request) queue.EntryRef {
+	ref := entry.Token.EntryRef(r.Event.Ref)
+	ref.IdempotencyKey = r.IdempotencyKey
+	return ref
+}
+
+// OwnEntry reads the visitor's queue entry from the token in the request.
+func (s *Service) OwnEntry(r *server.Request) (entry Entry, err error) {
+	entry.TokenText = queueTokenText(r)
+	if entry.TokenText == "" {
+		return entry, signin.ErrTokenMissing
+	}
+	entry.Token, err = s.ParseToken(entry.TokenText, r.Event)
+	switch {
+	case err == nil && !s.ownsToken(r, &entry.Token):
+		err = signin.ErrTokenMissing
+	case err == nil && entry.Token.Expired(s.cfg.Now()):
+		err = errTokenExpired
+	}
+	return entry, err
+}
+
+// EntryEvenIfExpired returns the visitor's queue entry, if they have a token for this event. The token may have expired.
+func (s *Service) EntryEvenIfExpired(p *server.PageRequest) (Entry, bool) {
+	entry, err := s.OwnEntry(p.Request)
+	return entry, err == nil || errors.Is(err, errTokenExpired)
+}
+
+// RenewedEntry returns the visitor's queue entry. If their token has expired, it is renewed, provided that the shard
+// confirms the entry. Visitors therefore keep their position even if their phone sleeps for a long time.
+func (s *Service) RenewedEntry(p *server.PageRequest) (Entry, bool) {
+	entry, ok := s.EntryEvenIfExpired(p)
+	if !ok || !entry.Token.Expired(s.cfg.Now()) {
+		return entry, ok
+	}
+	if err := s.confirmEntry(p.Request, &entry); err != nil {
+		return entry, false
+	}
+	entry.TokenText = s.IssueToken(p.Request, &entry)
+	return entry, true
+}
+
+// readEntry reads a queue entry from any cluster member. If that member lags and does not have the entry yet, readEntry
+// asks the leader.
+func (s *Service) readEntry(r *server.Request, entry *Entry) (holdfast.QueueEntry, error) {
+	stored, err := queue.ReadEntry(r.Context(), s.cfg.Client, entry.EntryRef(r), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) {
+		return queue.ReadEntry(r.Context(), s.cfg.Client, entry.EntryRef(r))
+	}
+	return stored, err
+}
+
+// confirmEntry asks the shard whether the visitor's queue entry is still valid, even if the visitor's queue token has
+// expired. It also resets the state and position in the token, so that the visitor's next poll determines them again.
+func (s *Service) confirmEntry(r *server.Request, entry *Entry) error {
+	stored, err := s.readEntry(r, entry)
+	if err == nil && stored.State == holdfast.EntryLeft {
+		return queue.ErrTokenInvalid
+	}
+	if err == nil {
+		entry.Token.State, entry.Token.Position = queue.TokenWaiting, queue.NotRequeued
+	}
+	return err
+}
+
+// BuyerRef returns the reference for a request that the entry's visitor makes about no hold in particular.
+func (entry *Entry) BuyerRef(r *server.Request) client.HoldRef {
+	return client.HoldRef{IdempotencyKey: r.IdempotencyKey, Event: r.Event.Ref, Buyer: entry.Token.Key.Buyer()}
+}

@@ -1,0 +1,323 @@
+package queuehttp
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// The pages of the waiting room. They work without JavaScript: a page reloads itself when the visitor should poll.
+
+// entryStatus returns the state of the visitor's queue entry. Unlike Server.advanceEntry, it never starts a shopping
+// session, because the page may have been requested by an automatic link checker rather than by the visitor.
+func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status, error) {
+	status := entry.Token.Status(p.View.Queue)
+	if status.State == holdfast.EntryAdmitted {
+		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
+		// have been given another turn.
+		var err error
+		if status, err = s.sessionStatus(
+			p.Request,
+			entry,
+			status,
+		); err != nil ||
+			status.State != holdfast.EntryCalled {
+			return status, err
+		}
+	}
+	if status.State == holdfast.EntryCalled {
+		stored, err := s.readEntry(p.Request, entry)
+		if err != nil {
+			return status, err
+		}
+		status.State, status.Position, status.Remaining = stored.State, stored.Position, stored.Remaining
+		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
+			// The visitor's turn may have passed, but show the "your turn" screen anyway. Submitting its form starts
+			// the shopping session, or explains why that is not possible.
+			status.State = holdfast.EntryCalled
+		}
+		return status, nil
+	}
+	if entry.Token.State == queue.TokenWaitlisted {
+		return s.findOffer(p.Request, entry, status)
+	}
+	return status, nil
+}
+
+func (s *Service) queuePage(p *server.PageRequest) error {
+	if token := p.FormValue("token"); token != "" {
+		return s.recoverEntry(p, token, false)
+	}
+	v := waitingRoom(p)
+	if entry, ok := s.RenewedEntry(p); ok {
+		status, err := s.entryStatus(p, &entry)
+		if err != nil {
+			return err
+		}
+		response := s.entryResponse(p.Request, &entry, status)
+		v.Screen, v.Entry = chooseScreen(status, &p.View), queueEntryView(&response)
+		v.Refresh = int((response.NextPollMs + 999) / 1000)
+		if _, err := s.cfg.SignIn.QueueKey(p.Request); err != nil {
+			v.Join, v.SignIn = s.JoinFormView(p), true
+			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
+		} else if entry.isStillWaiting(p.Event) {
+			v.Entry.Key = hex.EncodeToString(entry.Token.Key[:])
+		}
+	}
+	if v.Screen == page.ScreenJoin || v.Screen == page.ScreenLeft {
+		v.Join = s.JoinFormView(p)
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.WaitingRoom(w, v) })
+}
+
+// waitingRoom returns the part of the waiting room's page that is the same for all visitors.
+func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
+	v := page.WaitingRoomView{
+		Frame:  p.Frame,
+		Event:  present.EventHead(p),
+		Screen: page.ScreenJoin,
+		Sale:   present.CurrentSale(p),
+		Tiers:  present.Tiers(p),
+		Draw:   DrawFacts(p),
+	}
+	v.Phases, v.Wish = present.Phases(p), wishFormView(p)
+	if p.View.Queue != nil {
+		v.Paused, v.Message = p.View.Queue.Paused, p.View.Queue.Message
+	}
+	return v
+}
+
+// sharedQueuePage serves the same cacheable waiting-room page to all waiting visitors; a script fills in each visitor's
+// own numbers. This avoids rendering a page per visitor when they all reload at once, after the lottery, a pause or a
+// sell-out.
+func (s *Service) sharedQueuePage(r *server.Request) error {
+	return r.SharedPage(
+		"/queue",
+		cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
+		func(p *server.PageRequest, w io.Writer) error {
+			v, d := waitingRoom(p), r.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
+			v.Entry = page.QueueEntry{
+				Drawn:       d.Seed != "",
+				Ahead:       -1,
+				DelayReason: p.Locale.Text(d.WaitReason.Text()),
+				DelayCode:   string(d.WaitReason),
+			}
+			v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
+			return s.cfg.Pages.WaitingRoom(w, v)
+		},
+	)
+}
+
+var pageAvailability = map[queue.Availability]page.Availability{
+	queue.AvailabilityUnknown:  page.AvailabilityUnknown,
+	queue.AvailabilityLikely:   page.AvailabilityLikely,
+	queue.AvailabilityPossible: page.AvailabilityPossible,
+	queue.AvailabilityUnlikely: page.AvailabilityUnlikely,
+	queue.AvailabilityNone:     page.AvailabilityUnlikely,
+}
+
+func queueEntryView(response *EntryResponse) page.QueueEntry {
+	p := page.QueueEntry{
+		Number:             response.Number,
+		Ahead:              response.Ahead,
+		CalledUpTo:         response.CalledUpTo,
+		HasHold:            response.Hold != "",
+		WaitMinMs:          response.WaitMinMs,
+		WaitMaxMs:          response.WaitMaxMs,
+		Availability:       pageAvailability[queue.Availability(response.Availability)],
+		DelayReason:        response.WaitReason,
+		DelayCode:          string(response.waitReasonCode),
+		CallRemainingMs:    response.CallRemainingMs,
+		SessionRemainingMs: response.SessionRemainingMs,
+		NextPollMs:         response.NextPollMs,
+	}
+	if response.Position != nil {
+		p.Drawn, p.Position = true, *response.Position
+	}
+	return p
+}
+
+// joinForm handles the waiting room's form. It adds the visitor to the queue, or admits them if their turn has come.
+func (s *Service) joinForm(r *server.Request, holdWish HoldWishFunc) error {
+	// This form came from the page that is cached for all visitors, so its CSRF token is only a placeholder. Only
+	// browsers without JavaScript submit the placeholder. Redirect them to an uncached page with a real token.
+	if r.PostFormValue("csrf") == page.SharedCSRF {
+		return r.SeeOther(r.URL.EscapedPath())
+	}
+	p := r.NewPage()
+	if err := r.CheckCSRF(); err != nil {
+		return err
+	}
+	if token := p.PostFormValue("token"); token != "" {
+		return s.recoverEntry(p, token, true)
+	}
+	// Under overload, new visitors are refused before those who already wait. Both use this form, and the route has the
+	// priority of waiting visitors, so check the stricter limit for new visitors here.
+	if _, waiting := s.EntryEvenIfExpired(p); !waiting {
+		if err := s.cfg.Gate.Enter(overload.Arrival, r.Address); err != nil {
+			return err
+		}
+		s.cfg.Gate.Leave(overload.Arrival, r.Address)
+	}
+	if p.Event.Spec().Queue.Identity == eventspec.ByLink && p.Visitor.Account.Kind != eventspec.ByLink {
+		p.Form.Set("to", "/e/"+url.PathEscape(p.Event.Ref.Name)+"/queue")
+		return s.cfg.SignIn.MailSignInLink(r)
+	}
+	body := JoinQueueRequest{
+		Code: p.PostFormValue("code"),
+		ChallengeAnswer: queue.ChallengeAnswer{
+			Challenge: p.PostFormValue("challenge"),
+			Nonce:     p.PostFormValue("work"),
+			WaitToken: p.PostFormValue("delay"),
+		},
+	}
+	for _, field := range []string{"captcha", "h-captcha-response", "cf-turnstile-response", "g-recaptcha-response"} {
+		body.Captcha = cmp.Or(body.Captcha, r.PostFormValue(field))
+	}
+	r, cancel := r.WithTimeout(joinTimeout)
+	defer cancel()
+	entry, err := s.joinByForm(r, &body)
+	if err != nil {
+		return p.RedirectError(err, "/queue")
+	}
+	status, changed, err := s.advanceEntry(r, &entry)
+	if err != nil {
+		return p.RedirectError(err, "/queue")
+	}
+	if changed {
+		s.IssueToken(r, &entry)
+	}
+	if status.State == holdfast.EntryAdmitted {
+		if wish := savedWish(p); wish != nil {
+			return holdWish(p, wish)
+		}
+		if count, err := strconv.ParseUint(p.PostFormValue("count"), 10, 8); err == nil {
+			return p.Redirect(fmt.Sprint("/seats?count=", count))
+		}
+		return p.Redirect("/seats")
+	}
+	return p.Redirect("/queue")
+}
+
+// joinByForm adds a visitor who submitted the join form to the queue, and gives their browser its queue token.
+func (s *Service) joinByForm(r *server.Request, body *JoinQueueRequest) (Entry, error) {
+	entry, hasToken, err := s.identifyJoiner(r, body)
+	if err != nil {
+		return entry, err
+	}
+	if err := s.join(r, &entry, hasToken, body); err != nil {
+		return entry, err
+	}
+	s.cfg.Codes.SetCodeCookie(r, body.Code)
+	if entry.TokenText == "" || !hasToken {
+		entry.TokenText = s.IssueToken(r, &entry)
+	}
+	if entry.justCreated {
+		s.mailRecoveryLink(r, &entry, entry.TokenText)
+	}
+	return entry, nil
+}
+
+// delayPage lets a browser without JavaScript join the queue by waiting instead of solving the proof of work. The first
+// visit to the page starts the delay. When the delay is over, the page reloads itself, which joins the queue.
+func (s *Service) delayPage(p *server.PageRequest) error {
+	body := JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{WaitToken: p.FormValue("t")}}
+	entry, _, err := s.identifyJoiner(p.Request, &body)
+	if err != nil {
+		return p.RedirectError(err, "/queue")
+	}
+	remaining, valid := p.Event.Challenger.CheckWaitToken(entry.Token.Key, body.WaitToken, s.cfg.Now())
+	if !valid {
+		challenge := p.Event.Challenger.Issue(&p.Event.Spec().Queue, entry.Token.Key, s.cfg.Now())
+		if challenge.WaitToken == "" {
+			return p.Redirect("/queue")
+		}
+		return p.Redirect("/delay?" + url.Values{"t": {challenge.WaitToken}}.Encode())
+	}
+	if wait, ok := s.delayedJoins.Check(p.Address); !ok {
+		remaining = max(remaining, wait)
+	}
+	if remaining > 0 {
+		v := page.ErrorView{
+			Frame:  p.Frame,
+			Status: http.StatusOK,
+			Title:  p.Locale.Text("One moment, please"),
+			Message: p.Locale.Text(
+				"You join the queue when this delay is over. Leave this page open; it continues by itself.",
+			),
+			Code:         "challenge_wait",
+			RetryAfterMs: server.CeilMs(remaining),
+		}
+		v.Refresh = int((remaining + time.Second - 1) / time.Second)
+		return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Error(w, v) })
+	}
+	if _, err := s.joinByForm(p.Request, &body); err != nil {
+		return p.RedirectError(err, "/queue")
+	}
+	return p.Redirect("/queue")
+}
+
+// JoinFormView returns the form with which the visitor joins the queue.
+func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
+	rules, now := s.challengeRules(p.Request), s.cfg.Now()
+	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: present.EventHead(p).Zone, NeedsCode: codecheck.NeedsCode(p)}
+	if q := p.View.Queue; q != nil {
+		form.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
+	}
+	if !form.Open && rules.OpensMs > 0 {
+		form.OpensInMs = max(0, rules.OpensMs-now.UnixMilli())
+	}
+	path := "/e/" + url.PathEscape(p.Event.Ref.Name)
+	signedIn := p.Visitor.Account.IsGoodFor(p.Event.Spec())
+	switch rules.Identity {
+	case eventspec.ByLink:
+		form.NeedsMail = !signedIn
+	case eventspec.ByAccount:
+		form.NeedsAccount, form.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
+	case eventspec.ByAssertion:
+		form.NeedsAccount = !signedIn
+	}
+	key, err := s.cfg.SignIn.QueueKey(p.Request)
+	if err != nil && !p.Frame.IsShared() {
+		return form
+	}
+	// An anti-bot challenge is valid for only one visitor. If this page is cached for all visitors, it carries a
+	// placeholder, and each browser later fetches its own challenge.
+	challenge := p.Event.Challenger.Issue(&rules, key, now)
+	switch rules.Challenge {
+	case eventspec.ChallengeWork:
+		form.Challenge = page.Challenge{
+			Kind:  "work",
+			Value: challenge.Value,
+			Bits:  challenge.ZeroBits,
+			Other: &page.Link{
+				Text: p.Locale.Text("wait {time} instead", "time", p.Locale.Duration(challenge.DelayMs)),
+				URL:  path + "/delay",
+			},
+		}
+	case eventspec.ChallengeCaptcha:
+		form.Challenge = page.Challenge{Kind: "captcha", Script: challenge.ScriptURL, SiteKey: challenge.SiteKey}
+		if s.cfg.Captcha != nil {
+			form.Challenge.Class = s.cfg.Captcha.CSSClass
+		}
+		if u, err := url.Parse(challenge.ScriptURL); err == nil && u.Host != "" {
+			p.Policy.Captcha = []string{u.Scheme + "://" + u.Host}
+		}
+	}
+	return form
+}

@@ -1,0 +1,386 @@
+package queuehttp
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// QueueResponse is the public state of a queue. Fields that also exist in queue.StatusDocument are documented there.
+type QueueResponse struct {
+	State  string `json:"state" jsonschema_extras:"enumOf=QueueState"`
+	Paused bool   `json:"paused"`
+	// The event's shard has no leader: nothing can be held or sold right now.
+	Leaderless   bool   `json:"leaderless"`
+	Joined       uint32 `json:"joined"`                  // queue entries so far
+	CalledUpTo   uint32 `json:"called_up_to"`            // positions below it have been called
+	Sessions     uint32 `json:"sessions"`                // number of visitors in the shop
+	DrawnEntries uint32 `json:"drawn_entries,omitempty"` // queue entries that take part in the draw
+	OpensMs      int64  `json:"opens_ms,omitempty"`      // when the queue opens, in Unix milliseconds
+	DrawMs       int64  `json:"draw_ms,omitempty"`       // when the draw takes place
+	Commitment   string `json:"commitment,omitempty"`
+	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins; fixed once the queue is frozen
+	Seed         string `json:"seed,omitempty"`
+}
+
+func NewQueueResponse(v *eventcache.View) QueueResponse {
+	rules := &v.Event.Spec.Queue
+	response := QueueResponse{
+		State:      holdfast.QueueUnopened.String(),
+		Leaderless: v.Leaderless,
+		OpensMs:    rules.OpensMs,
+		DrawMs:     rules.DrawMs,
+	}
+	if q := v.Queue; q != nil {
+		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(
+			q.CalledUpTo,
+		), q.Sessions, q.DrawnEntries
+		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
+		if !q.DrawnAt.IsZero() {
+			response.Seed = hexHash(q.Seed)
+		}
+	}
+	return response
+}
+
+func hexHash(hash [32]byte) string {
+	if hash == [32]byte{} {
+		return ""
+	}
+	return hex.EncodeToString(hash[:])
+}
+
+// EntryResponse is the API's description of a visitor's place in the queue. The browser reloads its page when one
+// of the fields Page, Paused, Leaderless or Sale changes.
+type EntryResponse struct {
+	// In order of arrival, from 0.
+	Number uint32 `json:"number"`
+	State  string `json:"state" jsonschema_extras:"enumOf=QueueEntryState"`
+	Page   string `json:"page" jsonschema_extras:"enumOf=Screen"` // the screen to show
+	// In the order of calls; null before the draw.
+	Position *uint32 `json:"position" jsonschema:"oneof_type=integer;null"`
+	// -1: not known before the draw.
+	Ahead        int64    `json:"ahead" jsonschema:"minimum=-1"`
+	CalledUpTo   uint32   `json:"called_up_to"`
+	Joined       uint32   `json:"joined"`
+	Token        string   `json:"token,omitempty"`       // set only when the token was issued or renewed
+	Key          string   `json:"key,omitempty"`         // the visitor's queue key; sent only on joining
+	BatchIndex   *uint16  `json:"batch_index,omitempty"` // index within the join batch
+	Proof        []string `json:"proof,omitempty"`
+	NextPollMs   int64    `json:"next_poll_ms" jsonschema:"minimum=1"`
+	Availability string   `json:"availability" jsonschema_extras:"enumOf=Availability"`
+	// The expected wait; both 0: unknown.
+	WaitMinMs  int64  `json:"wait_min_ms"`
+	WaitMaxMs  int64  `json:"wait_max_ms"`
+	WaitReason string `json:"wait_reason,omitempty"` // why the wait grew
+	Message    string `json:"message,omitempty"`     // the organizer's announcement to waiting visitors
+	Paused     bool   `json:"paused"`
+	Leaderless bool   `json:"leaderless"`
+	Sale       string `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	// The hash of all joins before the draw; two different values for one event prove a manipulated draw.
+	JoinLogHash string `json:"join_log_hash,omitempty"`
+
+	// The event's price categories, in their order.
+	Tiers []queue.TierStock `json:"tiers"`
+
+	CallRemainingMs    int64 `json:"call_remaining_ms,omitempty"` // time left in the visitor's turn
+	SessionRemainingMs int64 `json:"session_remaining_ms,omitempty"`
+	// Activity would postpone the end of the session. Set only once the session has started.
+	SessionExtendable bool   `json:"session_extendable,omitempty"`
+	Hold              string `json:"hold,omitempty"` // the visitor's open hold, or an offer from the waitlist
+
+	waitReasonCode queue.WaitReason // WaitReason as a code instead of translated text
+}
+
+// chooseScreen chooses which waiting room screen to show for a queue entry's status.
+func chooseScreen(status queue.Status, view *eventcache.View) page.Screen {
+	switch status.State {
+	case holdfast.EntryAdmitted, holdfast.EntryOffered:
+		return page.ScreenAdmitted
+	case holdfast.EntryFinished:
+		return page.ScreenPurchased
+	case holdfast.EntryLeft:
+		return page.ScreenLeft
+	}
+	switch {
+	case view.SaleEnded():
+		return page.ScreenSaleClosed
+	case view.SoldOut():
+		return page.ScreenSoldOut
+	}
+	switch status.State {
+	case holdfast.EntryCalled, holdfast.EntryNoShow:
+		return page.ScreenTurn
+	case holdfast.EntryRequeued:
+		return page.ScreenRequeued
+	case holdfast.EntrySessionExpired:
+		return page.ScreenBackOfQueue
+	}
+	if !status.Drawn {
+		return page.ScreenBeforeDraw
+	}
+	return page.ScreenWaiting
+}
+
+// getQueueEntry answers a poll. It does not contact the cluster while the visitor is still waiting. When their turn has
+// come, it starts their session.
+func (s *Service) getQueueEntry(r *server.Request) error {
+	entry, err := s.OwnEntry(r)
+	if err != nil {
+		return err
+	}
+	status, changed, err := s.advanceEntry(r, &entry)
+	if err != nil {
+		return err
+	}
+	response := s.entryResponse(r, &entry, status)
+	if changed || entry.Token.NeedsRenewal(s.cfg.Now()) {
+		response.Token = s.IssueToken(r, &entry)
+	}
+	return r.JSON(http.StatusOK, response)
+}
+
+// advanceEntry returns a visitor's current status in the queue, and starts their shopping session if it is their turn.
+// If it updates entry.token, it sets changed to true, and the caller must send the new token to the visitor.
+func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.Status, changed bool, err error) {
+	view, before := r.Event.Summary(s.cfg.Now()), entry.Token
+	status = entry.Token.Status(view.Queue)
+	if before.State != queue.TokenAdmitted && view.SaleEnded() {
+		status, err = s.finalStatus(r, entry, status)
+		return status, false, err
+	}
+	if status.State == holdfast.EntryAdmitted {
+		if status, err = s.sessionStatus(r, entry, status); err != nil || view.SaleEnded() {
+			return status, false, err
+		}
+		if status.State == holdfast.EntryCalled {
+			// The session has ended, and the visitor has been given another turn.
+			entry.Token.State, entry.Token.Position = queue.TokenRequeued, status.Position
+		}
+	}
+	switch status.State {
+	case holdfast.EntryCalled:
+		// Polls check only the queue token's MAC, which is cheap. Before the visitor may shop, also verify the token's
+		// public-key signature.
+		if err := s.VerifyToken(r, entry); err != nil {
+			return status, false, err
+		}
+		status, err = s.startSession(r, entry, status)
+	case holdfast.EntryWaiting, holdfast.EntryRequeued:
+		if before.State == queue.TokenWaitlisted {
+			status, err = s.findOffer(r, entry, status)
+		}
+		if before.State != queue.TokenAdmitted {
+			return status, false, err
+		}
+	}
+	switch status.State {
+	case holdfast.EntryAdmitted, holdfast.EntryOffered:
+		entry.Token.State = queue.TokenAdmitted
+	case holdfast.EntryRequeued, holdfast.EntrySessionExpired:
+		entry.Token.State, entry.Token.Position = queue.TokenRequeued, status.Position
+	}
+	return status, before.State != entry.Token.State || before.Position != entry.Token.Position, err
+}
+
+// finalStatus reads a visitor's final status from the shard after the queue has closed, because the frontend's cache
+// does not have it.
+func (s *Service) finalStatus(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	stored, err := s.readEntry(r, entry)
+	if errors.Is(err, holdfast.NotFound) {
+		return status, queue.ErrTokenInvalid
+	} else if err != nil {
+		return status, err
+	}
+	status.State, status.Position = stored.State, stored.Position
+	return status, nil
+}
+
+// startSession asks the shard to admit a visitor whose turn has come.
+func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	turn, err := queue.StartSession(r.Context(), s.cfg.Client, entry.EntryRef(r))
+	var refused *holdfast.Refusal
+	switch {
+	case err == nil:
+		status.State, status.Remaining = holdfast.EntryAdmitted, turn.Remaining
+		return status, nil
+	case !errors.As(err, &refused):
+		return status, err
+	}
+	switch refused.Outcome {
+	case holdfast.TurnMissed:
+		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+	case holdfast.TurnPending:
+		// If the shard reports another position, it has moved the visitor back in the queue since their token was
+		// issued.
+		if refused.Entry.Position != status.Position {
+			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+		} else {
+			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
+			status.State = holdfast.EntryWaiting
+		}
+	case holdfast.SessionsFull, holdfast.QueuePaused:
+		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
+	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
+		record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
+		if err == nil {
+			status.State = record.State
+		}
+		return status, err
+	case holdfast.QueueProofInvalid:
+		return status, queue.ErrTokenInvalid
+	default:
+		return status, err
+	}
+	return status, nil
+}
+
+// sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
+// only a limited number of visitors are admitted at a time.
+func (s *Service) sessionStatus(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) ||
+		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
+		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
+		record, err = queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
+	}
+	if err != nil {
+		return status, err
+	}
+	r.SessionRecord = &record
+	status.State, status.Position = record.State, record.Position
+	if record.Session != 0 {
+		status.Remaining = r.Event.HoldClock(s.cfg.Now()).Until(min(record.Session, record.SessionLimit))
+		status.Extendable = len(record.Holds) == 0 && record.Session < record.SessionLimit
+	}
+	if len(record.Holds) > 0 {
+		status.Hold = record.Holds[0]
+	}
+	return status, nil
+}
+
+// findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
+func (s *Service) findOffer(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) {
+		return status, nil
+	}
+	if err == nil && record.State == holdfast.EntryOffered && len(record.Holds) > 0 {
+		status.State, status.Hold = holdfast.EntryOffered, record.Holds[0]
+	}
+	return status, err
+}
+
+func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.Status) EntryResponse {
+	view := r.Event.Summary(s.cfg.Now())
+	document, screen := r.Event.QueueDocument(&view, s.cfg.Now(), s.pollBudget(&view)), chooseScreen(status, &view)
+	if !status.Drawn {
+		// The draw may have happened after status was computed, so status has no position yet. Clear the draw's seed,
+		// so that the waiting time below is also estimated as it is before the draw.
+		document.Seed = ""
+	}
+	outlook, number := document.Outlook(status.Position), uint32(entry.Token.Number)
+	response := EntryResponse{
+		Number:         number,
+		State:          status.State.String(),
+		Page:           screen.String(),
+		Ahead:          outlook.Ahead,
+		Availability:   string(outlook.Availability),
+		WaitMinMs:      outlook.WaitMin.Milliseconds(),
+		WaitMaxMs:      outlook.WaitMax.Milliseconds(),
+		waitReasonCode: document.WaitReason,
+		Message:        document.Message,
+		Joined:         max(document.Joined, number+1), // the cached event may not include this entry yet
+		CalledUpTo:     document.CalledUpTo,
+		Paused:         document.Paused,
+		Leaderless:     document.Leaderless,
+		Sale:           document.SaleState,
+		JoinLogHash:    document.JoinLogHash,
+		Tiers:          document.Tiers,
+	}
+	if status.Drawn {
+		response.Position = new(uint32(status.Position))
+	}
+	if document.WaitReason != queue.WaitNormal {
+		response.WaitReason = r.Language().Text(document.WaitReason.Text())
+	}
+	switch screen {
+	case page.ScreenTurn:
+		response.CallRemainingMs = status.Remaining.Milliseconds()
+	case page.ScreenAdmitted:
+		response.SessionRemainingMs, response.SessionExtendable = status.Remaining.Milliseconds(), status.Extendable
+	}
+	if !status.Hold.IsZero() {
+		response.Hold = status.Hold.String()
+	}
+	response.NextPollMs = nextPoll(&view, entry, status, screen, outlook.NextPoll).Milliseconds()
+	return response
+}
+
+// Poll intervals, depending on the state of the visitor's queue entry.
+const (
+	pollDuringTurn = 2 * time.Second
+	pollAdmitted   = 5 * time.Second
+	pollWaitlisted = 10 * time.Second
+	pollAfterEnd   = 30 * time.Second
+)
+
+// nextPoll returns how long the visitor should wait before the next poll. planned is the normal polling interval for
+// the visitor's position in the queue.
+func nextPoll(
+	view *eventcache.View,
+	entry *Entry,
+	status queue.Status,
+	screen page.Screen,
+	planned time.Duration,
+) time.Duration {
+	// Derive the jitter from the visitor's key and the seat map's revision, so that it differs between visitors and
+	// changes over time. The constant comes from Knuth's multiplicative hash.
+	random := binary.LittleEndian.Uint32(entry.Token.Key[len(entry.Token.Key)-4:]) ^ uint32(view.Revision)*2654435761
+	switch {
+	case status.RetryAfter > 0:
+		return status.RetryAfter
+	case entry.Token.State == queue.TokenWaitlisted:
+		return pollWaitlisted
+	case screen == page.ScreenTurn:
+		return pollDuringTurn
+	case screen == page.ScreenAdmitted:
+		return pollAdmitted
+	case screen == page.ScreenSaleClosed,
+		screen == page.ScreenPurchased,
+		screen == page.ScreenLeft,
+		screen == page.ScreenSoldOut:
+		return max(pollAfterEnd, planned)
+	}
+	return queue.Jitter(max(planned, pollDuringTurn), random)
+}
+
+// getQueue serves the queue's public status, a JSON document that all waiting visitors poll.
+func (s *Service) getQueue(r *server.Request) error {
+	doc, err := r.Event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
+		v := r.Event.Summary(s.cfg.Now())
+		doc.Body, err = json.Marshal(r.Event.QueueDocument(&v, s.cfg.Now(), s.pollBudget(&v)))
+		return doc, err
+	})
+	if err != nil {
+		return err
+	}
+	httpcache.Share(r.Writer.Header(), httpcache.ForOneSecond)
+	return r.Bytes(http.StatusOK, "application/json", doc.Body)
+}
+
+// pollBudget returns how many polls per second the visitors of one queue may send.
+func (s *Service) pollBudget(v *eventcache.View) int {
+	return s.cfg.Events.PollShare(v, s.cfg.PollsPerSecond)
+}

@@ -1,0 +1,128 @@
+// Package seatwish has a buyer's wish for seats as the API, the cookies and the pages' addresses carry it, and the
+// choices that a buyer gets instead of a refused one. See docs/concepts/wishes.md.
+package seatwish
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+)
+
+// Wish asks for the best tickets, seats or standing places, that meet all its conditions.
+type Wish struct {
+	Count       int  `json:"count"`
+	Wheelchairs int  `json:"wheelchairs,omitempty"` // how many of the tickets are wheelchair spaces
+	AllowSplit  bool `json:"allow_split,omitempty"` // accept seats that are not adjacent
+	// The most that one ticket may cost, with fees and tax; 0 means no limit.
+	PriceMaxMinor int64 `json:"price_max_minor,omitempty"`
+	// At most 7 sections, in order of preference; none means any.
+	Sections   []int `json:"sections,omitempty"`
+	OrAnywhere bool  `json:"or_anywhere,omitempty"` // if none of the sections has the tickets, take any other
+}
+
+func (w *Wish) Selection() (out command.SeatSelection, err error) {
+	switch {
+	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
+		return out, apierror.Invalid(
+			"wish.count",
+			"the count is %d, but must be 1 to %d",
+			w.Count,
+			holdfast.UnitsPerHoldMax,
+		)
+	case w.Wheelchairs < 0 || w.Wheelchairs > w.Count:
+		return out, apierror.Invalid(
+			"wish.wheelchairs",
+			"the number of wheelchair spaces is %d, but must be 0 to %d",
+			w.Wheelchairs,
+			w.Count,
+		)
+	case w.PriceMaxMinor < 0:
+		return out, apierror.Invalid(
+			"wish.price_max_minor",
+			"the highest price is %d, but cannot be negative",
+			w.PriceMaxMinor,
+		)
+	case len(w.Sections) > wishSectionsMax:
+		return out, apierror.Invalid(
+			"wish.sections",
+			"%d sections were given; give at most %d",
+			len(w.Sections),
+			wishSectionsMax,
+		)
+	}
+	wish := &command.Wish{PriceMaxMinor: w.PriceMaxMinor, Wheelchairs: uint8(w.Wheelchairs)}
+	for _, section := range w.Sections {
+		if section < 0 || section >= int(holdfast.AnySection) {
+			return out, apierror.Invalid("wish.sections", "there is no section %d", section)
+		}
+		wish.Sections = append(wish.Sections, holdfast.SectionIndex(section))
+	}
+	if w.OrAnywhere && len(w.Sections) > 0 {
+		wish.Sections = append(wish.Sections, holdfast.AnySection)
+	}
+	return command.SeatSelection{
+		Kind:     command.SelectWish,
+		Count:    uint8(w.Count),
+		Adjacent: !w.AllowSplit,
+		Wish:     wish,
+	}, nil
+}
+
+// wishSectionsMax leaves room in the command for "or anywhere".
+const wishSectionsMax = holdfast.WishSectionsMax - 1
+
+// Choice is something close to a refused wish that was available at the time.
+type Choice struct {
+	PriceMinor int64 `json:"price_minor"` // of the dearest ticket, with fees and tax
+	Wish       Wish  `json:"wish"`        // send it to hold these tickets
+}
+
+func Choices(choices []holdfast.WishChoice) (out []Choice) {
+	for _, c := range choices {
+		wish := Wish{Count: int(c.Count), Wheelchairs: int(c.Wheelchairs), AllowSplit: !c.Adjacent,
+			PriceMaxMinor: c.PriceMaxMinor()}
+		if c.Section != holdfast.AnySection {
+			wish.Sections = []int{int(c.Section)}
+		}
+		out = append(out, Choice{PriceMinor: c.PriceMinor, Wish: wish})
+	}
+	return out
+}
+
+// Text returns the wish as numbers between dots: count, wheelchairs, split, highest price, anywhere, and the sections.
+func (w *Wish) Text() string {
+	bit := map[bool]int{true: 1}
+	text := fmt.Sprintf("%d.%d.%d.%d.%d", w.Count, w.Wheelchairs, bit[w.AllowSplit], w.PriceMaxMinor, bit[w.OrAnywhere])
+	for _, section := range w.Sections {
+		text += "." + strconv.Itoa(section)
+	}
+	return text
+}
+
+// Parse reverses Wish.text. It returns nil unless text is a valid wish for the event.
+func Parse(text string, spec *eventspec.Spec) *Wish {
+	var n []int
+	for field := range strings.SplitSeq(text, ".") {
+		number, err := strconv.Atoi(field)
+		if err != nil {
+			return nil
+		}
+		n = append(n, number)
+	}
+	if len(n) < 5 {
+		return nil
+	}
+	w := &Wish{Count: n[0], Wheelchairs: n[1], AllowSplit: n[2] != 0, PriceMaxMinor: int64(n[3]),
+		OrAnywhere: n[4] != 0, Sections: n[5:]}
+	unknown := func(section int) bool { return section >= len(spec.Sections) }
+	if _, err := w.Selection(); err != nil || slices.ContainsFunc(w.Sections, unknown) {
+		return nil
+	}
+	return w
+}

@@ -1,0 +1,27 @@
+package server
+
+import "github.com/holdfast-db/holdfast/internal/document/brand"
+
+// This file gives pages and mails the look and the translations of their organization.
+
+// BrandOf returns the brand of an organization. A page or a mail that a visitor waits for does not fail without it.
+func (r *Request) BrandOf(organization string) *brand.Brand {
+	b, _ := r.server.cfg.Brands.Of(r.Context(), organization)
+	return b
+}
+
+// LookUpBrand returns the brand of the request's event or, without one, that of the shop.
+func (r *Request) LookUpBrand() *brand.Brand {
+	if r.Event == nil {
+		return r.server.cfg.Brands.OfShop(r.Context())
+	}
+	return r.BrandOf(r.Event.Spec().Organization)
+}
+
+// applyBrand puts the organizer's look into the frame, and translates the page's view of the event.
+func (p *PageRequest) applyBrand() {
+	p.Brand = p.LookUpBrand()
+	if p.Frame.Theme = p.Brand.Look(p.Locale); p.View.Event != nil {
+		p.View.Event = p.Brand.Event(p.Locale, p.View.Event)
+	}
+}

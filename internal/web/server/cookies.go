@@ -1,0 +1,45 @@
+package server
+
+import (
+	"encoding/base64"
+	"net/http"
+	"time"
+)
+
+// The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
+// entries and orders.
+const (
+	CookieVisitor = "hf_visitor" // a random secret that identifies the browser
+	CookieAccount = "hf_account" // the identity of the signed-in visitor
+	CookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
+)
+
+const CookieTab = "hf_tab" // the tab's pass, reduced to the buyer's key
+
+// VisitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
+// of the sale.
+const VisitorLife = 30 * 24 * time.Hour
+
+// CookieValue returns the value of a cookie, or "" if the request has none of that name.
+func (r *Request) CookieValue(name string) string {
+	if c, err := r.Cookie(name); err == nil {
+		return c.Value
+	}
+	return ""
+}
+
+// SetCookie sets a cookie, or deletes it if life is negative.
+func (r *Request) SetCookie(name, value string, life time.Duration) {
+	c := &http.Cookie{Name: name, Value: value, Path: "/", MaxAge: int(life / time.Second), HttpOnly: true,
+		Secure: r.server.cfg.UsesHTTPS, SameSite: http.SameSiteLaxMode}
+	if frame, ok := r.Writer.(*partitionedWriter); ok {
+		frame.partition(c)
+	}
+	http.SetCookie(r.Writer, c)
+}
+
+func (r *Request) DropCookie(name string) {
+	r.SetCookie(name, "", -time.Second)
+}
+
+var b64 = base64.RawURLEncoding

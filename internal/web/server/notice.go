@@ -1,0 +1,44 @@
+package server
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// A notice is a flash message that shows a form's result on the next page. It travels in a short-lived cookie,
+// protected by a MAC.
+const (
+	CookieNotice = "hf_notice"
+	noticeLife   = time.Minute
+	noticeMax    = 512 // maximum length of the text, in bytes
+)
+
+func (r *Request) SetNotice(kind page.NoticeKind, text string) {
+	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
+	r.SetCookie(CookieNotice, r.server.cfg.Secret.SignCookie("notice", b), noticeLife)
+}
+
+func (r *Request) takeNotice() *page.Notice {
+	c, err := r.Cookie(CookieNotice)
+	if err != nil || r.Method != http.MethodGet {
+		return nil
+	}
+	r.DropCookie(CookieNotice)
+	b := r.server.cfg.Secret.OpenCookie("notice", c.Value)
+	if len(b) == 0 {
+		return nil
+	}
+	return &page.Notice{Kind: page.NoticeKind(b[0]), Text: string(b[1:])}
+}
+
+func (r *Request) SetErrorNotice(err error) {
+	status, body := HTTPError(err)
+	r.server.metrics.refusals.WithLabelValues(body.Code).Inc()
+	kind := page.NoticeRefusal
+	if status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
+		kind = page.NoticeFailure
+	}
+	r.SetNotice(kind, ErrorText(r.Language(), err))
+}

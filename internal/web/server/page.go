@@ -1,0 +1,111 @@
+package server
+
+import (
+	"bytes"
+	"crypto/rand"
+	"io"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// This file prepares the frame that all pages have in common, and writes a page.
+
+// PageRequest is a request for an HTML page, with the state needed to render it.
+type PageRequest struct {
+	*Request
+	Locale       *locale.Locale
+	Brand        *brand.Brand
+	View         eventcache.View // zero if the page does not belong to an event
+	Frame        page.Frame
+	Policy       page.PolicyOptions
+	IsFirstVisit bool // the browser sent no identifying cookie, so it has no hold
+}
+
+// NewPage collects the state needed to render a page. It gives a new browser a cookie with a random secret, from
+// which the CSRF tokens of its forms are derived.
+func (r *Request) NewPage() *PageRequest {
+	p := &PageRequest{Request: r, Locale: r.Language()}
+	if r.Event != nil {
+		p.View = r.Event.View(r.server.cfg.Now())
+	}
+	p.IsFirstVisit = !r.Visitor.HasSecret && r.Visitor.Account.Kind == eventspec.Anonymous && r.CookieValue(CookieTab) == ""
+	r.EnsureSecret()
+	nonce := rand.Text()
+	p.Frame = page.Frame{
+		Locale:    p.Locale,
+		Languages: r.languages(),
+		Nonce:     nonce,
+		CSRF:      r.server.CSRF(&p.Visitor),
+		Notice:    r.takeNotice(),
+	}
+	p.applyBrand()
+	if r.URL.Query().Has(LanguageField) {
+		r.SetCookie(CookieLanguage, p.Locale.Tag, VisitorLife)
+	}
+	if back, err := r.RedirectTarget(r.FormValue("back")); err == nil && strings.HasPrefix(back, "http") {
+		p.Frame.Back = &page.Link{Text: p.Locale.Text("Back to the shop"), URL: back}
+	}
+	p.Policy = page.PolicyOptions{Nonce: nonce, Ancestors: r.ancestors()}
+	p.Frame.Embeddable = len(p.Policy.Ancestors) > 0
+	return p
+}
+
+func (p *PageRequest) Render(status int, render func(io.Writer) error) error {
+	var b bytes.Buffer
+	if err := render(&b); err != nil {
+		return err
+	}
+	if p.Policy.Pay.Provider != "" {
+		// A wallet opens a pop-up, which reports back through its opener.
+		p.Writer.Header().Set("Cross-Origin-Opener-Policy", "same-origin-allow-popups")
+	}
+	return p.html(status, httpcache.Response{Body: b.Bytes(), Policy: p.server.cfg.Pages.Policy(p.Policy)})
+}
+
+// Redirect sends the browser to another page of the event.
+func (p *PageRequest) Redirect(path string) error {
+	return p.SeeOther("/e/" + url.PathEscape(p.Event.Ref.Name) + path)
+}
+
+// RedirectError sends the browser to another page of the event, which shows the error.
+func (p *PageRequest) RedirectError(err error, path string) error {
+	p.SetErrorNotice(err)
+	return p.Redirect(path)
+}
+
+// Page wraps a function that renders an HTML page, so that it can be used as a handler.
+func Page(next func(*PageRequest) error) Handler {
+	return func(r *Request) error { return next(r.NewPage()) }
+}
+
+// Form wraps the handler of a submitted HTML form, and checks the form's CSRF token before calling it.
+func Form(next func(*PageRequest) error) Handler {
+	return Page(func(p *PageRequest) error {
+		if err := p.CheckCSRF(); err != nil {
+			return err
+		}
+		return next(p)
+	})
+}
+
+// ConfirmPage shows a page on which the visitor must confirm what a link does. Its button posts the link's parameters
+// to the same path.
+func (r *Request) ConfirmPage(v page.ConfirmView) error {
+	p := r.NewPage()
+	v.Frame, v.Action = p.Frame, r.URL.Path
+	query := r.URL.Query()
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		v.Fields = append(v.Fields, page.Field{Name: name, Value: query.Get(name)})
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return r.server.cfg.Pages.Confirm(w, v) })
+}

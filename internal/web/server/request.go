@@ -1,0 +1,82 @@
+package server
+
+import (
+	"context"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+)
+
+// This file parses HTTP requests: the sender's identity, IP address and language, and the request body.
+
+// Handler answers a request. It either writes a response or returns an error, which Server.fail then writes.
+type Handler func(*Request) error
+
+// Request is an HTTP request, together with values that are parsed from it once and shared by all handlers.
+type Request struct {
+	*http.Request
+	server  *Server
+	Writer  http.ResponseWriter
+	Address netip.Addr // the visitor's, also behind trusted proxies
+	Visitor Visitor
+	// IdempotencyKey lets the shard recognise a retried API request. Empty means none.
+	IdempotencyKey string
+	// Event is the event that the URL path refers to, either by name or through one of its holds or orders. It is nil
+	// if the path refers to no event.
+	Event *eventcache.Event
+	// SessionRecord is what Server.sessionStatus has read about the visitor for this request, or nil.
+	SessionRecord *holdfast.Visitor
+}
+
+// idempotencyKeyMax is the maximum length of the Idempotency-Key header, in bytes.
+const idempotencyKeyMax = 128
+
+// CheckIdempotencyKey returns an error if the Idempotency-Key header is too long.
+func (r *Request) CheckIdempotencyKey() error {
+	if len(r.IdempotencyKey) > idempotencyKeyMax {
+		return apierror.Invalid("idempotency-key", "%d bytes, at most %d", len(r.IdempotencyKey), idempotencyKeyMax)
+	}
+	return nil
+}
+
+// Now returns the time by the frontend's clock.
+func (r *Request) Now() time.Time { return r.server.cfg.Now() }
+
+func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request {
+	r := &Request{
+		Request: from,
+		server:  s,
+		Writer:  partitioned(w, from),
+		Address: s.address(from),
+		Visitor: s.identify(from),
+	}
+	if IsPage(from) {
+		r.Visitor.Token = "" // pages ignore tokens in the Authorization header
+	} else {
+		r.IdempotencyKey = from.Header.Get("Idempotency-Key")
+	}
+	return r
+}
+
+// WithTimeout returns a copy of r whose context ends after d.
+func (r Request) WithTimeout(d time.Duration) (*Request, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(r.Context(), d)
+	r.Request = r.WithContext(ctx)
+	return &r, cancel
+}
+
+// IsPage reports whether the request expects an HTML page rather than an API response.
+func IsPage(r *http.Request) bool {
+	for _, prefix := range []string{"/api/", "/webhooks/", checkout.SettlementPath, "/livez", "/readyz"} {
+		if strings.HasPrefix(r.URL.Path, prefix) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,77 @@
+// Package server has what every handler of a frontend needs: the parsed request, the ways to answer it, errors, cookies,
+// the frame of a page, and the limits that apply before a handler runs. It has no routes of its own.
+//
+// Server.Serve turns a Route into an http.Handler. It reads the visitor's credentials (visitor.go), applies the limits
+// (limits.go), checks the origin (cors.go), and finds the event in the cache. The route's handler reads the body, calls
+// the cluster, and writes the response. If it returns an error, errors.go translates that to an HTTP status and a
+// message, which says what happened to the visitor's seats and when to retry.
+//
+// Under load, package overload refuses new visitors first, then polls, and buyers last.
+package server
+
+import (
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/process/tracing"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+)
+
+// Config configures a Server. The fields that frontend.Config has too are described there.
+type Config struct {
+	Secret *clustersecret.Secrets
+	Events *eventcache.Cache
+	Brands *brand.Cache
+	Pages  *page.Pages
+	Locale *locale.Locale
+
+	PublicURL      string
+	UsesHTTPS      bool // browsers reach the site by TLS
+	TrustedProxies []netip.Prefix
+	Origins        []string
+	ReturnTo       []string
+
+	Gate       *overload.Gate           // sheds load by the class of each route
+	PerAddress *overload.NetworkBuckets // limits the requests of each client network
+	// ReadsOwnBody reports whether the handler of a request reads a large body itself.
+	ReadsOwnBody func(*http.Request) bool
+
+	Registry prometheus.Registerer // gets the metrics of requests
+	Tracer   *tracing.Tracer
+	Log      *slog.Logger
+	Now      func() time.Time
+}
+
+// Server runs the handlers of routes. It is safe for concurrent use.
+type Server struct {
+	cfg           Config
+	metrics       *metrics
+	overloadPages httpcache.Cache // cached error pages for load shedding
+	uploads       atomic.Int64    // requests whose body is being read
+	overLimit     atomic.Uint64   // requests refused by a per-IP or per-buyer limit
+	proxyWarning  sync.Once       // warns once about a proxy that is not in Config.TrustedProxies
+}
+
+// New returns a Server. It starts no goroutine.
+func New(cfg Config) *Server { return &Server{cfg: cfg, metrics: newMetrics(cfg.Registry)} }
+
+// Uploads returns the number of requests whose body has not arrived completely.
+func (s *Server) Uploads() int64 { return s.uploads.Load() }
+
+// OverLimit returns how many requests were refused by a limit of an address or a buyer.
+func (s *Server) OverLimit() uint64 { return s.overLimit.Load() }
+
+// WriteTimeout is the longest that a response may take. Streams extend their own deadline.
+const WriteTimeout = 30 * time.Second

@@ -1,0 +1,260 @@
+package shop
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// EventResponse is the public information about an event: its prices, its sale and its queue.
+type EventResponse struct {
+	ID       string           `json:"id"`
+	Name     string           `json:"name"`
+	Title    string           `json:"title"`
+	Details  *DetailsResponse `json:"details,omitempty"`
+	Currency string           `json:"currency"`
+	Sale     string           `json:"sale" jsonschema_extras:"enumOf=SaleState"`
+	OpensMs  int64            `json:"opens_ms,omitempty"`
+	// When more tickets go on sale, in a later phase or by a release. While it is set, the event is not sold out.
+	MoreTicketsMs int64  `json:"more_tickets_ms,omitempty"`
+	Version       uint32 `json:"version"`
+	Revision      uint64 `json:"revision"`
+	Free          int    `json:"free"`
+	Held          int    `json:"held"`
+	Paying        int    `json:"paying"`
+	Sold          int    `json:"sold"`
+	Total         int    `json:"total"`
+	SeatsPerHold  int    `json:"seats_per_hold"`
+	SeatsPerBuyer int    `json:"seats_per_buyer,omitempty"`
+	Identity      string `json:"identity" jsonschema_extras:"enumOf=Identity"`
+	// What a limit per buyer is worth.
+	IdentityStrength string                   `json:"identity_strength"`
+	Challenge        string                   `json:"challenge" jsonschema_extras:"enumOf=Challenge"`
+	Tiers            []eventcache.Tier        `json:"tiers"`
+	Sections         []eventcache.Section     `json:"sections"`
+	Allocations      []string                 `json:"allocations,omitempty"`
+	Phases           []PhaseResponse          `json:"phases,omitempty"`
+	Questions        []QuestionResponse       `json:"questions,omitempty"`
+	Queue            *queuehttp.QueueResponse `json:"queue,omitempty"`
+	ServerTimeMs     int64                    `json:"server_time_ms"`
+}
+
+// QuestionResponse is a question that buyers answer at the checkout.
+type QuestionResponse struct {
+	Name      string   `json:"name"`
+	Label     string   `json:"label"`
+	Type      string   `json:"type" jsonschema_extras:"enumOf=QuestionKind"`
+	PerTicket bool     `json:"per_ticket"`
+	Required  bool     `json:"required"`
+	Choices   []string `json:"choices,omitempty"`
+	URL       string   `json:"url,omitempty"` // a page with more, such as the terms
+}
+
+// DetailsResponse describes an event, its date and its venue. Times are given in the venue's time zone.
+type DetailsResponse struct {
+	// Events with the same show are its dates.
+	Show        string `json:"show,omitempty"`
+	Description string `json:"description,omitempty"` // Markdown
+	// Path of the picture on this server.
+	Picture string `json:"picture,omitempty"`
+	Venue   string `json:"venue,omitempty"`
+	Address string `json:"address,omitempty"`
+	// IANA name of the venue's time zone.
+	TimeZone string `json:"time_zone,omitempty"`
+	// With the offset of the venue's time zone.
+	DoorsAt    string   `json:"doors_at,omitempty" jsonschema:"format=date-time"`
+	StartsAt   string   `json:"starts_at,omitempty" jsonschema:"format=date-time"`
+	EndsAt     string   `json:"ends_at,omitempty" jsonschema:"format=date-time"`
+	Performers []string `json:"performers,omitempty"`
+}
+
+func newDetailsResponse(spec *eventspec.Spec) *DetailsResponse {
+	d := &spec.Details
+	if !d.Starts.IsSet() && d.Venue.Name == "" {
+		return nil
+	}
+	at := func(t eventspec.LocalTime) string {
+		if !t.IsSet() {
+			return ""
+		}
+		return eventinfo.VenueTime(t, spec.TimeZone.Name).Format(time.RFC3339)
+	}
+	out := &DetailsResponse{
+		Show:        d.Show,
+		Description: d.Description,
+		Venue:       d.Venue.Name,
+		Address:     d.Venue.Address,
+		TimeZone:    spec.TimeZone.Name,
+		DoorsAt:     at(d.Doors),
+		StartsAt:    at(d.Starts),
+		EndsAt:      at(d.Ends),
+		Performers:  d.Performers,
+	}
+	if d.Picture.Width > 0 {
+		out.Picture = eventinfo.PicturePath(spec)
+	}
+	return out
+}
+
+type EventListResponse struct {
+	Events       []eventSummaryResponse `json:"events"`
+	ServerTimeMs int64                  `json:"server_time_ms"`
+}
+
+type eventSummaryResponse struct {
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Title string `json:"title"`
+}
+
+func (s *Service) listEvents(r *server.Request) error {
+	list, err := s.cfg.Events.List(r.Context())
+	if err != nil {
+		return err
+	}
+	out := EventListResponse{Events: []eventSummaryResponse{}, ServerTimeMs: s.cfg.Now().UnixMilli()}
+	for _, e := range list {
+		if e.Published {
+			out.Events = append(out.Events, eventSummaryResponse{ID: e.ID.String(), Name: e.Name, Title: e.Title})
+		}
+	}
+	return r.JSON(http.StatusOK, out)
+}
+
+func (s *Service) getEvent(r *server.Request) error {
+	v := r.Event.View(s.cfg.Now())
+	return r.JSON(http.StatusOK, newEventResponse(&v, s.cfg.Now()))
+}
+
+func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
+	spec := &v.Event.Spec
+	rules := spec.HoldRules.WithDefaults()
+	response := EventResponse{
+		ID:       v.Event.ID.String(),
+		Name:     spec.Name,
+		Title:    spec.Title,
+		Details:  newDetailsResponse(spec),
+		Currency: string(spec.Currency),
+		Sale:     v.Sale.String(),
+		OpensMs:  spec.Queue.SaleMs,
+		Version:  v.Event.Version,
+		Revision: uint64(v.Revision),
+		Free:     v.Stock.Free,
+		Held:     v.Stock.Held,
+		Paying:   v.Stock.Paying,
+		Sold:     v.Stock.Sold,
+		Total: present.TotalSeats(
+			v.Event.Total,
+		),
+		SeatsPerHold:     int(rules.SeatsPerHold),
+		SeatsPerBuyer:    int(rules.SeatsPerBuyer),
+		Identity:         signin.IdentityNames[spec.Queue.Identity],
+		IdentityStrength: signin.IdentityStrength[spec.Queue.Identity],
+		Challenge:        queue.ChallengeNames[spec.Queue.Challenge],
+		ServerTimeMs:     now.UnixMilli(),
+	}
+	response.MoreTicketsMs = holdfast.WallMs(v.Event.MoreTicketsAt)
+	response.Tiers = eventcache.Tiers(v.Event)
+	for i := range response.Tiers {
+		response.Tiers[i].Free = &v.Tiers[i].Free
+	}
+	for i := range spec.Sections {
+		sec, n := &spec.Sections[i], &v.Sections[i]
+		response.Sections = append(
+			response.Sections,
+			eventcache.Section{
+				Index:   i,
+				Name:    sec.Name,
+				Tier:    int(sec.Tier.Index()),
+				General: sec.General(),
+				Free:    &n.Free,
+				Total:   present.TotalSeats(*n),
+			},
+		)
+	}
+	for _, a := range spec.Allocations {
+		response.Allocations = append(response.Allocations, a.Name)
+	}
+	for _, q := range spec.Questions {
+		response.Questions = append(
+			response.Questions,
+			QuestionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL},
+		)
+	}
+	response.Phases = newPhaseResponses(spec, now)
+	if spec.Queue.Enabled {
+		q := queuehttp.NewQueueResponse(v)
+		response.Queue = &q
+	}
+	return response
+}
+
+// getMap serves the layout of an event's seats. It contains no seat states (see getSeats), so it rarely changes.
+func (s *Service) getMap(r *server.Request) error {
+	g := r.Event.Summary(s.cfg.Now()).Geometry
+	httpcache.Share(r.Writer.Header(), "public, max-age=30")
+	return r.Cacheable(g.ETag, g.Document)
+}
+
+// getSeats serves the current state of every seat. The response depends only on the revision (version number) of the
+// seat states, not on which frontend serves it.
+func (s *Service) getSeats(r *server.Request) error {
+	body, revision := r.Event.SeatsDocument(s.cfg.Now())
+	if body == nil {
+		return &holdfast.Error{
+			Kind:       holdfast.Unavailable,
+			Message:    "the seats are not known here yet",
+			RetryAfter: server.RetryAfterDefault,
+		}
+	}
+	httpcache.Share(r.Writer.Header(), httpcache.ForOneSecond)
+	return r.Cacheable(`"r`+strconv.FormatUint(uint64(revision), 10)+`"`, body)
+}
+
+// PhaseResponse is a phase of the sale, which opens and closes by itself.
+type PhaseResponse struct {
+	Name     string `json:"name"`
+	OpensMs  int64  `json:"opens_ms"`
+	ClosesMs int64  `json:"closes_ms,omitempty"` // absent if the phase has no end
+	Open     bool   `json:"open"`
+	// Who may buy: codes are access codes, invited are mail addresses.
+	Audience    string `json:"audience" jsonschema_extras:"enumOf=Audience"`
+	WaitingRoom bool   `json:"waiting_room"`
+}
+
+// AudienceNames maps each audience (who may buy during a sale phase) to its name in the HTTP API.
+var AudienceNames = map[eventspec.Audience]string{
+	eventspec.ForEveryone:  "everyone",
+	eventspec.ForCodes:     "codes",
+	eventspec.ForAddresses: "invited",
+}
+
+func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []PhaseResponse) {
+	current := spec.PhaseAt(now.UnixMilli())
+	for i := range spec.Phases {
+		p := &spec.Phases[i]
+		phases = append(
+			phases,
+			PhaseResponse{
+				Name:        p.Name,
+				OpensMs:     p.Opens.UnixMs,
+				ClosesMs:    spec.PhaseEndMs(i),
+				Open:        i == current && p.Opens.UnixMs <= now.UnixMilli(),
+				Audience:    AudienceNames[p.Audience],
+				WaitingRoom: p.WaitingRoom,
+			},
+		)
+	}
+	return phases
+}

@@ -1,0 +1,242 @@
+package shop
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file serves the list of events, and an event's page.
+
+// listedEventsMax is the maximum number of events on the page that lists them. The limit exists because the frontend
+// must subscribe to the changes of every listed event.
+const listedEventsMax = 50
+
+// listedDatesMax limits the dates of one show on that page. The page of each date has them all.
+const listedDatesMax = 8
+
+func (s *Service) listPage(p *server.PageRequest) error {
+	shows, err := s.shows(p, listedEventsMax, listedDatesMax, func(holdfast.EventSummary) bool { return true })
+	if err != nil {
+		return err
+	}
+	return p.Render(
+		http.StatusOK,
+		func(w io.Writer) error { return s.cfg.Pages.List(w, page.ListView{Frame: p.Frame, Shows: shows}) },
+	)
+}
+
+// The shows method returns the wanted events that are published and not over, up to limits for all and for each show.
+// Events that are different dates of the same show are grouped together.
+func (s *Service) shows(
+	p *server.PageRequest,
+	eventsMax, datesMax int,
+	wanted func(holdfast.EventSummary) bool,
+) ([]page.ListedShow, error) {
+	list, err := s.cfg.Events.List(p.Context())
+	if err != nil {
+		return nil, err
+	}
+	var events []*eventcache.View
+	counts := map[eventspec.ShowKey]int{}
+	for _, e := range list {
+		show := eventspec.ShowKey{Organization: e.Organization, Name: e.Show}
+		if !e.Published || !e.OffloadedAt.IsZero() || !wanted(e) || len(events) == eventsMax ||
+			counts[show] == datesMax {
+			continue
+		}
+		event, err := s.cfg.Events.Get(p.Context(), e.Name)
+		if err != nil {
+			continue // skip events that are being created or do not fit in the cache
+		}
+		if view := event.Summary(s.cfg.Now()); !view.Event.Spec.IsOver(s.cfg.Now().UnixMilli()) {
+			events = append(events, &view)
+			counts[show]++
+		}
+	}
+	var shows []page.ListedShow
+	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *eventspec.Spec { return &v.Event.Spec }) {
+		listed := page.ListedShow{EventHead: present.EventHeadOf(p, &dates[0].Event.Spec)}
+		for _, v := range dates {
+			date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(v, s.cfg.Now())}
+			for i, tier := range v.Event.Spec.Tiers {
+				price, first := v.Event.FullPrice(holdfast.TierIndex(i), 0), date.From.Currency == ""
+				if !tier.Extra && !tier.Removed && (first || price.AmountMinor < date.From.AmountMinor) {
+					date.From = price
+				}
+			}
+			if listed.Dates = append(listed.Dates, date); date.Where != listed.Where {
+				listed.Where = ""
+			}
+		}
+		shows = append(shows, listed)
+	}
+	return shows, nil
+}
+
+// otherDates returns the other events that are performances of the same show as this event.
+func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
+	spec := &p.View.Event.Spec
+	if spec.Details.Show == "" && len(p.View.Event.Dates) == 0 {
+		return nil
+	}
+	shows, _ := s.shows(p, eventspec.DatesMax, eventspec.DatesMax, func(e holdfast.EventSummary) bool {
+		return e.Show == spec.ShowName() && e.Organization == spec.Organization && e.ID != p.Event.Ref.ID
+	})
+	if len(shows) == 0 { // also after an error: the page then lacks the other dates
+		return nil
+	}
+	return shows[0].Dates
+}
+
+// redirectToNextDate answers a request for the page of a show, which no event is named after. It reports whether a show
+// of this name has a date to come. If several organizations have one, the oldest counts.
+func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
+	list, _ := s.cfg.Events.List(r.Context()) // after an error, there is no such page
+	var next *eventspec.Spec
+	for _, listed := range list {
+		if listed.Show != show || !listed.Published || !listed.OffloadedAt.IsZero() ||
+			next != nil && listed.Organization != next.Organization {
+			continue
+		}
+		if e, err := s.cfg.Events.Get(r.Context(), listed.Name); err == nil && !e.Spec().IsOver(s.cfg.Now().UnixMilli()) &&
+			e.Spec().Status != eventspec.StatusCancelled &&
+			(next == nil || e.Spec().Details.Starts.UnixMs < next.Details.Starts.UnixMs) {
+			next = e.Spec()
+		}
+	}
+	if next != nil {
+		http.Redirect(
+			r.Writer,
+			r.Request,
+			(&url.URL{Path: "/e/" + next.Name, RawQuery: r.URL.RawQuery}).String(),
+			http.StatusFound,
+		)
+	}
+	return next != nil
+}
+
+func (s *Service) eventPage(r *server.Request) error {
+	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
+		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see deploy/proxies.
+		r.Writer.Header().Set("Vary", "Cookie, Accept-Language")
+		return r.SharedPage("", r.Language(), s.writeEvent)
+	}
+	p := r.NewPage()
+	v := s.personalEventView(p)
+	render := func(w io.Writer, frame page.Frame) error {
+		return s.cfg.Pages.Event(w, s.completeEventView(p, v, frame))
+	}
+	if v.Hold != nil || v.Join.Challenge.Kind != "" || v.Join.OpensInMs > 0 {
+		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
+	}
+	join := &v.Join
+	return p.RenderVariant(fmt.Sprint(v.InQueue, v.Admitted, v.NeedsCode, join.NeedsMail, join.NeedsAccount), render)
+}
+
+// isNewcomer reports whether the request can be answered with the shared, cached copy of the event page. The visitor
+// must have none of this site's cookies, and the event must have a queue that can be joined without an email address or
+// an access code.
+func isNewcomer(r *server.Request) bool {
+	rules, query := &r.Event.Spec().Queue, r.URL.Query()
+	return rules.Enabled && rules.Identity != eventspec.ByLink && codecheck.Audience(r.Event) != eventspec.ForCodes &&
+		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(server.LanguageField) && !query.Has("back")
+}
+
+func (s *Service) writeEvent(p *server.PageRequest, w io.Writer) error {
+	v := s.personalEventView(p)
+	return s.cfg.Pages.Event(w, s.completeEventView(p, v, p.Frame))
+}
+
+// personalEventView returns the part of the event's page that depends on the visitor.
+func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
+	v := page.EventView{HasQueue: p.View.Event.Spec.Queue.Enabled, NeedsCode: codecheck.NeedsCode(p)}
+	if q, ok := s.cfg.Queue.EntryEvenIfExpired(p); ok && v.HasQueue {
+		v.InQueue = true
+		v.Admitted = q.Token.Status(p.View.Queue).State == holdfast.EntryAdmitted
+	} else if v.HasQueue {
+		v.Join = s.cfg.Queue.JoinFormView(p)
+	}
+	if h, ok := s.OpenHold(p); ok {
+		v.Hold = present.Hold(p, h)
+		ShowTimer(p, h, queue.Status{})
+	}
+	return v
+}
+
+// completeEventView adds the frame, and what is the same for all visitors.
+func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, frame page.Frame) page.EventView {
+	spec := &p.View.Event.Spec
+	d := &spec.Details
+	v.Frame, v.Event, v.Sale, v.Tiers = frame, present.EventHead(p), present.CurrentSale(p), present.Tiers(p)
+	v.Ends, v.Performers = eventinfo.TimeOfDay(d.Ends, spec, p.Locale), d.Performers
+	v.ContactName, v.ContactMail = d.Contact.Name, d.Contact.Mail
+	v.PerBuyer, v.PerHold = int(spec.HoldRules.SeatsPerBuyer), present.SeatsPerHold(p)
+	if d.Starts.IsSet() {
+		v.Calendar = calendarPath(spec)
+	}
+	v.Structured, v.OtherDates = s.structuredData(p), s.otherDates(p)
+	v.Draw, v.Phases, v.Extras = queuehttp.DrawFacts(p), present.Phases(p), present.Extras(p, nil)
+	return v
+}
+
+// structuredData returns the event's structured data for search engines.
+func (s *Service) structuredData(p *server.PageRequest) map[string]any {
+	spec, site, picture := &p.View.Event.Spec, s.cfg.PublicURL, ""
+	if spec.Details.Picture.Width > 0 {
+		picture = site + eventinfo.PicturePath(spec)
+	}
+	var offers []eventinfo.Offer
+	for _, t := range present.Tiers(p) {
+		offers = append(offers, eventinfo.Offer{Name: t.Name, Price: t.Price, Available: t.Free > 0,
+			MoreLater: !p.View.Event.MoreTicketsAt.IsZero()})
+	}
+	return eventinfo.StructuredData(spec, site+"/e/"+url.PathEscape(spec.Name), picture, offers)
+}
+
+func calendarPath(spec *eventspec.Spec) string {
+	return "/e/" + url.PathEscape(spec.Name) + "/calendar.ics"
+}
+
+// calendarFile serves the event as an iCalendar file.
+func (s *Service) calendarFile(r *server.Request) error {
+	view := r.Event.Summary(s.cfg.Now())
+	address := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name)
+	l := r.Language()
+	file := eventinfo.Calendar(r.LookUpBrand().Spec(l, &view.Event.Spec), address, view.Event.Version, s.cfg.Now(), l)
+	if file == nil {
+		return apierror.NotFound("calendar entry")
+	}
+	return r.Bytes(http.StatusOK, eventinfo.CalendarType, file)
+}
+
+func (s *Service) pictureFile(r *server.Request) error {
+	picture, hash, err := r.Event.Picture(r.Context(), s.cfg.Client)
+	if err != nil {
+		return err
+	}
+	kind := http.DetectContentType(picture)
+	// Never serve an upload that is not an image. This is a safeguard: uploads are validated too.
+	if !strings.HasPrefix(kind, "image/") {
+		return apierror.NotFound("picture")
+	}
+	if spec := r.Event.Spec(); hash == spec.Details.Picture.Hash && r.RequestURI == eventinfo.PicturePath(spec) {
+		httpcache.Share(r.Writer.Header(), httpcache.Forever)
+	}
+	return r.Bytes(http.StatusOK, kind, picture)
+}

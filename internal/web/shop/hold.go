@@ -1,0 +1,464 @@
+package shop
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/codecheck"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// CreateHoldRequest is the request body for holding seats. It may combine Best (best available), Seats (specific seats)
+// and General (general admission). Either all requested seats are held, or none.
+//
+// Extras gives the quantity of each add-on, such as parking, by name. A request that changes an existing hold may
+// consist of Extras alone; a new hold needs seats.
+type CreateHoldRequest struct {
+	Best    *BestRequest         `json:"best,omitempty"`
+	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`
+	General *GeneralRequest      `json:"general,omitempty"`
+	// The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.
+	Wish *seatwish.Wish `json:"wish,omitempty"`
+	// How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only
+	// extras.
+	Extras map[string]int `json:"extras,omitempty"`
+	// The buyers need wheelchair spaces: best then takes one, and seats beside it for companions.
+	Accessible bool `json:"accessible,omitempty"`
+	// Access code: some phases of a sale need one, and it can unlock seats.
+	Code string `json:"code,omitempty"`
+}
+
+type BestRequest struct {
+	Count      int  `json:"count"`
+	Tier       *int `json:"tier,omitempty"`
+	Section    *int `json:"section,omitempty"`
+	AllowSplit bool `json:"allow_split,omitempty"` // accept seats that are not adjacent
+}
+
+type GeneralRequest struct {
+	Section int `json:"section"`
+	Count   int `json:"count"`
+}
+
+// HoldResponse is a hold as its buyer sees it.
+type HoldResponse struct {
+	ID    string                 `json:"id"`
+	Event string                 `json:"event"`
+	State string                 `json:"state" jsonschema_extras:"enumOf=HoldState"`
+	Seats []present.SeatResponse `json:"seats"`
+	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
+	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
+	Amount        holdfast.Money `json:"amount"` // with fees and tax
+	DeadlineMs    int64          `json:"deadline_ms"`
+	RemainingMs   int64          `json:"remaining_ms"`
+	// The buyer can ask for more time. Set only when the hold is read or extended.
+	Extendable     bool   `json:"extendable,omitempty"`
+	Attempt        uint32 `json:"attempt,omitempty"`
+	RemainingLimit *int   `json:"remaining_limit,omitempty"` // how many more seats the buyer may take
+	// LogIndex is the position in the shard's Raft log at which the hold had this state.
+	LogIndex uint64 `json:"log_index"`
+}
+
+// CookieHold names the cookie that stores the id of the browser's last hold. Pages use it to find the hold. Do not
+// rename it: browsers would lose their holds.
+const CookieHold = "hf_hold"
+
+// withBuyer wraps a handler that creates a hold, and identifies the buyer for it. If the visitor cookie is missing, it
+// sets one first: without a waiting room, a request for seats can be a browser's very first request.
+func (s *Service) withBuyer(next func(*server.Request, client.HoldRef) error) server.Handler {
+	return func(r *server.Request) error {
+		if r.Visitor.Token == "" && r.Event.Spec().Queue.Identity == eventspec.Anonymous {
+			r.EnsureSecret()
+		}
+		ref, err := s.HoldRef(r, holdfast.HoldID{})
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
+	}
+}
+
+func (s *Service) createHold(r *server.Request, ref client.HoldRef) error {
+	var body CreateHoldRequest
+	if err := r.ReadJSON(&body); err != nil {
+		return err
+	}
+	if body.Wish != nil {
+		if err := s.cfg.Queue.TakeTurn(r); err != nil {
+			return err
+		}
+	}
+	hold, err := s.holdSeats(r, ref, &body)
+	if err != nil {
+		return err
+	}
+	r.SetCookie(CookieHold, hold.ID.String(), server.VisitorLife)
+	return s.writeNewSeats(r, http.StatusCreated, hold)
+}
+
+// holdSeats reserves the seats that body asks for. If ref names an existing hold, it replaces that hold's seats;
+// otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
+func (s *Service) holdSeats(r *server.Request, ref client.HoldRef, body *CreateHoldRequest) (hold holdfast.Hold, err error) {
+	code := cmp.Or(body.Code, codecheck.StoredCode(r))
+	claim, err := body.claim(r.Event, ref)
+	if err != nil {
+		return hold, err
+	}
+	claim.Code = s.cfg.Codes.AccessCode(r, code)
+	done, err := s.limitSeats(r, ref.Hold, body.seatCount())
+	if err != nil {
+		return hold, err
+	}
+	err = s.cfg.Codes.UseCode(r, code, codecheck.WrongCode, func() error {
+		hold, err = s.sendClaim(r, ref, claim)
+		return err
+	})
+	if errors.Is(err, holdfast.SoldOut) && !r.Event.Settings().MoreTicketsAt.IsZero() {
+		err = errMoreTicketsLater
+	}
+	done(hold, err)
+	return hold, err
+}
+
+// sendClaim asks the shard for a new hold or, if ref names one, to change that hold's seats. It records the latency,
+// from which the waiting room decides how fast to admit visitors.
+func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim command.Hold) (hold holdfast.Hold, err error) {
+	began := time.Now()
+	if ref.Hold.IsZero() {
+		hold, err = s.cfg.Checkout.Claim(r.Context(), ref, &claim)
+	} else {
+		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, swapOf(ref.Hold, claim))
+	}
+	if !errors.Is(err, holdfast.Invalid) {
+		r.Event.HoldLatencies.Record(began)
+	}
+	if err == nil {
+		r.Event.HoldLatencies.RecordSuccess(began)
+	}
+	return hold, err
+}
+
+func swapOf(id holdfast.HoldID, claim command.Hold) *command.Swap {
+	return &command.Swap{Buyer: claim.Buyer, Hold: id, Allocation: claim.Allocation, Selections: claim.Selections,
+		Code: claim.Code}
+}
+
+// seatCount returns how many seats a valid request asks for, not counting add-ons such as parking.
+func (body *CreateHoldRequest) seatCount() int {
+	n := len(body.Seats)
+	if body.Best != nil {
+		n += body.Best.Count
+	}
+	if body.General != nil {
+		n += body.General.Count
+	}
+	if body.Wish != nil {
+		n += body.Wish.Count
+	}
+	return n
+}
+
+// claim validates the HTTP request and converts it to a command for the cluster. The caller must add the access
+// code.
+func (body *CreateHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim command.Hold, err error) {
+	claim.Buyer = ref.Buyer
+	if claim.Selections, err = body.selections(); err != nil {
+		return claim, err
+	}
+	// Sort the add-ons by name, so that a retried request produces an identical command.
+	for _, name := range slices.Sorted(maps.Keys(body.Extras)) {
+		section, err := event.Spec().FindExtra(name, body.Extras[name])
+		if err != nil {
+			return claim, err
+		}
+		claim.Selections = append(claim.Selections,
+			command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(body.Extras[name])})
+	}
+	if len(claim.Selections) == 0 || ref.Hold.IsZero() && len(claim.Selections) == len(body.Extras) {
+		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
+	}
+	claim.Allocation, err = body.allocation(event)
+	return claim, err
+}
+
+// selections converts the request to seat selections and validates them. The shard validates them too, but its errors
+// do not name the JSON field.
+func (body *CreateHoldRequest) selections() (list []command.SeatSelection, err error) {
+	if body.Wish != nil {
+		if body.Best != nil || len(body.Seats) > 0 || body.General != nil || body.Accessible {
+			return nil, apierror.Invalid("wish", "only extras and a code can go with it")
+		}
+		selection, err := body.Wish.Selection()
+		return []command.SeatSelection{selection}, err
+	}
+	if body.Best != nil {
+		selection, err := body.Best.selection()
+		if err != nil {
+			return nil, err
+		}
+		if body.Accessible {
+			selection.Kind, selection.Adjacent = command.SelectWheelchair, false
+		}
+		list = append(list, selection)
+	}
+	if len(body.Seats) > holdfast.UnitsPerHoldMax {
+		return nil, apierror.Invalid(
+			"seats",
+			"%d seats were given; give at most %d",
+			len(body.Seats),
+			holdfast.UnitsPerHoldMax,
+		)
+	}
+	if len(body.Seats) > 0 {
+		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: body.Seats})
+	}
+	if g := body.General; g != nil {
+		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
+			return nil, apierror.Invalid(
+				"general.count",
+				"the count is %d, but must be 1 to %d",
+				g.Count,
+				holdfast.UnitsPerHoldMax,
+			)
+		}
+		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
+			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
+		}
+		list = append(
+			list,
+			command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Count:   uint8(g.Count),
+				Section: holdfast.SectionIndex(g.Section),
+			},
+		)
+	}
+	return list, nil
+}
+
+func (b *BestRequest) selection() (command.SeatSelection, error) {
+	out := command.SeatSelection{
+		Kind:     command.SelectBest,
+		Count:    uint8(b.Count),
+		Section:  holdfast.AnySection,
+		Tier:     holdfast.AnyTier,
+		Adjacent: !b.AllowSplit,
+	}
+	if b.Count < 1 || b.Count > holdfast.UnitsPerHoldMax {
+		return out, apierror.Invalid(
+			"best.count",
+			"the count is %d, but must be 1 to %d",
+			b.Count,
+			holdfast.UnitsPerHoldMax,
+		)
+	}
+	if b.Section != nil {
+		if *b.Section < 0 || *b.Section >= int(holdfast.AnySection) {
+			return out, apierror.Invalid("best.section", "there is no section %d", *b.Section)
+		}
+		out.Section = holdfast.SectionIndex(*b.Section)
+	}
+	if b.Tier != nil {
+		if *b.Tier < 0 || *b.Tier >= int(holdfast.AnyTier) {
+			return out, apierror.Invalid("best.tier", "there is no tier %d", *b.Tier)
+		}
+		out.Tier = holdfast.TierIndex(*b.Tier)
+	}
+	return out, nil
+}
+
+// allocation returns the pool of seats to pick from: the wheelchair seats if the request needs one, otherwise the
+// public seats. A request cannot name any other pool; those are unlocked by access codes.
+func (body *CreateHoldRequest) allocation(event *eventcache.Event) (holdfast.AllocationIndex, error) {
+	field := "accessible"
+	if body.Wish != nil && body.Wish.Wheelchairs > 0 {
+		field = "wish.wheelchairs"
+	} else if !body.Accessible {
+		return holdfast.Public, nil
+	}
+	if a := event.Spec().Accessible.Allocation; a != holdfast.Public {
+		return a, nil
+	}
+	return 0, apierror.Invalid(field, "the event has no wheelchair spaces")
+}
+
+// writeNewSeats sends the response to a request that created a hold or changed its seats.
+func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hold) error {
+	event, spec := r.Event.Settings(), r.Event.Spec()
+	if len(spec.Prices.Steps) > 0 && spec.PriceTypes() > 1 { // the tier's prices may not be those of these tickets
+		if read, err := s.cfg.Client.GetHold(r.Context(), r.Event.Ref, hold.ID); err == nil &&
+			slices.Equal(read.Seats, hold.Seats) {
+			hold.TypePrices = read.TypePrices
+		}
+	}
+	out := s.newHoldResponse(event, hold)
+	if len(hold.Tickets) == 0 { // each seat costs just the price of its tier
+		for _, seat := range hold.Seats {
+			tier := event.Layout.Tier(seat)
+			out.Seats = append(out.Seats, present.DescribeSeat(event, holdfast.Ticket{Seat: seat, Tier: tier,
+				Extra: event.Layout.IsExtra(seat), Amounts: holdfast.Amounts{PriceMinor: event.Price(tier, 0)}}))
+		}
+	}
+	if spec.HoldRules.SeatsPerBuyer > 0 {
+		out.RemainingLimit = &hold.RemainingLimit
+	}
+	return r.JSON(status, out)
+}
+
+func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldResponse {
+	remaining, seats := hold.TimeLeft(), present.SeatResponses(event, hold.Tickets)
+	for i, t := range hold.Tickets {
+		seats[i].PriceTypes = priceTypeResponses(event, hold, t)
+	}
+	return HoldResponse{ID: hold.ID.String(), Event: event.Name, State: hold.State.String(),
+		Seats: seats, OrderFeeMinor: hold.OrderFee.Total(), Amount: hold.Total(),
+		RemainingMs: remaining.Milliseconds(), DeadlineMs: s.cfg.Now().Add(remaining).UnixMilli(),
+		Attempt: uint32(hold.Attempt), LogIndex: hold.LogPosition.Index}
+}
+
+// WithHold wraps a handler whose URL path names a hold. It looks up the hold's event and identifies the buyer.
+func (s *Service) WithHold(next func(*server.Request, client.HoldRef) error) server.Handler {
+	return func(r *server.Request) error {
+		id, err := holdfast.ParseHoldID(r.PathValue("hold"))
+		if err != nil || id.Event() == 0 { // handlers take the zero id to mean "no hold yet"
+			return apierror.NotFound("hold")
+		}
+		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
+			return err
+		}
+		ref, err := s.HoldRef(r, id)
+		if err != nil {
+			return err
+		}
+		return next(r, ref)
+	}
+}
+
+func (s *Service) getHold(r *server.Request, ref client.HoldRef) error {
+	hold, err := s.cfg.Checkout.HoldOfBuyer(r.Context(), ref.Event, ref.Buyer, ref.Hold)
+	if err != nil {
+		return err
+	}
+	out := s.newHoldResponse(r.Event.Settings(), hold)
+	out.Extendable = mayExtend(r, hold)
+	return r.JSON(http.StatusOK, out)
+}
+
+// changeHold exchanges the seats of a hold. If the new seats cannot be held, the buyer keeps the old ones.
+func (s *Service) changeHold(r *server.Request, ref client.HoldRef) error {
+	var body CreateHoldRequest
+	if err := r.ReadJSON(&body); err != nil {
+		return err
+	}
+	hold, err := s.holdSeats(r, ref, &body)
+	if err != nil {
+		return err
+	}
+	return s.writeNewSeats(r, http.StatusOK, hold)
+}
+
+func (s *Service) releaseHold(r *server.Request, ref client.HoldRef) error {
+	if err := s.release(r.Context(), ref); err != nil {
+		return err
+	}
+	return r.NoContent()
+}
+
+// release frees the seats of a hold. It also succeeds if the hold has already ended.
+func (s *Service) release(ctx context.Context, ref client.HoldRef) error {
+	ref.CoolDown = true
+	err := s.cfg.Checkout.Release(ctx, ref)
+	if errors.Is(err, holdfast.HoldReleased) || errors.Is(err, holdfast.HoldExpired) {
+		err = nil
+	}
+	if err == nil {
+		s.cfg.Holds.End(ref.Hold)
+	}
+	return err
+}
+
+// errMoreTicketsLater replaces holdfast.SoldOut while the event has tickets that go on sale later.
+var errMoreTicketsLater = apierror.New(http.StatusConflict, "more_tickets_later",
+	"no matching seats are on sale now, and no seats were taken; more tickets go on sale later")
+
+// HoldRef identifies the buyer who sent a request, applies the per-buyer rate limit, and returns a reference to that
+// buyer's hold. Pass a zero id for a hold that is yet to be created.
+func (s *Service) HoldRef(r *server.Request, id holdfast.HoldID) (client.HoldRef, error) {
+	buyer, err := s.cfg.Queue.IdentifyBuyer(r)
+	if err != nil {
+		return client.HoldRef{}, err
+	}
+	return client.HoldRef{IdempotencyKey: r.IdempotencyKey, Event: r.Event.Ref, Buyer: buyer, Hold: id}, nil
+}
+
+// OpenHold returns the visitor's current, unsold hold for this event. It first tries the hold id in the browser's
+// cookie. Then it asks the shard, which also knows holds that the browser has not seen, such as a waitlist offer.
+func (s *Service) OpenHold(p *server.PageRequest) (holdfast.Hold, bool) {
+	key, err := s.cfg.SignIn.QueueKey(p.Request)
+	if err != nil || p.IsFirstVisit {
+		return holdfast.Hold{}, false
+	}
+	ifOpen := func(id holdfast.HoldID) (holdfast.Hold, bool) {
+		h, err := s.cfg.Checkout.HoldOfBuyer(p.Context(), p.Event.Ref, key.Buyer(), id)
+		return h, err == nil && h.State != holdfast.HoldSold
+	}
+	if id, ok := LastHold(p); ok {
+		if h, ok := ifOpen(id); ok {
+			return h, true
+		}
+	}
+	var record holdfast.Visitor
+	if p.SessionRecord != nil && p.SessionRecord.Buyer == key.Buyer() {
+		record = *p.SessionRecord
+	} else {
+		record, err = queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, key.Buyer(), client.AllowStale())
+	}
+	if err != nil || len(record.Holds) == 0 {
+		return holdfast.Hold{}, false
+	}
+	h, ok := ifOpen(record.Holds[0])
+	if !ok {
+		return holdfast.Hold{}, false
+	}
+	p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+	return h, true
+}
+
+// LastHold returns the hold id from the browser's cookie, if that hold belongs to this event.
+func LastHold(p *server.PageRequest) (holdfast.HoldID, bool) {
+	id, err := holdfast.ParseHoldID(p.CookieValue(CookieHold))
+	return id, err == nil && id.Event() == p.Event.Ref.ID
+}
+
+// SetExtras sets the quantities of extras, such as parking, in a hold. On error it returns h unchanged.
+func (s *Service) SetExtras(p *server.PageRequest, h holdfast.Hold, extras map[string]int) (holdfast.Hold, error) {
+	body := CreateHoldRequest{Extras: extras}
+	ref := client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}
+	claim, err := body.claim(p.Event, ref)
+	if err == nil {
+		_, err = s.cfg.Checkout.Swap(p.Context(), ref, swapOf(h.ID, claim))
+	}
+	if err != nil {
+		return h, err
+	}
+	next, err := s.cfg.Client.GetHold(p.Context(), p.Event.Ref, h.ID)
+	if err != nil {
+		return h, err
+	}
+	return next, nil
+}

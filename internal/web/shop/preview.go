@@ -1,0 +1,26 @@
+package shop
+
+import (
+	"io"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/web/eventcache"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// PreviewEvent writes an event's page as buyers get it, even for a draft. The dashboard has checked who is asking.
+// picture is the address at which that person can load the event's picture.
+func (s *Service) PreviewEvent(r *server.Request, e view.Event, picture string) error {
+	r.Event = eventcache.Snapshot(e, s.cfg.Now())
+	r.Event.Challenger = s.cfg.Queue.Challenger(e.ID)
+	p := r.NewPage()
+	p.Frame.Languages, p.Frame.Embeddable, p.Policy.Ancestors = nil, false, nil
+	p.Frame.Notice = &page.Notice{Text: "This is a preview. Its buttons and links work once the event is published."}
+	v := s.completeEventView(p, s.personalEventView(p), p.Frame)
+	if v.Event.Picture != nil {
+		v.Event.Picture.URL = picture
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Event(w, v) })
+}

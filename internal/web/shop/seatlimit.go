@@ -1,0 +1,45 @@
+package shop
+
+import (
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// seatsPerNetworkMin is how many seats the visitors from one IP network may always hold, even if few seats are
+// free.
+const seatsPerNetworkMin = 20
+
+// holdsRetry is how long visitors are told to wait when their IP network holds too many seats. By then, some of
+// those seats have probably been paid for and no longer count.
+const holdsRetry = 5 * time.Second
+
+// limitSeats returns an error if holding count more seats would give the visitor's IP network too large a share of the
+// free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. id is the hold
+// whose seats are being replaced, or zero for a new hold. A waiting room does not replace this limit, because
+// one person can pose as many visitors there too.
+func (s *Service) limitSeats(r *server.Request, id holdfast.HoldID, count int) (done func(holdfast.Hold, error), err error) {
+	if count == 0 {
+		return func(holdfast.Hold, error) {}, nil
+	}
+	now, perHold := s.cfg.Now(), int(r.Event.Spec().HoldRules.WithDefaults().SeatsPerHold)
+	free := r.Event.Summary(now).Stock.Free / s.cfg.Frontends
+	count = min(count, perHold) // the shard refuses larger requests anyway
+	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, id, count, free, max(seatsPerNetworkMin, perHold), now)
+	if !ok {
+		return nil, r.LimitExceeded(
+			holdsRetry,
+			"people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds",
+		)
+	}
+	return func(hold holdfast.Hold, err error) {
+		if err != nil {
+			s.cfg.Holds.Release(r.Event.Ref.ID, r.Address, taken)
+			return
+		}
+		seats := slices.DeleteFunc(slices.Clone(hold.Seats), r.Event.Settings().Layout.IsExtra)
+		s.cfg.Holds.Confirm(r.Event.Ref.ID, r.Address, hold.ID, len(seats), taken, now.Add(hold.Remaining))
+	}, nil
+}

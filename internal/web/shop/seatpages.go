@@ -1,0 +1,222 @@
+package shop
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/floorplan"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/seatwish"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// This file serves the pages on which buyers choose seats.
+
+// codeForm checks the access code that a visitor entered on the event page.
+func (s *Service) codeForm(p *server.PageRequest) error {
+	code := p.PostFormValue("code")
+	if err := s.cfg.Codes.CheckAudience(p.Request, code); err != nil {
+		return p.RedirectError(err, "")
+	}
+	s.cfg.Codes.SetCodeCookie(p.Request, code)
+	if p.Event.Spec().Queue.Enabled {
+		return p.Redirect("/queue")
+	}
+	return p.Redirect("/seats")
+}
+
+func (s *Service) seatsPage(p *server.PageRequest) error {
+	if p.URL.Query().Has("section") && p.View.Event.Spec.Queue.Enabled {
+		// This is how the map is used without JavaScript. The page is shown even if the shard does not hear of it.
+		_, _, _ = s.cfg.Queue.ReportActivity(p.Request)
+	}
+	session := s.cfg.Queue.SessionOrNone(p)
+	v := page.SeatsView{Request: seatRequest(p.Request), ReadOnly: p.View.Event.Spec.Queue.Enabled &&
+		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
+	v.Nearest = nearestChoices(p)
+	render := func(w io.Writer, frame page.Frame) error { return s.cfg.Pages.Seats(w, completeSeatsView(p, v, frame)) }
+	h, held := s.OpenHold(p)
+	ShowTimer(p, h, session)
+	if held {
+		v.Hold = present.Hold(p, h)
+		v.Hold.Seats = WithPriceTypeChoices(p, h, v.Hold.Seats)
+		return p.Render(http.StatusOK, func(w io.Writer) error { return render(w, p.Frame) })
+	}
+	return p.RenderVariant(fmt.Sprint(v.ReadOnly), render)
+}
+
+// completeSeatsView adds the frame, and what is the same for all visitors.
+func completeSeatsView(p *server.PageRequest, v page.SeatsView, frame page.Frame) page.SeatsView {
+	spec := &p.View.Event.Spec
+	v.Frame, v.Event, v.Sale = frame, present.EventHead(p), present.CurrentSale(p)
+	v.Tiers, v.Sections, v.Plan, v.Revision = present.Tiers(p), present.Sections(p), translatedPlan(p), p.View.Revision
+	v.PriceTypes, v.PerHold, v.RemainingLimit = present.PriceTypes(p, 0, nil), present.SeatsPerHold(p), -1
+	v.Accessible = spec.Accessible.Allocation != holdfast.Public
+	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
+		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
+	return v
+}
+
+// seatRequest reads, from the query string, the initial values of the form that asks for the best available seats.
+func seatRequest(r *server.Request) page.SeatRequest {
+	v := page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection}
+	if n, err := strconv.ParseUint(r.FormValue("count"), 10, 8); err == nil && n > 0 {
+		v.Count = int(n)
+	}
+	if n, err := strconv.ParseUint(r.FormValue("section"), 10, 16); err == nil {
+		v.Section = holdfast.SectionIndex(n)
+	}
+	if n, err := strconv.ParseUint(r.FormValue("tier"), 10, 8); err == nil {
+		v.Tier = holdfast.TierIndex(n)
+	}
+	return v
+}
+
+// seatQuery returns the query string from which seatRequest reads the values of the submitted form again.
+func seatQuery(r *server.Request) string {
+	asked := seatRequest(r)
+	query := fmt.Sprint("?count=", asked.Count)
+	if asked.Section != holdfast.AnySection {
+		query += fmt.Sprintf("&section=%d", asked.Section)
+	}
+	if asked.Tier != holdfast.AnyTier {
+		query += fmt.Sprintf("&tier=%d", asked.Tier)
+	}
+	return query
+}
+
+// readBestSeatsForm reads the submitted form for the best available seats.
+func readBestSeatsForm(r *server.Request) BestRequest {
+	number := func(field string) *int {
+		if n, err := strconv.Atoi(r.PostFormValue(field)); err == nil {
+			return &n
+		}
+		return nil
+	}
+	best := BestRequest{Tier: number("tier"), Section: number("section")}
+	if n := number("count"); n != nil {
+		best.Count = *n
+	}
+	return best
+}
+
+// holdFormRequests converts the submitted form to the requests to try in turn: one for the best numbered seats, and one
+// for standing places that match the form's section and price. There is at least one.
+func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
+	best, code := readBestSeatsForm(p.Request), p.PostFormValue("code")
+	seats := &CreateHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
+	matches := func(wanted *int, index int) bool { return wanted == nil || *wanted == index }
+	var standing []page.Section
+	var standingTotal, tierTotal int
+	seated := false
+	for _, s := range present.Sections(p) {
+		switch {
+		case !matches(best.Section, int(s.Index)):
+		case !s.General:
+			seated = true
+		case matches(best.Tier, int(s.Tier)) && (!seats.Accessible || best.Section != nil):
+			standing, standingTotal = append(standing, s), standingTotal+s.Total
+		}
+	}
+	for _, tier := range present.Tiers(p) {
+		if matches(best.Tier, int(tier.Index)) {
+			tierTotal += tier.Total
+		}
+	}
+	if len(standing) == 0 || seated && tierTotal > standingTotal {
+		requests = append(requests, seats)
+	}
+	// If no standing section has room, ask for one only to learn from the shard why not.
+	at := slices.IndexFunc(standing, func(s page.Section) bool { return s.Free >= best.Count })
+	if at >= 0 || len(requests) == 0 {
+		general := &GeneralRequest{Section: int(standing[max(at, 0)].Index), Count: best.Count}
+		requests = append(requests, &CreateHoldRequest{General: general, Code: code})
+	}
+	return requests
+}
+
+// holdForm handles the form that asks for the best available seats, and creates a hold for them. If the visitor already
+// has an open hold, its seats are exchanged for the new ones.
+func (s *Service) holdForm(p *server.PageRequest) error {
+	if choice := seatwish.Parse(p.PostFormValue("wish"), &p.View.Event.Spec); choice != nil {
+		return s.holdWish(p, choice, true)
+	}
+	ref, err := s.HoldRef(p.Request, holdfast.HoldID{})
+	if err != nil {
+		return p.RedirectError(err, "/seats")
+	}
+	if open, ok := s.OpenHold(p); ok {
+		ref.Hold = open.ID
+	}
+	var h holdfast.Hold
+	for _, request := range holdFormRequests(p) {
+		h, err = s.holdSeats(p.Request, ref, request)
+		if !errors.Is(err, holdfast.SoldOut) && !errors.Is(err, holdfast.NotEnough) &&
+			!errors.Is(err, errMoreTicketsLater) {
+			break
+		}
+	}
+	switch {
+	case errors.Is(err, holdfast.SessionRequired):
+		return s.redirectWithoutSession(p, err)
+	case errors.Is(err, holdfast.SoldOut) && hasFreeSeats(p, seatRequest(p.Request)):
+		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
+		return p.Redirect("/seats" + seatQuery(p.Request))
+	case errors.Is(err, holdfast.SoldOut):
+		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
+	case err != nil:
+		return p.RedirectError(err, "/seats")
+	default:
+		p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
+		return p.Redirect("/checkout")
+	}
+}
+
+// hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A buyer
+// then needs another choice rather than the waitlist.
+func hasFreeSeats(p *server.PageRequest, asked page.SeatRequest) bool {
+	free := func(counts []holdfast.Counts, i int) bool { return i >= len(counts) || counts[i].Free > 0 }
+	return p.View.Stock.Free > 0 && free(p.View.Sections, int(asked.Section)) && free(p.View.Tiers, int(asked.Tier))
+}
+
+func (s *Service) releaseForm(p *server.PageRequest) error {
+	ref, err := s.HoldRef(p.Request, holdfast.HoldID{})
+	if err != nil {
+		return p.RedirectError(err, "/checkout")
+	}
+	h, held := s.OpenHold(p)
+	if !held {
+		p.SetNotice(
+			page.NoticeInfo,
+			p.Locale.Text("You have no reserved seats. Your reservation may have run out."),
+		)
+		return p.Redirect("/seats")
+	}
+	ref.Hold = h.ID
+	if err := s.release(p.Context(), ref); err != nil {
+		return p.RedirectError(err, "/checkout")
+	}
+	p.SetNotice(page.NoticeSuccess, p.Locale.Text("Your seats were released. Nothing was charged."))
+	return p.Redirect("/seats")
+}
+
+// translatedPlan returns the drawing of the hall, with the texts of its shapes in the page's language.
+func translatedPlan(p *server.PageRequest) *floorplan.Plan {
+	plan := p.View.Geometry.Plan
+	if plan == nil || !p.Brand.Translates(p.Locale) {
+		return plan
+	}
+	translated := *plan
+	translated.Shapes = slices.Clone(plan.Shapes)
+	for i, shape := range plan.Shapes {
+		translated.Shapes[i].Text = p.Brand.Text(p.Locale, shape.Text)
+	}
+	return &translated
+}

@@ -1,0 +1,311 @@
+package shop
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/mailer"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// JoinWaitlistRequest describes the seats that a visitor wants to be offered when other buyers return theirs.
+type JoinWaitlistRequest struct {
+	Count   int  `json:"count"`
+	Tier    *int `json:"tier,omitempty"`
+	Section *int `json:"section,omitempty"` // needed to choose between seats and general admission
+	// Mail is the address to which offers are sent. It is required for visitors without a queue entry. It counts
+	// only after its owner has opened the link that is mailed to it, unless the visitor is signed in with it.
+	Mail string `json:"mail,omitempty"`
+}
+
+type WaitlistResponse struct {
+	Joined bool   `json:"joined"`
+	Rank   uint32 `json:"rank"`            // people ahead on the list
+	Token  string `json:"token,omitempty"` // new queue token; the visitor polls with it to learn of an offer
+	// A link was mailed. Until it is opened, no offers are mailed, and a visitor without a queue entry has not joined.
+	ConfirmationSent bool `json:"confirmation_sent,omitempty"`
+}
+
+// waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
+const waitlistJoinsPerMinute = 10
+
+// waitlistPageVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who never
+// joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
+// visitor's identity.
+func (s *Service) waitlistVisitor(r *server.Request) (queuehttp.Entry, error) {
+	entry, err := s.cfg.Queue.OwnEntry(r)
+	if errors.Is(err, signin.ErrTokenMissing) && entry.TokenText == "" {
+		entry.Token.Key, err = s.cfg.SignIn.QueueKey(r)
+	}
+	return entry, err
+}
+
+func (s *Service) joinWaitlist(r *server.Request) error {
+	entry, err := s.waitlistVisitor(r)
+	var body JoinWaitlistRequest
+	if err == nil {
+		err = r.ReadJSON(&body)
+	}
+	if err != nil {
+		return err
+	}
+	response, err := s.addToWaitlist(r, &entry, body)
+	if err != nil {
+		return err
+	}
+	return r.JSON(http.StatusOK, response)
+}
+
+func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
+	body JoinWaitlistRequest) (response WaitlistResponse, err error) {
+	hasToken := entry.TokenText != ""
+	if hasToken {
+		if err := s.cfg.Queue.VerifyToken(r, entry); err != nil {
+			return response, err
+		}
+	}
+	best := BestRequest{Count: body.Count, Tier: body.Tier, Section: body.Section}
+	if best.Section == nil {
+		best.Section = standingSection(r.Event.Spec(), body.Tier)
+	}
+	want, err := best.selection()
+	if err != nil {
+		return response, err
+	}
+	if tiers := r.Event.Spec().Tiers; int(want.Tier) < len(tiers) && tiers[want.Tier].Extra {
+		return response, apierror.Invalid("tier", "the waitlist is for tickets, not for extras")
+	}
+	wish := waitlistWish{Key: entry.Token.Key[:], Token: entry.TokenText, Count: want.Count, Tier: want.Tier,
+		Section: want.Section}
+	if !hasToken || body.Mail != "" {
+		if !s.canMailOffers() {
+			return response, signin.ErrTokenMissing
+		}
+		to, err := person.Clean(person.Person{Mail: body.Mail})
+		if err != nil {
+			return response, err
+		}
+		wish.Mail, wish.Language = to.Mail, r.Language().Tag
+	}
+	// A mailed offer holds seats for hours, so a made-up address must not get one.
+	verified, _ := s.cfg.SignIn.VerifiedAddress(r)
+	now, confirm := wish, wish.Mail != "" && mailer.NormalizeAddress(wish.Mail) != mailer.NormalizeAddress(verified)
+	if confirm {
+		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
+			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
+		}
+		if err := s.cfg.Mailer.LimitLinks(r, mailer.Waitlist, wish.Mail); err != nil {
+			return response, err
+		}
+		now.Mail = ""
+	}
+	if hasToken || !confirm {
+		if err := s.submitWish(r, entry, now); err != nil {
+			return response, err
+		}
+	}
+	if response.ConfirmationSent = confirm; confirm {
+		if err := s.mailWaitlistLink(r, wish); err != nil {
+			return response, err
+		}
+	}
+	if hasToken {
+		// Mark the queue token as waitlisted, so that each poll by this visitor checks the shard for offered seats. An
+		// admitted visitor needs no mark, because their polls always go to the shard.
+		if entry.Token.State != queue.TokenAdmitted {
+			entry.Token.State = queue.TokenWaitlisted
+		}
+		response.Token = s.cfg.Queue.IssueToken(r, entry)
+	}
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
+	// It is not an error if the shard has no record of the visitor. This request may be a retry, and the visitor may
+	// have been removed from the waitlist since the first try.
+	if errors.Is(err, holdfast.NotFound) {
+		err = nil
+	}
+	response.Joined, response.Rank = record.Waitlisted, record.WaitlistRank
+	return response, err
+}
+
+// standingSection returns the index of the first standing (general-admission) section in the given tier, or in any tier
+// if tier is nil. It returns nil if the tier has numbered seats. A waitlist entry for a tier with only standing places
+// needs this section, because an entry without a section matches only numbered seats.
+func standingSection(spec *eventspec.Spec, tier *int) (section *int) {
+	wanted := func(t holdfast.TierIndex) bool { return tier == nil || *tier == int(t) }
+	for i, s := range spec.Sections {
+		for _, row := range s.Rows {
+			if wanted(row.Tier.Or(s.Tier.Index())) {
+				return nil
+			}
+		}
+		if section == nil && s.General() && wanted(s.Tier.Index()) && !spec.IsExtra(holdfast.SectionIndex(i)) {
+			section = &i
+		}
+	}
+	return section
+}
+
+// submitWish puts the visitor on the waitlist. If the wish has a mail address, that must have been confirmed.
+func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish waitlistWish) (err error) {
+	join := command.JoinWaitlist{Proof: entry.EntryRef(r).Proof(), WithoutEntry: entry.TokenText == "",
+		Count: wish.Count, Tier: wish.Tier, Section: wish.Section}
+	if wish.Mail != "" {
+		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
+			return r.LimitExceeded(
+				wait,
+				"too many requests to join the waitlist; nothing was changed: try again in a minute",
+			)
+		}
+		var random [6]byte
+		_, _ = rand.Read(random[:]) // crypto/rand does not fail
+		join.Offer = holdfast.NewOfferID(r.Event.Ref.ID, s.cfg.Now(), random)
+		to := person.Person{Mail: wish.Mail, Language: wish.Language}
+		if join.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, join.Offer, to); err != nil {
+			return err
+		}
+	}
+	return queue.JoinWaitlist(r.Context(), s.cfg.Client, entry.BuyerRef(r), &join)
+}
+
+func (s *Service) leaveWaitlist(r *server.Request) error {
+	entry, err := s.waitlistVisitor(r)
+	if err == nil {
+		err = s.removeFromWaitlist(r, &entry)
+	}
+	if err != nil {
+		return err
+	}
+	return r.NoContent()
+}
+
+// removeFromWaitlist takes the visitor off the waitlist.
+func (s *Service) removeFromWaitlist(r *server.Request, entry *queuehttp.Entry) error {
+	if entry.TokenText != "" {
+		if err := s.cfg.Queue.VerifyToken(r, entry); err != nil {
+			return err
+		}
+	}
+	ref := entry.BuyerRef(r)
+	err := queue.LeaveWaitlist(r.Context(), s.cfg.Client, ref)
+	// QueueNotOpen means that the event has neither a queue nor waitlist entries, so there is nothing to leave.
+	if errors.Is(err, holdfast.QueueNotOpen) {
+		return nil
+	}
+	return err
+}
+
+// waitlistPageVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the visitor
+// never joined the queue, only token.Key is set in the result.
+func (s *Service) waitlistPageVisitor(p *server.PageRequest) (queuehttp.Entry, error) {
+	if entry, ok := s.cfg.Queue.RenewedEntry(p); ok {
+		return entry, nil
+	}
+	key, err := s.cfg.SignIn.QueueKey(p.Request)
+	return queuehttp.Entry{Token: queue.Token{Key: key}}, err
+}
+
+func (s *Service) waitlistPage(p *server.PageRequest) error {
+	if p.FormValue(WaitlistLinkField) != "" {
+		return s.confirmWaitlistPage(p)
+	}
+	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p), Tiers: present.Tiers(p),
+		Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
+		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers()}
+	if p.View.Queue != nil {
+		v.Length = int(p.View.Queue.Waitlisted)
+	}
+	entry, err := s.waitlistPageVisitor(p)
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.TokenText != "")
+	if err == nil && !p.IsFirstVisit {
+		if record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, entry.Token.Key.Buyer()); err == nil {
+			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
+			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
+				if h, ok := s.OpenHold(p); ok {
+					v.Offer = present.Hold(p, h)
+				}
+			}
+		}
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Waitlist(w, v) })
+}
+
+func (s *Service) waitlistForm(p *server.PageRequest) error {
+	if p.PostFormValue(WaitlistLinkField) != "" {
+		return s.confirmWaitlistForm(p)
+	}
+	var response WaitlistResponse
+	entry, err := s.waitlistPageVisitor(p)
+	if err != nil {
+		return p.RedirectError(err, "/queue") // the visitor must sign in first, which the queue page offers
+	}
+	if p.PostFormValue("action") == "leave" {
+		err = s.removeFromWaitlist(p.Request, &entry)
+	} else {
+		best := readBestSeatsForm(p.Request)
+		response, err = s.addToWaitlist(p.Request, &entry, JoinWaitlistRequest{Count: best.Count, Tier: best.Tier,
+			Section: best.Section, Mail: p.PostFormValue("mail")})
+	}
+	switch {
+	case errors.Is(err, holdfast.SessionRequired):
+		return p.RedirectError(signin.ErrTokenMissing, "/queue")
+	case err != nil:
+		return p.RedirectError(err, "/waitlist")
+	case response.ConfirmationSent:
+		p.SetNotice(page.NoticeInfo,
+			p.Locale.Text("We have sent you a link. Open it within one hour to get offers by email."))
+	}
+	return p.Redirect("/waitlist")
+}
+
+// offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
+// once, because mail scanners open links automatically.
+func (s *Service) offerPage(p *server.PageRequest) error {
+	v := page.ConfirmView{
+		Frame:   p.Frame,
+		Title:   p.Locale.Text("Tickets are available for you"),
+		Message: present.EventHead(p).Title,
+		Button:  p.Locale.Text("Show my offer"),
+		Action:  p.URL.EscapedPath(),
+		Fields: []page.Field{{Name: "t",
+			Value: p.FormValue("t")}},
+	}
+	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Confirm(w, v) })
+}
+
+// offerForm accepts an emailed waitlist offer by transferring the held seats to the visitor who submits the form. The
+// emailed link deliberately does not act as a sign-in. If it did, a recipient who forwarded the link to a friend could
+// later see the friend's order.
+func (s *Service) offerForm(p *server.PageRequest) error {
+	raw, err := base64.RawURLEncoding.DecodeString(p.PostFormValue("t"))
+	id, valid := s.cfg.Secret.Keys(clustersecret.ForOrderLinks, p.Event.Ref.ID).Cut(raw, "offer link")
+	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
+		return apierror.NotFound("offer")
+	}
+	ref, err := s.HoldRef(p.Request, holdfast.HoldID(id))
+	if err != nil {
+		return p.RedirectError(err, "/queue")
+	}
+	if _, err := conn.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
+		return p.RedirectError(err, "/waitlist")
+	}
+	p.SetCookie(CookieHold, ref.Hold.String(), server.VisitorLife)
+	return p.Redirect("/waitlist")
+}
+
+// canMailOffers reports whether visitors can leave a mail address, to which offers are then sent.
+func (s *Service) canMailOffers() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }

@@ -1,0 +1,92 @@
+package shop
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/page"
+	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+	"github.com/holdfast-db/holdfast/internal/web/signin"
+)
+
+// This file confirms the mail address of a visitor who joins the waitlist. The request waits in the mailed link,
+// encrypted, so an address that is never confirmed is stored nowhere.
+
+// waitlistWish is a request to join the waitlist.
+type waitlistWish struct {
+	Key            []byte // the visitor's holdfast.QueueKey
+	Token          string // the visitor's queue token; empty means none
+	Mail, Language string // Mail is empty if offers are not mailed
+	Count          uint8
+	Tier           holdfast.TierIndex
+	Section        holdfast.SectionIndex
+	Until          int64 // when the link expires, in Unix seconds
+}
+
+const (
+	WaitlistLinkField = "confirm"
+	WaitlistLinkLife  = time.Hour // the texts of the mail and the pages name it
+)
+
+var errWaitlistLink = apierror.New(http.StatusGone, "link_expired",
+	"this link is incomplete or older than one hour; join the waitlist again")
+
+func waitlistLinkPurpose(r *server.Request) []byte {
+	return []byte("waitlist " + r.Event.Ref.ID.String())
+}
+
+func (s *Service) mailWaitlistLink(r *server.Request, wish waitlistWish) error {
+	wish.Until = s.cfg.Now().Add(WaitlistLinkLife).Unix()
+	plain, err := json.Marshal(wish)
+	if err != nil {
+		return err
+	}
+	l, letter := r.Language(), s.cfg.Mailer.Letter(r)
+	title := letter.Brand.Text(l, r.Event.Spec().Title)
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/waitlist?" + WaitlistLinkField + "=" +
+		s.cfg.Secret.Encrypt(waitlistLinkPurpose(r), plain)
+	letter.Subject = l.Text("Confirm your address for the waitlist")
+	letter.Paragraphs = []string{l.Text("Open this link to get offers for {title} from the waitlist:", "title", title)}
+	letter.Buttons = []brand.Link{{Text: l.Text("Join the waitlist"), URL: link}}
+	letter.Footnote = l.Text("It works for one hour, on any device. If you did not ask for it, ignore it.")
+	return s.cfg.Mailer.SendNow(r, wish.Mail, letter)
+}
+
+// confirmWaitlistPage shows a button instead of confirming at once, because mail scanners open links.
+func (s *Service) confirmWaitlistPage(p *server.PageRequest) error {
+	return p.ConfirmPage(page.ConfirmView{Title: p.Locale.Text("Confirm your address for the waitlist"),
+		Message: present.EventHead(p).Title, Button: p.Locale.Text("Join the waitlist")})
+}
+
+// confirmWaitlistForm puts the visitor who asked for the link on the waitlist, whichever browser opens it.
+func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
+	var wish waitlistWish
+	plain, ok := s.cfg.Secret.Decrypt(waitlistLinkPurpose(p.Request), p.PostFormValue(WaitlistLinkField))
+	if !ok || json.Unmarshal(plain, &wish) != nil || s.cfg.Now().Unix() > wish.Until || !s.canMailOffers() {
+		return p.RedirectError(errWaitlistLink, "/waitlist")
+	}
+	var entry queuehttp.Entry
+	copy(entry.Token.Key[:], wish.Key)
+	// The token was verified when the link was made. It does not parse if a new phase has begun since.
+	if token, err := s.cfg.Queue.ParseToken(wish.Token, p.Event); err == nil {
+		entry.Token, entry.TokenText = token, wish.Token
+	}
+	switch err := s.submitWish(p.Request, &entry, wish); {
+	case errors.Is(err, holdfast.SessionRequired):
+		return p.RedirectError(signin.ErrTokenMissing, "/queue")
+	case err != nil:
+		return p.RedirectError(err, "/waitlist")
+	}
+	s.cfg.Mailer.LinkOpened(p.Request, s.cfg.Secret.ContactHash(wish.Mail))
+	p.SetNotice(page.NoticeSuccess,
+		p.Locale.Text("You're on the waitlist. We email you when tickets are available for you."))
+	return p.Redirect("/waitlist")
+}

@@ -1,0 +1,22 @@
+package signin
+
+import "github.com/holdfast-db/holdfast/internal/web/server"
+
+const CookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
+
+// EncryptAddress encrypts a mail address for storage in a link or cookie. Only DecryptAddress with the same account can
+// decrypt it.
+func (s *Service) EncryptAddress(a server.Account, address string) string {
+	return s.cfg.Secret.Encrypt(a.Hash[:], []byte(address))
+}
+
+func (s *Service) DecryptAddress(a server.Account, text string) (string, bool) {
+	address, ok := s.cfg.Secret.Decrypt(a.Hash[:], text)
+	return string(address), ok
+}
+
+// VerifiedAddress returns the mail address that the signed-in visitor has proved to own. ok is false if the cookie is
+// missing, or left over from a different account.
+func (s *Service) VerifiedAddress(r *server.Request) (address string, ok bool) {
+	return s.DecryptAddress(r.Visitor.Account, r.CookieValue(CookieMail))
+}

@@ -1,0 +1,102 @@
+package signin
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"net/http"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// IdentityNames maps each way of identifying buyers to its name in the API. An event uses only one of these ways,
+// because a person with two identities could buy twice the ticket limit.
+var IdentityNames = map[eventspec.Identity]string{
+	eventspec.Anonymous:   "anonymous",
+	eventspec.ByLink:      "link",
+	eventspec.ByAccount:   "oidc",
+	eventspec.ByAssertion: "assertion",
+}
+
+// IdentityStrength says, for each way of identifying buyers, how hard it is to get around the ticket limit per person.
+// The API returns this text with the limit.
+var IdentityStrength = map[eventspec.Identity]string{
+	eventspec.Anonymous:   "counts browsers: one person with several browsers or devices counts several times",
+	eventspec.ByLink:      "counts mail addresses: one person with several addresses counts several times",
+	eventspec.ByAccount:   "counts accounts at the sign-in provider: as strong as its rules for opening one",
+	eventspec.ByAssertion: "counts accounts of the shop: as strong as its rules for opening one",
+}
+
+// NewAccount returns the account of a signed-in visitor. kind is the sign-in method, and subject is the visitor's
+// unique name under that method, such as a mail address.
+func (s *Service) NewAccount(kind eventspec.Identity, subject string) server.Account {
+	a := server.Account{Kind: kind}
+	h := hmac.New(sha256.New, s.cfg.Secret.OldestKey(clustersecret.ForAccounts, 0))
+	h.Write([]byte{byte(kind)})
+	h.Write([]byte(subject))
+	h.Sum(a.Hash[:0])
+	return a
+}
+
+func errIdentityRequired(kind eventspec.Identity) error {
+	advice := map[eventspec.Identity]string{eventspec.ByLink: "request a link by mail first", eventspec.ByAccount: "sign in first", eventspec.ByAssertion: "come from the shop that sells this event"}[kind]
+	return &apierror.Error{
+		Status:  http.StatusUnauthorized,
+		Code:    "identity_required",
+		Field:   "identity",
+		Message: fmt.Sprintf("this event requires an identity (%s); %s", IdentityNames[kind], advice),
+	}
+}
+
+// QueueKey returns the key that identifies the visitor in the event's queue. It is the same for all dates of a show, so
+// that the shard can count the visitor's tickets together.
+func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
+	if key, ok := s.TabKey(r); ok {
+		return key, nil
+	}
+	v, event := &r.Visitor, r.Event
+	kind := event.Spec().Queue.Identity
+	if kind != eventspec.Anonymous {
+		if !v.Account.IsGoodFor(event.Spec()) {
+			return holdfast.QueueKey{}, errIdentityRequired(kind)
+		}
+		return s.AccountKey(v.Account, event.FirstDate()), nil
+	}
+	if !v.HasSecret {
+		return holdfast.QueueKey{}, ErrTokenMissing
+	}
+	return AnonymousKey(v, event.Ref.ID, event.FirstDate()), nil
+}
+
+func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {
+	h := hmac.New(sha256.New, s.cfg.Secret.OldestKey(clustersecret.ForAccounts, event))
+	h.Write(a.Hash[:])
+	return holdfast.QueueKey(h.Sum(nil))
+}
+
+// AnonymousKey derives the key that identifies an anonymous visitor in a queue. It hashes the browser's secret with the
+// id of the show's first date, so that the browser cannot be tracked across shows. If an API client chose the secret,
+// the id is left out.
+func AnonymousKey(v *server.Visitor, event, firstDate holdfast.EventID) holdfast.QueueKey {
+	secret := v.Secret
+	if !v.OwnSecret {
+		h := hmac.New(sha256.New, secret[:])
+		_ = binary.Write(h, binary.LittleEndian, uint32(firstDate))
+		if n := v.Rejoins[event]; n > 0 {
+			h.Write([]byte{n})
+		}
+		h.Sum(secret[:0])
+	}
+	return holdfast.QueueKey(sha256.Sum256(secret[:]))
+}
+
+var ErrTokenMissing = apierror.New(
+	http.StatusUnauthorized,
+	"token_missing",
+	"you are not in this event's queue yet; join it first",
+)

@@ -1,0 +1,38 @@
+package signin
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+const TabLife = 2 * time.Hour
+
+// TabPass is what a new tab needs to act as the buyer of a frame.
+type TabPass struct {
+	Event holdfast.EventID
+	Until int64  // Unix seconds
+	Key   []byte // the buyer's holdfast.QueueKey; nil for a visitor who has only the link to an unpaid order
+
+	To      string            `json:",omitempty"` // the page to continue on
+	Cookies map[string]string `json:",omitempty"`
+}
+
+func (s *Service) SignTabPass(purpose string, pass TabPass) string {
+	body, _ := json.Marshal(pass) // numbers and strings cannot fail
+	return s.cfg.Secret.SignCookie(purpose, body)
+}
+
+func (s *Service) OpenTabPass(r *server.Request, purpose, text string) (pass TabPass, ok bool) {
+	ok = text != "" && json.Unmarshal(s.cfg.Secret.OpenCookie(purpose, text), &pass) == nil
+	return pass, ok && pass.Event == r.Event.Ref.ID && s.cfg.Now().Unix() <= pass.Until
+}
+
+// TabKey returns the key of the buyer whose purchase this tab continues, if there is one for the request's event.
+func (s *Service) TabKey(r *server.Request) (key holdfast.QueueKey, ok bool) {
+	pass, ok := s.OpenTabPass(r, "tab", r.CookieValue(server.CookieTab))
+	copy(key[:], pass.Key)
+	return key, ok
+}
