@@ -42,7 +42,8 @@ func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 		c.do(shard, c.hold(shard, event, 1, 1, 2, 3))
 		time.Sleep(500 * time.Millisecond)
 		must(t, follower.FallBack(shard, &older))
-		if err := <-watched; seen < 3 {
+		err = <-watched
+		if seen < 3 {
 			t.Errorf("the watcher saw revision %d, then %v", seen, err)
 		}
 	})

@@ -54,7 +54,9 @@ func (b Block) shift(x float64) Block {
 // at returns the position that is x from the middle of a row, which is depth behind the first row.
 func (b Block) at(x, depth float64) vector {
 	if r := b.Radius + depth; b.Radius > 0 {
-		x, depth = r*math.Sin(x/r), r*math.Cos(x/r)-b.Radius
+		angle := x / r
+		x = r * math.Sin(angle)
+		depth = r*math.Cos(angle) - b.Radius
 	}
 	sin, cos := math.Sincos(b.Turn * math.Pi / 180)
 	return vector{b.X + x*cos - depth*sin, b.Y + x*sin + depth*cos}

@@ -101,7 +101,8 @@ func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func
 		m.Rows, box = append(m.Rows, out), box.Union(seatBox(out.Label.Point))
 	}
 	m.Box = m.Box.Union(box)
-	box.Min.Y, box.Max.Y = box.Min.Y-seatWidth, box.Min.Y
+	box.Max.Y = box.Min.Y
+	box.Min.Y -= seatWidth
 	m.Labels = append(m.Labels, label{Text: rows[0].section.Name, Point: box.Min.Add(box.Max).Div(2)})
 	m.Box = m.Box.Union(box)
 }

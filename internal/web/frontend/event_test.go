@@ -45,7 +45,9 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		code, german := "more_tickets_later", "Weitere Tickets folgen"
 		if !more {
 			spec.Allocations[0].Release = eventspec.LocalTime{}
-			says, never, code, german = never, says, "sold_out", "Ausverkauft"
+			says, never = never, says
+			code = "sold_out"
+			german = "Ausverkauft"
 		}
 		s, b := newTestCluster(t, spec).serve(), newBrowser(t)
 		b.checkout(s, b.hold(s, bestSeats(2)), annsDetails)
