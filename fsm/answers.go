@@ -195,10 +195,7 @@ var viewAnswers = query.Table(
 
 	query.Pages(query.ReportWithPersons,
 		func(sv *StateView, c *query.Call, _ query.None, send func(query.OrderPage) error) error {
-			personOf := sv.Persons(c.Pause)
-			return query.InPages(sv.Orders(c.Event), ordersPerPage, nil, func(orders []holdfast.Order) error {
-				return sendWithPersons(orders, personOf, send)
-			})
+			return sv.sendWithPersons(c.Event, c.Pause, send)
 		}),
 
 	query.Pages(query.DoorList,
@@ -236,7 +233,7 @@ var viewAnswers = query.Table(
 		func(sv *StateView, c *query.Call, _ query.None, send func(holdfast.EventPayments) error) error {
 			s := &sv.state
 			page := holdfast.EventPayments{WallClock: holdfast.WallTime(s.wallMs), Suspended: s.pausedAfterRestore,
-				Currency: sv.event(c.Event).spec.Currency, Ledger: s.eventLedger(c.Event)}
+				Currency: sv.event(c.Event).spec.Currency, Ledger: s.eventLedger(sv.event(c.Event))}
 			page.Cluster, page.RestoreEpoch = c.Cluster, s.restoreEpoch
 			return query.InPages(sv.Payments(c.Event), paymentsPerPage, nil, func(part []holdfast.Payment) error {
 				page.Payments = part
@@ -288,8 +285,12 @@ func (m *Machine) quoteFor(c *query.Call, hold holdfast.HoldID, promo holdfast.P
 func (sv *StateView) ordersWhere(id holdfast.EventID, matches func(*orderRecord) bool) iter.Seq[holdfast.Order] {
 	return func(yield func(holdfast.Order) bool) {
 		s := &sv.state
-		for slot, o := range s.orders.All() {
-			if s.events[s.holds.At(o.Hold).Event].id == id && matches(o) && !yield(s.orderView(slot)) {
+		e := sv.event(id)
+		if e == nil {
+			return
+		}
+		for slot, o := range s.ordersOf(e) {
+			if matches(o) && !yield(s.orderView(slot)) {
 				return
 			}
 		}
@@ -314,30 +315,33 @@ func (sv *StateView) ordersHeldBy(id holdfast.EventID, mail holdfast.MailHash) i
 	}
 }
 
-// sendWithPersons sends orders with the personal data of their buyers and holders, in pages of about personBytesPerPage.
-func sendWithPersons(orders []holdfast.Order, personOf func(holdfast.HoldID) []byte,
-	send func(query.OrderPage) error) error {
-	page, size := query.OrderPage{}, 0
-	for _, o := range orders {
-		if size >= personBytesPerPage {
+// sendWithPersons sends the orders of an event with the personal data of their buyers and holders, in pages of at most
+// ordersPerPage orders and about personBytesPerPage. It calls step for each order.
+func (sv *StateView) sendWithPersons(id holdfast.EventID, step func(), send func(query.OrderPage) error) error {
+	s := &sv.state
+	var page query.OrderPage
+	size := 0
+	for slot, record := range s.ordersOf(sv.event(id)) {
+		if len(page.Orders) == ordersPerPage || size >= personBytesPerPage {
 			if err := send(page); err != nil {
 				return err
 			}
-			page, size = query.OrderPage{}, 0
+			page = query.OrderPage{}
+			size = 0
 		}
-		buyer := personOf(o.ID.Hold())
-		page.Orders, page.Persons, size = append(page.Orders, o), append(page.Persons, buyer), size+len(buyer)
+		step()
+		o := s.orderView(slot)
+		buyer := s.buyerOf(record)
+		page.Orders = append(page.Orders, o)
+		page.Persons = append(page.Persons, buyer)
+		size += len(buyer)
 		for _, t := range o.Tickets {
 			if t.Holder.IsZero() {
 				continue
 			}
-			if holder := personOf(t.Holder.Hold()); holder != nil {
-				page.Holders, size = append(
-					page.Holders,
-					query.Holder{Transfer: t.Holder, Person: holder},
-				), size+len(
-					holder,
-				)
+			if holder := s.holderOf(record, t.Holder); holder != nil {
+				page.Holders = append(page.Holders, query.Holder{Transfer: t.Holder, Person: holder})
+				size += len(holder)
 			}
 		}
 	}

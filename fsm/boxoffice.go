@@ -199,7 +199,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sa
 	counts := func(o *orderRecord, ms int64) bool {
 		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff() && s.holds.At(o.Hold).Event == e.index
 	}
-	for _, o := range s.orders.All() {
+	for _, o := range s.ordersOf(e) {
 		if o.Kind == holdfast.SoldByInvoice {
 			details := s.detailsOf(o)
 			for atMs, minor := range s.invoiceReductions(&details) {

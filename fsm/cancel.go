@@ -16,7 +16,7 @@ func (m *Machine) cancelEvent(e *event, c *command.CancelEvent) holdfast.Outcome
 		return holdfast.OK
 	case e.spec.Status == eventspec.StatusDraft:
 		return e.refuse(c, conflict("status", "the event is a draft that buyers have not seen: delete it instead"))
-	case e.orderCount > 0 && !c.Confirm:
+	case len(e.orders) > 0 && !c.Confirm:
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "status", Text: "all their orders are refunded"}}))
 	}
 
@@ -56,8 +56,8 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 	s, e := &sv.state, sv.event(id)
 	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
-	for _, o := range s.orders.All() {
-		if s.holds.At(o.Hold).Event != e.index || s.ownTickets(o) == 0 {
+	for _, o := range s.ordersOf(e) {
+		if s.ownTickets(o) == 0 {
 			continue
 		}
 		if a.Orders++; a.Mails == 0 {
@@ -69,7 +69,7 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		payer, paid := s.paidIn(o, s.ownTickets(o))
 		toRefund[payer] |= paid
 	}
-	for slot, o := range s.orders.All() {
+	for slot, o := range s.ordersOfShow(e) {
 		tickets := toRefund[s.holds.At(o.Hold).ID.Order()]
 		if tickets == 0 {
 			continue

@@ -374,12 +374,12 @@ func (c *checker) checkEvents() {
 			e.rules,
 		)
 		c.require(
-			e.holdCount == holds[i] && e.orderCount == orders[i],
+			e.holdCount == holds[i] && len(e.orders) == int(orders[i]),
 			RuleEvent,
 			"%s counts %d holds and %d orders, but there are %d and %d",
 			e.id,
 			e.holdCount,
-			e.orderCount,
+			len(e.orders),
 			holds[i],
 			orders[i],
 		)

@@ -91,6 +91,7 @@ func TestCheckFindsEveryInjectedFault(t *testing.T) {
 		"a hold has no timer":                                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.holdTimers.Remove(slots[open]) }},
 		"a hold's timer has another deadline":                   {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.state.holds.Edit(slots[open]).Deadline++ }},
 		"an order has a timer":                                  {RuleWheel, func(m *Machine, e *event, slots []uint32) { m.holdTimers.Add(slots[sold], m.Clock()+1) }},
+		"an order is missing from its event":                    {RuleIndex, func(m *Machine, e *event, slots []uint32) { e.orders = nil }},
 		"an event counts too many holds":                        {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.holdCount++ }},
 		"an event applies other rules than its description has": {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.rules.SeatsPerHold++ }},
 		"an event has no version":                               {RuleEvent, func(m *Machine, e *event, slots []uint32) { e.version = 0 }},

@@ -275,21 +275,10 @@ func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus
 	return v, surplus
 }
 
-// ordersOf returns the orders of an event in the order of sale.
-func (s *state) ordersOf(e *event) iter.Seq[*orderRecord] {
-	return func(yield func(*orderRecord) bool) {
-		for _, o := range s.orders.All() {
-			if s.holds.At(o.Hold).Event == e.index && !yield(o) {
-				return
-			}
-		}
-	}
-}
-
 // ticketsByScan returns the ticket of each scan by slot, or nil for a scan of an unknown ticket.
 func (s *state) ticketsByScan(e *event) []*ticketRecord {
 	tickets := make([]*ticketRecord, e.scans.Slots()+1)
-	for o := range s.ordersOf(e) {
+	for _, o := range s.ordersOf(e) {
 		for _, t := range s.ticketsOf(o) {
 			for slot := range e.scansOf(t) {
 				tickets[slot] = t
@@ -303,7 +292,7 @@ func (s *state) ticketsByScan(e *event) []*ticketRecord {
 func (sv *StateView) DoorList(id holdfast.EventID) iter.Seq[holdfast.DoorTicket] {
 	return func(yield func(holdfast.DoorTicket) bool) {
 		s := &sv.state
-		for o := range s.ordersOf(sv.event(id)) {
+		for _, o := range s.ordersOf(sv.event(id)) {
 			details := s.detailsOf(o)
 			for index, t := range s.ticketsOf(o) {
 				if !yield(s.doorTicket(o, &details, index, t)) {
@@ -331,7 +320,7 @@ func (sv *StateView) Scans(id holdfast.EventID, onlyConflicts bool) iter.Seq[hol
 // Attendance counts the guests of an event, which must exist.
 func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 	s, e := &sv.state, sv.event(id)
-	for o := range s.ordersOf(e) {
+	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
 		for index, t := range s.ticketsOf(o) {
 			if t.Extra {

@@ -81,16 +81,11 @@ func (m *Machine) createEvent(id holdfast.EventID, expectedVersion uint32, spec 
 
 // hasPayments reports whether any payment was ever started for the event.
 func (m *Machine) hasPayments(e *event) bool {
-	if e.units.Total()[holdfast.Paying] > 0 {
+	if e.units.Total()[holdfast.Paying] > 0 || !e.payments.Empty() {
 		return true
 	}
-	for _, p := range m.state.payments.All() {
-		if p.Event == e.index {
-			return true
-		}
-	}
-	for _, o := range m.state.orders.All() {
-		if o.Kind == holdfast.SoldByPayment && m.state.holds.At(o.Hold).Event == e.index {
+	for _, o := range m.state.ordersOf(e) {
+		if o.Kind == holdfast.SoldByPayment {
 			return true
 		}
 	}

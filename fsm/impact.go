@@ -15,7 +15,7 @@ import (
 // impactsOf lists the impacts of replacing the event's description with next, which must keep the numbers of all sold
 // seats and their price types.
 func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
-	if e.orderCount == 0 || e.spec.Status == eventspec.StatusCancelled {
+	if len(e.orders) == 0 || e.spec.Status == eventspec.StatusCancelled {
 		return nil
 	}
 	add := func(applies bool, field string, notice holdfast.NotificationReason, format string, args ...any) {

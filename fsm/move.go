@@ -54,7 +54,7 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 	switch {
 	case e == nil:
 		return holdfast.EventUnknown
-	case e.saleState == holdfast.SaleOpen, e.holdCount+e.orderCount > moveRecordsMax, m.hasRefundEffects(e),
+	case e.saleState == holdfast.SaleOpen, int(e.holdCount)+len(e.orders) > moveRecordsMax, m.hasRefundEffects(e),
 		len(m.state.datesOf(e)) > 0:
 		return holdfast.EventNotMovable
 	case m.state.pausedAfterRestore:
@@ -104,8 +104,8 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 // shard: a refund might get a new ID there, which would change its idempotency key at the payment provider, so it could
 // be paid twice.
 func (m *Machine) hasRefundEffects(e *event) bool {
-	for _, x := range m.state.effects.All() {
-		if x.Event == e.index && x.Kind == holdfast.EffectRefund {
+	for _, x := range m.state.effectsOf(e) {
+		if x.Kind == holdfast.EffectRefund {
 			return true
 		}
 	}

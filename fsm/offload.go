@@ -70,8 +70,8 @@ func (f mailFilter) bitsOf(mail holdfast.MailHash) (bits [4]uint32) {
 
 func (s *state) mailFilterOf(e *event) mailFilter {
 	var hashes []holdfast.MailHash
-	for _, o := range s.orders.All() {
-		if o.Details != 0 && s.holds.At(o.Hold).Event == e.index {
+	for _, o := range s.ordersOf(e) {
+		if o.Details != 0 {
 			details := s.orderDetails.At(o.Details)
 			hashes = append(hashes, details.MailHash)
 			for _, x := range s.transfersOf(details) {
@@ -81,7 +81,7 @@ func (s *state) mailFilterOf(e *event) mailFilter {
 			}
 		}
 	}
-	f := make(mailFilter, 2*e.orderCount+1)
+	f := make(mailFilter, 2*len(e.orders)+1)
 	for _, hash := range hashes {
 		for _, bit := range f.bitsOf(hash) {
 			f[bit/8] |= 1 << (bit % 8)
@@ -192,7 +192,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 func (e *event) isFinished() bool {
 	return e.saleState == holdfast.SaleClosed && e.spec.Status != eventspec.StatusDeleted &&
 		(e.life.Over || e.endMs() == 0 || e.spec.Status == eventspec.StatusCancelled) &&
-		e.holdCount == 0 && e.orderCount <= moveRecordsMax && !e.orderSweeps.running()
+		e.holdCount == 0 && len(e.orders) <= moveRecordsMax && !e.orderSweeps.running()
 }
 
 // eventsWithPendingWork tells, for each index in state.events, whether the event has an effect, a deadline of an unpaid

@@ -39,7 +39,7 @@ func (m *Machine) personChanged(hold holdfast.HoldID, how holdfast.HistoryKind) 
 	}
 }
 
-// OrderFeed returns one page of an event's orders, without personal data. ok is false if the event has no order
+// OrderFeed returns one page of an event's orders, with their buyers' encrypted data. ok is false if the event has no order
 // q.AfterOrder. The callback `step` runs for each record scanned, so that the caller can throttle the scan.
 func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage, ok bool) {
 	s, e := &sv.state, sv.event(id)
@@ -49,12 +49,11 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 	limit := int(min(q.Limit, query.FeedOrdersMax))
 	var slots []uint32
 	ok = q.AfterOrder == holdfast.OrderID{}
-	for slot, o := range s.orders.All() {
+	for slot, o := range s.ordersOf(e) {
 		step()
-		switch h := s.holds.At(o.Hold); {
-		case h.Event != e.index:
+		switch {
 		case !ok:
-			ok = h.ID.Order() == q.AfterOrder
+			ok = s.holds.At(o.Hold).ID.Order() == q.AfterOrder
 		case o.Change > q.AfterChange:
 			slots = append(slots, slot)
 		}
@@ -70,13 +69,10 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 	}
 	page.More = len(slots) > limit
 	for _, slot := range slots[:min(len(slots), limit)] {
-		page.Orders, page.Changes = append(
-			page.Orders,
-			s.orderView(slot),
-		), append(
-			page.Changes,
-			s.orders.At(slot).Change,
-		)
+		o := s.orders.At(slot)
+		page.Orders = append(page.Orders, s.orderView(slot))
+		page.Changes = append(page.Changes, o.Change)
+		page.Persons = append(page.Persons, s.buyerOf(o))
 	}
 	return page, ok
 }
@@ -85,10 +81,6 @@ func answerOrderFeed(sv *StateView, c *query.Call, q query.FeedRequest) (query.F
 	page, ok := sv.OrderFeed(c.Event, q, c.Pause)
 	if !ok {
 		return page, &holdfast.Error{Kind: holdfast.Invalid, Field: "cursor", Message: "it is not from this list"}
-	}
-	personOf := sv.Persons(c.Pause)
-	for i := range page.Orders {
-		page.Persons = append(page.Persons, personOf(page.Orders[i].ID.Hold()))
 	}
 	return page, nil
 }

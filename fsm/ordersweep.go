@@ -43,7 +43,7 @@ func (m *Machine) nextOrderSlot() uint32 { return uint32(m.state.orders.Slots())
 
 // startOrderSweep begins a pass over the event's orders before the slot end. It replaces a pass with the same reason.
 func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end uint32) {
-	if e.orderCount > 0 {
+	if len(e.orders) > 0 {
 		e.orderSweeps[slices.Index(sweepReasons[:], reason)], m.orderSweepRunning = orderSweep{1, end}, true
 	}
 }

@@ -61,6 +61,7 @@ func (m *Machine) addEffect(effect effectRecord) uint32 {
 	effect.ID, effect.NotBefore = m.state.lastEffectID, m.state.clock
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
+	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
 	m.scheduleEffect(slot)
 	if m.output.wantResults {
 		m.output.result.Effect = effect.ID
@@ -83,6 +84,7 @@ func (m *Machine) dropEffect(slot uint32) {
 		}
 	}
 	m.effectByID.Remove(m.hashEffect(effect.ID), slot)
+	m.state.effectLists.Remove(&m.state.events[effect.Event].effects, slot)
 	m.state.effects.Remove(slot)
 }
 

@@ -83,6 +83,7 @@ func (m *Machine) addPayment(p paymentRecord) uint32 {
 
 func (m *Machine) indexPayment(slot uint32) {
 	p := m.state.payments.At(slot)
+	m.state.paymentLists.Add(&m.state.events[p.Event].payments, slot)
 	if !p.Unmatched {
 		m.paymentByAttempt.Add(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
@@ -105,6 +106,7 @@ func (m *Machine) dropPayment(slot uint32) {
 		m.paymentByProviderPaymentID.Remove(container.Hash(m.hashSeed, p.ref()), slot)
 	}
 	m.state.dropChunks(p.Seats)
+	m.state.paymentLists.Remove(&m.state.events[p.Event].payments, slot)
 	m.state.payments.Remove(slot)
 }
 

@@ -122,7 +122,13 @@ func (m *Machine) RestoreEpoch() (holdfast.RestoreEpoch, bool) {
 
 // Ledger returns the money totals of an event. It scans all payments and orders, and no command can run meanwhile. The
 // read query.Payments uses a view instead.
-func (m *Machine) Ledger(event holdfast.EventID) holdfast.Ledger { return m.state.eventLedger(event) }
+func (m *Machine) Ledger(event holdfast.EventID) holdfast.Ledger {
+	e := m.event(event)
+	if e == nil {
+		return holdfast.Ledger{}
+	}
+	return m.state.eventLedger(e)
+}
 
 // Effects returns up to max outbox tasks with ID >= from, sorted by ID.
 func (sv *StateView) Effects(from holdfast.EffectID, max int) []holdfast.Effect {
@@ -132,19 +138,20 @@ func (sv *StateView) Effects(from holdfast.EffectID, max int) []holdfast.Effect 
 // Payments returns the payments of an event, for reconciliation.
 func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment] {
 	return func(yield func(holdfast.Payment) bool) {
+		e := sv.event(event)
+		if e == nil {
+			return
+		}
 		// A payment record points only to its current effect. Collect earlier refunds that have failed, keyed by
 		// the payment's slot, so that they can be reported too.
 		failed := map[uint32]holdfast.EffectID{}
-		for slot, x := range sv.state.effects.All() {
+		for slot, x := range sv.state.effectsOf(e) {
 			if x.Payment != 0 && x.State == holdfast.EffectDeadLettered &&
 				sv.state.payments.At(x.Payment).Effect != slot {
 				failed[x.Payment] = x.ID
 			}
 		}
-		for slot, p := range sv.state.payments.All() {
-			if sv.state.events[p.Event].id != event {
-				continue
-			}
+		for slot := range sv.state.paymentsOf(e) {
 			v := sv.state.paymentView(slot)
 			if id := failed[slot]; id != 0 {
 				v.Effect, v.DeadLettered = id, true
@@ -269,19 +276,22 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 	return l
 }
 
-func (s *state) eventLedger(event holdfast.EventID) (sum holdfast.Ledger) {
-	for _, p := range s.payments.All() {
-		if s.events[p.Event].id != event {
-			continue
-		}
+func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
+	for _, p := range s.paymentsOf(e) {
 		l := s.ledgerOf(p)
-		sum.Captured, sum.Capturing, sum.NetSales, sum.RetainedFees = sum.Captured+l.Captured, sum.Capturing+l.Capturing, sum.NetSales+l.NetSales, sum.RetainedFees+l.RetainedFees
-		sum.Owed, sum.Refunded, sum.ChargedBack, sum.ChargebackLoss = sum.Owed+l.Owed, sum.Refunded+l.Refunded, sum.ChargedBack+l.ChargedBack, sum.ChargebackLoss+l.ChargebackLoss
+		sum.Captured += l.Captured
+		sum.Capturing += l.Capturing
+		sum.NetSales += l.NetSales
+		sum.RetainedFees += l.RetainedFees
+		sum.Owed += l.Owed
+		sum.Refunded += l.Refunded
+		sum.ChargedBack += l.ChargedBack
+		sum.ChargebackLoss += l.ChargebackLoss
 		sum.ManuallyRefunded += l.ManuallyRefunded
 	}
-	for _, o := range s.orders.All() {
+	for _, o := range s.ordersOf(e) {
 		switch {
-		case s.events[s.holds.At(o.Hold).Event].id != event || o.Payment != 0:
+		case o.Payment != 0:
 		case o.State == holdfast.OrderUnpaid:
 			sum.Unpaid += s.detailsOf(o).RemainingMinor
 		default:
@@ -296,9 +306,8 @@ func (s *state) eventLedger(event holdfast.EventID) (sum holdfast.Ledger) {
 // not lead to an order, and effects that are stuck.
 func (s *state) countProblems(e *event, problems *sales.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
-	for slot, p := range s.payments.All() {
+	for slot, p := range s.paymentsOf(e) {
 		switch age := s.wallMs - p.StartedMs; {
-		case p.Event != e.index:
 		case p.Dispute == holdfast.DisputeOpened:
 			problems.Disputes.Add(s.paymentView(slot).Order)
 		case age > recentMs:
@@ -308,12 +317,12 @@ func (s *state) countProblems(e *event, problems *sales.Problems) {
 			problems.RecentUnpaid++
 		}
 	}
-	for slot, x := range s.effects.All() {
+	for slot, x := range s.effectsOf(e) {
 		// An effect that has been tried many times normally counts as stuck. A refund that is pending at the bank
 		// does not, because each of its tries only checks the refund's status.
 		atBank := x.isPendingAtBank()
 		switch stuck := x.State == holdfast.EffectDeadLettered || x.Tries >= triesStuck && !atBank; {
-		case x.Event != e.index || !stuck:
+		case !stuck:
 		case x.Kind == holdfast.EffectRefund:
 			problems.StuckRefunds.Add(s.effectView(slot).Order)
 		case x.Kind == holdfast.EffectReceipt:
@@ -323,30 +332,6 @@ func (s *state) countProblems(e *event, problems *sales.Problems) {
 		default:
 			problems.StuckPayments.Add(s.effectView(slot).Order)
 		}
-	}
-}
-
-// Persons returns a function that looks up the encrypted personal data of a hold or order. Each ID can be looked up
-// only once; the result is nil for a repeated or unknown ID.
-//
-// All lookups share one scan of the table, which uses the least memory if the oldest sale is looked up first. The
-// callback `step` runs for each record scanned, so that the caller can throttle the scan.
-func (sv *StateView) Persons(step func()) func(holdfast.HoldID) []byte {
-	skipped, lastSlot := map[holdfast.HoldID]uint32{}, uint32(0)
-	return func(hold holdfast.HoldID) []byte {
-		for skipped[hold] == 0 && int(lastSlot) < sv.state.persons.Slots() {
-			if lastSlot++; sv.state.persons.Has(lastSlot) {
-				skipped[sv.state.persons.At(lastSlot).Hold] = lastSlot
-			}
-			step()
-		}
-		slot := skipped[hold]
-		if slot == 0 {
-			return nil
-		}
-		delete(skipped, hold)
-		p := sv.state.persons.At(slot)
-		return sv.state.readChunks(p.First, int(p.Bytes), nil)
 	}
 }
 
@@ -369,9 +354,12 @@ func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) 
 	if p.Effect != 0 {
 		add(s.effects.At(p.Effect))
 	}
+	if left == 0 {
+		return views
+	}
 	// If part of the failed amount is still unaccounted for, search the outbox for the payment's earlier failed
 	// refunds.
-	for slot, x := range s.effects.All() {
+	for slot, x := range s.effectsOf(s.events[p.Event]) {
 		if left == 0 {
 			break
 		}
@@ -401,21 +389,21 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 	return views
 }
 
-// Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans all orders
-// and effects of the shard.
+// Progress counts the unfinished work for an event's orders, such as refunds after a cancellation. It scans the orders
+// of the event's show.
 func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 	s := &sv.state
+	e := sv.event(id)
+	if e == nil {
+		return p
+	}
 	payers := map[holdfast.OrderID]*orderRecord{} // of tickets that have moved
-	for _, o := range s.orders.All() {
+	for _, o := range s.ordersOfShow(e) {
 		if o.Details != 0 && s.orderDetails.At(o.Details).Moved != 0 {
 			payers[s.holds.At(o.Hold).ID.Order()] = o
 		}
 	}
-	for slot, o := range s.orders.All() {
-		e := s.events[s.holds.At(o.Hold).Event]
-		if e.id != id {
-			continue
-		}
+	for slot, o := range s.ordersOf(e) {
 		p.Orders++
 		if e.orderSweeps.await(slot) {
 			p.Unprocessed++
@@ -451,9 +439,9 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			p.Refunded++
 		}
 	}
-	for _, x := range s.effects.All() {
+	for _, x := range s.effectsOf(e) {
 		switch {
-		case s.events[x.Event].id != id || x.Kind != holdfast.EffectReceipt:
+		case x.Kind != holdfast.EffectReceipt:
 		case x.State == holdfast.EffectDeadLettered:
 			p.MailsFailed++
 		default:

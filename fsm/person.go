@@ -29,10 +29,15 @@ func (m *Machine) putPerson(c *command.PutPerson) holdfast.Outcome {
 	return holdfast.OK
 }
 
-func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) {
+// setPerson stores or replaces personal data, and returns its slot in state.persons.
+func (m *Machine) setPerson(hold holdfast.HoldID, blob []byte) uint32 {
 	m.deletePerson(hold)
 	slot := m.state.persons.Add(personRecord{Hold: hold, First: m.state.putChunks(blob), Bytes: uint16(len(blob))})
 	m.personByHold.Add(container.HashID(m.hashSeed, hold), slot)
+	if held := m.findHold(hold); held != 0 && m.state.holds.At(held).Order != 0 {
+		m.state.orders.Edit(m.state.holds.At(held).Order).Person = slot
+	}
+	return slot
 }
 
 // erasePerson deletes personal data. It succeeds even if there is none.

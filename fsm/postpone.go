@@ -56,7 +56,7 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 			c,
 			invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)),
 		)
-	case e.orderCount > 0 && !c.Confirm:
+	case len(e.orders) > 0 && !c.Confirm:
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
 	}
 

@@ -188,14 +188,15 @@ func (l *letterhead) nameOf(t *ticketRecord) (name string) {
 }
 
 // Receipts returns the documents that an event, which must exist, has issued from fromMs until before untilMs on the
-// wall clock, in the order of their numbers. It scans the orders of the shard, and calls step for each.
+// wall clock, in the order of their numbers. It scans the orders of the event, and calls step for each.
 func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step func()) iter.Seq[holdfast.Receipt] {
 	return func(yield func(holdfast.Receipt) bool) {
 		type place struct{ serial, order, entry uint32 }
 		var places []place
 		s, e := &sv.state, sv.event(id)
-		for slot, o := range s.orders.All() {
-			if step(); s.holds.At(o.Hold).Event != e.index || o.SoldAtMs >= untilMs {
+		for slot, o := range s.ordersOf(e) {
+			step()
+			if o.SoldAtMs >= untilMs {
 				continue
 			}
 			details := s.detailsOf(o)

@@ -255,12 +255,13 @@ func (m *Machine) findOrderByPayment(ref []byte) uint32 {
 // addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist
 // entries.
 func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
+	o.Person = m.findPerson(m.state.holds.At(o.Hold).ID)
 	slot := m.state.orders.Add(o)
 	m.indexOrderCode(slot)
 	if o.Kind == holdfast.SoldByPayment {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
-	e.orderCount++
+	e.orders = append(e.orders, slot)
 	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer
 	m.orderCounts.increment(buyerSlot)

@@ -363,7 +363,12 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.hashSeed = seed
 	m.eventIndex = make(map[holdfast.EventID]uint16, len(m.state.events))
 	for index, e := range m.state.events {
-		e.index, e.holdCount, e.orderCount, e.lastOrderChange = uint16(index), 0, 0, 0
+		e.index = uint16(index)
+		e.holdCount = 0
+		e.lastOrderChange = 0
+		e.orders = nil
+		e.payments = container.List{}
+		e.effects = container.List{}
 		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
@@ -385,6 +390,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	m.orderByProviderPaymentID = container.NewIndex(m.state.orders.Len(), nil)
 	m.orderByCode = container.NewIndex(m.state.orders.Len(), nil)
 	for slot, o := range m.state.orders.All() {
+		e := m.state.events[m.state.holds.At(o.Hold).Event]
+		e.orders = append(e.orders, slot)
 		m.indexOrderCode(slot)
 		if o.Kind == holdfast.SoldByPayment {
 			m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
@@ -396,7 +403,6 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
 			e := m.state.events[h.Event]
-			e.orderCount++
 			e.lastOrderChange = max(e.lastOrderChange, m.state.orders.At(h.Order).Change)
 			m.orderCounts.increment(h.Buyer)
 		} else {
@@ -410,6 +416,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		m.rebuildScanIndexes(e)
 	}
 	m.rebuildPaymentIndexes()
+	m.linkPersons()
 	m.indexResales()
 	m.state.accessCodes.Rebuild()
 	for id := range m.state.accessCodes.Holds() {
@@ -421,6 +428,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 
 // rebuildPaymentIndexes recomputes the payment indexes and derived fields, which snapshots do not store.
 func (m *Machine) rebuildPaymentIndexes() {
+	m.state.paymentLists = container.Lists{}
+	m.state.effectLists = container.Lists{}
 	m.paymentByProviderPaymentID, m.paymentByAttempt = container.Index{}, container.NewIndex(
 		m.state.payments.Len(),
 		nil,
@@ -442,6 +451,7 @@ func (m *Machine) rebuildPaymentIndexes() {
 	), 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
+		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
 		m.scheduleEffect(slot)
 		if x.Payment != 0 && m.state.payments.At(x.Payment).Effect != slot {
 			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount

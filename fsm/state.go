@@ -65,6 +65,8 @@ type state struct {
 	chunks        container.Slab[chunkRecord] // data of variable length, such as personal data
 	lastEffectID  holdfast.EffectID
 
+	paymentLists, effectLists container.Lists // one list for each event; derived, see byevent.go
+
 	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
 	requestOutcomes dedup.Requests   // outcomes by idempotency key, for 24 hours
 	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
@@ -105,6 +107,8 @@ func (s *state) freeze(pin *container.Pin) state {
 	view.waitlist = s.waitlist.Freeze(pin)
 	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
 	view.persons, view.chunks = s.persons.Freeze(pin), s.chunks.Freeze(pin)
+	view.paymentLists = s.paymentLists.Freeze(pin)
+	view.effectLists = s.effectLists.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	view.audit = s.audit.Freeze()
@@ -162,6 +166,7 @@ type orderRecord struct {
 	Payment  uint32 // slot in state.payments; 0 if the order has no payment record
 	Tickets  uint32 // slot in state.tickets of the first ticket
 	Receipt  uint32 // serial of the sale's receipt: see receipt.go; 0 if the order cost nothing
+	Person   uint32 // slot in state.persons of the buyer's data; derived, see personAt
 	Code     holdfast.OrderCode
 	Kind     holdfast.SaleKind // the way of payment
 	RefBytes uint8             // length of Ref
@@ -267,10 +272,14 @@ type event struct {
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
-	holdCount, orderCount uint32 // number of unsold holds and of orders; derived from the records
-	lastOrderChange       uint64 // the highest orderRecord.Change; derived from the records
-	letterheadVersion     uint32 // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
-	dueEffectCount        int    // number of the event's effects that are ready to run; derived from state.effects
+	// The event's records, which are derived: see byevent.go. A StateView shares orders, so only append to it.
+	orders            []uint32 // slots in state.orders, in the order of sale
+	payments, effects container.List
+
+	holdCount         uint32 // number of unsold holds; derived from the records
+	lastOrderChange   uint64 // the highest orderRecord.Change; derived from the records
+	letterheadVersion uint32 // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
+	dueEffectCount    int    // number of the event's effects that are ready to run; derived from state.effects
 
 	life        eventLife   // its end, its postponements, and the seats that are kept off sale
 	orderSweeps orderSweeps // progress in processing the orders after a change, such as a cancellation

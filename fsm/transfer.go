@@ -25,6 +25,7 @@ type transferRecord struct {
 	OfferedMs, AcceptedMs int64  // wall clock
 	Version               uint32 // the ticket's version after it was accepted; 0: it never was
 	Older                 uint32 // slot in state.transfers of the order's previous transfer; 0: none
+	Person                uint32 // slot in state.persons of the friend's data; derived, see personAt
 	Index                 uint8  // of the ticket in its order
 	State                 holdfast.TransferState
 }
@@ -174,10 +175,10 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	m.withdrawOffers(t.order, 1<<t.index)
 	x := transferRecord{ID: c.Transfer, MailHash: c.MailHash, OfferedMs: m.state.wallMs, Index: uint8(t.index),
 		State: holdfast.TransferOffered}
-	m.state.appendTransfer(m.editDetails(t.order), x)
 	if len(c.Person) > 0 {
-		m.setPerson(c.Transfer.Hold(), c.Person)
+		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
+	m.state.appendTransfer(m.editDetails(t.order), x)
 	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryOffered, Tickets: 1 << t.index})
 	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
 	return holdfast.OK
@@ -233,7 +234,7 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 	x := m.state.transfers.Edit(slot)
 	x.State, x.AcceptedMs, x.Version = holdfast.TransferAccepted, m.state.wallMs, m.state.tickets.At(t.slot).Version
 	if len(c.Person) > 0 {
-		m.setPerson(c.Transfer.Hold(), c.Person)
+		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
 	if x.MailHash == t.details.MailHash && x.MailHash != (holdfast.MailHash{}) {
 		x.State = holdfast.TransferPast

@@ -141,7 +141,7 @@ func refusalOf(outcome holdfast.Outcome, err error) *explanation {
 // isUnused reports whether nothing refers to the event's seats, apart from blocks and access codes.
 func (m *Machine) isUnused(e *event) bool {
 	return e.saleState == holdfast.SaleDraft && e.queue == nil && len(e.waitlist) == 0 && e.holdCount == 0 &&
-		e.orderCount == 0 && !m.hasPayments(e)
+		len(e.orders) == 0 && !m.hasPayments(e)
 }
 
 // checkDetails refuses to remove what buyers need to know, and to change the date without a postponement.
@@ -158,7 +158,7 @@ func (m *Machine) checkDetails(e *event, u *update) *explanation {
 		return nil
 	case e.spec.Postponed.FromMs != 0:
 		return conflict("starts", `the event was postponed: write its new date into the file, or use "event postpone"`)
-	case e.orderCount > 0:
+	case len(e.orders) > 0:
 		return conflict("starts", `buyers have tickets for another date: "event postpone" changes it and tells them; `+
 			"the file must then have the new date too")
 	}
@@ -194,7 +194,7 @@ func (m *Machine) checkLocked(e *event, u *update) *explanation {
 	case e.queue != nil && !queue.SameDrawSettings(&e.queueSpec):
 		return conflict("queue", "the draw depends on it, and the queue has published its commitment: "+
 			"keep its times and rules")
-	case next.Mode != old.Mode && (m.hasPayments(e) || next.Enabled() != old.Enabled() && e.orderCount > 0):
+	case next.Mode != old.Mode && (m.hasPayments(e) || next.Enabled() != old.Enabled() && len(e.orders) > 0):
 		return conflict("checkout.mode", "buyers have paid or are paying")
 	case next.Account != old.Account && m.hasPayments(e):
 		return conflict("checkout.account", "buyers have paid to %q or are paying", old.Account)

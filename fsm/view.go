@@ -108,7 +108,7 @@ func (m *Machine) eventView(e *event) view.Event {
 	v := view.Event{
 		EventRef: e.ref(), Sale: e.saleState, Version: e.version, Revision: e.revision, Spec: *e.spec,
 		GrowthSteps: e.units.GrowthSteps(), Prices: e.spec.PriceList(m.state.wallMs, e.units.TakenInTier),
-		Holds: int(e.holdCount), Orders: int(e.orderCount), Waitlisted: len(e.waitlist), Over: e.life.Over,
+		Holds: int(e.holdCount), Orders: len(e.orders), Waitlisted: len(e.waitlist), Over: e.life.Over,
 		Offloaded: m.offloaded,
 		Dates:     m.state.datesOf(e), FirstDate: e.life.FirstDate,
 		Suspended: m.state.pausedAfterRestore,
@@ -394,18 +394,16 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 	s, e := &sv.state, sv.event(id)
 	tally := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
 	tally.DropOuts, tally.QueueHistory = e.activity.DropOuts, e.activity.Samples()
-	for _, h := range s.holds.All() {
-		if h.Event == e.index && h.State != holdfast.HoldSold {
-			tally.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
-			if h.Attempt > 0 {
-				tally.HoldsPaying++
-			}
+	for h := range s.unsoldHoldsOf(e) {
+		tally.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
+		if h.Attempt > 0 {
+			tally.HoldsPaying++
 		}
 	}
 	for o := range sv.Orders(id) {
 		tally.AddOrder(&o, dayOf)
 	}
-	ledger := s.eventLedger(id)
+	ledger := s.eventLedger(e)
 	tally.Balance = sales.Balance{
 		KeptMinor:      tally.KeptMinor(),
 		PendingMinor:   ledger.Owed,

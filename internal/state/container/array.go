@@ -3,6 +3,7 @@
 //	Array          a growable array with copy-on-write pages; the others build on it or on its Pool
 //	Slab           stores records, and gives each a number, its slot; slot 0 means none
 //	Index          a hash table from a record's key to its slot
+//	Lists          sorts slots into groups, such as the payments of each event
 //	Wheel          finds the slots whose deadline has passed
 //	PriorityQueue  keeps slots sorted by priority
 //

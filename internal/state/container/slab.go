@@ -88,6 +88,17 @@ func (s *Slab[T]) All() iter.Seq2[uint32, *T] {
 	}
 }
 
+// Each yields the records in the given slots, which must all be in use, for reading.
+func (s *Slab[T]) Each(slots []uint32) iter.Seq2[uint32, *T] {
+	return func(yield func(uint32, *T) bool) {
+		for _, slot := range slots {
+			if !yield(slot, s.At(slot)) {
+				return
+			}
+		}
+	}
+}
+
 // CopyFrom copies records from another slab, in slot order. The keep callback gets a copy of each record, may change
 // it, and returns whether to add it. The result maps each old slot to its new one, or to 0 if the record was skipped.
 func (s *Slab[T]) CopyFrom(from *Slab[T], keep func(*T) bool) (slots []uint32) {

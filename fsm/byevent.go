@@ -1,0 +1,90 @@
+package fsm
+
+import (
+	"iter"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// This file finds the records of one event without looking at those of the others, so that a read costs the same whatever
+// else the shard holds. These indexes are part of the state, so that a StateView can use them. Snapshots do not store them:
+// rebuildIndexes derives them, and checkByEvent verifies them.
+
+// ordersOf yields the orders of an event with their slots, in the order of sale.
+func (s *state) ordersOf(e *event) iter.Seq2[uint32, *orderRecord] { return s.orders.Each(e.orders) }
+
+// ordersOfShow yields the orders of an event, and then those of the other dates of its show that are in memory.
+func (s *state) ordersOfShow(e *event) iter.Seq2[uint32, *orderRecord] {
+	return func(yield func(uint32, *orderRecord) bool) {
+		for _, date := range append([]uint16{e.index}, e.otherDates...) {
+			for slot, o := range s.ordersOf(s.events[date]) {
+				if !yield(slot, o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// paymentsOf yields the payments of an event, in the order of their slots.
+func (s *state) paymentsOf(e *event) iter.Seq2[uint32, *paymentRecord] {
+	return s.payments.Each(s.paymentLists.Slots(e.payments))
+}
+
+// effectsOf yields the effects of an event, in the order of their slots.
+func (s *state) effectsOf(e *event) iter.Seq2[uint32, *effectRecord] {
+	return s.effects.Each(s.effectLists.Slots(e.effects))
+}
+
+// unsoldHoldsOf yields the holds of an event that are not sold. It looks at each of the event's units, because a list of
+// holds would slow down every claim.
+func (s *state) unsoldHoldsOf(e *event) iter.Seq[*holdRecord] {
+	return func(yield func(*holdRecord) bool) {
+		for unit := range holdfast.SeatIndex(e.units.Len()) {
+			if state := e.units.State(unit); state != holdfast.Held && state != holdfast.Paying {
+				continue
+			}
+			h := s.holds.At(e.units.Owner(unit))
+			if h.FirstUnit == unit && h.State != holdfast.HoldSold && !yield(h) {
+				return
+			}
+		}
+	}
+}
+
+// personAt returns the encrypted personal data in a slot if it is that of this hold or transfer, and otherwise nil. The
+// slot comes from the field Person of an order or a transfer, which is not cleared when the data is erased.
+func (s *state) personAt(slot uint32, id holdfast.HoldID) []byte {
+	if !s.persons.Has(slot) {
+		return nil
+	}
+	p := s.persons.At(slot)
+	if p.Hold != id {
+		return nil
+	}
+	return s.readChunks(p.First, int(p.Bytes), nil)
+}
+
+// buyerOf returns the encrypted personal data of an order's buyer, or nil if there is none.
+func (s *state) buyerOf(o *orderRecord) []byte { return s.personAt(o.Person, s.holds.At(o.Hold).ID) }
+
+// holderOf returns the encrypted personal data of the friend in one of an order's transfers, or nil if there is none.
+func (s *state) holderOf(o *orderRecord, id holdfast.TransferID) []byte {
+	details := s.detailsOf(o)
+	slot := s.findTransfer(&details, func(x *transferRecord) bool { return x.ID == id })
+	if slot == 0 {
+		return nil
+	}
+	return s.personAt(s.transfers.At(slot).Person, id.Hold())
+}
+
+// linkPersons sets the field Person of all orders and transfers. Machine.personByHold must be complete.
+func (m *Machine) linkPersons() {
+	s := &m.state
+	for slot, o := range s.orders.All() {
+		s.orders.Edit(slot).Person = m.findPerson(s.holds.At(o.Hold).ID)
+	}
+	for slot, x := range s.transfers.All() {
+		s.transfers.Edit(slot).Person = m.findPerson(x.ID.Hold())
+	}
+}

@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+)
+
+// checkByEvent checks that the indexes of byevent.go find exactly what a scan of the whole shard finds.
+func (c *checker) checkByEvent() {
+	s := &c.state
+	orders := map[uint16][]uint32{}
+	for slot, o := range s.orders.All() {
+		if !s.holds.Has(o.Hold) {
+			continue // checkOrders reports it
+		}
+		h := s.holds.At(o.Hold)
+		orders[h.Event] = append(orders[h.Event], slot)
+		buyer, _ := c.Person(h.ID)
+		c.require(bytes.Equal(s.buyerOf(o), buyer), RuleIndex, "the order in slot %d does not lead to its buyer", slot)
+	}
+	for slot, x := range s.transfers.All() {
+		holder, _ := c.Person(x.ID.Hold())
+		c.require(bytes.Equal(s.personAt(x.Person, x.ID.Hold()), holder), RuleIndex,
+			"the transfer in slot %d does not lead to its holder", slot)
+	}
+	payments := map[uint16][]uint32{}
+	for slot, p := range s.payments.All() {
+		payments[p.Event] = append(payments[p.Event], slot)
+	}
+	effects := map[uint16][]uint32{}
+	for slot, x := range s.effects.All() {
+		effects[x.Event] = append(effects[x.Event], slot)
+	}
+	for _, e := range s.events {
+		c.require(slices.Equal(e.orders, orders[e.index]), RuleIndex, "%s has a wrong list of orders", e.id)
+		c.require(slices.Equal(s.paymentLists.Slots(e.payments), payments[e.index]), RuleIndex,
+			"%s has a wrong list of payments", e.id)
+		c.require(slices.Equal(s.effectLists.Slots(e.effects), effects[e.index]), RuleIndex,
+			"%s has a wrong list of effects", e.id)
+	}
+}
