@@ -39,6 +39,11 @@ var importRules = []struct{ pkg, banned, reason string }{
 	},
 	{`internal/testkit/refmodel`, `fsm|fsm/internal/.*|internal/state/seating`, "the model must not repeat the machine's bugs"},
 	{frontends, `node|rpc|fsm|internal/state/directory`, "a frontend sees the cluster through the client"},
+	{
+		`internal/web/(server|signin|queuehttp|shop|orders|checkouthttp)`,
+		`internal/office/.*|internal/web/officehttp`,
+		"what buyers reach does not depend on the organizers' side",
+	},
 	{`node|rpc`, frontends + `|client(/.*)?|github.com/stripe/.*`, "a node talks to no third party"},
 	{
 		`client|client/admin|client/organizer`,

@@ -138,7 +138,8 @@ func (s *Service) getPaymentStatus(r *server.Request, ref client.HoldRef) error 
 	}
 	s.paymentChecked(ref.Hold, status)
 	order := ref.Hold.Order()
-	return r.JSON(http.StatusOK, s.newPaymentStatusResponse(r, order, s.cfg.Orders.BuyerLinkToken(r, order), status, expires))
+	token := s.cfg.Orders.BuyerLinkToken(r, order)
+	return r.JSON(http.StatusOK, s.newPaymentStatusResponse(r, order, token, status, expires))
 }
 
 func (s *Service) newPaymentStatusResponse(

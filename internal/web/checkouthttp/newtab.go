@@ -15,6 +15,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
 
+// This file continues a purchase in a new tab, for payments that leave the page: banks refuse to be framed.
+//
+// The tab has other cookies than the frame, so the checkout page posts a signed signin.TabPass to it. The pass is in no
+// address, and CheckOrigin accepts it only from the shop's own pages. So no other site can make a visitor pay for
+// someone else's hold. It is good for one event, and leaves the tab's own identity for all other events as it is.
+
 // newTabForm returns the form that continues the payment of a hold in a new tab, or nil outside a frame.
 func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) *page.NewTab {
 	if !server.IsFramed(p.Request.Request) {

@@ -1,5 +1,5 @@
-// Package checkouthttp serves the checkout, as pages (pages.go) and as an API (checkout.go), and receives the webhooks of
-// the payment provider. Package checkout has the steps of a payment themselves.
+// Package checkouthttp serves the checkout, as pages (pages.go) and as an API (checkout.go), and receives the webhooks
+// of the payment provider. Package checkout has the steps of a payment themselves.
 //
 // It takes over a hold from package shop, and sends the buyer on to package orders.
 package checkouthttp

@@ -2,8 +2,10 @@ package clustersecret
 
 import "github.com/holdfast-db/holdfast/internal/web/mac"
 
+// CookieKeys returns the keys that sign cookies and CSRF tokens.
 func (s *Secrets) CookieKeys() mac.Keys { return s.Keys(forCookies, 0) }
 
+// AddMAC appends to body a MAC of it and of purpose. CookieKeys verifies it.
 func (s *Secrets) AddMAC(purpose string, body []byte) []byte {
 	return s.Keys(forCookies, 0).Append(body, []byte(purpose), body)
 }

@@ -11,6 +11,7 @@ func (s *Secrets) Encrypt(purpose, data []byte) string {
 	return b64.EncodeToString(aead.Seal(nil, nil, data, purpose))
 }
 
+// Decrypt reverses Encrypt. It returns false if the text is forged, or has another purpose.
 func (s *Secrets) Decrypt(purpose []byte, text string) ([]byte, bool) {
 	raw, err := b64.DecodeString(text)
 	if err != nil || len(raw) == 0 {

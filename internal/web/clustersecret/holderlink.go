@@ -9,10 +9,10 @@ import (
 )
 
 // This file makes and checks the links of friends: the one that accepts an offered ticket, and the one that opens it.
-// A holder's page has the ticket's id where an order's page has the order's, so withOrder never accepts it.
+// A holder's page has the ticket's id where an order's page has the order's, so it never opens the order.
 
-// HolderPath returns the path, with its token, of the page on which a friend sees the ticket that they have accepted. It
-// works for as long as they hold it.
+// HolderPath returns the path, with its token, of the page on which a friend sees the ticket that they have accepted.
+// It works for as long as they hold it.
 func (s *Secrets) HolderPath(ticket holdfast.TicketID, transfer holdfast.TransferID) string {
 	return s.HolderPathUntil(ticket, transfer, time.Time{})
 }
@@ -24,18 +24,41 @@ func (s *Secrets) HolderPathUntil(ticket holdfast.TicketID, transfer holdfast.Tr
 	if !until.IsZero() {
 		body = binary.LittleEndian.AppendUint64(body, uint64(until.Unix()))
 	}
-	token := s.Keys(ForOrderLinks, ticket.Order.Event()).Append(body, []byte(HolderPurpose(ticket)), body)
+	token := s.Keys(forOrderLinks, ticket.Order.Event()).Append(body, []byte(holderPurpose(ticket)), body)
 	return "/o/" + ticket.String() + "?t=" + b64.EncodeToString(token)
 }
 
-func HolderPurpose(ticket holdfast.TicketID) string { return "holder link " + ticket.String() + "\x00" }
+// VerifyHolderToken checks the token of a holder's link, and returns what HolderPathUntil has put into it. ok is false
+// if it is forged. The caller checks until.
+func (s *Secrets) VerifyHolderToken(token string,
+	ticket holdfast.TicketID) (transfer holdfast.TransferID, until time.Time, ok bool) {
+	raw, _ := b64.DecodeString(token) // what is not base64 has no valid MAC
+	body, ok := s.Keys(forOrderLinks, ticket.Order.Event()).Cut(raw, holderPurpose(ticket))
+	if !ok {
+		return transfer, until, false
+	}
+	if expiry := body[copy(transfer[:], body):]; len(expiry) > 0 {
+		until = time.Unix(int64(binary.LittleEndian.Uint64(expiry)), 0)
+	}
+	return transfer, until, true
+}
+
+func holderPurpose(ticket holdfast.TicketID) string { return "holder link " + ticket.String() + "\x00" }
 
 // AcceptPath returns the path, with its token, of the page on which a friend accepts an offered ticket. The token has
 // the friend's address, encrypted, because an edge frontend stores it again with the name, and may not read it from the
 // shard.
 func (s *Secrets) AcceptPath(order holdfast.OrderID, transfer holdfast.TransferID, address string) string {
-	token := s.Encrypt(AcceptPurpose(order), append(transfer[:], address...))
+	token := s.Encrypt(acceptPurpose(order), append(transfer[:], address...))
 	return "/o/" + order.String() + "/accept?t=" + token
 }
 
-func AcceptPurpose(order holdfast.OrderID) []byte { return []byte("accept link " + order.String()) }
+// VerifyAcceptToken returns what AcceptPath has put into a token. ok is false if it is forged.
+func (s *Secrets) VerifyAcceptToken(token string,
+	order holdfast.OrderID) (transfer holdfast.TransferID, address string, ok bool) {
+	plain, ok := s.Decrypt(acceptPurpose(order), token)
+	address = string(plain[copy(transfer[:], plain):])
+	return transfer, address, ok
+}
+
+func acceptPurpose(order holdfast.OrderID) []byte { return []byte("accept link " + order.String()) }

@@ -17,7 +17,7 @@ import (
 // MAC's input: that would invalidate all mailed links.
 func (s *Secrets) OrderToken(event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16) string {
 	head := binary.LittleEndian.AppendUint16(nil, ticketVersion)
-	return b64.EncodeToString(s.Keys(ForOrderLinks, event).Append(head, []byte("order link"), head, id[:]))
+	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link"), head, id[:]))
 }
 
 // OrderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
@@ -28,7 +28,7 @@ func (s *Secrets) OrderTokenUntil(
 	until time.Time,
 ) string {
 	head := binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
-	return b64.EncodeToString(s.Keys(ForOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
+	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
 }
 
 // IsTemporaryToken reports whether a valid token was made by OrderTokenUntil.
@@ -64,7 +64,7 @@ func (s *Secrets) VerifyOrderToken(token string, event holdfast.EventID, id hold
 		purpose = "order link until"
 	}
 	switch {
-	case !s.Keys(ForOrderLinks, event).Valid(code, []byte(purpose), head, id[:]):
+	case !s.Keys(forOrderLinks, event).Valid(code, []byte(purpose), head, id[:]):
 		return 0, ErrLinkMissing
 	case temporary && now.Unix() >= int64(binary.LittleEndian.Uint64(head)):
 		return 0, ErrLinkExpired
@@ -78,6 +78,7 @@ func (s *Secrets) OrderPath(event holdfast.EventID, id holdfast.OrderID, ticketV
 	return OrderPagePath(id, s.OrderToken(event, id, ticketVersion))
 }
 
+// OrderPagePath returns the path of an order's page with a token that the caller already has.
 func OrderPagePath(id holdfast.OrderID, token string) string {
 	return "/o/" + id.String() + "?t=" + token
 }

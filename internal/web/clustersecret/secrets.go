@@ -71,7 +71,7 @@ const (
 	forCookies     Purpose = "cookie"      // MACs of cookies
 	ForChallenges  Purpose = "work"        // MACs of proof-of-work challenges
 	forContacts    Purpose = "contact"     // keyed hashes of mail addresses
-	ForOrderLinks  Purpose = "ticket"      // MACs of order links
+	forOrderLinks  Purpose = "ticket"      // MACs of order links
 	ForTicketCodes Purpose = "ticket code" // seeds of the keys that sign tickets
 	forAddresses   Purpose = "address"     // encryption of mail addresses in links and cookies
 	forSettlement  Purpose = "fleet"       // MACs of requests to settlement frontends

@@ -26,6 +26,7 @@ const cookieCode = "hf_code_"
 // codeCharsMax is the maximum length of an entered access code.
 const codeCharsMax = 128
 
+// CodeCookie returns the name of the cookie with the visitor's access code for an event.
 func CodeCookie(event holdfast.EventID) string {
 	return cookieCode + strconv.FormatUint(uint64(event), 10)
 }

@@ -69,8 +69,8 @@ type Config struct {
 	Wallets *wallet.Keys
 	// Printer makes PDFs of tickets. Give the one of the mails, so that the metrics count those too.
 	Printer *ticket.Printer
-	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and owners
-	// are offered an example event.
+	// Sandbox, if set, is the payment sandbox. It is served under this site's address, at /v1/ and /sandbox/, and
+	// owners are offered an example event.
 	Sandbox http.Handler
 	// Mailbox, if set, holds the mails of a shop without a mail server. The dashboard shows them.
 	Mailbox *mail.Mailbox
@@ -194,8 +194,8 @@ func IsOrigin(text string) bool {
 	return err == nil && u.Host != "" && u.Scheme+"://"+u.Host == text && (u.Scheme == "https" || u.Scheme == "http")
 }
 
-// Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens at each
-// limit.
+// Limits are the limits of one frontend. Zero fields use their defaults. docs/operating/frontend.md says what happens
+// at each limit.
 type Limits struct {
 	// ConnsMax bounds open connections, 20,000 by default. Further connections are answered with 503 and closed.
 	ConnsMax int `yaml:"connections"`

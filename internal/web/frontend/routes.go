@@ -31,7 +31,8 @@ func (s *Server) routes() server.Routes {
 	return routes
 }
 
-// Patterns returns the http.ServeMux patterns of all routes, those of the dashboard and the organizers' operations included.
+// Patterns returns the http.ServeMux patterns of all routes, those of the dashboard and the organizers' operations
+// included.
 func (s *Server) Patterns() (all []string) {
 	for _, r := range s.routes() {
 		all = append(all, r.Pattern)

@@ -1,7 +1,7 @@
 // Package frontend puts the parts of a frontend together, configures them, and starts and stops them. A frontend is the
-// HTTP server that visitors see. It stores nothing. A visitor's queue entry, session, hold and payment are either in the
-// event's shard or in a signed token that the visitor sends with each request. All frontends derive their keys from one
-// cluster secret (package clustersecret). So when a frontend stops, any other one can continue.
+// HTTP server that visitors see. It stores nothing. A visitor's queue entry, session, hold and payment are either in
+// the event's shard or in a signed token that the visitor sends with each request. All frontends derive their keys from
+// one cluster secret (package clustersecret). So when a frontend stops, any other one can continue.
 //
 // # The parts
 //
@@ -20,7 +20,8 @@
 // # Two roles
 //
 // A settlement frontend has the payment provider's secret key and the key that signs tickets, and serves the
-// organizers' dashboard. An edge frontend serves only buyers, and asks a settlement frontend for payments and ticket codes.
+// organizers' dashboard. An edge frontend serves only buyers, and asks a settlement frontend for payments and ticket
+// codes.
 package frontend
 
 import (

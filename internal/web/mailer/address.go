@@ -11,6 +11,7 @@ import (
 // AddressBytesMax is the longest mail address, in bytes.
 const AddressBytesMax = 254
 
+// ParseAddress returns the bare mail address in a text, or an error for the field "mail".
 func ParseAddress(text string) (string, error) {
 	parsed, err := mail.ParseAddress(text)
 	if err != nil || len(parsed.Address) > AddressBytesMax || strings.ContainsAny(parsed.Address, "\r\n") {

@@ -51,9 +51,9 @@ func (s *Service) serveDashboard(r *server.Request) error {
 	return nil
 }
 
-// FromDashboardScript turns a request for /dashboard/api/… into one for the same operation below organizer.Path, with the
-// dashboard's cookie as its token. Other requests are returned as they are. A request that changes something must say
-// that it is JSON, which a form on another site cannot.
+// FromDashboardScript turns a request for /dashboard/api/… into one for the same operation below organizer.Path, with
+// the dashboard's cookie as its token. Other requests are returned as they are. A request that changes something must
+// say that it is JSON, which a form on another site cannot.
 func FromDashboardScript(r *http.Request) *http.Request {
 	const prefix = dashboard.Path + "/api"
 	if !strings.HasPrefix(r.URL.Path, prefix+"/") {

@@ -1,6 +1,6 @@
-// Package officehttp connects the organizers' side, internal/office, to a frontend: it serves the table of operations as
-// an HTTP API (operations.go), signs staff in (signin.go), and mounts the dashboard (dashboard.go). On an edge frontend,
-// all its routes answer that they are on the settlement frontends.
+// Package officehttp connects the organizers' side, internal/office, to a frontend: it serves the table of operations
+// as an HTTP API (operations.go), signs staff in (signin.go), and mounts the dashboard (dashboard.go). On an edge
+// frontend, all its routes answer that they are on the settlement frontends.
 package officehttp
 
 import (

@@ -1,8 +1,6 @@
 package orders
 
 import (
-	"encoding/base64"
-	"encoding/binary"
 	"errors"
 	"net/http"
 
@@ -11,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
+
+// This file opens the links of friends: the one that accepts an offered ticket, and the one that shows it.
 
 var (
 	errHolderLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
@@ -24,18 +24,13 @@ func (s *Service) holdersLink(r *server.Request, id holdfast.TicketID) (link tic
 	if r.Event, err = s.cfg.Events.Get(r.Context(), id.Order.Event().String()); err != nil {
 		return link, err
 	}
-	var transfer holdfast.TransferID
 	link = ticketLink{only: id.Number, token: r.FormValue("t")}
-	raw, _ := base64.RawURLEncoding.DecodeString(link.token)
-	body, valid := s.cfg.Secret.Keys(clustersecret.ForOrderLinks, r.Event.Ref.ID).Cut(raw, clustersecret.HolderPurpose(id))
+	transfer, until, valid := s.cfg.Secret.VerifyHolderToken(link.token, id)
 	if !valid {
 		return link, errHolderLinkMissing
 	}
-	expiry := body[copy(transfer[:], body):]
-	if link.permanent = len(
-		expiry,
-	) == 0; !link.permanent &&
-		s.cfg.Now().Unix() >= int64(binary.LittleEndian.Uint64(expiry)) {
+	link.permanent = until.IsZero()
+	if !link.permanent && !s.cfg.Now().Before(until) {
 		return link, clustersecret.ErrLinkExpired
 	}
 	switch link.order, err = s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, id.Order); {
@@ -63,12 +58,11 @@ var errOfferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(
 func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.Handler {
 	return func(r *server.Request) error {
 		id, err := holdfast.ParseOrderID(r.PathValue("order"))
-		plain, valid := s.cfg.Secret.Decrypt(clustersecret.AcceptPurpose(id), r.FormValue("t"))
+		transfer, address, valid := s.cfg.Secret.VerifyAcceptToken(r.FormValue("t"), id)
 		if err != nil || !valid {
 			return errHolderLinkMissing
 		}
-		var transfer holdfast.TransferID
-		link := offerLink{address: string(plain[copy(transfer[:], plain):])}
+		link := offerLink{address: address}
 		if r.Event, err = s.cfg.Events.Get(r.Context(), id.Event().String()); err != nil {
 			return err
 		}

@@ -130,7 +130,8 @@ func correction(o *holdfast.Order) []byte {
 func (s *Service) isBuyerOf(r *server.Request, o *holdfast.Order) bool {
 	key, err := s.cfg.SignIn.QueueKey(r)
 	return err == nil && key.Buyer() == o.Buyer &&
-		(o.TicketVersion == 0 || bytes.Equal(s.cfg.Secret.OpenCookie("corrected", r.CookieValue(cookieCorrected)), correction(o)))
+		(o.TicketVersion == 0 ||
+			bytes.Equal(s.cfg.Secret.OpenCookie("corrected", r.CookieValue(cookieCorrected)), correction(o)))
 }
 
 func (s *Service) getOrder(r *server.Request, order holdfast.Order) error {

@@ -71,7 +71,8 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 		return err
 	}
 	changed, err := s.cfg.Client.GetOrder(r.Context(), r.Event.Ref, order.ID)
-	// Staff may have changed the address again. An edge frontend cannot see the hash, and has only the version to go by.
+	// Staff may have changed the address again. An edge frontend cannot see the hash, and has only the version to go
+	// by.
 	if err == nil && (changed.MailHash == contact ||
 		changed.MailHash == holdfast.MailHash{} && changed.TicketVersion == order.TicketVersion+1) {
 		order.TicketVersion = changed.TicketVersion

@@ -1,6 +1,6 @@
 // Package orders serves what a buyer has bought, as pages and as an API: the order (order.go), its tickets (tickets.go)
-// and its receipts. It also passes tickets on to friends (transfer.go), takes them back (returnorder.go), and mails lost
-// links again (findorder.go, resend.go).
+// and its receipts. It also passes tickets on to friends (transfer.go), takes them back (returnorder.go), and mails
+// lost links again (findorder.go, resend.go).
 //
 // An order opens with the signed link from its mail, which package clustersecret makes, or in the buyer's browser.
 package orders

@@ -40,7 +40,8 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 	}
 	unusable := slices.DeleteFunc(slices.Clone(set.Tickets), func(t ticket.Printable) bool { return t.Code != "" })
 	for _, t := range append(set.Usable(), unusable...) {
-		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale), Holder: t.Holder}
+		shown := page.Ticket{Seat: present.Seat(p, t.Ticket.Ticket), Name: t.Name, OneOf: t.OneOf(p.Locale),
+			Holder: t.Holder}
 		shown.Price = t.Price
 		shown.Change = s.changeLink(p, link, t.Ticket.Ticket)
 		for _, a := range t.Answers {
@@ -68,8 +69,8 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 	return list, nil
 }
 
-// offlineWorker serves the service worker that opens pages of tickets without a network. Its path is its scope, and stays
-// the same in every build.
+// offlineWorker serves the service worker that opens pages of tickets without a network. Its path is its scope, and
+// stays the same in every build.
 func (s *Service) offlineWorker(r *server.Request) error {
 	return r.Bytes(http.StatusOK, "text/javascript; charset=utf-8", s.cfg.Pages.OfflineWorker())
 }

@@ -42,8 +42,8 @@ func (s *Service) buyersLink(r *server.Request, order holdfast.Order) ticketLink
 		permanent: token == r.FormValue("t") && !clustersecret.IsTemporaryToken(token)}
 }
 
-// withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the friend
-// who holds that ticket. A friend may see nothing else of the link's order.
+// withTickets wraps a handler that gives out tickets: to an order's buyer or, if the path has a ticket's id, to the
+// friend who holds that ticket. A friend may see nothing else of the link's order.
 func (s *Service) withTickets(next func(*server.Request, ticketLink) error) server.Handler {
 	forBuyer := s.WithOrder(func(r *server.Request, order holdfast.Order) error { return next(r, s.buyersLink(r, order)) })
 	return func(r *server.Request) error {
@@ -173,8 +173,8 @@ func (s *Service) ticketsOf(
 	return ticket.For(summary, shown, codes), wallets, nil
 }
 
-// holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the tickets
-// are shown without a name.
+// holderOf returns the person who has the tickets of a link. If that cannot be read, as on an edge frontend, the
+// tickets are shown without a name.
 func (s *Service) holderOf(r *server.Request, link ticketLink) person.Person {
 	if link.only != 0 {
 		return s.personOf(r, link.order.Tickets[link.only-1].Holder.Hold())
@@ -197,8 +197,8 @@ var errNoTicketCodes = &apierror.Error{
 	Message:    "the tickets cannot be shown right now; your order is safe: try again",
 }
 
-// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that are
-// offered. An edge frontend asks a settlement frontend.
+// ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that
+// are offered. An edge frontend asks a settlement frontend.
 func (s *Service) ticketCodes(
 	ctx context.Context,
 	event *view.Event,
@@ -219,8 +219,8 @@ func (s *Service) ticketCodes(
 		if !t.Valid() {
 			continue
 		}
-		// The settlement frontend has read the order later. If its address was changed in between, the link with which it
-		// was opened here must not get the new codes.
+		// The settlement frontend has read the order later. If its address was changed in between, the link with which
+		// it was opened here must not get the new codes.
 		if parsed, ok := ticketcode.Parse(signed.TicketCodes[i]); !ok || parsed.Ticket.Version != t.Version {
 			return nil, nil, errNoTicketCodes
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file passes tickets on and returns them, for the API and for the pages in transferpages.go. It checks who holds a
-// ticket; the shard decides everything else.
+// This file passes tickets on and returns them, for the API and for the pages in transferpages.go. It checks who holds
+// a ticket; the shard decides everything else.
 
 // A heldTicket is a ticket that the person with the link holds, or has returned.
 type heldTicket struct {
@@ -90,8 +90,8 @@ func (s *Service) withdrawReturn(r *server.Request, t heldTicket) error {
 	return s.cfg.Client.WithdrawReturn(r.Context(), r.Event.Ref, t.request(r).Ticket)
 }
 
-// acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend is
-// the order's buyer, who gets a mail with the order's link.
+// acceptTicket gives an offered ticket to the friend, and returns the path of their page. That is empty if the friend
+// is the order's buyer, who gets a mail with the order's link.
 func (s *Service) acceptTicket(r *server.Request, link offerLink, name string) (path string, err error) {
 	if link.transfer.AcceptedAt.IsZero() {
 		if !s.canMailTickets() {
@@ -138,8 +138,8 @@ type AcceptRequest struct {
 
 // AcceptResponse says where the new holder finds the ticket.
 type AcceptResponse struct {
-	// The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back to
-	// the order's buyer.
+	// The holder's page. Its id and token also open the ticket in this API. It is missing if the ticket has gone back
+	// to the order's buyer.
 	URL string `json:"url,omitempty"`
 }
 

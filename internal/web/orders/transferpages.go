@@ -162,8 +162,9 @@ func (s *Service) acceptPage(r *server.Request, link offerLink) error {
 }
 
 func (s *Service) writeAccept(p *server.PageRequest, link offerLink, wrong map[string]string) error {
-	v := page.AcceptView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, link.ticket()), Action: p.URL.RequestURI(),
-		Until: acceptDeadline(p, link.transfer), Name: p.PostFormValue("name"), Errors: wrong}
+	v := page.AcceptView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, link.ticket()),
+		Action: p.URL.RequestURI(), Until: acceptDeadline(p, link.transfer),
+		Name: p.PostFormValue("name"), Errors: wrong}
 	status := http.StatusOK
 	if wrong != nil {
 		status = http.StatusBadRequest

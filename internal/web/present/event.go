@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
+// EventHead returns the title, date and venue of the page's event.
 func EventHead(p *server.PageRequest) page.EventHead { return headOfTranslated(p, &p.View.Event.Spec) }
 
 // EventHeadOf is EventHead for any event, which may be of another organization.
@@ -54,6 +55,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	return head
 }
 
+// SaleOf returns the state of an event's sale.
 func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 	sale := page.Sale{
 		State:      v.Sale,
@@ -80,8 +82,10 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 	return sale
 }
 
+// CurrentSale is SaleOf for the page's event.
 func CurrentSale(p *server.PageRequest) page.Sale { return SaleOf(&p.View, p.Now()) }
 
+// Money returns an amount in the currency of the page's event.
 func Money(p *server.PageRequest, minor int64) holdfast.Money {
 	return holdfast.Money{AmountMinor: minor, Currency: p.View.Event.Spec.Currency}
 }
@@ -95,6 +99,7 @@ func SeatsPerHold(p *server.PageRequest) int {
 	return int(rules.SeatsPerHold)
 }
 
+// Tiers returns the event's price categories, without extras and removed ones.
 func Tiers(p *server.PageRequest) []page.Tier {
 	spec, zone := &p.View.Event.Spec, EventHead(p).Zone
 	tiers := make([]page.Tier, len(spec.Tiers))
@@ -137,6 +142,7 @@ func PriceTypes(p *server.PageRequest, tier holdfast.TierIndex, held []page.Seat
 	})
 }
 
+// Sections returns the sections in which buyers can choose, with their range of prices.
 func Sections(p *server.PageRequest) []page.Section {
 	spec := &p.View.Event.Spec
 	sections := make([]page.Section, len(spec.Sections))
@@ -214,6 +220,7 @@ func Phases(p *server.PageRequest) (phases []page.Phase) {
 	return phases
 }
 
+// TotalSeats returns the number of seats in all states.
 func TotalSeats(n holdfast.Counts) int { return n.Free + n.Held + n.Paying + n.Sold + n.Blocked }
 
 // Extras returns the event's extras, such as parking, each with the quantity that the buyer holds. units lists the

@@ -26,6 +26,7 @@ type SeatResponse struct {
 	Status string `json:"status,omitempty" jsonschema_extras:"enumOf=TicketStatus"`
 }
 
+// SeatResponses calls DescribeSeat for each ticket.
 func SeatResponses(event *view.Event, tickets []holdfast.Ticket) []SeatResponse {
 	out := make([]SeatResponse, len(tickets))
 	for i, t := range tickets {
@@ -34,6 +35,7 @@ func SeatResponses(event *view.Event, tickets []holdfast.Ticket) []SeatResponse 
 	return out
 }
 
+// DescribeSeat returns a held or sold seat for the API.
 func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
 	out := SeatResponse{Index: t.Seat, Label: event.Layout.Label(t.Seat), Extra: t.Extra, PriceMinor: t.Amounts.Total()}
 	if t.Status != 0 {
@@ -49,12 +51,14 @@ func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
 	return out
 }
 
+// Seat returns a held or sold seat for a page.
 func Seat(p *server.PageRequest, t holdfast.Ticket) page.Seat {
 	seat := DescribeSeat(p.View.Event, t)
 	return page.Seat{Index: t.Seat, Section: seat.Section, Row: seat.Row, Number: seat.Number, Tier: seat.Tier,
 		Extra: seat.Extra, PriceType: seat.PriceType, Price: Money(p, seat.PriceMinor)}
 }
 
+// Hold returns a hold for a page, with its seats in order.
 func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
 	v := &page.Hold{ID: h.ID.String(), State: h.State, Total: h.Total(),
 		RemainingMs: h.TimeLeft().Milliseconds()}
@@ -64,6 +68,7 @@ func Hold(p *server.PageRequest, h holdfast.Hold) *page.Hold {
 	return v
 }
 
+// Bill returns a bill in the page's language.
 func Bill(p *server.PageRequest, b ordersummary.Bill) page.Bill {
 	out := page.Bill{Total: b.Total, TaxIncluded: Money(p, b.TaxIncludedMinor),
 		FeeName: p.Locale.Text(b.FeeName), FeesIncluded: Money(p, b.FeesIncludedMinor)}

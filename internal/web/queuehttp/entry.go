@@ -17,6 +17,7 @@ type Entry struct {
 	justCreated bool   // true if the current request created the entry
 }
 
+// EntryRef returns the reference with which the shard finds the entry.
 func (entry *Entry) EntryRef(r *server.Request) queue.EntryRef {
 	ref := entry.Token.EntryRef(r.Event.Ref)
 	ref.IdempotencyKey = r.IdempotencyKey
@@ -39,7 +40,8 @@ func (s *Service) OwnEntry(r *server.Request) (entry Entry, err error) {
 	return entry, err
 }
 
-// EntryEvenIfExpired returns the visitor's queue entry, if they have a token for this event. The token may have expired.
+// EntryEvenIfExpired returns the visitor's queue entry, if they have a token for this event. The token may have
+// expired.
 func (s *Service) EntryEvenIfExpired(p *server.PageRequest) (Entry, bool) {
 	entry, err := s.OwnEntry(p.Request)
 	return entry, err == nil || errors.Is(err, errTokenExpired)

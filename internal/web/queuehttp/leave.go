@@ -58,7 +58,7 @@ func (s *Service) leaveForm(p *server.PageRequest) error {
 		}
 		s.dropToken(p.Request)
 		if savedWish(p) != nil {
-			p.DropCookie(WishCookie(p))
+			DropSavedWish(p)
 		}
 		p.SetNotice(page.NoticeInfo, p.Locale.Text("You left the queue."))
 	}

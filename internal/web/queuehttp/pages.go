@@ -23,7 +23,7 @@ import (
 
 // The pages of the waiting room. They work without JavaScript: a page reloads itself when the visitor should poll.
 
-// entryStatus returns the state of the visitor's queue entry. Unlike Server.advanceEntry, it never starts a shopping
+// entryStatus returns the state of the visitor's queue entry. Unlike advanceEntry, it never starts a shopping
 // session, because the page may have been requested by an automatic link checker rather than by the visitor.
 func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status, error) {
 	status := entry.Token.Status(p.View.Queue)

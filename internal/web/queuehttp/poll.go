@@ -2,8 +2,6 @@ package queuehttp
 
 import (
 	"encoding/binary"
-	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"time"
@@ -11,55 +9,12 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
-	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// QueueResponse is the public state of a queue. Fields that also exist in queue.StatusDocument are documented there.
-type QueueResponse struct {
-	State  string `json:"state" jsonschema_extras:"enumOf=QueueState"`
-	Paused bool   `json:"paused"`
-	// The event's shard has no leader: nothing can be held or sold right now.
-	Leaderless   bool   `json:"leaderless"`
-	Joined       uint32 `json:"joined"`                  // queue entries so far
-	CalledUpTo   uint32 `json:"called_up_to"`            // positions below it have been called
-	Sessions     uint32 `json:"sessions"`                // number of visitors in the shop
-	DrawnEntries uint32 `json:"drawn_entries,omitempty"` // queue entries that take part in the draw
-	OpensMs      int64  `json:"opens_ms,omitempty"`      // when the queue opens, in Unix milliseconds
-	DrawMs       int64  `json:"draw_ms,omitempty"`       // when the draw takes place
-	Commitment   string `json:"commitment,omitempty"`
-	JoinLogHash  string `json:"join_log_hash,omitempty"` // hash of all joins; fixed once the queue is frozen
-	Seed         string `json:"seed,omitempty"`
-}
-
-func NewQueueResponse(v *eventcache.View) QueueResponse {
-	rules := &v.Event.Spec.Queue
-	response := QueueResponse{
-		State:      holdfast.QueueUnopened.String(),
-		Leaderless: v.Leaderless,
-		OpensMs:    rules.OpensMs,
-		DrawMs:     rules.DrawMs,
-	}
-	if q := v.Queue; q != nil {
-		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(
-			q.CalledUpTo,
-		), q.Sessions, q.DrawnEntries
-		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
-		if !q.DrawnAt.IsZero() {
-			response.Seed = hexHash(q.Seed)
-		}
-	}
-	return response
-}
-
-func hexHash(hash [32]byte) string {
-	if hash == [32]byte{} {
-		return ""
-	}
-	return hex.EncodeToString(hash[:])
-}
+// This file answers a visitor's polls: how far from the front they are, and when to ask again.
 
 // EntryResponse is the API's description of a visitor's place in the queue. The browser reloads its page when one
 // of the fields Page, Paused, Leaderless or Sale changes.
@@ -207,69 +162,6 @@ func (s *Service) finalStatus(r *server.Request, entry *Entry, status queue.Stat
 	return status, nil
 }
 
-// startSession asks the shard to admit a visitor whose turn has come.
-func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
-	turn, err := queue.StartSession(r.Context(), s.cfg.Client, entry.EntryRef(r))
-	var refused *holdfast.Refusal
-	switch {
-	case err == nil:
-		status.State, status.Remaining = holdfast.EntryAdmitted, turn.Remaining
-		return status, nil
-	case !errors.As(err, &refused):
-		return status, err
-	}
-	switch refused.Outcome {
-	case holdfast.TurnMissed:
-		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
-	case holdfast.TurnPending:
-		// If the shard reports another position, it has moved the visitor back in the queue since their token was
-		// issued.
-		if refused.Entry.Position != status.Position {
-			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
-		} else {
-			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
-			status.State = holdfast.EntryWaiting
-		}
-	case holdfast.SessionsFull, holdfast.QueuePaused:
-		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
-	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
-		record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
-		if err == nil {
-			status.State = record.State
-		}
-		return status, err
-	case holdfast.QueueProofInvalid:
-		return status, queue.ErrTokenInvalid
-	default:
-		return status, err
-	}
-	return status, nil
-}
-
-// sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
-// only a limited number of visitors are admitted at a time.
-func (s *Service) sessionStatus(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
-	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
-	if errors.Is(err, holdfast.NotFound) ||
-		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
-		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
-		record, err = queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
-	}
-	if err != nil {
-		return status, err
-	}
-	r.SessionRecord = &record
-	status.State, status.Position = record.State, record.Position
-	if record.Session != 0 {
-		status.Remaining = r.Event.HoldClock(s.cfg.Now()).Until(min(record.Session, record.SessionLimit))
-		status.Extendable = len(record.Holds) == 0 && record.Session < record.SessionLimit
-	}
-	if len(record.Holds) > 0 {
-		status.Hold = record.Holds[0]
-	}
-	return status, nil
-}
-
 // findOffer asks the shard whether a waitlisted visitor has been offered seats that became free again.
 func (s *Service) findOffer(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
 	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
@@ -364,23 +256,4 @@ func nextPoll(
 		return max(pollAfterEnd, planned)
 	}
 	return queue.Jitter(max(planned, pollDuringTurn), random)
-}
-
-// getQueue serves the queue's public status, a JSON document that all waiting visitors poll.
-func (s *Service) getQueue(r *server.Request) error {
-	doc, err := r.Event.Documents.Get("queue", func() (doc httpcache.Response, err error) {
-		v := r.Event.Summary(s.cfg.Now())
-		doc.Body, err = json.Marshal(r.Event.QueueDocument(&v, s.cfg.Now(), s.pollBudget(&v)))
-		return doc, err
-	})
-	if err != nil {
-		return err
-	}
-	httpcache.Share(r.Writer.Header(), httpcache.ForOneSecond)
-	return r.Bytes(http.StatusOK, "application/json", doc.Body)
-}
-
-// pollBudget returns how many polls per second the visitors of one queue may send.
-func (s *Service) pollBudget(v *eventcache.View) int {
-	return s.cfg.Events.PollShare(v, s.cfg.PollsPerSecond)
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// Routes lists the waiting room's part of the API, and its pages. holdWish takes over a visitor who enters the shop with
-// a saved wish.
+// Routes lists the waiting room's part of the API, and its pages. holdWish takes over a visitor who enters the shop
+// with a saved wish.
 func (s *Service) Routes(holdWish HoldWishFunc) (routes server.Routes) {
 	routes.Add("GET /api/v1/keys", overload.Viewer, s.publicKeys)
 	routes.Add("GET /api/v1/events/{event}/draw", overload.Arrival, s.getDraw)

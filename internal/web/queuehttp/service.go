@@ -5,7 +5,7 @@
 //	wait   the browser polls until it is the visitor's turn                        poll.go
 //	enter  the first poll during the turn starts a session: time to choose seats   poll.go, session.go
 //
-// pages.go serves the same steps as HTML. The shop asks this package who the buyer of a request is.
+// pages.go serves the same steps as HTML. The shop asks this package who the buyer of a request is (buyer.go).
 package queuehttp
 
 import (

@@ -1,39 +1,16 @@
 package queuehttp
 
 import (
+	"errors"
 	"net/http"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// IdentifyBuyer returns the buyer who sent a request, and applies the per-buyer rate limit.
-func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
-	key, err := s.buyerKey(r)
-	if err != nil {
-		return holdfast.BuyerID{}, err
-	}
-	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
-		return holdfast.BuyerID{}, r.LimitExceeded(wait,
-			"too many requests in a short time; nothing was changed, and your seats stay held")
-	}
-	return key.Buyer(), nil
-}
-
-// buyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
-// there is one, and otherwise from the visitor's own identity. A queue token in a cookie is ignored: it may come from a
-// link sent by someone else, who would then own the tickets.
-func (s *Service) buyerKey(r *server.Request) (holdfast.QueueKey, error) {
-	if r.Visitor.Token == "" {
-		return s.cfg.SignIn.QueueKey(r)
-	}
-	entry, err := s.OwnEntry(r)
-	if err != nil {
-		return holdfast.QueueKey{}, err
-	}
-	return entry.Token.Key, s.VerifyToken(r, &entry)
-}
+// This file starts and extends a session: the time in which an admitted visitor may choose seats.
 
 // TakeTurn starts the session of a visitor whose turn has come, as a poll would, so that a wish needs only one request.
 // In every other case it leaves the answer to the shard, which refuses a hold without a session.
@@ -93,4 +70,67 @@ func (s *Service) SessionOrNone(p *server.PageRequest) queue.Status {
 		}
 	}
 	return queue.Status{}
+}
+
+// startSession asks the shard to admit a visitor whose turn has come.
+func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	turn, err := queue.StartSession(r.Context(), s.cfg.Client, entry.EntryRef(r))
+	var refused *holdfast.Refusal
+	switch {
+	case err == nil:
+		status.State, status.Remaining = holdfast.EntryAdmitted, turn.Remaining
+		return status, nil
+	case !errors.As(err, &refused):
+		return status, err
+	}
+	switch refused.Outcome {
+	case holdfast.TurnMissed:
+		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+	case holdfast.TurnPending:
+		// If the shard reports another position, it has moved the visitor back in the queue since their token was
+		// issued.
+		if refused.Entry.Position != status.Position {
+			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+		} else {
+			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
+			status.State = holdfast.EntryWaiting
+		}
+	case holdfast.SessionsFull, holdfast.QueuePaused:
+		status.RetryAfter = max(refused.RetryAfter, pollDuringTurn)
+	case holdfast.QueueEntryUsed: // the visitor has already bought tickets or left the queue
+		record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
+		if err == nil {
+			status.State = record.State
+		}
+		return status, err
+	case holdfast.QueueProofInvalid:
+		return status, queue.ErrTokenInvalid
+	default:
+		return status, err
+	}
+	return status, nil
+}
+
+// sessionStatus reads an admitted visitor's state from a cluster member. Doing so on every poll is affordable because
+// only a limited number of visitors are admitted at a time.
+func (s *Service) sessionStatus(r *server.Request, entry *Entry, status queue.Status) (queue.Status, error) {
+	record, err := queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer(), client.AllowStale())
+	if errors.Is(err, holdfast.NotFound) ||
+		err == nil && (record.State == holdfast.EntryWaiting || record.State == holdfast.EntryCalled) {
+		// The visitor's token says that they were admitted, but the member disagrees. It may lag, so ask the leader.
+		record, err = queue.ReadVisitor(r.Context(), s.cfg.Client, r.Event.Ref, entry.Token.Key.Buyer())
+	}
+	if err != nil {
+		return status, err
+	}
+	r.SessionRecord = &record
+	status.State, status.Position = record.State, record.Position
+	if record.Session != 0 {
+		status.Remaining = r.Event.HoldClock(s.cfg.Now()).Until(min(record.Session, record.SessionLimit))
+		status.Extendable = len(record.Holds) == 0 && record.Session < record.SessionLimit
+	}
+	if len(record.Holds) > 0 {
+		status.Hold = record.Holds[0]
+	}
+	return status, nil
 }

@@ -28,6 +28,7 @@ var errTokenExpired = apierror.New(
 	"the queue token has expired; you keep your position: join again with this token to get a new one for the same entry",
 )
 
+// TokenCookie returns the name of the cookie with the visitor's queue token for an event.
 func TokenCookie(event holdfast.EventID) string {
 	return cookieToken + strconv.FormatUint(uint64(event), 10)
 }

@@ -15,8 +15,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file has the pages of seat wishes. page/static/wish.js keeps a wish in the browser's storage, and sends it through
-// the API. A browser without JavaScript keeps it in a cookie, which the button of the visitor's turn sends along.
+// This file has the pages of seat wishes. page/static/wish.js keeps a wish in the browser's storage, and sends it
+// through the API. A browser without JavaScript keeps it in a cookie, which the button of the visitor's turn sends
+// along.
 
 const (
 	cookieWish = "hf_wish_" // name prefix of the per-event cookie with a wish, in the form of seatwish.Wish.text
@@ -24,19 +25,23 @@ const (
 	wishTicketsMax = 10
 )
 
-func WishCookie(p *server.PageRequest) string {
+func wishCookie(p *server.PageRequest) string {
 	return cookieWish + strconv.FormatUint(uint64(p.Event.Ref.ID), 10)
 }
 
 // savedWish returns the wish in the browser's cookie, or nil.
 func savedWish(p *server.PageRequest) *seatwish.Wish {
-	return seatwish.Parse(p.CookieValue(WishCookie(p)), &p.View.Event.Spec)
+	return seatwish.Parse(p.CookieValue(wishCookie(p)), &p.View.Event.Spec)
 }
 
 // wishFormView returns the form for a wish, with the values of the browser's cookie.
 func wishFormView(p *server.PageRequest) page.WishForm {
 	spec := &p.View.Event.Spec
-	f := page.WishForm{Sections: present.Sections(p), TicketsMax: min(present.SeatsPerHold(p), wishTicketsMax), OrAnywhere: true}
+	f := page.WishForm{
+		Sections:   present.Sections(p),
+		TicketsMax: min(present.SeatsPerHold(p), wishTicketsMax),
+		OrAnywhere: true,
+	}
 	var accessible []eventspec.Span
 	if spec.Accessible.Allocation != holdfast.Public {
 		accessible = spec.Allocations[spec.Accessible.Allocation-1].Spans
@@ -76,7 +81,7 @@ func (s *Service) wishPage(p *server.PageRequest) error {
 // wishForm saves a wish in the browser's cookie, or removes it. The shop keeps nothing.
 func (s *Service) wishForm(p *server.PageRequest) error {
 	if p.PostFormValue("remove") != "" {
-		p.DropCookie(WishCookie(p))
+		DropSavedWish(p)
 		return p.Redirect("/queue")
 	}
 	number := func(field string) int { n, _ := strconv.Atoi(p.PostFormValue(field)); return n }
@@ -93,9 +98,12 @@ func (s *Service) wishForm(p *server.PageRequest) error {
 	if _, err := w.Selection(); err != nil {
 		return p.RedirectError(err, "/wish")
 	}
-	p.SetCookie(WishCookie(p), w.Text(), server.VisitorLife)
+	p.SetCookie(wishCookie(p), w.Text(), server.VisitorLife)
 	return p.Redirect("/queue")
 }
 
 // A HoldWishFunc holds the seats of a saved wish for a visitor whose session has just started, and writes the response.
 type HoldWishFunc func(*server.PageRequest, *seatwish.Wish) error
+
+// DropSavedWish deletes the wish in the browser's cookie.
+func DropSavedWish(p *server.PageRequest) { p.DropCookie(wishCookie(p)) }

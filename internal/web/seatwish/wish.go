@@ -26,6 +26,7 @@ type Wish struct {
 	OrAnywhere bool  `json:"or_anywhere,omitempty"` // if none of the sections has the tickets, take any other
 }
 
+// Selection validates the wish, and converts it for a command. An error names the JSON field.
 func (w *Wish) Selection() (out command.SeatSelection, err error) {
 	switch {
 	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
@@ -83,6 +84,7 @@ type Choice struct {
 	Wish       Wish  `json:"wish"`        // send it to hold these tickets
 }
 
+// Choices converts the choices of a refusal to wishes that the buyer can send.
 func Choices(choices []holdfast.WishChoice) (out []Choice) {
 	for _, c := range choices {
 		wish := Wish{Count: int(c.Count), Wheelchairs: int(c.Wheelchairs), AllowSplit: !c.Adjacent,

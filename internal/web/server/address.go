@@ -48,6 +48,7 @@ func parseHop(hop string) (netip.Addr, error) {
 	return addr.Unmap().WithZone(""), err
 }
 
+// IsTrustedProxy reports whether addr is in Config.TrustedProxies.
 func (s *Server) IsTrustedProxy(addr netip.Addr) bool {
 	return slices.ContainsFunc(s.cfg.TrustedProxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }

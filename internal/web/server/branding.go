@@ -2,7 +2,7 @@ package server
 
 import "github.com/holdfast-db/holdfast/internal/document/brand"
 
-// This file gives pages and mails the look and the translations of their organization.
+// This file finds the look and the translations of the organization that a request is for.
 
 // BrandOf returns the brand of an organization. A page or a mail that a visitor waits for does not fail without it.
 func (r *Request) BrandOf(organization string) *brand.Brand {

@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// The names of the cookies. Scripts cannot read these cookies. Do not change the names: browsers would lose their queue
-// entries and orders.
+// The names of the cookies that identify a visitor. Scripts cannot read these cookies. Do not change the names:
+// browsers would lose their queue entries and orders.
 const (
 	CookieVisitor = "hf_visitor" // a random secret that identifies the browser
 	CookieAccount = "hf_account" // the identity of the signed-in visitor
 	CookieRejoins = "hf_again_"  // name prefix of the per-event cookie that counts how often the browser left the queue
+	CookieTab     = "hf_tab"     // lets a new tab continue the purchase of a frame: see signin.TabPass
 )
-
-const CookieTab = "hf_tab" // the tab's pass, reduced to the buyer's key
 
 // VisitorLife is the lifetime of the visitor cookie. It must cover the time from the opening of a queue to the end
 // of the sale.
@@ -38,6 +37,7 @@ func (r *Request) SetCookie(name, value string, life time.Duration) {
 	http.SetCookie(r.Writer, c)
 }
 
+// DropCookie deletes a cookie.
 func (r *Request) DropCookie(name string) {
 	r.SetCookie(name, "", -time.Second)
 }

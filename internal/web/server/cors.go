@@ -20,6 +20,7 @@ func (s *Server) allowOrigin(h http.Header, r *http.Request) (allowed bool) {
 	return true
 }
 
+// Preflight answers a CORS preflight request to the API.
 func (s *Server) Preflight(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	if s.allowOrigin(h, r) {

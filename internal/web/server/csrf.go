@@ -14,7 +14,8 @@ func (s *Server) CSRF(v *Visitor) string {
 // CheckCSRF returns an error unless the submitted form's CSRF token was issued to this browser.
 func (r *Request) CheckCSRF() error {
 	code, err := b64.DecodeString(r.PostFormValue("csrf"))
-	if err != nil || !r.Visitor.HasSecret || !r.server.cfg.Secret.CookieKeys().Valid(code, []byte("csrf"), r.Visitor.Secret[:]) {
+	if err != nil || !r.Visitor.HasSecret ||
+		!r.server.cfg.Secret.CookieKeys().Valid(code, []byte("csrf"), r.Visitor.Secret[:]) {
 		return errFormForged
 	}
 	return nil

@@ -12,8 +12,8 @@ import (
 // This file lets other sites show the shop in a frame.
 //
 // In a frame on another site, a browser keeps only cookies that are Partitioned (CHIPS): it has a separate set for each
-// embedding site. All other cookies stay SameSite=Lax. So a frame never acts as the buyer of another site's frame, or of
-// the shop's own tab, and framing cannot trick a buyer into giving away tickets that were bought elsewhere.
+// embedding site. All other cookies stay SameSite=Lax. So a frame never acts as the buyer of another site's frame, or
+// of the shop's own tab, and framing cannot trick a buyer into giving away tickets that were bought elsewhere.
 
 // ancestors returns the origins that may show a page in a frame.
 func (r *Request) ancestors() []string {

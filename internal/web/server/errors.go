@@ -154,6 +154,7 @@ func HTTPError(err error) (status int, body errorBody) {
 	return http.StatusInternalServerError, errorBody{Code: holdfast.Internal.String(), Message: internalMessage}
 }
 
+// CeilMs returns d in milliseconds, rounded up.
 func CeilMs(d time.Duration) int64 { return int64((d + time.Millisecond - 1) / time.Millisecond) }
 
 // retryAfter sets the header that says when to retry, in whole seconds.

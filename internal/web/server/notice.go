@@ -15,6 +15,7 @@ const (
 	noticeMax    = 512 // maximum length of the text, in bytes
 )
 
+// SetNotice shows a text on the next page that the browser loads.
 func (r *Request) SetNotice(kind page.NoticeKind, text string) {
 	b := append([]byte{byte(kind)}, text[:min(len(text), noticeMax)]...)
 	r.SetCookie(CookieNotice, r.server.cfg.Secret.SignCookie("notice", b), noticeLife)
@@ -33,6 +34,7 @@ func (r *Request) takeNotice() *page.Notice {
 	return &page.Notice{Kind: page.NoticeKind(b[0]), Text: string(b[1:])}
 }
 
+// SetErrorNotice is SetNotice for an error, in the visitor's language. It counts the error in the metrics.
 func (r *Request) SetErrorNotice(err error) {
 	status, body := HTTPError(err)
 	r.server.metrics.refusals.WithLabelValues(body.Code).Inc()

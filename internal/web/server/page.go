@@ -60,6 +60,7 @@ func (r *Request) NewPage() *PageRequest {
 	return p
 }
 
+// Render writes the page that render produces. If render fails, nothing is written.
 func (p *PageRequest) Render(status int, render func(io.Writer) error) error {
 	var b bytes.Buffer
 	if err := render(&b); err != nil {

@@ -13,9 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 )
 
-// This file parses HTTP requests: the sender's identity, IP address and language, and the request body.
-
-// Handler answers a request. It either writes a response or returns an error, which Server.fail then writes.
+// Handler answers a request. It either writes a response or returns an error, which the Server then writes.
 type Handler func(*Request) error
 
 // Request is an HTTP request, together with values that are parsed from it once and shared by all handlers.
@@ -30,7 +28,7 @@ type Request struct {
 	// Event is the event that the URL path refers to, either by name or through one of its holds or orders. It is nil
 	// if the path refers to no event.
 	Event *eventcache.Event
-	// SessionRecord is what Server.sessionStatus has read about the visitor for this request, or nil.
+	// SessionRecord is what the waiting room has read about the visitor for this request, or nil.
 	SessionRecord *holdfast.Visitor
 }
 
@@ -48,6 +46,8 @@ func (r *Request) CheckIdempotencyKey() error {
 // Now returns the time by the frontend's clock.
 func (r *Request) Now() time.Time { return r.server.cfg.Now() }
 
+// NewRequest parses the sender's address and credentials. Serve calls it for every route. w may be nil if the caller
+// writes no response.
 func (s *Server) NewRequest(w http.ResponseWriter, from *http.Request) *Request {
 	r := &Request{
 		Request: from,

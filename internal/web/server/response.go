@@ -39,11 +39,13 @@ func (r *Request) html(status int, page httpcache.Response) error {
 	return r.Bytes(status, "text/html; charset=utf-8", page.Body)
 }
 
+// NoContent answers with 204.
 func (r *Request) NoContent() error {
 	r.Writer.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
+// SeeOther redirects the browser with 303.
 func (r *Request) SeeOther(to string) error {
 	http.Redirect(r.Writer, r.Request, to, http.StatusSeeOther)
 	return nil

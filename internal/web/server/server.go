@@ -1,5 +1,5 @@
-// Package server has what every handler of a frontend needs: the parsed request, the ways to answer it, errors, cookies,
-// the frame of a page, and the limits that apply before a handler runs. It has no routes of its own.
+// Package server has what every handler of a frontend needs: the parsed request, the ways to answer it, errors,
+// cookies, the frame of a page, and the limits that apply before a handler runs. It has no routes of its own.
 //
 // Server.Serve turns a Route into an http.Handler. It reads the visitor's credentials (visitor.go), applies the limits
 // (limits.go), checks the origin (cors.go), and finds the event in the cache. The route's handler reads the body, calls

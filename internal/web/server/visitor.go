@@ -85,8 +85,8 @@ func (r *Request) EnsureSecret() {
 type Account struct {
 	Kind eventspec.Identity
 	Hash [32]byte
-	// Organization is that of the shop which has vouched for the visitor. If it is set, the account is good only for that
-	// organization's events.
+	// Organization is that of the shop which has vouched for the visitor. If it is set, the account is good only for
+	// that organization's events.
 	Organization string
 }
 
@@ -95,7 +95,8 @@ func (a *Account) IsGoodFor(spec *eventspec.Spec) bool {
 	return a.Kind == spec.Queue.Identity && (a.Organization == "" || a.Organization == spec.Organization)
 }
 
-const AccountLife = 12 * time.Hour // how long a sign-in lasts
+// AccountLife is how long a sign-in lasts.
+const AccountLife = 12 * time.Hour
 
 // EncodeAccount returns the signed cookie value that keeps a visitor signed in until the given time.
 func (s *Server) EncodeAccount(a Account, until time.Time) string {
@@ -113,6 +114,7 @@ func (s *Server) decodeAccount(text string) (Account, bool) {
 	return a, s.cfg.Now().Before(time.Unix(int64(binary.LittleEndian.Uint64(b[33:])), 0))
 }
 
+// SetAccount signs the visitor in, for AccountLife.
 func (r *Request) SetAccount(a Account) {
 	r.SetCookie(CookieAccount, r.server.EncodeAccount(a, r.server.cfg.Now().Add(AccountLife)), AccountLife)
 }

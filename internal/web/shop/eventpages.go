@@ -133,7 +133,8 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 
 func (s *Service) eventPage(r *server.Request) error {
 	if isNewcomer(r) && r.Event.ArrivalSpike.Record(s.cfg.Now()) {
-		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see deploy/proxies.
+		// Any cookie gives a browser its own copy, so a cache should remove those of other programs: see
+		// deploy/proxies.
 		r.Writer.Header().Set("Vary", "Cookie, Accept-Language")
 		return r.SharedPage("", r.Language(), s.writeEvent)
 	}

@@ -32,7 +32,8 @@ type CreateHoldRequest struct {
 	Best    *BestRequest         `json:"best,omitempty"`
 	Seats   []holdfast.SeatIndex `json:"seats,omitempty"`
 	General *GeneralRequest      `json:"general,omitempty"`
-	// The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has come.
+	// The best tickets that fit. Only extras can go with it. It also starts the session of a visitor whose turn has
+	// come.
 	Wish *seatwish.Wish `json:"wish,omitempty"`
 	// How many of each extra, by name. A change keeps the extras that it does not name, and the seats if it names only
 	// extras.
@@ -113,7 +114,8 @@ func (s *Service) createHold(r *server.Request, ref client.HoldRef) error {
 
 // holdSeats reserves the seats that body asks for. If ref names an existing hold, it replaces that hold's seats;
 // otherwise it creates a new hold. The API and the pages both call it, so that the same limits apply.
-func (s *Service) holdSeats(r *server.Request, ref client.HoldRef, body *CreateHoldRequest) (hold holdfast.Hold, err error) {
+func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
+	body *CreateHoldRequest) (hold holdfast.Hold, err error) {
 	code := cmp.Or(body.Code, codecheck.StoredCode(r))
 	claim, err := body.claim(r.Event, ref)
 	if err != nil {

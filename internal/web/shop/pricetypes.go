@@ -91,7 +91,8 @@ func typePrices(h holdfast.Hold, seat holdfast.SeatIndex) []int64 {
 	return nil
 }
 
-// priceTypeResponses returns the price types that a buyer can choose for a held seat without a code, and the one it has.
+// priceTypeResponses returns the price types that a buyer can choose for a held seat without a code, and the one it
+// has.
 func priceTypeResponses(event *view.Event, h holdfast.Hold, t holdfast.Ticket) (types []eventcache.PriceType) {
 	prices := typePrices(h, t.Seat)
 	for i, kind := range event.Spec.Prices.Types {

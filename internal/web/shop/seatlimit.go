@@ -20,7 +20,8 @@ const holdsRetry = 5 * time.Second
 // free seats. Otherwise the caller must request the seats from the shard, and pass the result to done. id is the hold
 // whose seats are being replaced, or zero for a new hold. A waiting room does not replace this limit, because
 // one person can pose as many visitors there too.
-func (s *Service) limitSeats(r *server.Request, id holdfast.HoldID, count int) (done func(holdfast.Hold, error), err error) {
+func (s *Service) limitSeats(r *server.Request, id holdfast.HoldID,
+	count int) (done func(holdfast.Hold, error), err error) {
 	if count == 0 {
 		return func(holdfast.Hold, error) {}, nil
 	}

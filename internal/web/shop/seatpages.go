@@ -179,8 +179,8 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	}
 }
 
-// hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A buyer
-// then needs another choice rather than the waitlist.
+// hasFreeSeats reports whether the event, and the section and the tier that were asked for, each have free seats. A
+// buyer then needs another choice rather than the waitlist.
 func hasFreeSeats(p *server.PageRequest, asked page.SeatRequest) bool {
 	free := func(counts []holdfast.Counts, i int) bool { return i >= len(counts) || counts[i].Free > 0 }
 	return p.View.Stock.Free > 0 && free(p.View.Sections, int(asked.Section)) && free(p.View.Tiers, int(asked.Tier))

@@ -2,7 +2,6 @@ package shop
 
 import (
 	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"io"
 	"net/http"
@@ -10,9 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
-	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -44,9 +41,9 @@ type WaitlistResponse struct {
 // waitlistJoinsPerMinute bounds how many mail addresses one IP address can add to waitlists.
 const waitlistJoinsPerMinute = 10
 
-// waitlistPageVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who never
-// joined the queue has no token. In that case the result's token is empty except for Key, which is derived from the
-// visitor's identity.
+// waitlistPageVisitor identifies the sender of a waitlist API request, normally by their queue token. A visitor who
+// never joined the queue has no token. In that case the result's token is empty except for Key, which is derived from
+// the visitor's identity.
 func (s *Service) waitlistVisitor(r *server.Request) (queuehttp.Entry, error) {
 	entry, err := s.cfg.Queue.OwnEntry(r)
 	if errors.Is(err, signin.ErrTokenMissing) && entry.TokenText == "" {
@@ -209,8 +206,8 @@ func (s *Service) removeFromWaitlist(r *server.Request, entry *queuehttp.Entry) 
 	return err
 }
 
-// waitlistPageVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the visitor
-// never joined the queue, only token.Key is set in the result.
+// waitlistPageVisitor identifies the visitor who requests a waitlist page, normally by their queue token. If the
+// visitor never joined the queue, only token.Key is set in the result.
 func (s *Service) waitlistPageVisitor(p *server.PageRequest) (queuehttp.Entry, error) {
 	if entry, ok := s.cfg.Queue.RenewedEntry(p); ok {
 		return entry, nil
@@ -223,8 +220,8 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	if p.FormValue(WaitlistLinkField) != "" {
 		return s.confirmWaitlistPage(p)
 	}
-	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p), Tiers: present.Tiers(p),
-		Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
+	v := page.WaitlistView{Frame: p.Frame, Event: present.EventHead(p), Sale: present.CurrentSale(p),
+		Tiers: present.Tiers(p), Sections: present.Sections(p), PerHold: present.SeatsPerHold(p),
 		Request: seatRequest(p.Request), NeedsMail: s.canMailOffers()}
 	if p.View.Queue != nil {
 		v.Length = int(p.View.Queue.Waitlisted)
@@ -269,41 +266,6 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 		p.SetNotice(page.NoticeInfo,
 			p.Locale.Text("We have sent you a link. Open it within one hour to get offers by email."))
 	}
-	return p.Redirect("/waitlist")
-}
-
-// offerPage serves the link in a waitlist offer email. It shows a confirmation button instead of accepting the offer at
-// once, because mail scanners open links automatically.
-func (s *Service) offerPage(p *server.PageRequest) error {
-	v := page.ConfirmView{
-		Frame:   p.Frame,
-		Title:   p.Locale.Text("Tickets are available for you"),
-		Message: present.EventHead(p).Title,
-		Button:  p.Locale.Text("Show my offer"),
-		Action:  p.URL.EscapedPath(),
-		Fields: []page.Field{{Name: "t",
-			Value: p.FormValue("t")}},
-	}
-	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Confirm(w, v) })
-}
-
-// offerForm accepts an emailed waitlist offer by transferring the held seats to the visitor who submits the form. The
-// emailed link deliberately does not act as a sign-in. If it did, a recipient who forwarded the link to a friend could
-// later see the friend's order.
-func (s *Service) offerForm(p *server.PageRequest) error {
-	raw, err := base64.RawURLEncoding.DecodeString(p.PostFormValue("t"))
-	id, valid := s.cfg.Secret.Keys(clustersecret.ForOrderLinks, p.Event.Ref.ID).Cut(raw, "offer link")
-	if err != nil || !valid || len(id) != len(holdfast.HoldID{}) {
-		return apierror.NotFound("offer")
-	}
-	ref, err := s.HoldRef(p.Request, holdfast.HoldID(id))
-	if err != nil {
-		return p.RedirectError(err, "/queue")
-	}
-	if _, err := conn.Of(s.cfg.Client).Submit(p.Context(), ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}); err != nil {
-		return p.RedirectError(err, "/waitlist")
-	}
-	p.SetCookie(CookieHold, ref.Hold.String(), server.VisitorLife)
 	return p.Redirect("/waitlist")
 }
 

@@ -36,13 +36,13 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 	refusal, refused := errors.AsType[*holdfast.Refusal](err)
 	switch status, _ := server.HTTPError(err); {
 	case err == nil:
-		p.DropCookie(queuehttp.WishCookie(p))
+		queuehttp.DropSavedWish(p)
 		p.SetCookie(CookieHold, h.ID.String(), server.VisitorLife)
 		return p.Redirect("/checkout")
 	case refused && refusal.Outcome == holdfast.BuyerHasHold: // another tab was faster
 		return p.Redirect("/checkout")
 	case refused && (refusal.Outcome == holdfast.WishUnmet || len(refusal.Choices) > 0):
-		p.DropCookie(queuehttp.WishCookie(p))
+		queuehttp.DropSavedWish(p)
 		var choices []string
 		for _, c := range seatwish.Choices(refusal.Choices) {
 			c.Wish.PriceMaxMinor = c.PriceMinor

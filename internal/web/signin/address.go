@@ -2,7 +2,8 @@ package signin
 
 import "github.com/holdfast-db/holdfast/internal/web/server"
 
-const CookieMail = "hf_mail" // stores the visitor's verified mail address, encrypted
+// CookieMail names the cookie that stores the visitor's verified mail address, encrypted.
+const CookieMail = "hf_mail"
 
 // EncryptAddress encrypts a mail address for storage in a link or cookie. Only DecryptAddress with the same account can
 // decrypt it.
@@ -10,6 +11,7 @@ func (s *Service) EncryptAddress(a server.Account, address string) string {
 	return s.cfg.Secret.Encrypt(a.Hash[:], []byte(address))
 }
 
+// DecryptAddress reverses EncryptAddress. It returns false if the text is forged, or of another account.
 func (s *Service) DecryptAddress(a server.Account, text string) (string, bool) {
 	address, ok := s.cfg.Secret.Decrypt(a.Hash[:], text)
 	return string(address), ok

@@ -22,7 +22,8 @@ type ShopConfig struct {
 	Issuer  string            // must match the "iss" claim of the shop's assertions
 	Ed25519 ed25519.PublicKey // verifies assertions signed with EdDSA
 	HMAC    []byte            // verifies assertions signed with HS256; at least 32 bytes
-	// Organization owns the shop, which signs in only for that one's events. Empty means the operator's shop, for all events.
+	// Organization owns the shop, which signs in only for that one's events. Empty means the operator's shop, for all
+	// events.
 	Organization string
 }
 

@@ -73,6 +73,7 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 	return AnonymousKey(v, event.Ref.ID, event.FirstDate()), nil
 }
 
+// AccountKey returns the key that identifies a signed-in visitor in an event's queue.
 func (s *Service) AccountKey(a server.Account, event holdfast.EventID) holdfast.QueueKey {
 	h := hmac.New(sha256.New, s.cfg.Secret.OldestKey(clustersecret.ForAccounts, event))
 	h.Write(a.Hash[:])
@@ -95,6 +96,7 @@ func AnonymousKey(v *server.Visitor, event, firstDate holdfast.EventID) holdfast
 	return holdfast.QueueKey(sha256.Sum256(secret[:]))
 }
 
+// ErrTokenMissing means that a request has neither a queue token nor a secret that identifies the visitor.
 var ErrTokenMissing = apierror.New(
 	http.StatusUnauthorized,
 	"token_missing",

@@ -20,7 +20,8 @@ import (
 
 // This file signs visitors in with a link that is sent by mail.
 
-const CookieLink = "hf_link" // ties a sign-in link to the browser that requested it
+// CookieLink names the cookie that ties a sign-in link to the browser that requested it.
+const CookieLink = "hf_link"
 
 const mailLinkLife = 30 * time.Minute
 

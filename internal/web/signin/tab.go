@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
+// TabLife is how long a TabPass and the cookies that it sets are valid.
 const TabLife = 2 * time.Hour
 
 // TabPass is what a new tab needs to act as the buyer of a frame.
@@ -20,11 +21,13 @@ type TabPass struct {
 	Cookies map[string]string `json:",omitempty"`
 }
 
+// SignTabPass returns a pass as signed text, for a form or a cookie.
 func (s *Service) SignTabPass(purpose string, pass TabPass) string {
 	body, _ := json.Marshal(pass) // numbers and strings cannot fail
 	return s.cfg.Secret.SignCookie(purpose, body)
 }
 
+// OpenTabPass reverses SignTabPass. ok is false if the pass is forged, has expired, or is for another event.
 func (s *Service) OpenTabPass(r *server.Request, purpose, text string) (pass TabPass, ok bool) {
 	ok = text != "" && json.Unmarshal(s.cfg.Secret.OpenCookie(purpose, text), &pass) == nil
 	return pass, ok && pass.Event == r.Event.Ref.ID && s.cfg.Now().Unix() <= pass.Until

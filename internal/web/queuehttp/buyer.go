@@ -1,0 +1,33 @@
+package queuehttp
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/server"
+)
+
+// IdentifyBuyer returns the buyer who sent a request, and applies the per-buyer rate limit.
+func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
+	key, err := s.buyerKey(r)
+	if err != nil {
+		return holdfast.BuyerID{}, err
+	}
+	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
+		return holdfast.BuyerID{}, r.LimitExceeded(wait,
+			"too many requests in a short time; nothing was changed, and your seats stay held")
+	}
+	return key.Buyer(), nil
+}
+
+// buyerKey returns the key that identifies the buyer. It comes from the queue token in the Authorization header, if
+// there is one, and otherwise from the visitor's own identity. A queue token in a cookie is ignored: it may come from a
+// link sent by someone else, who would then own the tickets.
+func (s *Service) buyerKey(r *server.Request) (holdfast.QueueKey, error) {
+	if r.Visitor.Token == "" {
+		return s.cfg.SignIn.QueueKey(r)
+	}
+	entry, err := s.OwnEntry(r)
+	if err != nil {
+		return holdfast.QueueKey{}, err
+	}
+	return entry.Token.Key, s.VerifyToken(r, &entry)
+}
