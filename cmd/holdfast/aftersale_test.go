@@ -319,7 +319,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	buyer.open(order, "Your bank did not accept the refund")
 	effect := regexp.MustCompile(`eff_\d+`).
 		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
-	keys := filepath.Join(s.dir, "shop", "fleet")
+	keys := s.local.SecretFile()
 	mustContain(t, s.must("order", "find", "gig", effect, "--master-keys-file", keys), "refund failed", "Zoë")
 	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // reports the failed refund
 	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
@@ -361,7 +361,7 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
 	withStdin(t, "zorblax1@example.org\n")
 	order := regexp.MustCompile(`ord_\w+`).FindString(old)
-	s.must("order", "resend", "gig", order, "--mail", "--master-keys-file", filepath.Join(s.dir, "shop", "fleet"))
+	s.must("order", "resend", "gig", order, "--mail", "--master-keys-file", s.local.SecretFile())
 	if notice, link := awaitMail(t, s.mails, "zorblax0@example.org", "new email address"); link != "" {
 		t.Errorf("the notice to the old address has a link: %s", notice)
 	}

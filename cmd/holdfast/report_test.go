@@ -72,7 +72,9 @@ func (f *festival) sell(ctx context.Context) error {
 // In a TLS cluster, the audit log must name the user behind each dashboard action, and only authorized roles may see
 // buyers' names.
 func TestDashboardAndReportsWithCertificates(t *testing.T) {
-	s, ctx, secret := newSite(t), t.Context(), secretFile(t, 0o600)
+	s := newSite(t)
+	ctx := t.Context()
+	secret := s.cluster.SecretFile()
 	f := newFestival(t, s.client, secret, 10)
 	must(t, f.sell(ctx))
 	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
