@@ -5,15 +5,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"log"
-	"net"
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
-	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // This example adds a shard and moves an event to it. An EventRef from before the move stays valid.
@@ -40,17 +37,12 @@ func ExampleClient_MoveEvent() {
 	// Output: from shard 1 to shard 2 with 100 places
 }
 
-// startNode starts a cluster of one real node. The example cannot use package testcluster, which does not support
+// startNode starts a cluster of one real node. The example cannot use a testcluster.Cluster, which does not support
 // AddShard.
 func startNode() (address string, stop func()) {
-	listener := orExit(net.Listen("tcp", "127.0.0.1:0"))
-	address = listener.Addr().String()
-	n := orExit(node.New(node.Config{Name: "n1", RaftAddress: "n1:7000", ClientAddress: address, BootstrapExpect: 1,
-		Network: memcluster.NewNetwork(1).Host("n1"), Disk: memcluster.NewDisk(1, 4<<30).Mount()}))
-	orExit(n, n.Open(context.Background()))
-	server := orExit(rpc.New(rpc.Config{Node: n, Listener: listener}))
-	go server.Serve()
-	return address, func() { server.Close(); n.Close() }
+	l := testcluster.NewLauncher(testcluster.LauncherConfig{Members: 1, Loopback: true})
+	orExit(l, l.StartAll())
+	return l.Endpoints()[0], func() { orExit(l, l.StopAll()) }
 }
 
 func orExit[T any](value T, err error) T {

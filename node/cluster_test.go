@@ -1,14 +1,12 @@
 package node_test
 
 import (
-	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,20 +15,15 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
 // cluster is a test cluster that runs in one process, in virtual time, with an in-memory network and disks.
 type cluster struct {
+	*testcluster.Launcher
 	t      testing.TB
-	net    *memcluster.Network
-	disks  []*memcluster.Disk
-	nodes  []*node.Node     // an element is nil while that node is stopped
-	config node.Config      // shared by all nodes
-	tune   func(*node.Node) // if not nil, called on each node before it is opened
-	zones  []string         // zone of each member
-	random uint64           // used to generate ids
+	random uint64 // used to generate ids
 }
 
 // inCluster starts a cluster, waits until it is ready, and runs test against it in virtual time (testing/synctest).
@@ -46,89 +39,46 @@ func inCluster(t *testing.T, members int, config node.Config, test func(*testing
 }
 
 func newNodes(t testing.TB, members int, config node.Config) *cluster {
-	c := &cluster{t: t, net: memcluster.NewNetwork(1), config: config, nodes: make([]*node.Node, members)}
-	for i := range members {
-		c.disks = append(c.disks, memcluster.NewDisk(uint64(i), 4<<30))
-		c.config.Peers = append(c.config.Peers, name(i)+":7000")
-	}
-	c.config.BootstrapExpect = cmp.Or(c.config.BootstrapExpect, members)
 	if os.Getenv("HOLDFAST_TEST_LOG") != "" {
-		c.config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		config.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	return c
-}
-
-// name returns the name of node i, which is also its host on the simulated network.
-func name(i int) string { return fmt.Sprintf("n%d", i+1) }
-
-// configOf returns the configuration for running node i on the given host of the simulated network.
-func (c *cluster) configOf(i int, host string) node.Config {
-	cfg := c.config
-	cfg.Name, cfg.RaftAddress, cfg.ClientAddress = name(i), host+":7000", host+":8000"
-	cfg.Network, cfg.Disk = c.net.Host(host), c.disks[i].Mount()
-	if c.zones != nil {
-		cfg.Zone = c.zones[i]
-	}
-	return cfg
+	cfg := testcluster.LauncherConfig{Members: members, Node: config, NoServers: true}
+	return &cluster{t: t, Launcher: testcluster.NewLauncher(cfg)}
 }
 
 func (c *cluster) open(i int) {
 	c.t.Helper()
-	c.openWith(i, c.configOf(i, name(i)))
+	must(c.t, c.Start(i))
 }
 
 func (c *cluster) openWith(i int, cfg node.Config) {
 	c.t.Helper()
-	n, err := node.New(cfg)
-	must(c.t, err)
-	if c.tune != nil {
-		c.tune(n)
-	}
-	must(c.t, n.Open(c.t.Context()))
-	c.nodes[i] = n
+	must(c.t, c.StartWith(i, cfg))
 }
 
 func (c *cluster) openAll() {
 	c.t.Helper()
-	for i := range c.nodes {
-		c.open(i)
-	}
-}
-
-// kill simulates a power failure: the node loses its network and its disk at the same instant.
-func (c *cluster) kill(i int) {
-	c.net.Crash(name(i))
-	// PowerOff returns a new disk with the data that survives the power failure. The old disk stays writable for the
-	// old node, because Raft would panic on a disk error.
-	c.disks[i] = c.disks[i].PowerOff()
-	_ = c.nodes[i].Close() // only stops the goroutines; the node is already cut off
-	c.nodes[i] = nil
+	must(c.t, c.StartAll())
 }
 
 func (c *cluster) killAll() {
-	for i := range c.nodes {
-		c.kill(i)
+	for i := range c.Nodes {
+		c.Kill(i)
 	}
 }
 
 // isolate cuts the links between node i and all others.
 func (c *cluster) isolate(i int) {
-	for other := range c.nodes {
+	for other := range c.Nodes {
 		if other != i {
-			c.net.Cut(name(i), name(other))
+			c.Network.Cut(testcluster.Name(i), testcluster.Name(other))
 		}
 	}
 }
 
 func (c *cluster) closeAll() {
-	for i, n := range c.nodes {
-		if n == nil {
-			continue
-		}
-		if err := n.Close(); err != nil {
-			c.t.Errorf("close node %d: %v", i+1, err)
-		}
-		c.nodes[i] = nil
+	if err := c.StopAll(); err != nil {
+		c.t.Error(err)
 	}
 }
 
@@ -137,7 +87,7 @@ func (c *cluster) await(what string, condition func() bool) {
 	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); !condition(); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			for _, n := range c.nodes {
+			for _, n := range c.Nodes {
 				if n != nil {
 					c.t.Logf("%+v", n.Status())
 				}
@@ -149,25 +99,18 @@ func (c *cluster) await(what string, condition func() bool) {
 
 func (c *cluster) awaitReady() {
 	c.t.Helper()
-	c.await("all nodes are ready", func() bool {
-		return !slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return n != nil && !n.Ready() })
-	})
-}
-
-// leader returns the index of the node that leads and serves a shard, or -1.
-func (c *cluster) leader(shard holdfast.ShardID) int {
-	return slices.IndexFunc(c.nodes, func(n *node.Node) bool { return n != nil && n.IsLeader(shard) })
+	c.await("all nodes are ready", c.Ready)
 }
 
 func (c *cluster) awaitLeader(shard holdfast.ShardID) int {
 	c.t.Helper()
-	c.await(fmt.Sprintf("shard %d has a leader", shard), func() bool { return c.leader(shard) >= 0 })
-	return c.leader(shard)
+	c.await(fmt.Sprintf("shard %d has a leader", shard), func() bool { return c.Leader(shard) >= 0 })
+	return c.Leader(shard)
 }
 
 func (c *cluster) read(i int, shard holdfast.ShardID, stale bool, look func(*fsm.Machine)) holdfast.LogPosition {
 	c.t.Helper()
-	at, err := c.nodes[i].Read(c.t.Context(), shard, stale, look)
+	at, err := c.Nodes[i].Read(c.t.Context(), shard, stale, look)
 	must(c.t, err)
 	return at
 }
@@ -209,11 +152,11 @@ func results(t testing.TB, r node.Reply) (out []command.Result) {
 func (c *cluster) do(shard holdfast.ShardID, cmds ...command.Command) ([]command.Result, holdfast.LogPosition) {
 	c.t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		i := c.leader(shard)
+		i := c.Leader(shard)
 		if i < 0 {
 			continue
 		}
-		r := submit(c.nodes[i], shard, cmds...)
+		r := submit(c.Nodes[i], shard, cmds...)
 		if r.Err == nil {
 			return results(c.t, r), r.LogPosition
 		}
@@ -239,7 +182,7 @@ func (c *cluster) expect(want holdfast.Outcome, shard holdfast.ShardID, cmd comm
 // id returns a new command ID for a shard. Its expiry time is close to the latest that the shard accepts.
 func (c *cluster) id(shard holdfast.ShardID) holdfast.CommandID {
 	clock := holdfast.Clock(0)
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if n != nil {
 			for _, r := range n.Routes().Shards {
 				if r.Shard == shard {
@@ -285,9 +228,9 @@ func (c *cluster) create(spec eventspec.Spec) (holdfast.EventID, holdfast.ShardI
 	assigned := c.expect(holdfast.OK, holdfast.Directory, assign)
 	event, shard := assigned.Event, assigned.Shard
 	c.await("the event exists", func() bool {
-		i, found := c.leader(shard), false
+		i, found := c.Leader(shard), false
 		if i >= 0 {
-			_, _ = c.nodes[i].Read(c.t.Context(), shard, true, func(m *fsm.Machine) { _, found = m.Event(event) })
+			_, _ = c.Nodes[i].Read(c.t.Context(), shard, true, func(m *fsm.Machine) { _, found = m.Event(event) })
 		}
 		return found
 	})
@@ -321,7 +264,7 @@ func (c *cluster) checkReplicas(shard holdfast.ShardID) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Second)
 	defer cancel()
 	var first [32]byte
-	for i, n := range c.nodes {
+	for i, n := range c.Nodes {
 		if n == nil {
 			continue
 		}

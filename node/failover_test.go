@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -22,7 +23,7 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		first := c.hold(shard, event, 1, 5)
 		c.do(shard, first)
-		c.kill(c.awaitLeader(shard))
+		c.Kill(c.awaitLeader(shard))
 		died := time.Now()
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
 		if gap := time.Since(died); gap > 2*time.Second {
@@ -44,9 +45,9 @@ func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 			old := c.awaitLeader(shard)
 			c.isolate(old)
 			lost := time.Now()
-			c.await("another leads", func() bool { i := c.leader(shard); return i >= 0 && i != old })
+			c.await("another leads", func() bool { i := c.Leader(shard); return i >= 0 && i != old })
 			took = append(took, time.Since(lost))
-			c.net.HealAll()
+			c.Network.HealAll()
 			time.Sleep(5 * time.Second)
 		}
 		slices.Sort(took)
@@ -75,12 +76,12 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 				replies[i] = r
 				answers[i].Add(1)
 			}
-			c.nodes[old].Submit(b)
+			c.Nodes[old].Submit(b)
 			if i%10 == 0 {
 				time.Sleep(time.Millisecond)
 			}
 		}
-		c.await("the old leader has stepped down", func() bool { return !c.nodes[old].IsLeader(shard) })
+		c.await("the old leader has stepped down", func() bool { return !c.Nodes[old].IsLeader(shard) })
 		fresh := c.awaitLeader(shard)
 		time.Sleep(5 * time.Second)
 		unknown := 0
@@ -104,7 +105,7 @@ func TestBatchesAreAnsweredOnceWhenLeadershipIsLost(t *testing.T) {
 		if unknown == 0 || unknown == batches {
 			t.Errorf("%d of %d batches have an unknown outcome: too many for this test to be useful", unknown, batches)
 		}
-		c.net.HealAll()
+		c.Network.HealAll()
 		// Retry every hold with its original command id, as a client would. All must succeed.
 		for _, h := range holds {
 			c.expect(holdfast.OK, shard, h)
@@ -126,12 +127,12 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 			view, _ := m.Event(event)
 			held = view.Total.Held
 		}
-		strict, err := c.nodes[leader].Read(t.Context(), shard, false, count)
+		strict, err := c.Nodes[leader].Read(t.Context(), shard, false, count)
 		if err != nil || held != 1 || strict.Index < at.Index || strict.Stale != 0 {
 			t.Errorf("strict on the leader: %d held at %+v, %v", held, strict, err)
 		}
 		var failure *holdfast.Error
-		if _, err := c.nodes[follower].Read(
+		if _, err := c.Nodes[follower].Read(
 			t.Context(),
 			shard,
 			false,
@@ -139,18 +140,18 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 		); !errors.As(err, &failure) ||
 			failure.Kind != holdfast.NotLeader {
 			t.Errorf("strict on a follower: %v", err)
-		} else if want := name(
+		} else if want := testcluster.Name(
 			leader,
 		) + ":8000"; failure.Leader != want {
 			t.Errorf("redirected to %q, want %q", failure.Leader, want)
 		}
 		c.await("the follower has applied the hold", func() bool {
-			_, err := c.nodes[follower].Read(t.Context(), shard, true, count)
+			_, err := c.Nodes[follower].Read(t.Context(), shard, true, count)
 			return err == nil && held == 1
 		})
 		c.isolate(follower)
 		time.Sleep(10 * time.Second)
-		stale, err := c.nodes[follower].Read(t.Context(), shard, true, count)
+		stale, err := c.Nodes[follower].Read(t.Context(), shard, true, count)
 		if err != nil || held != 1 || stale.Stale < 9*time.Second {
 			t.Errorf("stale: %d held at %+v, %v", held, stale, err)
 		}
@@ -163,7 +164,7 @@ func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 		_, shard := c.event("one", 1000, eventspec.HoldRules{})
 		old := c.awaitLeader(shard)
 		c.isolate(old)
-		if _, err := c.nodes[old].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
+		if _, err := c.Nodes[old].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
 			t.Error("it answered")
 		}
 	})
@@ -180,9 +181,9 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
-			i, found := c.leader(shard), true
+			i, found := c.Leader(shard), true
 			if i >= 0 {
-				_, _ = c.nodes[i].Read(t.Context(), shard, false, func(m *fsm.Machine) { _, found = m.Hold(r[0].Hold) })
+				_, _ = c.Nodes[i].Read(t.Context(), shard, false, func(m *fsm.Machine) { _, found = m.Hold(r[0].Hold) })
 			}
 			return found
 		}
@@ -194,7 +195,7 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 			if failovers < 5 {
 				failovers++
 				i := c.awaitLeader(shard)
-				c.kill(i)
+				c.Kill(i)
 				c.awaitLeader(shard)
 				c.open(i)
 				c.awaitReady()
@@ -217,7 +218,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 		var cuts int
 		watch := func(i int, until func() bool) {
 			enough := errors.New("enough")
-			err := c.nodes[i].Watch(
+			err := c.Nodes[i].Watch(
 				t.Context(),
 				shard,
 				event,
@@ -264,7 +265,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 		old := c.awaitLeader(shard)
 		claim(0, 10)
 		watch(old, held(10))
-		c.kill(old)
+		c.Kill(old)
 		claim(10, 20)
 		watch(c.awaitLeader(shard), held(20))
 		if cuts != 1 {
@@ -282,7 +283,7 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 		)
 		enough, messages := errors.New("enough"), 0
 		states := make([]holdfast.SeatState, 40_000)
-		err := c.nodes[0].Watch(t.Context(), shard, event, 0, func(ch holdfast.Changes) error {
+		err := c.Nodes[0].Watch(t.Context(), shard, event, 0, func(ch holdfast.Changes) error {
 			messages++
 			switch {
 			case ch.Full:
@@ -324,7 +325,7 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 func TestLeadersAreBalanced(t *testing.T) {
 	inCluster(t, 3, node.Config{Shards: 2}, func(t *testing.T, c *cluster) {
 		c.await("each of the three nodes leads one shard", func() bool {
-			leaders := []int{c.leader(0), c.leader(1), c.leader(2)}
+			leaders := []int{c.Leader(0), c.Leader(1), c.Leader(2)}
 			slices.Sort(leaders)
 			return slices.Equal(leaders, []int{0, 1, 2})
 		})
@@ -338,11 +339,11 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 		hold, shard := c.holder()
 		leader := c.awaitLeader(shard)
 		bad, good := (leader+1)%3, (leader+2)%3
-		c.disks[bad].SetFaults(memcluster.Faults{SyncError: syscall.EIO})
+		c.Disks[bad].SetFaults(memcluster.Faults{SyncError: syscall.EIO})
 		// A leadership transfer starts a new term, which the node with the failing disk must save.
-		must(t, c.nodes[leader].TransferLeadership(t.Context(), shard, name(good)))
+		must(t, c.Nodes[leader].TransferLeadership(t.Context(), shard, testcluster.Name(good)))
 		select {
-		case err := <-c.nodes[bad].Failed():
+		case err := <-c.Nodes[bad].Failed():
 			if !errors.Is(err, syscall.EIO) {
 				t.Errorf("the node stopped with %v", err)
 			}
@@ -350,10 +351,10 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 			t.Error("the node still runs")
 		}
 		hold() // must succeed, because the other two members still form a majority
-		if err := c.nodes[bad].Close(); err != nil && !errors.Is(err, syscall.EIO) {
+		if err := c.Nodes[bad].Close(); err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("close: %v", err)
 		}
-		c.disks[bad].SetFaults(memcluster.Faults{})
+		c.Disks[bad].SetFaults(memcluster.Faults{})
 		c.open(bad)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -378,15 +379,15 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		old := c.awaitLeader(shard)
-		c.disks[old].SetFaults(memcluster.Faults{SyncTime: 20 * time.Second})
+		c.Disks[old].SetFaults(memcluster.Faults{SyncTime: 20 * time.Second})
 		began := time.Now()
 		// This command's log write hangs on the stalled disk, so its outcome must be reported as unknown.
-		lost := submit(c.nodes[old], shard, c.hold(shard, event, 1, 5))
+		lost := submit(c.Nodes[old], shard, c.hold(shard, event, 1, 5))
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
 			t.Errorf("the command that was being written got %v", lost.Err)
 		}
 		if refused := submit(
-			c.nodes[old],
+			c.Nodes[old],
 			shard,
 			c.hold(shard, event, 2, 6),
 		); holdfast.KindOf(
@@ -398,13 +399,13 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if gap := time.Since(began); r[0].Outcome != holdfast.OK || gap > 2*time.Second {
 			t.Errorf("a claim got %v after %v", r[0].Outcome, gap)
 		}
-		if c.nodes[old].IsLeader(shard) || c.nodes[old].Ready() {
+		if c.Nodes[old].IsLeader(shard) || c.Nodes[old].Ready() {
 			t.Error("the member reports that it serves although its disk is stalled")
 		}
-		if s := c.nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
+		if s := c.Nodes[old].Status(); s.Shards[shard].Role == "leader" || s.LastAppend < 600*time.Millisecond {
 			t.Errorf("the member reports role %s and a write time of %v", s.Shards[shard].Role, s.LastAppend)
 		}
-		c.disks[old].SetFaults(memcluster.Faults{})
+		c.Disks[old].SetFaults(memcluster.Faults{})
 		c.awaitReady()
 		c.checkReplicas(shard)
 	})
@@ -416,7 +417,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		hold, shard := c.holder()
 		leader := c.awaitLeader(shard)
-		for _, disk := range c.disks {
+		for _, disk := range c.Disks {
 			disk.SetFaults(memcluster.Faults{SyncTime: 800 * time.Millisecond})
 		}
 		for range 20 {
@@ -425,7 +426,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 		if now := c.awaitLeader(shard); now != leader {
 			t.Errorf("leadership went from member %d to %d", leader+1, now+1)
 		}
-		for _, disk := range c.disks {
+		for _, disk := range c.Disks {
 			disk.SetFaults(memcluster.Faults{})
 		}
 		c.awaitReady()
@@ -442,7 +443,7 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 			func(t *testing.T, c *cluster) {
 				hold, shard := c.holder()
 				old := c.awaitLeader(shard)
-				c.disks[old].SetFaults(memcluster.Faults{SyncTime: slow})
+				c.Disks[old].SetFaults(memcluster.Faults{SyncTime: slow})
 				began := time.Now()
 				for time.Since(began) < 3*time.Second {
 					hold()
@@ -454,11 +455,11 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 					hold()
 					time.Sleep(100 * time.Millisecond)
 				}
-				if c.leader(shard) == old || time.Since(began) > 11*time.Second {
+				if c.Leader(shard) == old || time.Since(began) > 11*time.Second {
 					t.Errorf(
 						"with syncs of %v, member %d leads after member %d; 100 claims took %v",
 						slow,
-						c.leader(shard)+1,
+						c.Leader(shard)+1,
 						old+1,
 						time.Since(began),
 					)
@@ -473,7 +474,7 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 		hold, shard := c.holder()
 		for range 2 { // fill two leaders' disks in turn, leaving one member with free space
 			old := c.awaitLeader(shard)
-			c.disks[old].Fill(disk.HeadroomDefault / 2)
+			c.Disks[old].Fill(disk.HeadroomDefault / 2)
 			began, refused := time.Now(), time.Duration(0)
 			for time.Since(began) < 10*time.Second {
 				asked := time.Now()
@@ -484,14 +485,14 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 			if refused > 2*time.Second {
 				t.Errorf("a claim waited for %v", refused)
 			}
-			if c.nodes[old].IsLeader(shard) {
+			if c.Nodes[old].IsLeader(shard) {
 				t.Error("a member without free disk space leads")
 			}
 		}
 		last := c.awaitLeader(shard)
-		c.disks[last].Fill(disk.HeadroomDefault / 2)
+		c.Disks[last].Fill(disk.HeadroomDefault / 2)
 		time.Sleep(5 * time.Second)
-		if c.leader(shard) != last {
+		if c.Leader(shard) != last {
 			t.Error("leadership went to another member that has no free disk space")
 		}
 	})

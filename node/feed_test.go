@@ -16,7 +16,7 @@ import (
 func TestWatcherNeverGetsAnOlderRevision(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
-		follower := c.nodes[(c.awaitLeader(shard)+1)%len(c.nodes)]
+		follower := c.Nodes[(c.awaitLeader(shard)+1)%len(c.Nodes)]
 		time.Sleep(time.Second) // wait until the event has been replicated to the follower
 		view, _, err := follower.StateView(t.Context(), shard, true)
 		must(t, err)

@@ -40,13 +40,13 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			}
 			leader := c.awaitLeader(faulty)
 			poison := command.Append(command.BeginEntry(nil), c.assignment(faulty))
-			c.nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
+			c.Nodes[leader].Propose(faulty, command.FinishEntry(poison, 0, 0, 1))
 			halted := func(n *node.Node) bool { return n.Status().Shards[faulty].Role == "halted" }
 			// Wait for two of the three members. The third may never learn that the entry was committed, and so never halt.
 			c.await("a majority has halted", func() bool {
-				return len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
+				return len(slices.DeleteFunc(slices.Clone(c.Nodes), func(n *node.Node) bool { return !halted(n) })) >= 2
 			})
-			for _, n := range c.nodes {
+			for _, n := range c.Nodes {
 				if !halted(n) {
 					continue
 				}
@@ -89,7 +89,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 
 			// Restart the node. The faulty shard must try the bad entry again and halt again, while the healthy shard keeps
 			// serving.
-			if err := c.nodes[leader].Close(); err != nil {
+			if err := c.Nodes[leader].Close(); err != nil {
 				t.Error(err)
 			}
 			c.open(leader)
@@ -101,7 +101,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 
 func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {
 	t.Helper()
-	dir, err := c.nodes[i].Disk().Dir("halted")
+	dir, err := c.Nodes[i].Disk().Dir("halted")
 	must(t, err)
 	names, err := dir.Names()
 	if err != nil || len(names) != 2 {
@@ -143,11 +143,11 @@ func TestSubmitRefusesCommandsThatWouldHaltTheShard(t *testing.T) {
 			"an assignment for a shard": batch(shard, assign), "a hold for the directory": batch(holdfast.Directory, hold),
 			"a wrong count": miscounted, "nothing": {Shard: shard}, "no command": {Shard: shard, Commands: []byte{1, 2, 3}, Count: 1},
 		} {
-			if r := submitBatch(c.nodes[0], b); !errors.Is(r.Err, holdfast.Invalid) {
+			if r := submitBatch(c.Nodes[0], b); !errors.Is(r.Err, holdfast.Invalid) {
 				t.Errorf("%s: %v", what, r.Err)
 			}
 		}
-		if r := submit(c.nodes[0], 7, hold); !errors.Is(r.Err, holdfast.NotFound) {
+		if r := submit(c.Nodes[0], 7, hold); !errors.Is(r.Err, holdfast.NotFound) {
 			t.Errorf("a shard that does not exist: %v", r.Err)
 		}
 		c.expect(holdfast.OK, shard, hold)

@@ -25,7 +25,7 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 			held := c.expect(holdfast.OK, shard, c.hold(shard, event, byte(seat), seat))
 			began := time.Now()
 			c.await("the hold has expired", func() (gone bool) {
-				_, err := c.nodes[c.awaitLeader(shard)].Read(
+				_, err := c.Nodes[c.awaitLeader(shard)].Read(
 					t.Context(),
 					shard,
 					true,

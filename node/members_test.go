@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -34,13 +35,13 @@ func TestTransferLosesNoRequest(t *testing.T) {
 						other.Add(1)
 					}
 				}
-				c.nodes[from].Submit(b)
+				c.Nodes[from].Submit(b)
 			}
 			began := time.Now()
-			if err := c.nodes[from].TransferLeadership(t.Context(), shard, name(to)); err != nil {
+			if err := c.Nodes[from].TransferLeadership(t.Context(), shard, testcluster.Name(to)); err != nil {
 				t.Fatalf("round %d: %v", round, err)
 			}
-			c.await("the other leads", func() bool { return c.leader(shard) == to })
+			c.await("the other leads", func() bool { return c.Leader(shard) == to })
 			if took := time.Since(began); took > time.Second {
 				t.Errorf("round %d: the transfer took %v", round, took)
 			}
@@ -51,7 +52,7 @@ func TestTransferLosesNoRequest(t *testing.T) {
 			if other.Load() > 0 {
 				t.Errorf("round %d: %d claims have an unknown outcome", round, other.Load())
 			}
-			if err := c.nodes[to].TransferLeadership(t.Context(), shard, name(to)); err != nil {
+			if err := c.Nodes[to].TransferLeadership(t.Context(), shard, testcluster.Name(to)); err != nil {
 				t.Errorf("to the current leader: %v", err)
 			}
 		}
@@ -66,19 +67,19 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 		leader := c.awaitLeader(shard)
 		follower, away := (leader+1)%3, (leader+2)%3
 		c.isolate(away)
-		c.kill(leader)
+		c.Kill(leader)
 		c.open(leader)
 		c.await("the restarted member leads without having met the third one", func() bool {
-			if c.leader(shard) == follower {
+			if c.Leader(shard) == follower {
 				// Ignore the error: the transfer fails until the restarted member is ready, and await retries it.
-				_ = c.nodes[follower].TransferLeadership(t.Context(), shard, name(leader))
+				_ = c.Nodes[follower].TransferLeadership(t.Context(), shard, testcluster.Name(leader))
 			}
-			return c.leader(shard) == leader
+			return c.Leader(shard) == leader
 		})
-		if err := c.nodes[leader].TransferLeadership(
+		if err := c.Nodes[leader].TransferLeadership(
 			t.Context(),
 			shard,
-			name(away),
+			testcluster.Name(away),
 		); holdfast.KindOf(
 			err,
 		) != holdfast.Unavailable {
@@ -95,26 +96,26 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 		kind := func(on int, shard holdfast.ShardID, to string) holdfast.Kind {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
-			return holdfast.KindOf(c.nodes[on].TransferLeadership(ctx, shard, to))
+			return holdfast.KindOf(c.Nodes[on].TransferLeadership(ctx, shard, to))
 		}
-		if got := kind(follower, shard, name(follower)); got != holdfast.NotLeader {
+		if got := kind(follower, shard, testcluster.Name(follower)); got != holdfast.NotLeader {
 			t.Errorf("from a follower: %v", got)
 		}
 		if got := kind(leader, shard, "nobody"); got != holdfast.NotFound {
 			t.Errorf("to an unknown member: %v", got)
 		}
-		if got := kind(leader, 9, name(follower)); got != holdfast.NotFound {
+		if got := kind(leader, 9, testcluster.Name(follower)); got != holdfast.NotFound {
 			t.Errorf("of an unknown shard: %v", got)
 		}
 		// Disconnect one member. A leadership transfer to that member must fail, both before and after the leader
 		// notices the disconnection.
 		c.isolate(dead)
 		time.Sleep(100 * time.Millisecond)
-		if got := kind(leader, shard, name(dead)); got != holdfast.Unavailable {
+		if got := kind(leader, shard, testcluster.Name(dead)); got != holdfast.Unavailable {
 			t.Errorf("to a member that was just cut off: %v", got)
 		}
 		time.Sleep(10 * time.Second)
-		if got := kind(c.awaitLeader(shard), shard, name(dead)); got != holdfast.Unavailable {
+		if got := kind(c.awaitLeader(shard), shard, testcluster.Name(dead)); got != holdfast.Unavailable {
 			t.Errorf("to a member that was cut off for ten seconds: %v", got)
 		}
 		// The shard still accepts commands.
@@ -131,14 +132,14 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
 		gone := (leader + 1) % 3
-		c.kill(gone)
+		c.Kill(gone)
 		c.event("one", 10, eventspec.HoldRules{}) // write log entries that the stopped member misses
 		time.Sleep(22 * time.Second)
 		c.open(gone)
 		refused := 0
 		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
 			began := time.Now()
-			err := c.nodes[leader].TransferLeadership(t.Context(), shard, name(gone))
+			err := c.Nodes[leader].TransferLeadership(t.Context(), shard, testcluster.Name(gone))
 			if err == nil {
 				break
 			}
@@ -149,7 +150,7 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 				t.Errorf("claims waited %v for a transfer that failed: %v", took, err)
 			}
 		}
-		c.await("the other leads", func() bool { return c.leader(shard) == gone })
+		c.await("the other leads", func() bool { return c.Leader(shard) == gone })
 	})
 }
 
@@ -160,12 +161,12 @@ func TestLearnerCannotLead(t *testing.T) {
 		gone := (leader + 1) % 3
 		c.wipe(gone)
 		c.await("the new member has joined as a learner", func() bool {
-			return len(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
+			return len(c.Nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
-		if err := c.nodes[c.awaitLeader(shard)].TransferLeadership(
+		if err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(
 			t.Context(),
 			shard,
-			name(gone),
+			testcluster.Name(gone),
 		); !errors.Is(
 			err,
 			holdfast.Invalid,

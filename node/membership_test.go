@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -24,23 +25,24 @@ import (
 // peers.
 func (c *cluster) join(i int, host string) {
 	c.t.Helper()
-	for len(c.nodes) <= i {
-		c.nodes, c.disks = append(c.nodes, nil), append(c.disks, memcluster.NewDisk(uint64(len(c.disks)), 4<<30))
+	for len(c.Nodes) <= i {
+		c.AddMachine()
 	}
-	cfg := c.configOf(i, host)
+	c.Hosts[i] = host
+	cfg := c.NodeConfig(i)
 	cfg.Peers, cfg.BootstrapExpect = []string{"n1:7000", "n2:7000", "n3:7000", cfg.RaftAddress}, 0
 	c.openWith(i, cfg)
 }
 
 // wipe restarts member i with a new, empty disk.
 func (c *cluster) wipe(i int) {
-	c.kill(i)
-	c.disks[i] = memcluster.NewDisk(uint64(100+i), 4<<30)
+	c.Kill(i)
+	c.Disks[i] = memcluster.NewDisk(uint64(100+i), 4<<30)
 	c.open(i)
 }
 
 func (c *cluster) shards() (all []holdfast.ShardID) {
-	for _, r := range c.nodes[c.awaitLeader(holdfast.Directory)].Routes().Shards {
+	for _, r := range c.Nodes[c.awaitLeader(holdfast.Directory)].Routes().Shards {
 		all = append(all, r.Shard)
 	}
 	return all
@@ -66,32 +68,32 @@ func (c *cluster) change(change node.MemberChange, id string) {
 	c.t.Helper()
 	for _, shard := range c.shards() {
 		c.await(fmt.Sprintf("change %d of %s in shard %d", change, id, shard), func() bool {
-			leader := c.leader(shard)
-			return leader >= 0 && c.nodes[leader].ChangeMember(c.t.Context(), shard, change, id) == nil
+			leader := c.Leader(shard)
+			return leader >= 0 && c.Nodes[leader].ChangeMember(c.t.Context(), shard, change, id) == nil
 		})
 	}
 }
 
 // voters returns the sorted ids of a shard's voters, according to its leader.
 func (c *cluster) voters(shard holdfast.ShardID) []string {
-	return slices.Sorted(slices.Values(c.nodes[c.awaitLeader(shard)].Status().Shards[shard].Voters))
+	return slices.Sorted(slices.Values(c.Nodes[c.awaitLeader(shard)].Status().Shards[shard].Voters))
 }
 
 func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		for i := range 2 {
-			old := c.nodes[i].Status().ID
+			old := c.Nodes[i].Status().ID
 			c.wipe(i)
-			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
-			c.change(node.Promote, c.nodes[i].Status().ID)
+			c.await("the new node is ready", func() bool { return c.Nodes[i].Ready() })
+			c.change(node.Promote, c.Nodes[i].Status().ID)
 			c.change(node.Remove, old)
 		}
 		if got := c.voters(shard); len(got) != 3 {
 			t.Errorf("the voters are %v", got)
 		}
 		// Kill the only member that was never wiped. The two replacements must keep the shard running.
-		c.kill(2)
+		c.Kill(2)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 	})
 }
@@ -101,19 +103,19 @@ func TestTwoDisksAreReplacedInTurn(t *testing.T) {
 func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		c.await("all members have exchanged keys", func() bool {
-			return !slices.ContainsFunc(c.nodes, func(n *node.Node) bool { return !n.PersonKeys().Synced() })
+			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return !n.PersonKeys().Synced() })
 		})
 		leader := c.awaitLeader(1)
 		wiped, holder := (leader+1)%3, (leader+2)%3
 		// Store the key on only two of the three members, which is enough for a client to consider it saved.
 		for _, i := range []int{wiped, holder} {
-			must(t, c.nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
+			must(t, c.Nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
 		}
 		c.wipe(wiped)
-		c.net.Set(name(holder), name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
-		c.net.Set(name(wiped), name(holder), memcluster.Link{PerKiB: 300 * time.Millisecond})
-		c.change(node.Promote, c.nodes[wiped].Status().ID)
-		if _, err := c.nodes[wiped].PersonKeys().Get(personKey(1).Hold, personKey(1).Salt); err != nil {
+		c.Network.Set(testcluster.Name(holder), testcluster.Name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
+		c.Network.Set(testcluster.Name(wiped), testcluster.Name(holder), memcluster.Link{PerKiB: 300 * time.Millisecond})
+		c.change(node.Promote, c.Nodes[wiped].Status().ID)
+		if _, err := c.Nodes[wiped].PersonKeys().Get(personKey(1).Hold, personKey(1).Salt); err != nil {
 			t.Errorf("the member votes without the key: %v", err)
 		}
 	})
@@ -122,17 +124,17 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 func TestWipedMemberVotesAgainByItself(t *testing.T) {
 	inCluster(t, 3, node.Config{AutoReplace: true}, func(t *testing.T, c *cluster) {
 		for i := range 2 {
-			old := c.nodes[i].Status().ID
+			old := c.Nodes[i].Status().ID
 			c.wipe(i)
 			c.await("the new node votes, and the old one has no part", func() bool {
 				return !slices.ContainsFunc(c.shards(), func(shard holdfast.ShardID) bool {
 					voters := c.voters(shard)
 					return len(voters) != 3 || slices.Contains(voters, old) ||
-						!slices.Contains(voters, c.nodes[i].Status().ID)
+						!slices.Contains(voters, c.Nodes[i].Status().ID)
 				})
 			})
 		}
-		c.kill(2)
+		c.Kill(2)
 		c.awaitLeader(1)
 	})
 }
@@ -141,35 +143,34 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		for _, i := range []int{3, 4} {
-			c.join(i, name(i))
-			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
-			c.change(node.Promote, c.nodes[i].Status().ID)
+			c.join(i, testcluster.Name(i))
+			c.await("the new node is ready", func() bool { return c.Nodes[i].Ready() })
+			c.change(node.Promote, c.Nodes[i].Status().ID)
 		}
 		c.await(
 			"the new nodes know each other",
-			func() bool { return len(c.nodes[3].Status().Members) == 5 && len(c.nodes[4].Status().Members) == 5 },
+			func() bool { return len(c.Nodes[3].Status().Members) == 5 && len(c.Nodes[4].Status().Members) == 5 },
 		)
-		c.kill(0)
-		c.kill(1)
+		c.Kill(0)
+		c.Kill(1)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.open(0)
 		c.open(1)
 		c.awaitReady()
 		for _, i := range []int{3, 4} {
-			id := c.nodes[i].Status().ID
-			must(t, c.nodes[i].Leave(t.Context()))
+			id := c.Nodes[i].Status().ID
+			must(t, c.Nodes[i].Leave(t.Context()))
 			c.change(node.Remove, id)
 			// Wait long enough to notice if a leader wrongly adds the removed member again.
 			time.Sleep(5 * time.Second)
 			if got := c.voters(shard); slices.Contains(got, id) {
 				t.Errorf("the voters are %v", got)
 			}
-			if err := c.nodes[i].Close(); err != nil {
+			if err := c.Stop(i); err != nil {
 				t.Error(err)
 			}
-			c.nodes[i] = nil
 		}
-		c.kill(2)
+		c.Kill(2)
 		c.awaitLeader(shard)
 	})
 }
@@ -179,11 +180,11 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
 		away, other := (leader+1)%3, (leader+2)%3
-		gone, follower := c.nodes[away].Status().ID, c.nodes[other].Status().ID
-		c.kill(away)
+		gone, follower := c.Nodes[away].Status().ID, c.Nodes[other].Status().ID
+		c.Kill(away)
 		time.Sleep(6 * time.Second) // until then it might only be slow, and the refusal says to try again
 		for _, change := range []node.MemberChange{node.Demote, node.Remove} {
-			if err := c.nodes[leader].ChangeMember(
+			if err := c.Nodes[leader].ChangeMember(
 				t.Context(),
 				shard,
 				change,
@@ -193,7 +194,7 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 				t.Errorf("change %d: %v", change, err)
 			}
 		}
-		if err := c.nodes[leader].ChangeMember(
+		if err := c.Nodes[leader].ChangeMember(
 			t.Context(),
 			shard,
 			node.Promote,
@@ -204,7 +205,7 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		) {
 			t.Errorf("an unknown node: %v", err)
 		}
-		if err := c.nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
+		if err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
 			t.Errorf("the silent member cannot be removed: %v", err)
 		}
 	})
@@ -216,10 +217,10 @@ func TestEarlyPromotionIsNotInvalid(t *testing.T) {
 		leader := c.awaitLeader(1)
 		wiped := (leader + 1) % 3
 		c.wipe(wiped)
-		c.net.Set(name(leader), name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
+		c.Network.Set(testcluster.Name(leader), testcluster.Name(wiped), memcluster.Link{PerKiB: 300 * time.Millisecond})
 		early := 0
 		c.await("the promotion succeeds", func() bool {
-			err := c.nodes[c.awaitLeader(1)].ChangeMember(t.Context(), 1, node.Promote, c.nodes[wiped].Status().ID)
+			err := c.Nodes[c.awaitLeader(1)].ChangeMember(t.Context(), 1, node.Promote, c.Nodes[wiped].Status().ID)
 			if errors.Is(err, holdfast.Invalid) {
 				t.Fatal(err)
 			} else if errors.Is(err, holdfast.Unavailable) {
@@ -260,14 +261,14 @@ func TestTwoChangesDecidedOnTheSameReading(t *testing.T) {
 		second, third, dead := (first+1)%4, (first+2)%4, (first+3)%4
 		lead := func(i int) {
 			time.Sleep(time.Second) // until all have the same log
-			must(t, c.nodes[i].Campaign(shard))
-			c.await(name(i)+" leads", func() bool { return c.leader(shard) == i })
+			must(t, c.Nodes[i].Campaign(shard))
+			c.await(testcluster.Name(i)+" leads", func() bool { return c.Leader(shard) == i })
 			time.Sleep(time.Second)
 		}
 		demote := func(on, member int) error {
-			return c.nodes[on].ChangeMember(t.Context(), shard, node.Demote, c.nodes[member].Status().ID)
+			return c.Nodes[on].ChangeMember(t.Context(), shard, node.Demote, c.Nodes[member].Status().ID)
 		}
-		c.kill(dead)
+		c.Kill(dead)
 		time.Sleep(3 * time.Second)
 		log.armed.Store(true)
 		outdated := make(chan error, 1)
@@ -287,7 +288,7 @@ func TestTwoChangesDecidedOnTheSameReading(t *testing.T) {
 // After a restart from a snapshot, the index of the last change of members is no longer in the log.
 func TestMembersChangeAfterASnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
-		id := c.nodes[2].Status().ID
+		id := c.Nodes[2].Status().ID
 		c.change(node.Demote, id)
 		for i := range 40 {
 			c.event(fmt.Sprint("more-", i), 1, eventspec.HoldRules{})
@@ -302,7 +303,7 @@ func TestMembersChangeAfterASnapshot(t *testing.T) {
 func TestShardIsAddedToARunningCluster(t *testing.T) {
 	inCluster(t, 3, node.Config{SnapshotEntries: 20}, func(t *testing.T, c *cluster) {
 		c.event("one", 100, eventspec.HoldRules{ManyOpenHolds: true})
-		c.kill(2) // this member learns of the new shard when it returns
+		c.Kill(2) // this member learns of the new shard when it returns
 		c.addShard(2)
 		event, shard := c.event("two", 100, eventspec.HoldRules{ManyOpenHolds: true})
 		if shard != 2 {
@@ -315,7 +316,7 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		sell(1)
 		c.open(2)
 		c.awaitReady()
-		c.kill(0)
+		c.Kill(0)
 		sell(2)
 		c.open(0)
 		c.awaitReady()
@@ -325,20 +326,20 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		for i := range 40 {
 			c.event(fmt.Sprint("more-", i), 1, eventspec.HoldRules{})
 		}
-		old := c.nodes[1].Status().ID
+		old := c.Nodes[1].Status().ID
 		c.wipe(1)
 		c.await(
 			"the new node is ready and has the shard",
-			func() bool { return c.nodes[1].Ready() && len(c.nodes[1].Routes().Shards) == 3 },
+			func() bool { return c.Nodes[1].Ready() && len(c.Nodes[1].Routes().Shards) == 3 },
 		)
-		c.change(node.Promote, c.nodes[1].Status().ID)
+		c.change(node.Promote, c.Nodes[1].Status().ID)
 		c.change(node.Remove, old)
-		c.kill(2)
+		c.Kill(2)
 		sell(3)
 
 		// Stop the other two members as well: the new shard must survive a restart of the whole cluster.
-		c.kill(0)
-		c.kill(1)
+		c.Kill(0)
+		c.Kill(1)
 		c.openAll()
 		sell(4)
 		time.Sleep(15 * time.Second) // wait for Raft to resume replication to all members
@@ -352,8 +353,8 @@ func TestAddedShardSurvivesCrashes(t *testing.T) {
 		inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 			add := &command.AddShard{Shard: 2}
 			add.ID = c.id(holdfast.Directory)
-			for i, n := range c.nodes {
-				add.Members = append(add.Members, command.ShardMember{ID: n.Status().ID, Address: name(i) + ":7000"})
+			for i, n := range c.Nodes {
+				add.Members = append(add.Members, command.ShardMember{ID: n.Status().ID, Address: testcluster.Name(i) + ":7000"})
 			}
 			c.expect(holdfast.OK, holdfast.Directory, add)
 			time.Sleep(wait)
@@ -369,13 +370,13 @@ func TestAddedShardSurvivesCrashes(t *testing.T) {
 
 func TestDeadMemberStaysRemoved(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		dead := c.nodes[2].Status().ID
-		c.kill(2)
+		dead := c.Nodes[2].Status().ID
+		c.Kill(2)
 		c.awaitLeader(0)
 		c.awaitLeader(1)
 		c.change(node.Remove, dead)
 		time.Sleep(10 * time.Second)
-		for _, s := range c.nodes[c.awaitLeader(1)].Status().Shards {
+		for _, s := range c.Nodes[c.awaitLeader(1)].Status().Shards {
 			if slices.Contains(append(s.Voters, s.Learners...), dead) {
 				t.Errorf("shard %s has the removed member again", s.Shard)
 			}
@@ -385,10 +386,10 @@ func TestDeadMemberStaysRemoved(t *testing.T) {
 
 func TestMemberMovesToAnotherAddress(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		c.kill(2)
+		c.Kill(2)
 		c.join(2, "m3")
 		c.awaitReady()
-		c.kill(0)
+		c.Kill(0)
 		c.awaitLeader(1)
 	})
 }
@@ -397,12 +398,13 @@ func TestLeadersAreSpreadOverZones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newNodes(t, 5, node.Config{Shards: 2})
 		defer c.closeAll()
-		c.zones = []string{"a", "a", "b", "b", "c"}
+		zones := []string{"a", "a", "b", "b", "c"}
+		c.Configure = func(i int, cfg *node.Config) { cfg.Zone = zones[i] }
 		c.openAll()
 		time.Sleep(time.Minute)
 		leading := map[string]int{}
 		for shard := range holdfast.ShardID(3) {
-			leading[c.zones[c.awaitLeader(shard)]]++
+			leading[zones[c.awaitLeader(shard)]]++
 		}
 		if len(leading) != 3 {
 			t.Errorf("the number of shards that each zone leads is %v", leading)
@@ -413,14 +415,14 @@ func TestLeadersAreSpreadOverZones(t *testing.T) {
 func TestDrainedNodeDoesNotLead(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		leader := c.awaitLeader(1)
-		c.nodes[leader].Drain(true)
+		c.Nodes[leader].Drain(true)
 		c.await(
 			"the node leads nothing",
-			func() bool { return !c.nodes[leader].IsLeader(0) && !c.nodes[leader].IsLeader(1) },
+			func() bool { return !c.Nodes[leader].IsLeader(0) && !c.Nodes[leader].IsLeader(1) },
 		)
 		for range 60 {
 			time.Sleep(time.Second)
-			if c.nodes[leader].IsLeader(1) {
+			if c.Nodes[leader].IsLeader(1) {
 				t.Fatal("the drained node leads again")
 			}
 		}
@@ -433,34 +435,34 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard) // ensures that the member to be recovered has every entry
 		recover := func(accept bool) ([]node.RecoveredShard, error) {
-			return node.Recover(t.Context(), c.configOf(2, name(2)), accept)
+			return node.Recover(t.Context(), c.NodeConfig(2), accept)
 		}
-		c.kill(2)
+		c.Kill(2)
 		if _, err := recover(
 			true,
 		); !errors.Is(err, holdfast.Invalid) ||
 			!strings.Contains(err.Error(), "belongs to the same cluster") {
 			t.Errorf("while others run: %v", err)
 		}
-		c.kill(0)
-		c.kill(1)
+		c.Kill(0)
+		c.Kill(1)
 		had, err := recover(false)
 		if err != nil || len(had) != 2 || had[1].Index == 0 || time.Since(had[1].Wall) > time.Minute {
 			t.Fatalf("%+v, %v", had, err)
 		}
 		c.open(2)
 		time.Sleep(10 * time.Second)
-		if c.leader(shard) >= 0 {
+		if c.Leader(shard) >= 0 {
 			t.Fatal("one of three members leads before the recovery")
 		}
-		c.kill(2)
+		c.Kill(2)
 		if _, err := recover(true); err != nil {
 			t.Fatal(err)
 		}
 		c.open(2)
 		c.awaitLeader(shard)
 		reconciled, suspended := &command.SetRestoreEpoch{Reconciled: true}, false
-		_, _ = c.nodes[2].Read(
+		_, _ = c.Nodes[2].Read(
 			t.Context(),
 			shard,
 			false,
@@ -484,16 +486,16 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.open(1)
 		for range 100 {
 			time.Sleep(100 * time.Millisecond)
-			if c.nodes[0].IsLeader(shard) || c.nodes[1].IsLeader(shard) {
+			if c.Nodes[0].IsLeader(shard) || c.Nodes[1].IsLeader(shard) {
 				t.Fatal("members with old data continue the old cluster")
 			}
 		}
 		for i := range 2 {
 			c.wipe(i)
-			c.await("the new node is ready", func() bool { return c.nodes[i].Ready() })
-			c.change(node.Promote, c.nodes[i].Status().ID)
+			c.await("the new node is ready", func() bool { return c.Nodes[i].Ready() })
+			c.change(node.Promote, c.Nodes[i].Status().ID)
 		}
-		c.kill(2)
+		c.Kill(2)
 		c.expect(holdfast.SeatHeld, shard, c.hold(shard, event, 3, 5))
 	})
 }
@@ -505,7 +507,7 @@ func TestNewMemberAnswersStaleReadsOnlyWhenItHasCaughtUp(t *testing.T) {
 		c.join(3, "n4")
 		found := false
 		read := func() error {
-			_, err := c.nodes[3].Read(t.Context(), shard, true, func(m *fsm.Machine) { found = m.Spec(event) != nil })
+			_, err := c.Nodes[3].Read(t.Context(), shard, true, func(m *fsm.Machine) { found = m.Spec(event) != nil })
 			return err
 		}
 		if err := read(); !errors.Is(err, holdfast.Unavailable) {

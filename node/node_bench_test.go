@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -82,7 +83,7 @@ func BenchmarkHoldsDuringSnapshots(b *testing.B) {
 			taken := 0
 			snapshots.Go(func() {
 				for ; writing && ctx.Err() == nil; taken++ {
-					if err := c.nodes[taken%3].TakeSnapshot(l.shard); err != nil {
+					if err := c.Nodes[taken%3].TakeSnapshot(l.shard); err != nil {
 						b.Error(err)
 					}
 				}
@@ -114,7 +115,7 @@ const loadSeats = 1_000_000
 func newLoad(b *testing.B, c *cluster) *commitLoad {
 	l := &commitLoad{c: c}
 	l.event, l.shard = c.event("bench", loadSeats, eventspec.HoldRules{ManyOpenHolds: true, HoldTTLMs: 3_600_000})
-	l.leader = c.nodes[c.awaitLeader(l.shard)]
+	l.leader = c.Nodes[c.awaitLeader(l.shard)]
 	l.valid = c.id(l.shard)
 	return l
 }
@@ -137,7 +138,7 @@ func (l *commitLoad) run(holds, size, inFlight int) (waits []time.Duration) {
 		f := <-done
 		if f.reply.Err != nil { // retrying is safe after any error, because the command ids stay the same
 			l.again++
-			l.leader = l.c.nodes[l.c.awaitLeader(l.shard)]
+			l.leader = l.c.Nodes[l.c.awaitLeader(l.shard)]
 			submit(f)
 			continue
 		}
@@ -180,12 +181,13 @@ func cpuTime(b *testing.B) time.Duration {
 // newTCPCluster returns a three-node cluster that uses real TCP connections on this machine, and real disks.
 func newTCPCluster(t testing.TB, limits node.Limits) *cluster {
 	c := newNodes(t, 3, node.Config{})
-	peers, err := loopback.Reserve(len(c.nodes))
+	peers, err := loopback.Reserve(len(c.Nodes))
 	must(t, err)
-	c.config.Peers, c.tune = peers, func(n *node.Node) { n.SetLimits(limits) }
-	for i := range c.nodes {
-		cfg := c.config
-		cfg.Name, cfg.Dir = name(i), t.TempDir()
+	c.Node.Peers = peers
+	c.BeforeOpen = func(n *node.Node) { n.SetLimits(limits) }
+	for i := range c.Nodes {
+		cfg := c.Node
+		cfg.Name, cfg.Dir = testcluster.Name(i), t.TempDir()
 		cfg.RaftAddress, cfg.ClientAddress = cfg.Peers[i], cfg.Peers[i]
 		c.openWith(i, cfg)
 	}

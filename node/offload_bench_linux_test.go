@@ -34,7 +34,7 @@ func BenchmarkFinishedEvents(b *testing.B) {
 		b.Run(mode, func(b *testing.B) {
 			c := newNodes(b, 1, node.Config{OffloadAfter: -1})
 			defer c.closeAll()
-			cfg := c.configOf(0, name(0))
+			cfg := c.NodeConfig(0)
 			cfg.Disk, cfg.Dir = nil, b.TempDir()
 			c.openWith(0, cfg)
 			c.awaitReady()
@@ -51,7 +51,7 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			})
 			// A new snapshot is the best case for a restart with everything in memory.
 			c.checkReplicas(1)
-			c.await("a snapshot", func() bool { return c.nodes[0].TakeSnapshot(1) == nil })
+			c.await("a snapshot", func() bool { return c.Nodes[0].TakeSnapshot(1) == nil })
 			running := heapMB()
 			c.closeAll()
 			runtime.GC()
@@ -177,7 +177,7 @@ func sellOut(c *cluster, number int) *finished {
 				Payment: "pi_" + rand.Text(), Mode: holdfast.ModeTest, Account: "acct"},
 		)
 	}
-	must(c.t, c.nodes[0].PersonKeys().Merge(c.t.Context(), keys, nil))
+	must(c.t, c.Nodes[0].PersonKeys().Merge(c.t.Context(), keys, nil))
 	for send(); ; send() { // the captures, and then the receipts
 		c.read(0, f.shard, true, func(m *fsm.Machine) {
 			for _, x := range m.Effects(0, 2*ordersPerEvent) {

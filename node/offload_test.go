@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -64,7 +65,7 @@ func (f *finished) sell(orders byte) {
 
 func (f *finished) ordersOn(i int) []holdfast.Order {
 	f.t.Helper()
-	view, _, err := f.nodes[i].StateView(node.ForEvent(f.t.Context(), f.event), f.shard, true)
+	view, _, err := f.Nodes[i].StateView(node.ForEvent(f.t.Context(), f.event), f.shard, true)
 	must(f.t, err)
 	defer view.Release()
 	return slices.Collect(view.Orders(f.event))
@@ -84,8 +85,8 @@ func (f *finished) offload() {
 // awaitOffloaded waits until every running member has the event in a file, and nothing of it in its state.
 func (f *finished) awaitOffloaded() {
 	f.t.Helper()
-	for i, n := range f.nodes {
-		f.await(name(i)+" has the event only in a file", func() bool {
+	for i, n := range f.Nodes {
+		f.await(testcluster.Name(i)+" has the event only in a file", func() bool {
 			if n == nil {
 				return true
 			}
@@ -112,15 +113,15 @@ func (f *finished) reload() {
 func (f *finished) checkOrders() {
 	f.t.Helper()
 	f.checkReplicas(f.shard)
-	for i, n := range f.nodes {
+	for i, n := range f.Nodes {
 		if n != nil && (len(f.orders) == 0 || !reflect.DeepEqual(f.ordersOn(i), f.orders)) {
-			f.t.Errorf("%s has other orders than before", name(i))
+			f.t.Errorf("%s has other orders than before", testcluster.Name(i))
 		}
 	}
 }
 
 func (f *finished) coldDir(i int) disk.Dir {
-	dir, err := f.nodes[i].Disk().Dir(disk.ShardDir(f.shard) + "/" + coldstore.DirName)
+	dir, err := f.Nodes[i].Disk().Dir(disk.ShardDir(f.shard) + "/" + coldstore.DirName)
 	must(f.t, err)
 	return dir
 }
@@ -131,13 +132,13 @@ func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 	inCluster(t, 3, node.Config{OffloadAfter: -1}, func(t *testing.T, c *cluster) {
 		f, seen := c.finishedEvent("gala"), map[string]bool{}
 		for i := range 9 {
-			c.net.Set(name(i/3), name(i%3), memcluster.Link{Delay: latency})
+			c.Network.Set(testcluster.Name(i/3), testcluster.Name(i%3), memcluster.Link{Delay: latency})
 		}
 		interrupt := func(cmd command.Command, after time.Duration, everywhere bool) {
 			time.Sleep(2 * time.Second) // until the members have heard of each other
 			leader, b := c.awaitLeader(f.shard), batch(f.shard, cmd)
 			b.Done = func(node.Reply) {}
-			c.nodes[leader].Submit(b)
+			c.Nodes[leader].Submit(b)
 			time.Sleep(after)
 			state := "in memory"
 			if cold := f.coldOn(leader); cold != nil {
@@ -148,7 +149,7 @@ func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 				c.killAll()
 				c.openAll()
 			} else {
-				c.kill(leader)
+				c.Kill(leader)
 				c.open(leader)
 			}
 			c.awaitReady()
@@ -176,9 +177,9 @@ func TestExportStaysInTheStateUntilAMajorityHasTheFile(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		f := c.finishedEvent("gala")
 		leader := c.awaitLeader(f.shard)
-		c.kill((leader + 1) % 3)
+		c.Kill((leader + 1) % 3)
 		other := (leader + 2) % 3
-		resume := c.nodes[other].HoldColdFiles(f.shard)
+		resume := c.Nodes[other].HoldColdFiles(f.shard)
 		c.expect(holdfast.OK, f.shard, &command.OffloadEvent{Header: f.head()})
 		time.Sleep(5 * time.Second)
 		if f.coldOn(leader).Export() == nil {
@@ -197,16 +198,16 @@ func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 		two.offload()
 		leader := c.awaitLeader(one.shard)
 		c.checkReplicas(one.shard)
-		must(t, c.nodes[leader].TakeSnapshotKeeping(one.shard, 0))
+		must(t, c.Nodes[leader].TakeSnapshotKeeping(one.shard, 0))
 		wiped := (leader + 1) % 3
 		c.wipe(wiped)
-		resume, id := c.nodes[wiped].HoldColdFiles(one.shard), c.nodes[wiped].Status().ID
+		resume, id := c.Nodes[wiped].HoldColdFiles(one.shard), c.Nodes[wiped].Status().ID
 		time.Sleep(20 * time.Second)
 		if two.coldOn(wiped) == nil {
 			t.Fatal("the new member lacks the snapshot")
 		}
 		one.checkOrders() // it reads from its peers meanwhile
-		err := c.nodes[c.awaitLeader(one.shard)].ChangeMember(t.Context(), one.shard, node.Promote, id)
+		err := c.Nodes[c.awaitLeader(one.shard)].ChangeMember(t.Context(), one.shard, node.Promote, id)
 		if !strings.Contains(fmt.Sprint(err), "files of offloaded events") {
 			t.Errorf("the promotion of a member without the files: %v", err)
 		}

@@ -50,8 +50,8 @@ func onDisk(t *testing.T, disk disk.Disk) string {
 }
 
 func (c *cluster) equalKeyrings() bool {
-	for _, n := range c.nodes {
-		if n.PersonKeys().Status() != c.nodes[0].PersonKeys().Status() {
+	for _, n := range c.Nodes {
+		if n.PersonKeys().Status() != c.Nodes[0].PersonKeys().Status() {
 			return false
 		}
 	}
@@ -62,10 +62,10 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx := t.Context()
 		for i := range 5 {
-			must(t, c.nodes[0].PersonKeys().Put(ctx, personKey(i)))
+			must(t, c.Nodes[0].PersonKeys().Put(ctx, personKey(i)))
 		}
 		c.await("all nodes have all keys", c.equalKeyrings)
-		for i, n := range c.nodes {
+		for i, n := range c.Nodes {
 			if k, err := n.PersonKeys().Get(personKey(3).Hold, personKey(3).Salt); err != nil || k != personKey(3) {
 				t.Errorf("node %d has %v, %v", i+1, k, err)
 			}
@@ -73,12 +73,12 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 				t.Errorf("the key is not in the files of node %d: the test reads the wrong files", i+1)
 			}
 		}
-		must(t, c.nodes[1].PersonKeys().Erase(ctx, []holdfast.HoldID{personKey(3).Hold}))
-		if wrapped := personKey(3).Wrapped; strings.Contains(onDisk(t, c.nodes[1].Disk()), string(wrapped[:])) {
+		must(t, c.Nodes[1].PersonKeys().Erase(ctx, []holdfast.HoldID{personKey(3).Hold}))
+		if wrapped := personKey(3).Wrapped; strings.Contains(onDisk(t, c.Nodes[1].Disk()), string(wrapped[:])) {
 			t.Error("the member that confirmed the erasure still has the key on disk")
 		}
 		c.await("all nodes have the erasures", c.equalKeyrings)
-		for i, n := range c.nodes {
+		for i, n := range c.Nodes {
 			if _, err := n.PersonKeys().Get(personKey(3).Hold, personKey(3).Salt); !errors.Is(err, holdfast.ErrErased) {
 				t.Errorf("node %d answers %v", i+1, err)
 			}
@@ -97,21 +97,21 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold
-		must(t, c.nodes[0].PersonKeys().Put(ctx, personKey(1)))
+		must(t, c.Nodes[0].PersonKeys().Put(ctx, personKey(1)))
 		c.await("all nodes have the key", c.equalKeyrings)
-		c.kill(2)
-		for _, n := range c.nodes[:2] {
+		c.Kill(2)
+		for _, n := range c.Nodes[:2] {
 			must(t, n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}))
 		}
 		c.open(2)
 		c.await("the restarted node has the erasure", func() bool {
-			_, err := c.nodes[2].PersonKeys().Get(hold, personKey(1).Salt)
+			_, err := c.Nodes[2].PersonKeys().Get(hold, personKey(1).Salt)
 			return errors.Is(err, holdfast.ErrErased)
 		})
-		if wrapped := personKey(1).Wrapped; strings.Contains(onDisk(t, c.nodes[2].Disk()), string(wrapped[:])) {
+		if wrapped := personKey(1).Wrapped; strings.Contains(onDisk(t, c.Nodes[2].Disk()), string(wrapped[:])) {
 			t.Error("the restarted node still has the key on disk")
 		}
-		for i, n := range c.nodes {
+		for i, n := range c.Nodes {
 			if err := n.PersonKeys().Put(ctx, personKey(1)); !errors.Is(err, holdfast.ErrErased) {
 				t.Errorf("node %d accepted a key for an erased hold: %v", i+1, err)
 			}
@@ -124,20 +124,20 @@ func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		key := personKey(1)
-		for _, n := range c.nodes {
+		for _, n := range c.Nodes {
 			must(t, n.PersonKeys().Erase(t.Context(), []holdfast.HoldID{key.Hold}))
 		}
-		c.kill(1)
+		c.Kill(1)
 		c.open(1)
-		if err := c.nodes[1].CheckPersonKeys(); err != nil {
+		if err := c.Nodes[1].CheckPersonKeys(); err != nil {
 			t.Errorf("a voter that has only restarted: %v", err)
 		}
 		c.wipe(2)
-		if err := c.nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
+		if err := c.Nodes[2].CheckPersonKeys(); !errors.Is(err, holdfast.Unavailable) {
 			t.Errorf("a member with an empty disk: %v", err)
 		}
-		c.await("it serves keys", func() bool { return c.nodes[2].CheckPersonKeys() == nil })
-		if err := c.nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
+		c.await("it serves keys", func() bool { return c.Nodes[2].CheckPersonKeys() == nil })
+		if err := c.Nodes[2].PersonKeys().Put(t.Context(), key); !errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("it stores an erased key: %v", err)
 		}
 	})
@@ -146,18 +146,18 @@ func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		ctx, hold := t.Context(), personKey(1).Hold
-		c.kill(2)
-		for _, n := range c.nodes[:2] {
+		c.Kill(2)
+		for _, n := range c.Nodes[:2] {
 			must(t, n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}))
 		}
-		c.kill(0)
-		c.kill(1)
+		c.Kill(0)
+		c.Kill(1)
 		c.open(2) // this member runs alone, so it cannot learn of the erasure
-		must(t, c.nodes[2].PersonKeys().Put(ctx, personKey(1)))
+		must(t, c.Nodes[2].PersonKeys().Put(ctx, personKey(1)))
 		c.open(0)
 		c.open(1)
-		c.await("all agree", func() bool { return c.equalKeyrings() && c.nodes[0].PersonKeys().Status().Erased == 1 })
-		for i, n := range c.nodes {
+		c.await("all agree", func() bool { return c.equalKeyrings() && c.Nodes[0].PersonKeys().Status().Erased == 1 })
+		for i, n := range c.Nodes {
 			if _, err := n.PersonKeys().Get(hold, personKey(1).Salt); !errors.Is(err, holdfast.ErrErased) {
 				t.Errorf("node %d answers %v", i+1, err)
 			}
@@ -172,30 +172,30 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newNodes(t, 1, node.Config{})
 		defer c.closeAll()
-		c.disks[0].SetFaults(memcluster.Faults{TearTails: true, SyncTime: 2 * time.Millisecond})
+		c.Disks[0].SetFaults(memcluster.Faults{TearTails: true, SyncTime: 2 * time.Millisecond})
 		kept, gone := map[int]bool{}, map[int]bool{}
 		for round := range 40 {
 			c.open(0)
 			for n := range kept {
-				if k, err := c.nodes[0].PersonKeys().
+				if k, err := c.Nodes[0].PersonKeys().
 					Get(personKey(n).Hold, personKey(n).Salt); err != nil ||
 					k != personKey(n) {
 					t.Fatalf("round %d: key %d is %v, %v", round, n, k, err)
 				}
 			}
-			files := onDisk(t, c.nodes[0].Disk())
+			files := onDisk(t, c.Nodes[0].Disk())
 			// Check every encryption key that was written before an earlier crash, whether or not the write was
 			// acknowledged.
 			for n := range 3 * round {
 				wrapped := personKey(n).Wrapped
-				_, err := c.nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt)
+				_, err := c.Nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt)
 				if erased := errors.Is(err, holdfast.ErrErased); gone[n] && !erased {
 					t.Fatalf("round %d: erased key %d is %v", round, n, err)
 				} else if erased && strings.Contains(files, string(wrapped[:])) {
 					t.Fatalf("round %d: key %d was erased, but is on disk", round, n)
 				}
 			}
-			living := c.nodes[0]
+			living := c.Nodes[0]
 			var mu sync.Mutex
 			dead := false // set at the crash; calls that return later do not count as acknowledged
 			var calls sync.WaitGroup
@@ -223,7 +223,7 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 			mu.Lock()
 			dead = true
 			mu.Unlock()
-			c.kill(0)
+			c.Kill(0)
 			calls.Wait()
 		}
 		if len(kept) < 40 || len(gone) < 5 {
@@ -235,7 +235,7 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 
 func TestPutRefusesInvalidKeys(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		ctx, n, k := t.Context(), c.nodes[0], personKey(1)
+		ctx, n, k := t.Context(), c.Nodes[0], personKey(1)
 		for i := range 8 {
 			k.Salt[7] = byte(i)
 			must(t, n.PersonKeys().Put(ctx, k))

@@ -201,7 +201,7 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 
 // sold returns how many seats are sold in one allocation, such as the seats set aside for members.
 func sold(c *cluster, cr *crowd, allocation int) (n int) {
-	_, _ = c.nodes[c.awaitLeader(cr.shard)].Read(c.t.Context(), cr.shard, true, func(m *fsm.Machine) {
+	_, _ = c.Nodes[c.awaitLeader(cr.shard)].Read(c.t.Context(), cr.shard, true, func(m *fsm.Machine) {
 		e, _ := m.Event(cr.event)
 		n = e.Allocations[allocation].Sold
 	})

@@ -72,15 +72,15 @@ func (c *cluster) crowdAt(spec eventspec.Spec) *crowd {
 
 // queueView returns the leader's view of the queue.
 func (c *crowd) queueView() (v holdfast.Queue, ok bool) {
-	if i := c.leader(c.shard); i >= 0 {
-		_, _ = c.nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { v, ok = m.Queue(c.event) })
+	if i := c.Leader(c.shard); i >= 0 {
+		_, _ = c.Nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) { v, ok = m.Queue(c.event) })
 	}
 	return v, ok
 }
 
 func (c *crowd) sale() (s holdfast.SaleState) {
-	if i := c.leader(c.shard); i >= 0 {
-		_, _ = c.nodes[i].Read(
+	if i := c.Leader(c.shard); i >= 0 {
+		_, _ = c.Nodes[i].Read(
 			c.t.Context(),
 			c.shard,
 			true,
@@ -272,7 +272,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 		}
 		cr.live(80) // long enough to learn how many visitors arrive and buy
 		from := len(cr.called) - 1
-		c.kill(c.awaitLeader(cr.shard))
+		c.Kill(c.awaitLeader(cr.shard))
 		v := cr.live(20)
 		most, mean := cr.fastest(from-20, from)
 		nextMost, nextMean := cr.fastest(from, len(cr.called)-1)
@@ -303,7 +303,7 @@ func TestQueueAdvancesUnderEachLeader(t *testing.T) {
 		cr.live(5)
 		for term := range 10 {
 			dead := c.awaitLeader(cr.shard)
-			c.kill(dead)
+			c.Kill(dead)
 			c.awaitLeader(cr.shard)
 			before, _ := cr.queueView()
 			if v := cr.live(2); v.CalledUpTo <= before.CalledUpTo {
@@ -347,7 +347,7 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		}
 		place := func(p *person) (view holdfast.QueueEntry) {
 			i := c.awaitLeader(cr.shard)
-			_, _ = c.nodes[i].Read(
+			_, _ = c.Nodes[i].Read(
 				t.Context(),
 				cr.shard,
 				false,

@@ -25,7 +25,7 @@ func TestLinearizableReadsWriteNoEntriesWhileAMajorityAnswers(t *testing.T) {
 			c.isolate((leader + 1 + down) % 3)
 		}
 		// The leader has just committed an entry and had its heartbeats accepted. None of that proves anything now.
-		if _, err := c.nodes[leader].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
+		if _, err := c.Nodes[leader].Read(t.Context(), shard, false, func(*fsm.Machine) {}); err == nil {
 			t.Error("a leader without followers answered")
 		}
 	})
@@ -36,7 +36,7 @@ func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
 	const ttl = 20 * time.Second
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds())})
-		leader := c.nodes[c.awaitLeader(shard)]
+		leader := c.Nodes[c.awaitLeader(shard)]
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		for began := time.Now(); time.Since(began) < time.Second; time.Sleep(70 * time.Millisecond) {
 			want := ttl - time.Since(began)

@@ -49,13 +49,13 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
 		for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
-			must(t, c.nodes[0].TakeSnapshot(s))
+			must(t, c.Nodes[0].TakeSnapshot(s))
 		}
 		for i := range 100 {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(100+i)))
 		}
 		c.checkReplicas(shard)
-		c.kill(0)
+		c.Kill(0)
 		c.open(0)
 		c.awaitReady()
 		c.read(0, shard, false, func(m *fsm.Machine) {
@@ -63,7 +63,7 @@ func TestNodeRestartsFromSnapshot(t *testing.T) {
 				t.Errorf("%d units are held", view.Total.Held)
 			}
 		})
-		if s := c.nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
+		if s := c.Nodes[0].Status().Shards[shard]; s.SnapshotIndex == 0 || s.Entries > 150 {
 			t.Errorf("status %+v", s)
 		}
 		if second, _ := c.event("two", 10, eventspec.HoldRules{}); second != event+1 {
@@ -78,19 +78,19 @@ func TestReturningFollowerReceivesSnapshot(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		away := (c.awaitLeader(shard) + 1) % 3
-		c.kill(away)
+		c.Kill(away)
 		for i := range 300 {
 			c.do(shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
-		must(t, c.nodes[c.awaitLeader(shard)].TakeSnapshotKeeping(shard, 10))
+		must(t, c.Nodes[c.awaitLeader(shard)].TakeSnapshotKeeping(shard, 10))
 		c.open(away)
 		c.awaitReady()
 		c.checkReplicas(shard)
-		if s := c.nodes[away].Status().Shards[shard]; s.SnapshotIndex == 0 {
+		if s := c.Nodes[away].Status().Shards[shard]; s.SnapshotIndex == 0 {
 			t.Errorf("the follower got no snapshot: %+v", s)
 		}
 		// Restart the follower to verify its archive: a node checks at startup that its archive is complete.
-		c.kill(away)
+		c.Kill(away)
 		c.open(away)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -102,23 +102,23 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		c.do(shard, c.hold(shard, event, 1, 5))
 		wiped := (c.awaitLeader(shard) + 1) % 3
-		was := c.nodes[wiped].Status().ID
-		c.kill(wiped)
-		c.disks[wiped].Wipe()
+		was := c.Nodes[wiped].Status().ID
+		c.Kill(wiped)
+		c.Disks[wiped].Wipe()
 		c.open(wiped)
-		is := c.nodes[wiped].Status().ID
+		is := c.Nodes[wiped].Status().ID
 		if is == was {
 			t.Fatalf("the wiped node has the same ID %s", is)
 		}
 		c.await("the wiped node is a learner of every shard and has the state", func() bool {
-			for _, s := range c.nodes[c.awaitLeader(shard)].Status().Shards {
+			for _, s := range c.Nodes[c.awaitLeader(shard)].Status().Shards {
 				if !slices.Contains(s.Learners, is) || slices.Contains(s.Voters, is) ||
 					!slices.Contains(s.Voters, was) {
 					return false
 				}
 			}
 			found := false
-			_, _ = c.nodes[wiped].Read(t.Context(), shard, true, func(m *fsm.Machine) {
+			_, _ = c.Nodes[wiped].Read(t.Context(), shard, true, func(m *fsm.Machine) {
 				view, _ := m.Event(event)
 				found = view.Total.Held == 1
 			})
@@ -129,10 +129,10 @@ func TestNodeWithEmptyDiskJoinsAsLearner(t *testing.T) {
 		// The member whose disk was wiped has rejoined as a learner, which does not vote. Killing one of the two
 		// remaining voters must therefore leave the shard without a leader.
 		other := 3 - wiped - c.awaitLeader(shard)
-		c.kill(other)
-		c.await("no member leads", func() bool { return c.leader(shard) < 0 })
+		c.Kill(other)
+		c.await("no member leads", func() bool { return c.Leader(shard) < 0 })
 		time.Sleep(10 * time.Second)
-		if c.leader(shard) >= 0 {
+		if c.Leader(shard) >= 0 {
 			t.Error("a leader was elected with the vote of the wiped node")
 		}
 		c.open(other)
@@ -145,7 +145,7 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 1000})
 		for i := range 20 {
 			if i%5 == 0 {
-				c.nodes[c.awaitLeader(shard)].Reopen(shard)
+				c.Nodes[c.awaitLeader(shard)].Reopen(shard)
 			}
 			c.expect(holdfast.OK, shard, c.hold(shard, event, 1, holdfast.SeatIndex(i)))
 		}
@@ -159,7 +159,7 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard, never = 1, 1 << 40
-		member := c.nodes[c.awaitLeader(shard)]
+		member := c.Nodes[c.awaitLeader(shard)]
 		told := make(chan error, 1)
 		go func() {
 			_, err := member.Digest(t.Context(), shard, never)
@@ -184,17 +184,17 @@ func TestNodeStopsAfterDiskError(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		faulty := c.awaitLeader(shard)
-		c.disks[faulty].SetFaults(memcluster.Faults{SyncError: errors.New("input/output error")})
-		submit(c.nodes[faulty], shard, c.hold(shard, event, 1, 5))
+		c.Disks[faulty].SetFaults(memcluster.Faults{SyncError: errors.New("input/output error")})
+		submit(c.Nodes[faulty], shard, c.hold(shard, event, 1, 5))
 		select {
-		case err := <-c.nodes[faulty].Failed():
+		case err := <-c.Nodes[faulty].Failed():
 			t.Logf("the node failed: %v", err)
 		case <-time.After(5 * time.Second):
 			t.Fatal("the node did not report the disk error")
 		}
-		c.kill(faulty)
+		c.Kill(faulty)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 2, 6))
-		c.disks[faulty].SetFaults(memcluster.Faults{})
+		c.Disks[faulty].SetFaults(memcluster.Faults{})
 		c.open(faulty)
 		c.awaitReady()
 		c.checkReplicas(shard)
@@ -214,8 +214,8 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		c := newNodes(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Second}})
 		defer c.closeAll()
 		var skews [3]atomic.Int64
-		for i := range c.nodes {
-			c.config.Clock = skewed{node.SystemClock(), &skews[i]}
+		for i := range c.Nodes {
+			c.Node.Clock = skewed{node.SystemClock(), &skews[i]}
 			c.open(i)
 		}
 		c.awaitReady()
@@ -224,11 +224,11 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		skews[wrong].Store(int64(time.Minute))
 		c.await(
 			"the node with the wrong clock leads no shard",
-			func() bool { return !c.nodes[wrong].IsLeader(holdfast.Directory) && !c.nodes[wrong].IsLeader(shard) },
+			func() bool { return !c.Nodes[wrong].IsLeader(holdfast.Directory) && !c.Nodes[wrong].IsLeader(shard) },
 		)
 		for range 30 {
 			time.Sleep(time.Second)
-			if c.nodes[wrong].IsLeader(shard) {
+			if c.Nodes[wrong].IsLeader(shard) {
 				t.Fatal("the node with the wrong clock leads again")
 			}
 		}
@@ -245,14 +245,14 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 		defer c.closeAll()
 		var skew atomic.Int64
 		skew.Store(int64(time.Minute))
-		c.config.Clock = skewed{node.SystemClock(), &skew}
+		c.Node.Clock = skewed{node.SystemClock(), &skew}
 		c.open(0)
-		c.config.Clock = nil
+		c.Node.Clock = nil
 		c.open(1)
 		c.open(2)
 		c.await(
 			"the node waits for its clock",
-			func() bool { return strings.Contains(c.nodes[0].Status().BootstrapWaitReason, "clock") },
+			func() bool { return strings.Contains(c.Nodes[0].Status().BootstrapWaitReason, "clock") },
 		)
 		skew.Store(0)
 		c.awaitReady()
@@ -264,7 +264,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 	c := newTCPCluster(t, node.Limits{})
 	event, shard := c.event("one", 100, eventspec.HoldRules{})
 	c.do(shard, c.hold(shard, event, 1, 5))
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if err := n.Close(); err != nil {
 			t.Error(err)
 		}
@@ -279,15 +279,15 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 1000, eventspec.HoldRules{})
 		i := (c.awaitLeader(shard) + 1) % 3
-		was := c.nodes[i].GroupOf(shard)
-		c.nodes[i].Restored(shard, 5)
-		c.nodes[i].Restored(shard, 6)
+		was := c.Nodes[i].GroupOf(shard)
+		c.Nodes[i].Restored(shard, 5)
+		c.Nodes[i].Restored(shard, 6)
 		time.Sleep(2 * time.Second)
-		if c.nodes[i].GroupOf(shard) != was {
+		if c.Nodes[i].GroupOf(shard) != was {
 			t.Error("two different snapshots caused a restart of the group")
 		}
-		c.nodes[i].Restored(shard, 6)
-		c.await("the group is restarted", func() bool { g := c.nodes[i].GroupOf(shard); return g != nil && g != was })
+		c.Nodes[i].Restored(shard, 6)
+		c.await("the group is restarted", func() bool { g := c.Nodes[i].GroupOf(shard); return g != nil && g != was })
 		c.awaitReady()
 		c.do(shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard)
@@ -302,7 +302,7 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 		stop, done := make(chan struct{}), make(chan struct{})
 		var claims, refused int
 		var longest time.Duration
-		var nodes sync.Mutex // guards c.nodes
+		var nodes sync.Mutex // guards c.Nodes
 		go func() {
 			defer close(done)
 			last := time.Now()
@@ -313,12 +313,12 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 				default:
 				}
 				nodes.Lock()
-				i := c.leader(shard)
+				i := c.Leader(shard)
 				if i < 0 {
 					nodes.Unlock()
 					continue
 				}
-				n, hold := c.nodes[i], c.hold(shard, event, 1, seat)
+				n, hold := c.Nodes[i], c.hold(shard, event, 1, seat)
 				nodes.Unlock()
 				switch r := submit(n, shard, hold); holdfast.KindOf(r.Err) {
 				case 0:
@@ -333,16 +333,15 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 				}
 			}
 		}()
-		for i := range c.nodes {
+		for i := range c.Nodes {
 			time.Sleep(time.Second)
 			nodes.Lock()
-			n := c.nodes[i]
+			n := c.Nodes[i]
 			nodes.Unlock()
 			if err := n.Close(); err != nil {
 				t.Error(err)
 			}
 			nodes.Lock()
-			c.nodes[i] = nil
 			c.open(i)
 			nodes.Unlock()
 			c.awaitReady()
@@ -362,14 +361,14 @@ func TestFullDiskAcceptsOnlyPaymentsAndReleases(t *testing.T) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		hold := c.hold(shard, event, 1, 5)
 		c.do(shard, hold)
-		c.disks[0].Fill(512 << 10)
-		c.await("the disk is low", func() bool { return c.nodes[0].Status().DiskLow })
-		if r := submit(c.nodes[0], shard, c.hold(shard, event, 2, 6)); !errors.Is(r.Err, holdfast.Overloaded) {
+		c.Disks[0].Fill(512 << 10)
+		c.await("the disk is low", func() bool { return c.Nodes[0].Status().DiskLow })
+		if r := submit(c.Nodes[0], shard, c.hold(shard, event, 2, 6)); !errors.Is(r.Err, holdfast.Overloaded) {
 			t.Errorf("a hold: %v", r.Err)
 		}
 		b := batch(shard, c.release(shard, hold))
 		b.Priority = true
-		if r := submitBatch(c.nodes[0], b); r.Err != nil {
+		if r := submitBatch(c.Nodes[0], b); r.Err != nil {
 			t.Errorf("a release: %v", r.Err)
 		}
 	})

@@ -73,10 +73,10 @@ func startStoredMember(t *testing.T, file string) {
 		c.openFolder(dir)
 		defer c.closeAll()
 		c.awaitReady()
-		checkStoredSale(t, c.nodes[0])
-		checkStoredKeys(t, c.nodes[0])
+		checkStoredSale(t, c.Nodes[0])
+		checkStoredKeys(t, c.Nodes[0])
 		c.expect(holdfast.SeatSold, 1, c.hold(1, 1, 9, 2))
-		must(t, c.nodes[0].FinalizeUpgrade())
+		must(t, c.Nodes[0].FinalizeUpgrade())
 		c.expect(holdfast.OK, 1, c.hold(1, 1, 9, 6))
 		c.checkReplicas(1)
 	})
@@ -88,7 +88,7 @@ func (c *cluster) openFolder(dir string) {
 	c.t.Helper()
 	folder, err := disk.OpenFolder(dir)
 	must(c.t, err)
-	cfg := c.configOf(0, name(0))
+	cfg := c.NodeConfig(0)
 	cfg.Disk = folder
 	c.openWith(0, cfg)
 }
@@ -188,16 +188,16 @@ func writeMember(t *testing.T, file string) {
 		},
 	)
 	for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
-		must(t, c.nodes[0].TakeSnapshot(s))
+		must(t, c.Nodes[0].TakeSnapshot(s))
 	}
 	ok(invoiced)
 	ok(&command.Sell{Header: header(), Hold: holdfast.HoldID(invoiced.ID), SaleKind: holdfast.SoldByInvoice,
 		Amount: holdfast.Money{AmountMinor: 5000, Currency: "eur"}, Payment: "invoice 7"})
 	ok(c.hold(shard, event, 3, 3, 4, 5))
 	for i := range 3 {
-		must(t, c.nodes[0].PersonKeys().Put(t.Context(), personKey(i)))
+		must(t, c.Nodes[0].PersonKeys().Put(t.Context(), personKey(i)))
 	}
-	must(t, c.nodes[0].PersonKeys().Erase(t.Context(), []holdfast.HoldID{personKey(2).Hold}))
+	must(t, c.Nodes[0].PersonKeys().Erase(t.Context(), []holdfast.HoldID{personKey(2).Hold}))
 	c.closeAll()
 	pack(t, dir, file)
 }

@@ -22,16 +22,16 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 		defer c.closeAll()
 		c.open(0)
 		c.open(1)
-		c.tune = func(n *node.Node) { n.SetVersionMax(upgrade.Previous) }
+		c.BeforeOpen = func(n *node.Node) { n.SetVersionMax(upgrade.Previous) }
 		c.open(2)
-		c.tune = nil
+		c.BeforeOpen = nil
 		c.awaitReady()
 		_, shard := c.event("one", 100, eventspec.HoldRules{})
 		expect := func(version uint8) {
 			t.Helper()
 			time.Sleep(15 * time.Second)
 			c.checkReplicas(shard)
-			for _, n := range c.nodes {
+			for _, n := range c.Nodes {
 				var applied uint8
 				_, err := n.Read(t.Context(), shard, true, func(m *fsm.Machine) { applied = m.ClusterVersion() })
 				if s := n.Status(); err != nil || applied != version || s.ClusterVersion != version {
@@ -48,24 +48,24 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 		}
 		refused := func(why string) {
 			t.Helper()
-			if err := c.nodes[0].FinalizeUpgrade(); !errors.Is(err, holdfast.Invalid) ||
+			if err := c.Nodes[0].FinalizeUpgrade(); !errors.Is(err, holdfast.Invalid) ||
 				!strings.Contains(err.Error(), why) {
 				t.Fatalf("%v, want %q", err, why)
 			}
 		}
 		expect(upgrade.Previous)
 		refused("does not know cluster version")
-		c.kill(2)
+		c.Kill(2)
 		time.Sleep(15 * time.Second)
 		refused("does not answer")
 		c.open(2)
 		expect(upgrade.Previous)
-		must(t, c.nodes[0].FinalizeUpgrade())
+		must(t, c.Nodes[0].FinalizeUpgrade())
 		expect(upgrade.Latest)
 
-		c.kill(2)
-		old, err := node.New(node.Config{Name: "n3", RaftAddress: "n3:7000", Network: c.net.Host("n3"),
-			Disk: c.disks[2].Mount()})
+		c.Kill(2)
+		old, err := node.New(node.Config{Name: "n3", RaftAddress: "n3:7000", Network: c.Network.Host("n3"),
+			Disk: c.Disks[2].Mount()})
 		must(t, err)
 		old.SetVersionMax(upgrade.Previous)
 		if err := old.Open(

@@ -9,7 +9,7 @@ import (
 
 func TestNewClusterHasTheLatestVersion(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		for _, n := range c.nodes {
+		for _, n := range c.Nodes {
 			if v := n.Status().ClusterVersion; v != upgrade.Latest {
 				t.Errorf("version %d", v)
 			}
@@ -19,17 +19,17 @@ func TestNewClusterHasTheLatestVersion(t *testing.T) {
 
 func TestStartedWaitsForCatchingUpButNotForALeader(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		c.await("a member has started", c.nodes[0].Started)
-		c.kill(1)
-		c.kill(2)
-		c.await("the leader is lost", func() bool { return !c.nodes[0].Ready() })
-		if !c.nodes[0].Started() {
+		c.await("a member has started", c.Nodes[0].Started)
+		c.Kill(1)
+		c.Kill(2)
+		c.await("the leader is lost", func() bool { return !c.Nodes[0].Ready() })
+		if !c.Nodes[0].Started() {
 			t.Error("not started without a leader")
 		}
-		c.kill(0)
-		if c.open(0); c.nodes[0].Started() {
+		c.Kill(0)
+		if c.open(0); c.Nodes[0].Started() {
 			t.Error("started before it could catch up")
 		}
-		c.await("a single member has started", c.nodes[0].Started)
+		c.await("a single member has started", c.Nodes[0].Started)
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 )
@@ -47,7 +48,7 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 		eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true},
 	)
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
-	for i := range c.nodes { // or a watcher could begin before the first revision
+	for i := range c.Nodes { // or a watcher could begin before the first revision
 		c.await("every member has the event", func() bool { return e.revisionAt(i) == e.first })
 	}
 	return e
@@ -103,8 +104,8 @@ func (e *watchedEvent) at(revision holdfast.Revision) []holdfast.SeatState {
 // clientOf starts a gRPC server for one node and returns a client that can reach only that node.
 func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	c.t.Helper()
-	pipe, address := bufconn.Listen(1<<20), name(i)+":8000"
-	server, err := rpc.New(rpc.Config{Node: c.nodes[i], Listener: pipe})
+	pipe, address := bufconn.Listen(1<<20), testcluster.Name(i)+":8000"
+	server, err := rpc.New(rpc.Config{Node: c.Nodes[i], Listener: pipe})
 	must(c.t, err)
 	go func() { _ = server.Serve() }()
 	cl, err = client.New(
@@ -156,10 +157,10 @@ func (e *watchedEvent) fallBehind(follower, changes int) {
 	e.t.Helper()
 	e.isolate(follower)
 	e.change(changes)
-	must(e.t, e.nodes[e.awaitLeader(e.shard)].TakeSnapshotKeeping(e.shard, 10))
-	e.net.HealAll()
+	must(e.t, e.Nodes[e.awaitLeader(e.shard)].TakeSnapshotKeeping(e.shard, 10))
+	e.Network.HealAll()
 	e.await("the follower has caught up", func() bool { return e.revisionAt(follower) == e.last() })
-	if s := e.nodes[follower].Status().Shards[e.shard]; s.SnapshotIndex == 0 {
+	if s := e.Nodes[follower].Status().Shards[e.shard]; s.SnapshotIndex == 0 {
 		e.t.Errorf("the follower caught up without a snapshot: %+v", s)
 	}
 }

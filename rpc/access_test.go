@@ -43,7 +43,7 @@ func guard(t *testing.T, s *served) *guarded {
 	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir(), operator: s.client()}
 	g.authority = newAuthority(t, g.dir)
 	server, err := rpc.New(
-		rpc.Config{Node: s.nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)},
+		rpc.Config{Node: s.Nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)},
 	)
 	must(t, err)
 	go server.Serve()

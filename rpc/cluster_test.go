@@ -1,25 +1,18 @@
 package rpc_test
 
 import (
-	"context"
-	"fmt"
-	"net"
-	"slices"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -31,80 +24,45 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// served is an in-process test cluster that runs in virtual time. Its RPC servers listen on in-memory pipes.
+// served is an in-process test cluster that runs in virtual time. The client address of a member is its name.
 type served struct {
-	t       *testing.T
-	network *memcluster.Network
-	silent  sync.Map // client addresses of the members that are cut off from the network
-	nodes   []*node.Node
-	servers []*rpc.Server
-	pipes   map[string]*bufconn.Listener // keyed by client address
+	*testcluster.Launcher
+	t *testing.T
 }
+
+// clientHost is where the clients are on the simulated network.
+const clientHost = "client"
+
+// dialTimeout is how long a connection attempt over a cut link lasts.
+const dialTimeout = 20 * time.Second
 
 // inCluster starts a cluster, waits until it is ready, and runs a test in the virtual time of testing/synctest.
 func inCluster(t *testing.T, members, shards int, test func(*testing.T, *served)) {
 	synctest.Test(t, func(t *testing.T) {
-		network := memcluster.NewNetwork(1)
-		s := &served{t: t, network: network, pipes: map[string]*bufconn.Listener{}}
-		var peers []string
-		for i := range members {
-			peers = append(peers, fmt.Sprintf("n%d:7000", i+1))
-		}
-		for i := range members {
-			name := fmt.Sprintf("n%d", i+1)
-			n, err := node.New(
-				node.Config{
-					Name:            name,
-					RaftAddress:     peers[i],
-					ClientAddress:   name,
-					Peers:           peers,
-					BootstrapExpect: members,
-					Shards:          shards,
-					Network:         network.Host(name),
-					Disk:            memcluster.NewDisk(uint64(i), 4<<30).Mount(),
-					Version:         "test",
-				},
-			)
-			must(t, err)
-			must(t, n.Open(t.Context()))
-			s.serve(name, n)
-		}
-		t.Cleanup(s.close)
-		s.await("the cluster is ready", func() bool {
-			return !slices.ContainsFunc(s.nodes, func(n *node.Node) bool { return !n.Ready() })
+		s := &served{t: t, Launcher: testcluster.NewLauncher(testcluster.LauncherConfig{
+			Members:   members,
+			Node:      node.Config{Shards: shards, Version: "test"},
+			Configure: func(_ int, cfg *node.Config) { cfg.ClientAddress = cfg.Name },
+		})}
+		t.Cleanup(func() {
+			if err := s.StopAll(); err != nil {
+				t.Error(err)
+			}
 		})
+		must(t, s.StartAll())
+		s.await("the cluster is ready", s.Ready)
 		test(t, s)
 	})
 }
 
-func (s *served) serve(address string, n *node.Node) {
-	pipe := bufconn.Listen(1 << 20)
-	server, err := rpc.New(rpc.Config{Node: n, Listener: pipe})
-	must(s.t, err)
-	go func() {
-		if err := server.Serve(); err != nil {
-			s.t.Error(err)
-		}
-	}()
-	s.pipes[address] = pipe
-	s.nodes, s.servers = append(s.nodes, n), append(s.servers, server)
-}
-
-func (s *served) close() {
-	for i := range s.nodes {
-		s.stop(i)
-	}
-}
-
-// stop stops one member as if its process had exited.
+// stop stops one member as if its process had exited. Unlike Launcher.Stop, it may run beside the test.
 func (s *served) stop(i int) {
-	if err := s.servers[i].Close(); err != nil {
-		s.t.Error(err)
-	}
-	if err := s.nodes[i].Close(); err != nil {
+	if err := s.Processes[i].Close(); err != nil {
 		s.t.Error(err)
 	}
 }
+
+func (s *served) dialer() grpc.DialOption { return s.DialOption(clientHost, dialTimeout) }
 
 func (s *served) await(what string, condition func() bool) {
 	s.t.Helper()
@@ -113,41 +71,6 @@ func (s *served) await(what string, condition func() bool) {
 			s.t.Fatalf("timed out waiting until %s", what)
 		}
 	}
-}
-
-func (s *served) dialer() grpc.DialOption {
-	return grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		if _, silent := s.silent.Load(address); silent {
-			<-ctx.Done()
-			return nil, ctx.Err()
-		}
-		conn, err := s.pipes[address].DialContext(ctx)
-		return &pipeConn{Conn: conn, address: address, silent: &s.silent}, err
-	})
-}
-
-// pipeConn is a connection that drops all data, but stays open, while its member is marked as silent. It simulates a
-// frozen machine or a cut cable.
-type pipeConn struct {
-	net.Conn
-	address string
-	silent  *sync.Map
-}
-
-func (c *pipeConn) Read(b []byte) (int, error) {
-	for {
-		n, err := c.Conn.Read(b)
-		if _, silent := c.silent.Load(c.address); !silent || err != nil {
-			return n, err
-		}
-	}
-}
-
-func (c *pipeConn) Write(b []byte) (int, error) {
-	if _, silent := c.silent.Load(c.address); silent {
-		return len(b), nil
-	}
-	return c.Conn.Write(b)
 }
 
 // client returns a client that is closed at the end of the test.

@@ -38,7 +38,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 		for range soak.Pick(2, 8) {
 			s.await(
 				"all members serve",
-				func() bool { return s.nodes[0].Ready() && s.nodes[1].Ready() && s.nodes[2].Ready() },
+				func() bool { return s.Nodes[0].Ready() && s.Nodes[1].Ready() && s.Nodes[2].Ready() },
 			)
 			old, stop := s.leader(1), make(chan struct{})
 			var running sync.WaitGroup
@@ -69,8 +69,7 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			close(stop)
 			running.Wait()
-			s.silent.Clear()
-			s.network.HealAll()
+			s.Network.HealAll()
 			time.Sleep(10 * time.Second)
 		}
 	})
@@ -79,10 +78,10 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 // silence cuts a member off from the others and from clients. Its connections stay open.
 func (s *served) silence(member int) {
 	names := []string{"n1", "n2", "n3"}
-	s.silent.Store(names[member], true)
+	s.Network.Cut(names[member], clientHost)
 	for i, other := range names {
 		if i != member {
-			s.network.Cut(names[member], other)
+			s.Network.Cut(names[member], other)
 		}
 	}
 }

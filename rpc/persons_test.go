@@ -26,7 +26,7 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 			errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("an unknown key returned %v", err)
 		}
-		must(t, s.servers[2].Close()) // makes the node unreachable for clients, but does not stop it
+		s.Processes[2].CloseServer() // makes the node unreachable for clients, but does not stop it
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); err != nil {
 			t.Fatalf("with two of three members: %v", err)
 		}
@@ -54,7 +54,7 @@ func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 		if err := person.StoreOf(c).PutPersonKey(ctx, k); !errors.Is(err, holdfast.ErrErased) {
 			t.Errorf("storing an erased key again returned %v", err)
 		}
-		s.serve("n3", s.nodes[2])
+		must(t, s.Processes[2].Serve())
 		within, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
 		if f, err := person.StoreOf(c).AwaitErasure(within, []holdfast.HoldID{k.Hold}); err != nil || !f.Complete() {
@@ -76,7 +76,7 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		for _, i := range []int{1, 2} {
-			must(t, s.servers[i].Close())
+			s.Processes[i].CloseServer()
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()

@@ -27,7 +27,7 @@ func TestStreamsAreCancelledAndReconnected(t *testing.T) {
 		spec.HoldRules.ManyOpenHolds = true
 		event := s.onSale(c, spec)
 		conns := map[string]*grpc.ClientConn{}
-		for address := range s.pipes {
+		for _, address := range s.Endpoints() {
 			conns[address] = s.conn(address)
 		}
 		var work sync.WaitGroup
@@ -107,7 +107,7 @@ func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Re
 	head := cmd.Head()
 	head.Event = p.event.ID
 	head.ID = holdfast.NewCommandID(
-		p.nodes[0].Routes().Shards[p.event.Shard].Clock.Add(30*time.Second),
+		p.Nodes[0].Routes().Shards[p.event.Shard].Clock.Add(30*time.Second),
 		[10]byte{byte(p.seat), p.made, 1},
 	)
 	b := &api.Batch{Shard: uint32(p.event.Shard), Commands: command.Append(nil, cmd)}
@@ -127,7 +127,7 @@ func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Re
 
 // send sends the batch to the shard's leader on a new stream. It returns nil if that fails.
 func (p *submitter) send(ctx context.Context, b *api.Batch) api.Claims_StreamClient {
-	leader := p.conns[p.nodes[0].Routes().Shards[p.event.Shard].LeaderAddress]
+	leader := p.conns[p.Nodes[0].Routes().Shards[p.event.Shard].LeaderAddress]
 	if leader == nil {
 		return nil
 	}

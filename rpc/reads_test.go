@@ -265,10 +265,10 @@ func TestShortReadsShareACallAndKeepTheirChecks(t *testing.T) {
 func TestReadsUseRequestedConsistency(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		event, follower := s.onSale(s.client(), concert(10)), 0
-		for s.nodes[follower].IsLeader(0) || s.nodes[follower].IsLeader(1) {
+		for s.Nodes[follower].IsLeader(0) || s.Nodes[follower].IsLeader(1) {
 			follower++
 		}
-		conn := s.conn(s.nodes[follower].Status().Name)
+		conn := s.conn(s.Nodes[follower].Status().Name)
 		for _, read := range query.All() {
 			if read == query.ReportLatency.Row { // the event has no queue, which any member can tell
 				continue
@@ -336,7 +336,7 @@ func TestReadsAreCountedByName(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		registry, counted := prometheus.NewRegistry(), ""
-		registry.MustRegister(s.servers[0].Metrics())
+		registry.MustRegister(s.Processes[0].Server.Metrics())
 		families, err := registry.Gather()
 		must(t, err)
 		for _, m := range families[0].GetMetric() {

@@ -106,7 +106,7 @@ func (p *shop) create(spec eventspec.Spec) {
 // machine calls read with the state machine of the event's shard, bypassing the client, and returns the result.
 func machine[T any](p *shop, read func(*fsm.Machine) T) (found T) {
 	p.Helper()
-	_, err := p.s.nodes[0].Read(p.Context(), p.event.Shard, false, func(m *fsm.Machine) { found = read(m) })
+	_, err := p.s.Nodes[0].Read(p.Context(), p.event.Shard, false, func(m *fsm.Machine) { found = read(m) })
 	must(p, err)
 	return found
 }
@@ -224,7 +224,7 @@ func (p *shop) sale() {
 		func(at holdfast.LogPosition) []holdfast.Order {
 			return []holdfast.Order{readAt(p.event, machine(p, order), at)}
 		})
-	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
+	view, _, err := p.s.Nodes[0].StateView(ctx, p.event.Shard, false)
 	must(p, err)
 	defer view.Release()
 	states, revision, _ := view.Seats(p.event.ID)
@@ -249,7 +249,7 @@ func (p *shop) sale() {
 // money checks the client's reads of payments, outbox tasks and price quotes against the node's state.
 func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	ctx, c := p.Context(), p.c
-	view, _, err := p.s.nodes[0].StateView(ctx, p.event.Shard, false)
+	view, _, err := p.s.Nodes[0].StateView(ctx, p.event.Shard, false)
 	must(p, err)
 	defer view.Release()
 	suspended := false
@@ -257,7 +257,7 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 		epoch, suspended = m.RestoreEpoch()
 		return epoch
 	})
-	who := holdfast.ClusterIdentity{Cluster: p.s.nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
+	who := holdfast.ClusterIdentity{Cluster: p.s.Nodes[0].Cluster(), RestoreEpoch: restoreEpoch}
 	same(p, func(o ...client.ReadOption) (holdfast.EventPayments, error) { return c.Payments(ctx, p.event, o...) },
 		func(b holdfast.EventPayments) holdfast.LogPosition { return b.LogPosition },
 		func(at holdfast.LogPosition) holdfast.EventPayments {
@@ -383,7 +383,7 @@ func (p *shop) persons() {
 	}
 	for _, erased := range []bool{false, true} {
 		summaries, err := admin.Of(c).PersonsSummaries(ctx)
-		have, me := p.s.nodes[0].PersonKeys().Status(), p.s.nodes[0].Status()
+		have, me := p.s.Nodes[0].PersonKeys().Status(), p.s.Nodes[0].Status()
 		must(p, err)
 		p.w.checked(p.T, &filler{}, summaries, []admin.PersonsSummary{{ID: me.ID, Name: me.Name, Address: "n1",
 			Keys: have.Keys, Erased: have.Erased, Digest: have.Digest}})
@@ -411,7 +411,7 @@ func (p *shop) persons() {
 func (p *shop) members() {
 	ctx, c := p.Context(), p.c
 	must(p, admin.Of(c).TransferLeadership(ctx, p.event.Shard, "n1"))
-	must(p, admin.Of(c).ChangeMember(ctx, admin.Promote, p.s.nodes[0].Status().ID))
+	must(p, admin.Of(c).ChangeMember(ctx, admin.Promote, p.s.Nodes[0].Status().ID))
 	must(p, admin.Of(c).FinalizeUpgrade(ctx))
 	must(p, admin.Of(c).Drain(ctx, "n1", true))
 	must(p, admin.Of(c).Leave(ctx, "n1"))
@@ -428,10 +428,10 @@ func (p *shop) members() {
 		p.Errorf("the log of another restore epoch: %v", err)
 	}
 	admin.Of(c).NoteBackup(ctx, []*api.Member{{ClientAddress: "n1"}}, time.UnixMilli(1), time.UnixMilli(2))
-	if made, copied := p.s.nodes[0].LastBackup(); made.UnixMilli() != 1 || copied.UnixMilli() != 2 {
+	if made, copied := p.s.Nodes[0].LastBackup(); made.UnixMilli() != 1 || copied.UnixMilli() != 2 {
 		p.Errorf("the node knows of a backup at %v, and a copy at %v", made, copied)
 	}
-	if want, err := p.s.nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
+	if want, err := p.s.Nodes[0].Digest(ctx, p.event.Shard, at.Index); err != nil || got != want {
 		p.Errorf("the state hash is %x, want %x, %v", got, want, err)
 	}
 }

@@ -209,7 +209,7 @@ func TestProviderBudgetIsShared(t *testing.T) {
 // leader returns the index of the member that leads a shard.
 func (s *served) leader(shard holdfast.ShardID) int {
 	s.t.Helper()
-	for i, n := range s.nodes {
+	for i, n := range s.Nodes {
 		if n.Status().Shards[shard].Role == "leader" {
 			return i
 		}

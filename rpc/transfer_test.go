@@ -19,7 +19,7 @@ func TestTransferThroughAnyMember(t *testing.T) {
 			if err := admin.Of(c).TransferLeadership(t.Context(), 1, fmt.Sprintf("n%d", to+1)); err != nil {
 				t.Fatalf("round %d: %v", round, err)
 			}
-			s.await("the member leads", func() bool { return s.nodes[to].IsLeader(1) })
+			s.await("the member leads", func() bool { return s.Nodes[to].IsLeader(1) })
 		}
 		if err := admin.Of(c).TransferLeadership(t.Context(), 1, "nobody"); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("to an unknown member: %v", err)

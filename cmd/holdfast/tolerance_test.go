@@ -6,15 +6,11 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
-	"maps"
-	"net"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
@@ -22,50 +18,32 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
-	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // virtualCluster runs real nodes in virtual time, with an in-memory network and disks. Tests manage it with CLI
 // commands.
 type virtualCluster struct {
 	t       *testing.T
-	network *memcluster.Network
-	members map[string]*virtualMember
+	members *testcluster.Launcher
 	client  *client.Client
 	event   holdfast.EventRef
 	buyers  uint32
 }
 
-type virtualMember struct {
-	host   string // host name on the simulated network
-	disk   *memcluster.Disk
-	node   *node.Node
-	server *rpc.Server
-	served chan error
-}
-
-const virtualDiskBytes = 4 << 30
-
 // inVirtualCluster runs test against a simulated three-node cluster that has one event on sale.
 func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &virtualCluster{t: t, network: memcluster.NewNetwork(1), members: map[string]*virtualMember{}}
-		for _, name := range []string{"n1", "n2", "n3"} {
-			c.start(name, name)
-		}
-		office := c.network.Host("office")
+		c := &virtualCluster{t: t, members: testcluster.NewLauncher(testcluster.LauncherConfig{Members: 3})}
+		must(t, c.members.StartAll())
 		var err error
-		c.client, err = client.New(
-			[]string{"n1:8000", "n2:8000", "n3:8000"},
-			client.WithDialOptions(grpc.WithContextDialer(
-				func(_ context.Context, address string) (net.Conn, error) { return office.Dial(address, time.Second) },
-			)),
-		)
+		c.client, err = client.New(c.members.Endpoints(),
+			client.WithDialOptions(c.members.DialOption("office", time.Second)))
 		must(t, err)
 		defer func() {
-			c.kill(slices.Collect(maps.Keys(c.members))...)
+			for i := range c.members.Hosts {
+				c.members.Kill(i)
+			}
 			c.client.Close()        // ignore errors: the members were just killed
 			time.Sleep(time.Minute) // let pending dials time out, so that no goroutine outlives the test
 		}()
@@ -74,60 +52,29 @@ func inVirtualCluster(t *testing.T, test func(*virtualCluster)) {
 	})
 }
 
-// start starts a member on its existing disk, or on an empty disk if it is new. The first three members bootstrap the
-// cluster.
-func (c *virtualCluster) start(name, host string) {
+// indexOf returns the index of a member: 0 for "n1", and so on.
+func indexOf(name string) int { return int(name[1] - '1') }
+
+// start starts a member on its existing disk.
+func (c *virtualCluster) start(name string) {
 	c.t.Helper()
-	m := c.members[name]
-	if m == nil {
-		m = &virtualMember{disk: memcluster.NewDisk(uint64(len(c.members)), virtualDiskBytes)}
-		c.members[name] = m
-	}
-	m.host = host
-	cfg := node.Config{
-		Name:          name,
-		RaftAddress:   host + ":7000",
-		ClientAddress: host + ":8000",
-		Peers:         []string{"n1:7000", "n2:7000", "n3:7000"},
-		Network:       c.network.Host(host),
-		Disk:          m.disk.Mount(),
-	}
-	if slices.Contains(cfg.Peers, cfg.RaftAddress) {
-		cfg.BootstrapExpect = len(cfg.Peers)
-	}
-	listener, err := cfg.Network.Listen(cfg.ClientAddress)
-	must(c.t, err)
-	m.node, err = node.New(cfg)
-	must(c.t, err)
-	m.server, err = rpc.New(rpc.Config{Node: m.node, Listener: listener})
-	must(c.t, err)
-	must(c.t, m.node.Open(c.t.Context()))
-	m.served = make(chan error, 1)
-	go func() { m.served <- m.server.Serve() }()
+	must(c.t, c.members.Start(indexOf(name)))
 }
 
 // kill crashes the named members simultaneously, as in a power failure.
 func (c *virtualCluster) kill(names ...string) {
-	names = slices.DeleteFunc(names, func(name string) bool { return c.members[name].node == nil })
+	var members []int
 	for _, name := range names {
-		m := c.members[name]
-		c.network.Crash(m.host)
-		m.disk = m.disk.PowerOff()
+		members = append(members, indexOf(name))
 	}
-	for _, name := range names {
-		m := c.members[name]
-		_ = m.server.Close() // errors are expected after the simulated crash
-		<-m.served
-		_ = m.node.Close()
-		m.node = nil
-	}
+	c.members.Kill(members...)
 }
 
 // loseDisk replaces a member's disk by an empty one and starts it again.
 func (c *virtualCluster) loseDisk(name string) {
 	c.kill(name)
-	c.members[name].disk.Wipe()
-	c.start(name, c.members[name].host)
+	c.members.Disks[indexOf(name)].Wipe()
+	c.start(name)
 }
 
 func (c *virtualCluster) openSale(name string) holdfast.EventRef {
@@ -234,7 +181,7 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 		c.t.Errorf("%s: without %v: %v; the tolerance was %d", step, voters[:tolerance+1], err, tolerance)
 	}
 	for _, name := range voters[:tolerance+1] {
-		c.start(name, c.members[name].host)
+		c.start(name)
 	}
 	c.awaitHealth(tolerance, true)
 }
@@ -251,7 +198,8 @@ func TestFailureToleranceIsTrueAtEveryStep(t *testing.T) {
 			c.checkTolerance(name+" is replaced", 1)
 		}
 		for i, name := range []string{"n4", "n5"} {
-			c.start(name, name)
+			c.members.AddMachine()
+			c.start(name)
 			c.must("cluster", "members", "add", name)
 			c.checkTolerance(name+" is added", 1+i)
 		}
@@ -269,7 +217,8 @@ func TestFailureToleranceIsTrueAtEveryStep(t *testing.T) {
 			c.checkTolerance(name+" is removed", 1)
 		}
 		c.kill("n3")
-		c.start("n3", "m3")
+		c.members.Hosts[indexOf("n3")] = "m3"
+		c.start("n3")
 		c.checkTolerance("n3 has another address", 1)
 	})
 }

@@ -42,9 +42,7 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		}
 	}
 	sendNewCommand := func() error { // the previous build would halt at it
-		_, err := conn.Of(
-			s.connect(),
-		).Submit(t.Context(), "next", client.Named("direct"), &command.NextRelease{Steps: 1})
+		_, err := conn.Of(s.connect()).Submit(t.Context(), client.Named("direct"), &command.NextRelease{Steps: 1})
 		return err
 	}
 

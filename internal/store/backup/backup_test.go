@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -25,9 +24,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
 )
 
 func TestMain(m *testing.M) {
@@ -52,19 +51,13 @@ func nodeConfig(t testing.TB, dir string) node.Config {
 
 // start starts the node. On its first start, the node bootstraps a cluster.
 func start(t testing.TB, cfg node.Config) server {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	cfg.BootstrapExpect = max(1, len(cfg.Peers))
+	l := testcluster.NewLauncher(testcluster.LauncherConfig{Members: 1, Loopback: true})
+	must(t, l.StartWith(0, cfg))
+	c, err := client.New(l.Endpoints())
 	must(t, err)
-	cfg.BootstrapExpect, cfg.ClientAddress = max(1, len(cfg.Peers)), listener.Addr().String()
-	n, err := node.New(cfg)
-	must(t, err)
-	must(t, n.Open(t.Context()))
-	s, err := rpc.New(rpc.Config{Node: n, Listener: listener})
-	must(t, err)
-	go s.Serve()
-	c, err := client.New([]string{cfg.ClientAddress})
-	must(t, err)
-	return server{c, n, func() {
-		if err := errors.Join(c.Close(), s.Close(), n.Close()); err != nil {
+	return server{c, l.Nodes[0], func() {
+		if err := errors.Join(c.Close(), l.StopAll()); err != nil {
 			t.Error(err)
 		}
 	}}

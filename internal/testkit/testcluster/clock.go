@@ -56,7 +56,7 @@ func (c *Cluster) Advance(d time.Duration) {
 // Leap is Advance for tests that last for days, on a cluster of one member. It bypasses the log, so watchers miss the changes.
 // The hold clocks advance by d even if nothing waits for them.
 func (c *Cluster) Leap(d time.Duration) {
-	if len(c.members) > 1 {
+	if c.cfg.Members > 1 {
 		c.fail(errors.New("test cluster: Leap would make the replicas differ"))
 	}
 	c.turn <- struct{}{}
@@ -76,7 +76,7 @@ func (c *Cluster) Leap(d time.Duration) {
 func (c *Cluster) tick(shards []holdfast.ShardID) (hasTimers bool) {
 	for _, shard := range shards {
 		c.await("a shard applies an entry", func() bool {
-			leader := c.members[c.leader(shard)].node
+			leader := c.leaderNode(shard)
 			if leader.Tick(context.Background(), shard) != nil {
 				return false
 			}

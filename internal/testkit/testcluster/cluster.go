@@ -1,9 +1,13 @@
 // Package testcluster runs real nodes and their gRPC servers in one process, on the disks and the network of package
-// memcluster, for tests of the client, the frontend and the commands. Package client/clienttest is its public form.
+// memcluster. It works in real time and in the virtual time of testing/synctest. Package localcluster runs processes.
 //
-// The nodes' clocks stand still until a test moves them (clock.go), and their leaders leave waiting rooms to the test.
-// Interceptors in front of the handlers inject failures (faults.go). At the end, Close checks the invariants of the
-// state machines. A cluster also works in the virtual time of testing/synctest.
+// A Launcher (launcher.go) starts, stops and crashes the members. The tests of Raft's behaviour and "jepsen sim" use it
+// directly, so their nodes have the timeouts of production, and clocks that run.
+//
+// A Cluster is a Launcher's cluster under the control of a test, for tests of the client, the frontend and the commands.
+// Package client/clienttest is its public form. Its clocks stand still until a test moves them (clock.go), and its
+// leaders leave waiting rooms to the test. Interceptors in front of the handlers inject failures (faults.go). At the end,
+// Close checks the invariants of the state machines.
 package testcluster
 
 import (
@@ -12,13 +16,10 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"sync"
 	"testing"
 	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
@@ -27,7 +28,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -48,11 +48,9 @@ type Config struct {
 type Cluster struct {
 	cfg     Config
 	fail    func(error) // reports a failure of a method that returns no error
-	network *memcluster.Network
-	members []*member
+	members *Launcher
 	clock   clock
 	faults  faults
-	serving sync.WaitGroup
 
 	// turn is a semaphore that lets one goroutine at a time move the clocks or the leaders. It is not a mutex, because
 	// virtual time stops while a goroutine waits for a mutex.
@@ -62,16 +60,10 @@ type Cluster struct {
 	clients []*client.Client
 }
 
-type member struct {
-	name, address string
-	node          *node.Node
-	server        *rpc.Server
-}
-
 const (
-	diskBytes = 64 << 30    // only a limit: a disk uses as much memory as its files have
-	patience  = time.Minute // how long to wait for something that takes milliseconds on an idle machine
-	never     = 100_000 * time.Hour
+	patience   = time.Minute // how long to wait for something that takes milliseconds on an idle machine
+	clientHost = "client"
+	never      = 100_000 * time.Hour
 )
 
 // New starts a cluster that runs until the end of the test.
@@ -89,60 +81,37 @@ func New(tb testing.TB, cfg Config) *Cluster {
 // Start starts a cluster, and returns when the first member leads every shard. If this or a later method fails, it
 // calls fail, which must not return. The caller must close the cluster.
 func Start(cfg Config, fail func(error)) *Cluster {
-	cfg.Shards, cfg.Members = cmp.Or(cfg.Shards, 1), cmp.Or(cfg.Members, 1)
-	c := &Cluster{cfg: cfg, fail: fail, network: memcluster.NewNetwork(1), turn: make(chan struct{}, 1)}
+	cfg.Shards = cmp.Or(cfg.Shards, 1)
+	cfg.Members = cmp.Or(cfg.Members, 1)
+	c := &Cluster{cfg: cfg, fail: fail, turn: make(chan struct{}, 1)}
 	c.faults.init()
-	var peers []string
-	for i := range cfg.Members {
-		peers = append(peers, fmt.Sprintf("n%d:7000", i+1))
-	}
-	for i := range cfg.Members {
-		c.must(c.startMember(i, peers))
-	}
-	first := c.members[0].node // it has the lowest address, so it creates the cluster
+	c.members = NewLauncher(LauncherConfig{
+		Members:   cfg.Members,
+		DiskBytes: 64 << 30,
+		Loopback:  cfg.Loopback,
+		Node: node.Config{
+			Shards:       cfg.Shards,
+			Timing:       timing(cfg.Members),
+			Clock:        &c.clock,
+			Version:      "test",
+			OffloadAfter: -1,
+		},
+		ConfigureServer: func(i int, server *rpc.Config) {
+			server.Identity = cfg.Identity
+			server.ServerOptions = c.faults.interceptors(i)
+		},
+	})
+	c.must(c.members.StartAll())
+	first := c.members.Nodes[0] // it has the lowest address, so it creates the cluster
 	c.await("the members have joined", func() bool {
-		return !slices.ContainsFunc(c.members, func(m *member) bool { return m.node.Cluster() == "" })
+		return !slices.ContainsFunc(c.members.Nodes, func(n *node.Node) bool { return n.Cluster() == "" })
 	})
 	for _, shard := range c.shards() {
 		c.await("a shard has voters", func() bool { return len(first.Status().Shards[shard].Voters) > 0 })
 		c.must(first.Campaign(shard))
 	}
-	c.await("the members are ready", func() bool {
-		return !slices.ContainsFunc(c.members, func(m *member) bool { return !m.node.Ready() })
-	})
+	c.await("the members are ready", c.members.Ready)
 	return c
-}
-
-func (c *Cluster) startMember(i int, peers []string) (err error) {
-	m := &member{name: fmt.Sprintf("n%d", i+1)}
-	var listener net.Listener
-	if c.cfg.Loopback {
-		listener, err = net.Listen("tcp", "127.0.0.1:0")
-	} else {
-		listener, err = c.network.Host(m.name).Listen(m.name + ":7400")
-	}
-	if err != nil {
-		return err
-	}
-	m.address = listener.Addr().String()
-	m.node, err = node.New(node.Config{
-		Name: m.name, RaftAddress: peers[i], ClientAddress: m.address, Peers: peers, BootstrapExpect: len(peers),
-		Shards: c.cfg.Shards, Timing: timing(len(peers)), Clock: &c.clock, Version: "test", OffloadAfter: -1,
-		Network: c.network.Host(m.name), Disk: memcluster.NewDisk(uint64(i), diskBytes).Mount(),
-	})
-	if err == nil {
-		err = m.node.Open(context.Background())
-	}
-	if err == nil {
-		m.server, err = rpc.New(rpc.Config{Node: m.node, Listener: listener, Identity: c.cfg.Identity,
-			ServerOptions: c.faults.interceptors(i)})
-	}
-	if err != nil {
-		return err
-	}
-	c.members = append(c.members, m)
-	c.serving.Go(func() { _ = m.server.Serve() }) // it fails only if the listener does, and then every call fails
-	return nil
 }
 
 // timing returns timeouts under which leadership moves only when a test asks for it, even on a busy machine. A single
@@ -168,54 +137,53 @@ func (c *Cluster) Close() error {
 	for _, cl := range clients {
 		errs = append(errs, cl.Close())
 	}
-	for _, m := range c.members {
-		c.network.Reset("client", m.name) // do not wait for clients that the test has left open
-		errs = append(errs, m.server.Close())
+	for i, p := range c.members.Processes {
+		c.members.Network.Reset(clientHost, Name(i)) // do not wait for clients that the test has left open
+		p.CloseServer()
 	}
-	c.serving.Wait()
-	for _, m := range c.members {
-		errs = append(errs, m.check(c.shards())...)
+	for i, n := range c.members.Nodes {
+		errs = append(errs, check(Name(i), n, c.shards())...)
 	}
 	// A leader that closes would wait for a closed member to take over. So the followers close first, and the last member
 	// starts elections that it cannot win.
-	last := c.members[c.leader(holdfast.Directory)]
-	for _, m := range c.members {
-		if m != last {
-			errs = append(errs, m.node.Close())
+	last := c.leaderNode(holdfast.Directory)
+	for _, n := range c.members.Nodes {
+		if n != last {
+			errs = append(errs, n.Close())
 		}
 	}
-	if len(c.members) > 1 {
+	if c.cfg.Members > 1 {
 		for _, shard := range c.shards() {
-			errs = append(errs, last.node.Campaign(shard))
-			c.await("the last member has stepped down", func() bool { return !last.node.IsLeader(shard) })
+			errs = append(errs, last.Campaign(shard))
+			c.await("the last member has stepped down", func() bool { return !last.IsLeader(shard) })
 		}
 	}
-	errs = append(errs, last.node.Close())
+	errs = append(errs, last.Close())
 	return errors.Join(errs...)
 }
 
-// check returns the violations of the invariants in the member's replicas.
-func (m *member) check(shards []holdfast.ShardID) (errs []error) {
+// check returns the violations of the invariants in a node's replicas.
+func check(name string, n *node.Node, shards []holdfast.ShardID) (errs []error) {
 	ctx := context.Background()
-	_, err := m.node.ReadDirectory(ctx, true, func(d *directory.Machine) {
+	_, err := n.ReadDirectory(ctx, true, func(d *directory.Machine) {
 		for _, v := range d.Check() {
-			errs = append(errs, fmt.Errorf("%s, directory: %v", m.name, v))
+			errs = append(errs, fmt.Errorf("%s, directory: %v", name, v))
 		}
 	})
 	errs = append(errs, err)
 	for _, shard := range shards[1:] {
-		errs = append(errs, m.withMachine(shard, func(machine *fsm.Machine) {
+		errs = append(errs, withMachine(n, shard, func(machine *fsm.Machine) {
 			for _, v := range machine.Check() {
-				errs = append(errs, fmt.Errorf("%s, shard %d: %v", m.name, shard, v))
+				errs = append(errs, fmt.Errorf("%s, shard %d: %v", name, shard, v))
 			}
 		}))
 	}
 	return errs
 }
 
-// withMachine calls f with the member's replica of a shard, which nothing else uses meanwhile.
-func (m *member) withMachine(shard holdfast.ShardID, f func(*fsm.Machine)) error {
-	view, _, err := m.node.ReadWithView(context.Background(), shard, true, f)
+// withMachine calls f with a node's replica of a shard, which nothing else uses meanwhile.
+func withMachine(n *node.Node, shard holdfast.ShardID, f func(*fsm.Machine)) error {
+	view, _, err := n.ReadWithView(context.Background(), shard, true, f)
 	if err == nil {
 		view.Release()
 	}
@@ -240,7 +208,7 @@ func (c *Cluster) await(what string, condition func() bool) {
 
 // shards returns the ids of all shards, beginning with the directory.
 func (c *Cluster) shards() (ids []holdfast.ShardID) {
-	for _, route := range c.members[0].node.Routes().Shards {
+	for _, route := range c.members.Nodes[0].Routes().Shards {
 		ids = append(ids, route.Shard)
 	}
 	return ids
@@ -249,14 +217,18 @@ func (c *Cluster) shards() (ids []holdfast.ShardID) {
 // leader returns the index of the member that leads a shard. It waits if there is none.
 func (c *Cluster) leader(shard holdfast.ShardID) (i int) {
 	c.await("a shard has a leader", func() bool {
-		i = slices.IndexFunc(c.members, func(m *member) bool { return m.node.IsLeader(shard) })
+		i = c.members.Leader(shard)
 		return i >= 0
 	})
 	return i
 }
 
+func (c *Cluster) leaderNode(shard holdfast.ShardID) *node.Node {
+	return c.members.Nodes[c.leader(shard)]
+}
+
 // Leader returns the address of the member that leads shard 1.
-func (c *Cluster) Leader() string { return c.members[c.leader(1)].address }
+func (c *Cluster) Leader() string { return c.members.Processes[c.leader(1)].Address }
 
 // StepDown ends the term of every shard's leader, and returns when the next member leads. A single member is elected
 // again. Either way, the new leader knows nothing of the workers' leases and the payment provider's budgets.
@@ -265,11 +237,13 @@ func (c *Cluster) StepDown() {
 	defer func() { <-c.turn }()
 	for _, shard := range c.shards() {
 		i := c.leader(shard)
-		from, to := c.members[i].node, c.members[(i+1)%len(c.members)]
+		next := (i + 1) % c.cfg.Members
+		from := c.members.Nodes[i]
+		to := c.members.Nodes[next]
 		term := func() uint64 { // the term of the last entry that the next leader has applied
-			at, err := to.node.ReadDirectory(context.Background(), true, func(*directory.Machine) {})
+			at, err := to.ReadDirectory(context.Background(), true, func(*directory.Machine) {})
 			if shard != holdfast.Directory {
-				at, err = to.node.Read(context.Background(), shard, true, func(*fsm.Machine) {})
+				at, err = to.Read(context.Background(), shard, true, func(*fsm.Machine) {})
 			}
 			c.must(err)
 			return at.Term
@@ -277,39 +251,29 @@ func (c *Cluster) StepDown() {
 		ended := from.Routes().Shards[shard].Term
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		var transfer sync.WaitGroup
-		if len(c.members) == 1 {
+		if c.cfg.Members == 1 {
 			c.must(from.Campaign(shard))
 		} else {
 			// A transfer is refused until the leader has heard from the member since the clock last moved. It runs in
 			// the background, because it polls for its result more slowly than the loop below.
 			transfer.Go(func() {
-				for ctx.Err() == nil && from.TransferLeadership(ctx, shard, to.name) != nil {
+				for ctx.Err() == nil && from.TransferLeadership(ctx, shard, Name(next)) != nil {
 					time.Sleep(time.Millisecond)
 				}
 			})
 		}
-		c.await("the next member leads", func() bool { return term() > ended && to.node.IsLeader(shard) })
+		c.await("the next member leads", func() bool { return term() > ended && to.IsLeader(shard) })
 		cancel()
 		transfer.Wait()
 	}
 }
 
 // Endpoints returns the members' addresses. Pass them to client.New together with DialOption.
-func (c *Cluster) Endpoints() (all []string) {
-	for _, m := range c.members {
-		all = append(all, m.address)
-	}
-	return all
-}
+func (c *Cluster) Endpoints() []string { return c.members.Endpoints() }
 
 // DialOption returns the option that a client needs to reach this cluster over in-memory connections.
 func (c *Cluster) DialOption() client.Option {
-	if c.cfg.Loopback {
-		return client.WithDialOptions()
-	}
-	return client.WithDialOptions(grpc.WithContextDialer(func(_ context.Context, address string) (net.Conn, error) {
-		return c.network.Host("client").Dial(address, patience)
-	}))
+	return client.WithDialOptions(c.members.DialOption(clientHost, patience))
 }
 
 // Client returns a new client of the cluster. It is closed with the cluster.
@@ -347,7 +311,7 @@ func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 		cmd.ID, cmd.Event = holdfast.NewCommandID(m.Clock().Add(10*time.Second), random), event.ID
 	})
 	replies := make(chan node.Reply, 1)
-	c.members[c.leader(event.Shard)].node.Submit(
+	c.leaderNode(event.Shard).Submit(
 		node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
 			Done: func(r node.Reply) { replies <- r }},
 	)
@@ -361,7 +325,7 @@ func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 
 // Latency returns the merged latency reports that the leader has for an event.
 func (c *Cluster) Latency(event holdfast.EventRef) admission.Report {
-	report, err := c.members[c.leader(event.Shard)].node.Latency(event.Shard, event.ID)
+	report, err := c.leaderNode(event.Shard).Latency(event.Shard, event.ID)
 	c.must(err)
 	return report
 }
@@ -369,11 +333,11 @@ func (c *Cluster) Latency(event holdfast.EventRef) admission.Report {
 // Machine calls f with the leader's state machine of a shard, so that a test can check its state. The shard is locked
 // meanwhile, so f must not use a client.
 func (c *Cluster) Machine(shard holdfast.ShardID, f func(*fsm.Machine)) {
-	c.must(c.members[c.leader(shard)].withMachine(shard, f))
+	c.must(withMachine(c.leaderNode(shard), shard, f))
 }
 
 // Commands returns how many commands a shard has executed. Its log index is no measure of that, because a linearizable
 // read also takes an entry.
 func (c *Cluster) Commands(shard holdfast.ShardID) uint64 {
-	return c.members[c.leader(shard)].node.Status().Shards[shard].Commands
+	return c.leaderNode(shard).Status().Shards[shard].Commands
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -27,10 +26,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
 )
 
 // safeBuffer is a buffer for concurrent writers.
@@ -56,55 +54,32 @@ type world struct {
 	dir     string
 	said    safeBuffer // all log output, plus text that the test appends
 	client  *client.Client
-	nodes   []*node.Node
-	servers []*rpc.Server
+	members *testcluster.Launcher
 }
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{dir: t.TempDir()}
 	log := slog.New(slog.NewTextHandler(&w.said, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	network, peers := memcluster.NewNetwork(1), []string{"n1:7000", "n2:7000", "n3:7000"}
-	var endpoints []string
-	for i, peer := range peers {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		name := fmt.Sprintf("n%d", i+1)
-		n, err := node.New(
-			node.Config{
-				Name:            name,
-				Dir:             filepath.Join(w.dir, name),
-				RaftAddress:     peer,
-				ClientAddress:   listener.Addr().String(),
-				Peers:           peers,
-				BootstrapExpect: 3,
-				Network:         network.Host(name),
-				Logger:          log,
-				HeadroomBytes:   1 << 20,
-				SnapshotEntries: 20,
-			},
-		)
-		must(t, err)
-		must(t, n.Open(t.Context()))
-		server, err := rpc.New(rpc.Config{Node: n, Listener: listener, Logger: log})
-		must(t, err)
-		go func() { _ = server.Serve() }()
-		w.nodes, w.servers = append(w.nodes, n), append(w.servers, server)
-		endpoints = append(endpoints, listener.Addr().String())
-	}
+	w.members = testcluster.NewLauncher(testcluster.LauncherConfig{
+		Members:  3,
+		Loopback: true,
+		Node:     node.Config{Logger: log, HeadroomBytes: 1 << 20, SnapshotEntries: 20},
+		Configure: func(_ int, cfg *node.Config) {
+			cfg.Disk = nil
+			cfg.Dir = filepath.Join(w.dir, cfg.Name)
+		},
+	})
+	must(t, w.members.StartAll())
 	var err error
-	if w.client, err = client.New(endpoints, client.WithLogger(log), client.WithTimeout(30*time.Second)); err != nil {
-		t.Fatal(err)
-	}
+	w.client, err = client.New(w.members.Endpoints(), client.WithLogger(log), client.WithTimeout(30*time.Second))
+	must(t, err)
 	return w
 }
 
 func (w *world) close() {
 	_ = w.client.Close()
-	for i := range w.nodes {
-		_ = w.servers[i].Close()
-		_ = w.nodes[i].Close()
-	}
+	_ = w.members.StopAll()
 }
 
 // disks returns the concatenated contents of every file on the disks of all cluster members.

@@ -45,7 +45,7 @@ func request[T any](c *Cluster, i int, do func(ctx context.Context, n *node.Node
 		if !c.awaitUnpaused(proc) {
 			return
 		}
-		got := do(ctx, proc.node)
+		got := do(ctx, proc.Node)
 		if c.awaitUnpaused(proc) {
 			done <- got
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/check"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/node"
@@ -132,7 +133,7 @@ func (sim *simulation) await(what string, condition func() bool) error {
 
 func (c *Cluster) ready() bool {
 	for i := range Members {
-		if proc := c.process(i); proc == nil || !proc.node.Ready() {
+		if proc := c.process(i); proc == nil || !proc.Node.Ready() {
 			return false
 		}
 	}
@@ -185,7 +186,7 @@ func (sim *simulation) readFinalState(r *Report) error {
 				continue
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
-			view, logPosition, err := proc.node.StateView(ctx, Shard, false)
+			view, logPosition, err := proc.Node.StateView(ctx, Shard, false)
 			cancel()
 			if err == nil {
 				r.Final, at = sim.finalState(view), logPosition
@@ -248,8 +249,8 @@ func (sim *simulation) compareReplicas(r *Report) {
 				r.violation(
 					"replicas",
 					"%s differs from %s in shard %d at entry %d",
-					nodeName(i),
-					nodeName(0),
+					testcluster.Name(i),
+					testcluster.Name(0),
 					shard,
 					at.Index,
 				)
@@ -258,7 +259,7 @@ func (sim *simulation) compareReplicas(r *Report) {
 	}
 	for i := range Members {
 		if err := sim.checkInvariants(r, i); err != nil {
-			r.violation("liveness", "%s: its state cannot be read: %v", nodeName(i), err)
+			r.violation("liveness", "%s: its state cannot be read: %v", testcluster.Name(i), err)
 		}
 	}
 }
@@ -283,7 +284,7 @@ func (sim *simulation) hashes(
 		if proc == nil {
 			return nil, at, errRefused
 		}
-		sum, err := proc.node.Digest(ctx, shard, at.Index)
+		sum, err := proc.Node.Digest(ctx, shard, at.Index)
 		if err != nil {
 			return nil, at, err
 		}
@@ -304,7 +305,7 @@ func (sim *simulation) sampleInvariants(r *Report) (stop func()) {
 			found, _ = request(sim.cluster, i, func(ctx context.Context, n *node.Node) (violation string) {
 				_, _ = n.Read(ctx, Shard, true, func(m *fsm.Machine) {
 					if all := m.Check(); len(all) > 0 {
-						violation = fmt.Sprintf("%s, after %v: %v", nodeName(i), sim.now(), all[0])
+						violation = fmt.Sprintf("%s, after %v: %v", testcluster.Name(i), sim.now(), all[0])
 					}
 				})
 				return violation
@@ -325,17 +326,17 @@ func (sim *simulation) checkInvariants(r *Report, i int) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	_, err := proc.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
+	_, err := proc.Node.ReadDirectory(ctx, true, func(m *directory.Machine) {
 		for _, v := range m.Check() {
-			r.violation("invariants", "%s, directory: %v", nodeName(i), v)
+			r.violation("invariants", "%s, directory: %v", testcluster.Name(i), v)
 		}
 	})
 	if err != nil {
 		return err
 	}
-	_, err = proc.node.Read(ctx, Shard, true, func(m *fsm.Machine) {
+	_, err = proc.Node.Read(ctx, Shard, true, func(m *fsm.Machine) {
 		for _, v := range m.Check() {
-			r.violation("invariants", "%s: %v", nodeName(i), v)
+			r.violation("invariants", "%s: %v", testcluster.Name(i), v)
 		}
 	})
 	return err
@@ -343,14 +344,14 @@ func (sim *simulation) checkInvariants(r *Report, i int) error {
 
 // verifyArchives replays every node's archive, as holdfast archive verify does.
 func (sim *simulation) verifyArchives(r *Report) {
-	for i, m := range sim.cluster.members {
+	for i, disk := range sim.cluster.launcher.Disks {
 		for shard := holdfast.Directory; shard <= Shard; shard++ {
-			v, err := archive.VerifyDisk(m.disk.Mount(), shard)
+			v, err := archive.VerifyDisk(disk.Mount(), shard)
 			switch {
 			case err != nil:
-				r.violation("archive", "%s, shard %d: %v", nodeName(i), shard, err)
+				r.violation("archive", "%s, shard %d: %v", testcluster.Name(i), shard, err)
 			case shard == Shard && v.Index < r.Entries-min(r.Entries, 100):
-				r.violation("archive", "%s has archived %d entries of %d", nodeName(i), v.Index, r.Entries)
+				r.violation("archive", "%s has archived %d entries of %d", testcluster.Name(i), v.Index, r.Entries)
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -23,7 +23,7 @@ const Shard holdfast.ShardID = 1
 type Cluster struct {
 	plan     Plan
 	sabotage Sabotage
-	network  *memcluster.Network
+	launcher *testcluster.Launcher // its Disks are guarded by mu
 	members  [Members]*member
 	log      *logRecorder
 	logger   *slog.Logger
@@ -42,7 +42,6 @@ type Cluster struct {
 type member struct {
 	name        string
 	clock       *clock
-	disk        *memcluster.Disk
 	process     *nodeProcess // nil while the node is stopped
 	lastProcess *nodeProcess // the current process, or the previous one if stopped
 	stopCount   int          // number of active faults that keep the node stopped
@@ -57,44 +56,48 @@ type member struct {
 }
 
 type nodeProcess struct {
-	node          *node.Node
-	server        *server       // gRPC server for clients; nil if it was never started
+	*testcluster.Process
 	stopRequested chan struct{} // closed when the process crashes or is told to stop
 	ended         chan struct{} // closed when all its goroutines have ended
 	crashed       atomic.Bool   // if set, errors during shutdown are expected
 	paused        chan struct{} // non-nil while the process is paused; closed when it resumes
 }
 
-func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
-
 // NewCluster makes a cluster of stopped nodes.
 func NewCluster(p Plan, sabotage Sabotage, logger *slog.Logger) *Cluster {
 	c := &Cluster{
 		plan:      p,
 		sabotage:  sabotage,
-		network:   memcluster.NewNetwork(p.Seed),
 		log:       newLogRecorder(),
 		logger:    logger,
 		triggered: map[Kind]int{},
 	}
+	c.launcher = testcluster.NewLauncher(testcluster.LauncherConfig{
+		Members: Members,
+		Seed:    p.Seed,
+		Node: node.Config{
+			Shards:          int(Shard),
+			AutoReplace:     p.AutoReplace,
+			SnapshotEntries: p.Snapshot,
+			Version:         "sim",
+			Logger:          logger,
+			Timing:          p.Timing,
+		},
+		Configure: c.configure,
+	})
 	for i := range c.members {
 		c.members[i] = &member{
-			name: nodeName(
-				i,
-			),
+			name:      testcluster.Name(i),
 			clock:     newClock(p.Drift[i]),
-			disk:      memcluster.NewDisk(p.Seed+uint64(i), diskBytes),
 			stopCount: 1,
 			starting:  make(chan struct{}, 1),
 		}
-		c.members[i].disk.SetFaults(c.defaultDiskFaults())
-		c.members[i].disk.Hook(func(s memcluster.Step) { c.onDiskStep(i, s) })
+		c.launcher.Disks[i].SetFaults(c.defaultDiskFaults())
+		c.launcher.Disks[i].Hook(func(s memcluster.Step) { c.onDiskStep(i, s) })
 	}
 	c.updateLinks(func() {})
 	return c
 }
-
-const diskBytes = 4 << 30
 
 // defaultDiskFaults returns the baseline behaviour of a simulated disk, which applies while no planned fault affects
 // it.
@@ -122,20 +125,14 @@ func (c *Cluster) startNode(i int) {
 		c.mu.Unlock()
 		return
 	}
-	cfg, crashes := c.config(i), m.crashes
+	cfg := c.launcher.NodeConfig(i)
+	crashes := m.crashes
 	c.mu.Unlock()
-	n, err := node.New(cfg)
-	if err == nil {
-		err = n.Open(context.Background())
-	}
-	var s *server
-	opened := err == nil
-	if opened {
-		s, err = serve(cfg, n)
-	}
+	launched, err := c.launcher.Launch(i, cfg)
+	opened := launched != nil
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	proc := &nodeProcess{node: n, server: s, stopRequested: make(chan struct{}), ended: make(chan struct{})}
+	proc := &nodeProcess{Process: launched, stopRequested: make(chan struct{}), ended: make(chan struct{})}
 	switch {
 	case m.stopCount > 0 && opened:
 		// The node started successfully, but an injected fault crashed or stopped this member in the meantime. End the
@@ -170,41 +167,20 @@ func (c *Cluster) startNode(i int) {
 // the process is stopped or crashed first.
 func (c *Cluster) watchNode(i int, proc *nodeProcess) {
 	select {
-	case err := <-proc.node.Failed():
+	case err := <-proc.Node.Failed():
 		time.Sleep(rand.N(exitDelayMax))
 		c.handleExit(i, proc, err)
 	case <-proc.stopRequested:
 	}
 }
 
-// config returns the configuration of node i. The caller must hold c.mu.
-func (c *Cluster) config(i int) node.Config {
+// configure adds the clock, the log recorder and the plan's timeouts to the configuration of node i. The caller must hold
+// c.mu.
+func (c *Cluster) configure(i int, cfg *node.Config) {
 	m := c.members[i]
 	crashes := m.crashes // lets handleDamagedEntry ignore reports from this process after it has crashed
-	cfg := node.Config{
-		Name:            m.name,
-		RaftAddress:     m.name + ":7000",
-		ClientAddress:   clientAddress(i),
-		BootstrapExpect: Members,
-		Shards:          int(Shard),
-		AutoReplace:     c.plan.AutoReplace,
-		SnapshotEntries: c.plan.Snapshot,
-		Version:         "sim",
-		Logger:          c.logger,
-		Clock:           m.clock,
-		Network:         c.network.Host(m.name),
-		Timing:          c.plan.Timing,
-		Disk: recordingDisk{
-			m.disk.Mount(),
-			c.log,
-			m.name,
-			c.sabotage.AlterEntry,
-			func() { c.handleDamagedEntry(i, crashes) },
-		},
-	}
-	for j := range Members {
-		cfg.Peers = append(cfg.Peers, nodeName(j)+":7000")
-	}
+	cfg.Clock = m.clock
+	cfg.Disk = recordingDisk{cfg.Disk, c.log, m.name, c.sabotage.AlterEntry, func() { c.handleDamagedEntry(i, crashes) }}
 	if c.sabotage.Clock != nil {
 		cfg.Clock = c.sabotage.Clock(cfg.Clock)
 	}
@@ -212,7 +188,6 @@ func (c *Cluster) config(i int) node.Config {
 		const long = 5 * time.Second
 		cfg.Timing.HeartbeatTimeout, cfg.Timing.ElectionTimeout, cfg.Timing.Lease, cfg.Timing.RPC = long, long, long, long
 	}
-	return cfg
 }
 
 // crash ends a node abruptly. Its disk loses data that was not synced.
@@ -227,12 +202,11 @@ func (c *Cluster) crashLocked(i int) {
 	m := c.members[i]
 	m.stopCount++
 	m.crashes++
-	c.network.Crash(m.name)
 	// Use m.lastProcess, because a process that is still shutting down is no longer in m.process.
 	if m.lastProcess != nil {
 		m.lastProcess.crashed.Store(true)
 	}
-	m.disk = m.disk.PowerOff()
+	c.launcher.CutPower(i)
 	c.endProcess(m, m.process)
 	m.process = nil
 }
@@ -255,9 +229,8 @@ func (c *Cluster) endProcess(m *member, proc *nodeProcess) {
 	close(proc.stopRequested)
 	c.endingProcesses.Go(func() {
 		defer close(proc.ended)
-		proc.server.close()
 		// Ignore EIO: it comes only from an injected disk failure, which the node may first notice in Close.
-		if err := proc.node.Close(); err != nil && !proc.crashed.Load() && !errors.Is(err, syscall.EIO) {
+		if err := proc.Close(); err != nil && !proc.crashed.Load() && !errors.Is(err, syscall.EIO) {
 			c.addError("%s: close: %v", m.name, err)
 		}
 	})
@@ -290,8 +263,8 @@ func (c *Cluster) process(i int) *nodeProcess {
 func (c *Cluster) leader() int {
 	leader, term := -1, uint64(0)
 	for i := range c.members {
-		if proc := c.process(i); proc != nil && proc.node.IsLeader(Shard) {
-			if at := proc.node.Routes().Shards[Shard].Term; at > term {
+		if proc := c.process(i); proc != nil && proc.Node.IsLeader(Shard) {
+			if at := proc.Node.Routes().Shards[Shard].Term; at > term {
 				leader, term = i, at
 			}
 		}
@@ -328,7 +301,7 @@ func (c *Cluster) updateLinks(change func()) {
 					sum.Loss = max(sum.Loss, fault.link.Loss)
 				}
 			}
-			c.network.Set(hostName(from), hostName(to), sum)
+			c.launcher.Network.Set(hostName(from), hostName(to), sum)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -37,8 +38,8 @@ func (c *Cluster) startLoad() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.underLoad = true
-	for _, m := range c.members {
-		m.disk.SetFaults(c.defaultDiskFaults())
+	for _, disk := range c.launcher.Disks {
+		disk.SetFaults(c.defaultDiskFaults())
 	}
 }
 
@@ -55,7 +56,7 @@ func (c *Cluster) startFault(f Fault) (end func()) {
 		c.crash(f.Node)
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		c.members[f.Node].disk.Wipe()
+		c.launcher.Disks[f.Node].Wipe()
 		c.triggered[Wipe]++
 		return func() { c.startNode(f.Node) }
 	case CrashSync:
@@ -104,7 +105,7 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 	case Reset:
 		for i := range Members {
 			if i != f.Node {
-				c.network.Reset(nodeName(f.Node), nodeName(i))
+				c.launcher.Network.Reset(testcluster.Name(f.Node), testcluster.Name(i))
 			}
 		}
 		return func() {}
@@ -114,7 +115,7 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 		return c.failDisk(f.Node)
 	case FullDisk:
 		c.limitDisk(f.Node, almostFullBytes)
-		return func() { c.limitDisk(f.Node, diskBytes) }
+		return func() { c.limitDisk(f.Node, testcluster.DiskBytes) }
 	case WallClockJump:
 		return c.jumpClocks(f.Size, f.Node)
 	case AllWallClocksJump:
@@ -165,7 +166,7 @@ func (c *Cluster) impairDisk(i int, change func(*memcluster.Faults)) (end func()
 		defer c.mu.Unlock()
 		f := c.defaultDiskFaults()
 		change(&f)
-		c.members[i].disk.SetFaults(f)
+		c.launcher.Disks[i].SetFaults(f)
 	}
 	set(change)
 	return func() { set(func(*memcluster.Faults) {}) }
@@ -174,7 +175,7 @@ func (c *Cluster) impairDisk(i int, change func(*memcluster.Faults)) (end func()
 func (c *Cluster) limitDisk(i int, free uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.members[i].disk.Fill(free)
+	c.launcher.Disks[i].Fill(free)
 }
 
 // jumpLeaderClocks makes the wall clock of the current leader jump, repeatedly.
@@ -203,7 +204,9 @@ func (c *Cluster) repeatTransfers(f Fault) (end func()) {
 		_, _ = request(
 			c,
 			from,
-			func(ctx context.Context, n *node.Node) error { return n.TransferLeadership(ctx, shard, nodeName(to)) },
+			func(ctx context.Context, n *node.Node) error {
+				return n.TransferLeadership(ctx, shard, testcluster.Name(to))
+			},
 		)
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
 
@@ -114,7 +115,7 @@ func (c *Cluster) handleDamagedEntry(i, crashes int) {
 	if m.corrupted {
 		c.triggered[Corrupt]++
 	} else {
-		c.errors = append(c.errors, fmt.Sprintf("%s read a damaged entry, and no fault has damaged it", nodeName(i)))
+		c.errors = append(c.errors, fmt.Sprintf("%s read a damaged entry, and no fault has damaged it", testcluster.Name(i)))
 	}
 	c.crashLocked(i)
 	c.endingProcesses.Go(func() { c.replaceDisk(i) })
@@ -131,24 +132,24 @@ func (c *Cluster) corruptDisk(f Fault) (end func()) {
 	c.crash(f.Node)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m := c.members[f.Node]
-	m.corrupted = true
+	c.members[f.Node].corrupted = true
+	disk := c.launcher.Disks[f.Node]
 	shard := fmt.Sprintf("shard-%d", f.Nth%(int(Shard)+1))
 	var files []string
-	sizes := m.disk.Files(shard + "/snapshots")
+	sizes := disk.Files(shard + "/snapshots")
 	for name, size := range sizes {
 		if strings.HasSuffix(name, ".snap") && size > 0 {
 			files = append(files, name)
 		}
 	}
 	slices.Sort(files)
-	entries := m.disk.Entries(shard)
+	entries := disk.Entries(shard)
 	switch {
 	case len(files) > 0 && (len(entries) == 0 || f.Nth%3 == 0):
 		name := files[f.Nth/7%len(files)]
-		m.disk.Damage(shard+"/snapshots/"+name, f.Nth/11%sizes[name])
+		disk.Damage(shard+"/snapshots/"+name, f.Nth/11%sizes[name])
 	case len(entries) > 0:
-		m.disk.DamageLog(shard, entries[f.Nth/7%len(entries)])
+		disk.DamageLog(shard, entries[f.Nth/7%len(entries)])
 	}
 	return func() { c.startNode(f.Node) }
 }
@@ -177,7 +178,7 @@ func (c *Cluster) allMembersVote() bool {
 		if proc == nil || corrupted {
 			return false
 		}
-		s := proc.node.Status()
+		s := proc.Node.Status()
 		ids = append(ids, s.ID)
 		for _, shard := range s.Shards {
 			if shard.Role == "leader" && shard.Term > leaders[shard.Shard].Term {
@@ -197,7 +198,7 @@ func (c *Cluster) allMembersVote() bool {
 // replaceDisk gives a stopped member an empty disk, and starts it.
 func (c *Cluster) replaceDisk(i int) {
 	c.mu.Lock()
-	c.members[i].disk.Wipe()
+	c.launcher.Disks[i].Wipe()
 	c.members[i].corrupted = false
 	c.mu.Unlock()
 	c.startNode(i)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func TestPlanIsDeterminedBySeed(t *testing.T) {
@@ -89,7 +90,7 @@ func TestCrashedProcessReportsNoDamage(t *testing.T) {
 	runScenario(t, 10*time.Second, [Members]bool{}, func(s *scenario) {
 		end := s.cluster.corruptDisk(Fault{Node: preferred})
 		s.cluster.mu.Lock()
-		process := s.cluster.config(preferred).Disk.(recordingDisk)
+		process := s.cluster.launcher.NodeConfig(preferred).Disk.(recordingDisk)
 		s.cluster.mu.Unlock()
 		process.onDamaged()
 		time.Sleep(time.Second)
@@ -115,7 +116,7 @@ func TestUnexpectedExitIsAnError(t *testing.T) {
 		time.Sleep(time.Second)
 		s.cluster.mu.Lock()
 		defer s.cluster.mu.Unlock()
-		if len(s.cluster.errors) != 1 || !strings.Contains(s.cluster.errors[0], nodeName(follower)+" ended by itself") {
+		if len(s.cluster.errors) != 1 || !strings.Contains(s.cluster.errors[0], testcluster.Name(follower)+" ended by itself") {
 			t.Errorf("errors: %q", s.cluster.errors)
 		}
 	})

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"context"
-	"net"
 	"slices"
 	"time"
 
@@ -10,8 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
-	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // Nodes, frontends and clients share one simulated network, so that all of them are subject to the same crashes, pauses
@@ -30,7 +27,7 @@ const providerHost = "bank"
 func hostName(i int) string {
 	switch {
 	case i < Members:
-		return nodeName(i)
+		return testcluster.Name(i)
 	case i == clientsHost:
 		return "clients"
 	case i < hostCount:
@@ -39,53 +36,15 @@ func hostName(i int) string {
 	return providerHost
 }
 
-// server is the RPC server of a node.
-type server struct {
-	rpc    *rpc.Server
-	served chan error // receives one value when the server has stopped
-}
-
-// serve starts a node's RPC server. It fails if the machine has crashed meanwhile.
-func serve(cfg node.Config, n *node.Node) (*server, error) {
-	listener, err := cfg.Network.Listen(cfg.ClientAddress)
-	if err != nil {
-		return nil, err
-	}
-	r, err := rpc.New(rpc.Config{Node: n, Listener: listener, Logger: cfg.Logger})
-	if err != nil {
-		return nil, err
-	}
-	s := &server{rpc: r, served: make(chan error, 1)}
-	go func() { s.served <- r.Serve() }()
-	return s, nil
-}
-
-// close stops the server and waits for it. It ignores errors, because a simulated crash may have closed the listener
-// already.
-func (s *server) close() {
-	if s != nil {
-		_ = s.rpc.Close()
-		<-s.served
-	}
-}
-
-// dialOption makes gRPC connect from the given host over the simulated network. The option stops working once that host
-// crashes.
+// dialOption makes gRPC connect from the given host, until that host crashes.
 func (c *Cluster) dialOption(host string) grpc.DialOption {
-	network := c.network.Host(host)
-	return grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-		timeout := dialTimeout
-		if deadline, ok := ctx.Deadline(); ok {
-			timeout = min(timeout, time.Until(deadline))
-		}
-		return network.Dial(address, timeout)
-	})
+	return c.launcher.DialOption(host, dialTimeout)
 }
 
 func (c *Cluster) dial(host string) (*client.Client, error) {
 	var endpoints []string
 	for i := range Members {
-		endpoints = append(endpoints, clientAddress(i))
+		endpoints = append(endpoints, testcluster.ClientAddress(testcluster.Name(i)))
 	}
 	opts := []client.Option{client.WithDialOptions(c.dialOption(host)), client.WithTimeout(callTimeout)}
 	if c.logger != nil {
@@ -93,8 +52,6 @@ func (c *Cluster) dial(host string) (*client.Client, error) {
 	}
 	return client.New(endpoints, opts...)
 }
-
-func clientAddress(i int) string { return nodeName(i) + ":8000" }
 
 const (
 	dialTimeout = time.Second

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -264,7 +265,7 @@ func (cl *rawClient) switchNode(failure *holdfast.Error) {
 	if failure != nil {
 		wait += failure.RetryAfter / 4
 		for i := range Members {
-			if failure.Leader == clientAddress(i) {
+			if failure.Leader == testcluster.ClientAddress(testcluster.Name(i)) {
 				next = i
 			}
 		}

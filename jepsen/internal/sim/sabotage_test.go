@@ -90,7 +90,7 @@ func readLeader(n *node.Node) bool { return n.IsLeader(Shard) }
 // committed.
 func acknowledgeEarly(c *Cluster, i int, b node.Batch) node.Reply {
 	proc := c.process(i)
-	if proc == nil || !proc.node.IsLeader(Shard) {
+	if proc == nil || !proc.Node.IsLeader(Shard) {
 		return c.Submit(i, b)
 	}
 	go c.Submit(i, b)
@@ -115,7 +115,7 @@ func successReply(proc *nodeProcess, b node.Batch) (r node.Reply) {
 		cmd, rest, _ = command.Split(rest)
 		r.Results = (&command.Result{Outcome: holdfast.OK, Hold: holdfast.HoldID(command.IDOf(cmd))}).Append(r.Results)
 	}
-	s := proc.node.Status().Shards[Shard]
+	s := proc.Node.Status().Shards[Shard]
 	r.LogPosition = holdfast.LogPosition{Shard: Shard, Term: s.Term, Index: s.LastIndex + 1, Clock: s.Clock}
 	return r
 }

@@ -116,7 +116,7 @@ func (s *shop) close() {
 // httpTransport sends requests from a host over the simulated network.
 func (c *Cluster) httpTransport(host string) *http.Transport {
 	return &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
-		return c.network.Host(host).Dial(address, dialTimeout)
+		return c.launcher.Network.Host(host).Dial(address, dialTimeout)
 	}}
 }
 
@@ -250,7 +250,7 @@ func (s *shop) webhook() string {
 // attack simulates a denial-of-service attack by keeping many connections to a frontend open. On each connection it
 // sends a request, which may be incomplete. It reopens the connections that the frontend closes.
 func (s *shop) attack(host int, request func() string) (end func()) {
-	network := s.sim.cluster.network.Host(hostName(clientsHost))
+	network := s.sim.cluster.launcher.Network.Host(hostName(clientsHost))
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for range hostileConns {
@@ -305,7 +305,7 @@ func (f *frontendHost) start() error {
 		return err
 	}
 	ctx, kill := context.WithCancel(context.Background())
-	network := cluster.network.Host(hostName(f.host))
+	network := cluster.launcher.Network.Host(hostName(f.host))
 	f.kill = kill
 	f.shop.processes.Go(func() {
 		for ctx.Err() == nil {
@@ -324,7 +324,7 @@ func (f *frontendHost) crash() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.stopCount++
-	f.shop.sim.cluster.network.Crash(hostName(f.host))
+	f.shop.sim.cluster.launcher.Network.Crash(hostName(f.host))
 	if f.kill != nil {
 		f.kill()
 		f.kill, f.payments = nil, nil

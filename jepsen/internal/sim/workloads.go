@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/jepsen/internal/check"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 	"github.com/holdfast-db/holdfast/jepsen/internal/workload"
@@ -199,7 +200,7 @@ func (sim *simulation) startWorkloads() (err error) {
 		DialOptions: []grpc.DialOption{sim.cluster.dialOption(hostName(clientsHost))},
 	}
 	for i := range Members {
-		env.Members[nodeName(i)] = clientAddress(i)
+		env.Members[testcluster.Name(i)] = testcluster.ClientAddress(testcluster.Name(i))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sim.plan.readyTimeout())
 	defer cancel()
@@ -252,7 +253,7 @@ func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 		return sim.cluster.impairHosts(slowLink(f.Size), toMembers)
 	case f.Kind == FrontendReset || f.Node == clientsHost:
 		for i := range Members {
-			sim.cluster.network.Reset(hostName(f.Node), nodeName(i))
+			sim.cluster.launcher.Network.Reset(hostName(f.Node), testcluster.Name(i))
 		}
 		return func() {}
 	case sim.shop == nil:
