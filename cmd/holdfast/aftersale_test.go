@@ -7,12 +7,10 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"html"
 	"io"
 	"mime"
 	"mime/quotedprintable"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -36,9 +34,6 @@ var cancelledOrders = flag.Int(
 	soak.Pick(200, 1000),
 	"orders in TestCancellationSurvivesAKilledFrontend",
 )
-
-// patience is how long these tests wait for a page, a mail or a refund.
-const patience = 3 * time.Minute
 
 // mailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
 // plus a payment sandbox and a mail server.
@@ -93,22 +88,12 @@ func (s *mailingShop) buy(n int, card string) error {
 			Address:   fmt.Sprintf("11.%d.%d.1", n%256, n/256),
 		},
 	)
-	h, err := v.Hold(ctx, "hold", visitor.SeatSelection{General: &visitor.General{Count: 1}})
-	if err != nil {
-		return err
-	}
-	c, err := v.Checkout(
-		ctx,
-		"pay",
-		h.ID,
-		visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
-	)
-	if err == nil {
-		err = v.Pay(ctx, s.SandboxURL, c, card)
-	}
-	for state := (visitor.Confirmation{}); err == nil && state.Order == ""; state, err = v.Confirm(ctx, h.ID) {
-		time.Sleep(time.Duration(state.NextPollMs) * time.Millisecond)
-	}
+	_, err := v.Buy(ctx, visitor.Purchase{
+		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 1}},
+		Buyer:    visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
+		Provider: s.SandboxURL,
+		Card:     card,
+	})
 	return err
 }
 
@@ -127,7 +112,7 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 	}))
 	for _, m := range s.local.Processes() {
 		if m.Running() {
-			seen["metrics of "+m.Name] = newDevice(s.t, "http://"+m.AdminAddress).open("/metrics", "holdfast_")
+			seen["metrics of "+m.Name] = newSurferAt(s.t, "http://"+m.AdminAddress).awaitText("/metrics", "holdfast_")
 		}
 	}
 	event, err := s.client.Event(s.t.Context(), client.Named("gig"))
@@ -203,57 +188,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 			orders,
 		)
 	}
-	newDevice(t, s.Addresses[0]).open("/e/gig", "This event is cancelled")
+	newSurferAt(t, s.Addresses[0]).awaitText("/e/gig", "This event is cancelled")
 	s.checkBooksAndPrivacy()
-}
-
-// device simulates a buyer's browser with JavaScript turned off.
-type device struct {
-	t    *testing.T
-	site string
-	http http.Client
-	page string
-}
-
-func newDevice(t *testing.T, site string) *device {
-	jar, _ := cookiejar.New(nil)
-	return &device{t: t, site: site, http: http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
-}
-
-func (d *device) read(r *http.Response, err error) {
-	must(d.t, err)
-	defer r.Body.Close()
-	text, _ := io.ReadAll(r.Body)
-	d.page = html.UnescapeString(string(text))
-}
-
-// open loads the page at path repeatedly until it contains the text in want.
-func (d *device) open(path, want string) string {
-	d.t.Helper()
-	await(d.t, want+" on "+path, patience, func() bool {
-		d.read(d.http.Get(d.site + path))
-		return strings.Contains(d.page, want)
-	})
-	return d.page
-}
-
-// submit posts a form of the current page, including its hidden fields. It picks the form whose action attribute
-// contains the string action.
-func (d *device) submit(action string, fields url.Values, want string) {
-	d.t.Helper()
-	form := regexp.MustCompile(`(?s)<form [^>]*action="([^"]*` + action + `[^"]*)".*?</form>`).
-		FindStringSubmatch(d.page)
-	if form == nil {
-		d.t.Fatalf("no form %s:\n%s", action, d.page)
-	}
-	for _, hidden := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(form[0], -1) {
-		if !fields.Has(hidden[1]) {
-			fields.Set(hidden[1], hidden[2])
-		}
-	}
-	if d.read(d.http.PostForm(d.site+form[1], fields)); !strings.Contains(d.page, want) {
-		d.t.Fatalf("after %s the page lacks %q:\n%s", action, want, d.page)
-	}
 }
 
 // awaitMail waits for an email with the given recipient and subject. It returns the body and the path of the link in
@@ -283,14 +219,14 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s := newMailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_refundFail"))
 	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
-	laptop, phone, buyer := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1]), newDevice(t, s.Addresses[0])
-	laptop.open("/e/gig/waitlist", "Sold out")
+	laptop, phone, buyer := newSurferAt(t, s.Addresses[0]), newSurferAt(t, s.Addresses[1]), newSurferAt(t, s.Addresses[0])
+	laptop.awaitText("/e/gig/waitlist", "Sold out")
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax"}}, "Join the waitlist")
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "sent you a link")
 	_, confirm := awaitMail(t, s.mails, "zorblax1@example.org", "Confirm your address")
-	phone.open(confirm, "Confirm your address")
+	phone.awaitText(confirm, "Confirm your address")
 	phone.submit("/waitlist", url.Values{}, "on the waitlist")
-	laptop.open("/e/gig/waitlist", "You're next")
+	laptop.awaitText("/e/gig/waitlist", "You're next")
 	s.must("person", "erase", "gig", "--abandoned")
 
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
@@ -305,18 +241,18 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 		!strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
 	}
-	buyer.open(order, "Return my tickets")
+	buyer.awaitText(order, "Return my tickets")
 	buyer.submit("/return", url.Values{}, "Your order was refunded")
 
 	_, offer := awaitMail(t, s.mails, "zorblax1@example.org", "available for you")
-	laptop.open("/e/gig/waitlist", "These seats are reserved for you")
-	phone.open(offer[:len(offer)-6]+"AAAAAA", "Show my offer")
+	laptop.awaitText("/e/gig/waitlist", "These seats are reserved for you")
+	phone.awaitText(offer[:len(offer)-6]+"AAAAAA", "Show my offer")
 	phone.submit("/offer", url.Values{}, "not_found")
-	phone.open(offer, "Show my offer")
+	phone.awaitText(offer, "Show my offer")
 	phone.submit("/offer", url.Values{}, "These seats are reserved for you")
-	phone.open("/e/gig/checkout", "€20.00")
+	phone.awaitText("/e/gig/checkout", "€20.00")
 
-	buyer.open(order, "Your bank did not accept the refund")
+	buyer.awaitText(order, "Your bank did not accept the refund")
 	effect := regexp.MustCompile(`eff_\d+`).
 		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
 	keys := s.local.SecretFile()
@@ -356,8 +292,8 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	s := newMailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_visa"))
 	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
-	buyer, stranger := newDevice(t, s.Addresses[0]), newDevice(t, s.Addresses[1])
-	buyer.open(old, "QR code of the ticket")
+	buyer, stranger := newSurferAt(t, s.Addresses[0]), newSurferAt(t, s.Addresses[1])
+	buyer.awaitText(old, "QR code of the ticket")
 	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
 	withStdin(t, "zorblax1@example.org\n")
 	order := regexp.MustCompile(`ord_\w+`).FindString(old)
@@ -368,7 +304,7 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	_, link := awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	var codes []string
 	for _, path := range []string{old, link} {
-		stranger.read(stranger.http.Get(stranger.site +
+		stranger.read(stranger.Get(stranger.site +
 			strings.NewReplacer("/o/", "/api/v1/orders/", "?", "/tickets?").Replace(path)))
 		codes = append(codes, regexp.MustCompile(`HF[A-Z2-7]{120}`).FindString(stranger.page))
 	}
@@ -441,7 +377,7 @@ func TestOrdersAreSoldAndRefundedAfterAMoveToANewShard(t *testing.T) {
 	must(t, s.buy(1, "pm_card_visa"))
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
-	newDevice(t, s.Addresses[1]).open(order, "Your order was refunded")
+	newSurferAt(t, s.Addresses[1]).awaitText(order, "Your order was refunded")
 	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 {
 			t.Errorf("not refunded once: %+v", payment)

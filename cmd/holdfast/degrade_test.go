@@ -269,15 +269,8 @@ func (s *sale) soldOut(event string, people []*visitor.Visitor) {
 	if p := s.ask(s.frontends[1], event, waits); p.Page == "sold_out" {
 		s.t.Error("the event is reported as sold out while seats are only held")
 	}
-	if c, err := buyer.Checkout(
-		ctx,
-		visitor.NewKey(),
-		h.ID,
-		visitor.Buyer{Mail: "ann@example.org", Name: "Ann"},
-	); err != nil ||
-		c.Order == "" {
-		s.t.Fatalf("%+v, %v", c, err)
-	}
+	_, err = buyer.PayHold(ctx, h.ID, visitor.Purchase{Buyer: visitor.NumberedBuyer(1)})
+	must(s.t, err)
 	// A visitor who is still waiting cannot see the seat map, so the waiting room itself must say "sold out".
 	outside := visitor.New(visitor.Config{Frontends: s.frontends, Event: event})
 	s.awaitAtAllFrontends("sold out", event, s.token(outside), func(p entryStatus) bool { return p.Page == "sold_out" })

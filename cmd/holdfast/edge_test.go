@@ -70,40 +70,27 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: []string{"http://" + edge}, Event: "hall"})
-	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 2}})
+	c, err := v.Buy(ctx, visitor.Purchase{
+		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 2}},
+		Buyer:    visitor.NumberedBuyer(1),
+		Provider: provider,
+	})
 	must(t, err)
-	bought, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: "a@example.org", Name: "A"})
-	must(t, err)
-	must(t, v.Pay(ctx, provider, bought, "pm_card_visa"))
-	for {
-		c, err := v.Confirm(ctx, h.ID)
-		must(t, err)
-		if c.Order != "" {
-			if o, err := v.Order(ctx, c.Order); err != nil || o.Amount.AmountMinor != 4000 {
-				t.Errorf("the order is %+v, %v", o, err)
-			}
-			// The edge frontend shows the code that the operator's command signs.
-			var printed struct {
-				Page    string
-				Tickets []struct{ Code string }
-			}
-			await(t, "the tickets are valid", time.Minute, func() bool {
-				out, err := s.command("operator", "order", "tickets", "hall", c.Order, "-o", "json",
-					"--secret-file", s.cluster.SecretFile(), "--public-url", "http://"+edge).Output()
-				return err == nil && json.Unmarshal(out, &printed) == nil
-			})
-			if page, err := localcluster.Download(
-				ctx,
-				printed.Page,
-			); !strings.Contains(
-				string(page),
-				printed.Tickets[1].Code,
-			) {
-				t.Errorf("the order's page lacks the code: %v\n%s", err, page)
-			}
-			break
-		}
-		time.Sleep(100 * time.Millisecond)
+	if o, err := v.Order(ctx, c.Order); err != nil || o.Amount.AmountMinor != 4000 {
+		t.Errorf("the order is %+v, %v", o, err)
+	}
+	// The edge frontend shows the code that the operator's command signs.
+	var printed struct {
+		Page    string
+		Tickets []struct{ Code string }
+	}
+	await(t, "the tickets are valid", time.Minute, func() bool {
+		out, err := s.command("operator", "order", "tickets", "hall", c.Order, "-o", "json",
+			"--secret-file", s.cluster.SecretFile(), "--public-url", "http://"+edge).Output()
+		return err == nil && json.Unmarshal(out, &printed) == nil
+	})
+	if page, err := localcluster.Download(ctx, printed.Page); !strings.Contains(string(page), printed.Tickets[1].Code) {
+		t.Errorf("the order's page lacks the code: %v\n%s", err, page)
 	}
 
 	if e, err := s.client.Event(ctx, client.Named("hall")); err != nil || e.Total.Sold != 2 {

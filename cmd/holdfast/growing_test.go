@@ -77,29 +77,12 @@ func purchase(ctx context.Context, shop, bank string, n int64) error {
 	v := visitor.New(
 		visitor.Config{Frontends: []string{shop}, Event: "big", Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256)},
 	)
-	hold, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
-	if err != nil {
-		return fmt.Errorf("hold: %w", err)
-	}
-	payment, err := v.Checkout(
-		ctx,
-		visitor.NewKey(),
-		hold.ID,
-		visitor.Buyer{Mail: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
-	)
-	if err != nil {
-		return fmt.Errorf("checkout: %w", err)
-	}
-	if err := v.Pay(ctx, bank, payment, "pm_card_visa"); err != nil {
-		return fmt.Errorf("pay: %w", err)
-	}
-	for {
-		paid, err := v.Confirm(ctx, hold.ID)
-		if err != nil || paid.Order != "" {
-			return err
-		}
-		timing.Sleep(ctx, 100*time.Millisecond)
-	}
+	_, err := v.Buy(ctx, visitor.Purchase{
+		Seats:    visitor.SeatSelection{Best: &visitor.Best{Count: 1}},
+		Buyer:    visitor.NumberedBuyer(int(n)),
+		Provider: bank,
+	})
+	return err
 }
 
 func openBigEvent(t *testing.T, m guideMachine) {

@@ -232,22 +232,19 @@ func (s *liveSale) buy(ctx context.Context, event string, n int, web *http.Clien
 		return v.Release(ctx, h.ID)
 	}
 	v.SwitchFrontend()
-	begun, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Name: liveName, Mail: liveMail})
-	if err != nil {
-		return fmt.Errorf("checkout: %w", err)
+	_, err = v.PayHold(ctx, h.ID, visitor.Purchase{
+		Buyer:    visitor.Buyer{Name: liveName, Mail: liveMail},
+		Provider: s.bankURL,
+		AfterStep: func(step visitor.Step, _ time.Duration) {
+			if step == visitor.StepPay {
+				v.SwitchFrontend()
+			}
+		},
+	})
+	if err == nil {
+		s.bought.Add(1)
 	}
-	if err := v.Pay(ctx, s.bankURL, begun, "pm_card_visa"); err != nil {
-		return fmt.Errorf("pay: %w", err)
-	}
-	for v.SwitchFrontend(); ; time.Sleep(500 * time.Millisecond) {
-		switch c, err := v.Confirm(ctx, h.ID); {
-		case err == nil && c.Order != "":
-			s.bought.Add(1)
-			return nil
-		case err != nil || c.State != "pending":
-			return fmt.Errorf("confirm: %+v, %v", c, err)
-		}
-	}
+	return err
 }
 
 // startBuyers keeps buying tickets in the background, with the given timeout per purchase. The returned function stops

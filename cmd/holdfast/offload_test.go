@@ -35,11 +35,11 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 		t.Helper()
 		must(t, s.Sandbox.Act(payment.Ref(s.Sandbox.Payments()[0].Payment), what, sandbox.ActArguments{}))
 	}
-	buyer := newDevice(t, s.Addresses[1])
+	buyer := newSurferAt(t, s.Addresses[1])
 
 	offload()
-	buyer.open(link, "Your order was refunded")
-	buyer.open("/find", "Send me the link")
+	buyer.awaitText(link, "Your order was refunded")
+	buyer.awaitText("/find", "Send me the link")
 	buyer.submit("/find", url.Values{"mail": {"zorblax1@example.org"}}, "Check your email")
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your orders")
 	mustContain(t, s.must("order", "list", "gig", "--master-keys-file", keys), order, "Zoë")
@@ -49,7 +49,7 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	}
 
 	act(sandbox.ActFailRefunds)
-	buyer.open(link, "Your bank did not accept the refund")
+	buyer.awaitText(link, "Your bank did not accept the refund")
 	s.exits(exitConflict, "event", "offload", "gig")
 	effect := regexp.MustCompile(`eff_\d+`).
 		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))

@@ -241,21 +241,18 @@ func (s *restoreSite) startShop() {
 }
 
 // buy buys one ticket, and waits until the payment is captured.
-func (s *restoreSite) buy(name string) (bought visitor.Confirmation) {
+func (s *restoreSite) buy(name string) visitor.Confirmation {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
 	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: []string{restoreShop}, Event: "gig", HTTP: s.browser})
-	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 1}})
-	must(s.t, err)
-	c, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: name + "@example.org", Name: name})
-	must(s.t, err)
-	must(s.t, v.Pay(ctx, payments.SandboxURLDefault, c, "pm_card_visa"))
-	for bought.Order == "" {
-		time.Sleep(time.Duration(bought.NextPollMs) * time.Millisecond)
-		if bought, err = v.Confirm(ctx, h.ID); err != nil || bought.State == "failed" {
-			s.t.Fatalf("%+v, %v; at the provider: %+v", bought, err, s.bank.Payments())
-		}
+	bought, err := v.Buy(ctx, visitor.Purchase{
+		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 1}},
+		Buyer:    visitor.Buyer{Mail: name + "@example.org", Name: name},
+		Provider: payments.SandboxURLDefault,
+	})
+	if err != nil {
+		s.t.Fatalf("%+v, %v; at the provider: %+v", bought, err, s.bank.Payments())
 	}
 	for slices.ContainsFunc(s.bank.Payments(), func(p sandbox.PaymentSummary) bool { return p.CapturedMinor == 0 }) {
 		if !timing.Sleep(ctx, 20*time.Millisecond) {

@@ -371,16 +371,9 @@ func buyOne(frontends []string) error {
 			TLSClientConfig:   &tls.Config{RootCAs: roots, ServerName: "localhost"},
 		},
 	}})
-	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{General: &visitor.General{Count: 1}})
-	if err != nil {
-		return fmt.Errorf("hold: %w", err)
-	}
-	bought, err := v.Checkout(ctx, visitor.NewKey(), h.ID, visitor.Buyer{Mail: "a@example.org", Name: "A"})
-	if err == nil && bought.Order == "" {
-		err = errors.New("no order")
-	}
-	if err != nil {
-		return fmt.Errorf("checkout: %w", err)
-	}
-	return nil
+	_, err = v.Buy(ctx, visitor.Purchase{
+		Seats: visitor.SeatSelection{General: &visitor.General{Count: 1}},
+		Buyer: visitor.NumberedBuyer(1),
+	})
+	return err
 }

@@ -4,11 +4,8 @@ package main
 
 import (
 	"context"
-	"io"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,40 +75,6 @@ func (s *served) stop() {
 	must(s.t, s.wait())
 }
 
-// surfer is a person with a browser that keeps cookies.
-type surfer struct {
-	t *testing.T
-	http.Client
-}
-
-func newSurfer(t *testing.T) *surfer {
-	jar, err := cookiejar.New(nil)
-	must(t, err)
-	return &surfer{t, http.Client{Jar: jar, Transport: &http.Transport{DisableKeepAlives: true}}}
-}
-
-// open gets a page, or sends a form with the given names and values. It checks the status and returns the page.
-func (b *surfer) open(status int, address string, form ...string) string {
-	b.t.Helper()
-	get := b.Get
-	if form != nil {
-		values := url.Values{}
-		for i := 0; i < len(form); i += 2 {
-			values.Set(form[i], form[i+1])
-		}
-		get = func(address string) (*http.Response, error) { return b.PostForm(address, values) }
-	}
-	answer, err := get(address)
-	must(b.t, err)
-	defer answer.Body.Close()
-	page, err := io.ReadAll(answer.Body)
-	must(b.t, err)
-	if answer.StatusCode != status {
-		b.t.Fatalf("%s: status %d, want %d\n%s", address, answer.StatusCode, status, page)
-	}
-	return string(page)
-}
-
 const exampleEvent = "theatre-d-ete-example"
 
 // setUp names the organization, and publishes the example event.
@@ -139,17 +102,12 @@ func (s *served) buySeats(with *http.Client, event, mail string, seats visitor.S
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
 	defer cancel()
 	v := visitor.New(visitor.Config{Frontends: []string{s.shop}, Event: event, HTTP: with})
-	hold, err := v.Hold(ctx, visitor.NewKey(), seats)
-	must(s.t, err)
-	payment, err := v.Checkout(ctx, visitor.NewKey(), hold.ID, visitor.Buyer{Mail: mail, Name: "Ada Lovelace"})
-	must(s.t, err)
-	must(s.t, v.Pay(ctx, s.shop, payment, "pm_card_visa"))
-	var paid visitor.Confirmation
-	await(s.t, "the payment is confirmed", time.Minute, func() bool {
-		paid, err = v.Confirm(ctx, hold.ID)
-		must(s.t, err)
-		return paid.Order != "" || sleep(200*time.Millisecond)
+	paid, err := v.Buy(ctx, visitor.Purchase{
+		Seats:    seats,
+		Buyer:    visitor.Buyer{Mail: mail, Name: "Ada Lovelace"},
+		Provider: s.shop,
 	})
+	must(s.t, err)
 	return paid.Order
 }
 
@@ -294,7 +252,7 @@ func metricsOf(t *testing.T, dir, address string) string {
 			return struct{ net.Conn }{conn}, err
 		}}
 	defer transport.CloseIdleConnections()
-	b := &surfer{t, http.Client{Transport: transport}}
+	b := &surfer{t: t, Client: http.Client{Transport: transport}}
 	b.open(http.StatusOK, "http://"+address+"/readyz")
 	return b.open(http.StatusOK, "http://"+address+"/metrics")
 }

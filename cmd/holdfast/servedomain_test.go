@@ -64,7 +64,7 @@ func startPebble(t *testing.T, httpAt, httpsAt string, life time.Duration) *pebb
 			}
 		})
 	}
-	admin := &surfer{t, *donor.Client()}
+	admin := &surfer{t: t, Client: *donor.Client()}
 	await(t, "Pebble answers", time.Minute, func() bool {
 		for _, address := range []string{api, management} {
 			conn, err := net.Dial("tcp", address)

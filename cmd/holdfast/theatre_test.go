@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"html"
-	"io"
 	"net"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"regexp"
 	"strings"
@@ -203,31 +201,29 @@ func (w *theatreWorld) has(sold, free int) {
 	w.t.Helper()
 	p := w.patron()
 	var got struct{ Sold, Free, Total int }
-	must(w.t, json.Unmarshal([]byte(p.read(p.http.Get("http://shop/api/v1/events/the-keeper")).page), &got))
+	must(w.t, json.Unmarshal([]byte(p.read(p.browser.Get("http://shop/api/v1/events/the-keeper")).browser.page), &got))
 	if got.Sold != sold || got.Free != free || got.Total != 1200 {
 		w.t.Errorf("at %v: %+v, want %d sold and %d free of 1200", w.Now(), got, sold, free)
 	}
 }
 
-// patron simulates a buyer's browser with JavaScript turned off.
+// patron is a surfer at the theatre's shop, who takes a second for each page.
 type patron struct {
 	*theatreWorld
-	http       *http.Client
-	page, csrf string
+	browser *surfer
+	csrf    string
 }
 
 func (w *theatreWorld) patron() *patron {
-	jar, _ := cookiejar.New(nil)
-	return &patron{theatreWorld: w, http: &http.Client{Jar: jar, Transport: w}}
+	browser := newSurfer(w.t)
+	browser.Transport = w
+	return &patron{theatreWorld: w, browser: browser}
 }
 
 func (p *patron) read(r *http.Response, err error) *patron {
 	p.t.Helper()
-	must(p.t, err)
-	defer r.Body.Close()
-	body, err := io.ReadAll(r.Body)
-	must(p.t, err)
-	if p.page = string(body); strings.Contains(p.page, `name="csrf" value`) {
+	p.browser.read(r, err)
+	if strings.Contains(p.browser.page, `name="csrf" value`) {
 		p.csrf = p.find(`name="csrf" value="([^"]*)"`)
 	}
 	time.Sleep(time.Second)
@@ -235,17 +231,17 @@ func (p *patron) read(r *http.Response, err error) *patron {
 }
 
 func (p *patron) open(path string) *patron {
-	return p.read(p.http.Get("http://shop/e/the-keeper" + path))
+	return p.read(p.browser.Get("http://shop/e/the-keeper" + path))
 }
 
 func (p *patron) submit(path string, form url.Values) *patron {
 	body := strings.NewReader(form.Encode() + "&csrf=" + p.csrf)
-	return p.read(p.http.Post("http://shop/e/the-keeper"+path, "application/x-www-form-urlencoded", body))
+	return p.read(p.browser.Post("http://shop/e/the-keeper"+path, "application/x-www-form-urlencoded", body))
 }
 
 func (p *patron) find(pattern string) string {
 	p.t.Helper()
-	m := regexp.MustCompile(pattern).FindStringSubmatch(p.page)
+	m := regexp.MustCompile(pattern).FindStringSubmatch(p.browser.page)
 	if m == nil {
 		p.t.Fatalf("at %v the page lacks %s: %s", p.Now(), pattern, p.text())
 	}
@@ -254,7 +250,7 @@ func (p *patron) find(pattern string) string {
 
 func (p *patron) text() string {
 	return strings.Join(
-		strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.page, " "))),
+		strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.browser.page, " "))),
 		" ",
 	)
 }
@@ -291,7 +287,7 @@ func (p *patron) pay(form url.Values) *patron {
 	for _, name := range []string{"key", "client_secret"} {
 		card.Set(name, p.find(fmt.Sprintf(`name=%q value="([^"]*)"`, name)))
 	}
-	p.read(p.http.PostForm(p.find(`action="(http://bank[^"]*)"`), card))
+	p.read(p.browser.PostForm(p.find(`action="(http://bank[^"]*)"`), card))
 	p.open("/checkout")
 	time.Sleep(5 * time.Second) // wait for the payment to be captured
 	p.open("/checkout").find("<h1>(Your tickets)</h1>")

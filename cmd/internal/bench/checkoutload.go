@@ -3,11 +3,9 @@ package bench
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"net/http"
-	"net/netip"
 	"os"
 	"regexp"
 	"runtime"
@@ -116,64 +114,40 @@ func (l *checkoutLoad) awaitZero(ctx context.Context, left func(sandbox.Counts) 
 func (l *checkoutLoad) order(ctx context.Context, frontend string) bool {
 	ctx, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
-	n, retries := l.visitors.Add(1), 0
-	v := visitor.New(visitor.Config{Frontends: []string{frontend}, Event: l.event, HTTP: l.http,
-		Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String(),
-		OnRetry: func(error) { retries++ }})
-	var hold visitor.Hold
-	var checkout visitor.Checkout
-	var err error
-	step := func(name string, do func() error) time.Duration {
-		began := time.Now()
-		if err == nil {
-			if err = do(); err != nil {
-				err = fmt.Errorf("%s: %w", name, err)
-			}
-		}
-		return time.Since(began)
-	}
-	held := step("hold", func() (err error) {
-		hold, err = v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: seatsPerOrder}})
-		return err
+	n := int(l.visitors.Add(1))
+	retries := 0
+	v := visitor.New(visitor.Config{
+		Frontends: []string{frontend},
+		Event:     l.event,
+		HTTP:      l.http,
+		Address:   visitor.NumberedAddress(n),
+		OnRetry:   func(error) { retries++ },
 	})
-	checkedOut := step("checkout", func() (err error) {
-		checkout, err = v.Checkout(ctx, visitor.NewKey(), hold.ID,
-			visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", n), Name: fmt.Sprint("Buyer ", n)})
-		return err
+	_, publishable := l.provider.Keys() // not every shop names the key, or knows it
+	took := map[visitor.Step]time.Duration{}
+	_, err := v.Buy(ctx, visitor.Purchase{
+		Seats:          visitor.SeatSelection{Best: &visitor.Best{Count: seatsPerOrder}},
+		Buyer:          visitor.NumberedBuyer(n),
+		Provider:       l.providerURL,
+		PublishableKey: publishable.Reveal(),
+		AfterStep:      func(step visitor.Step, d time.Duration) { took[step] = d },
 	})
-	paid := step("pay", func() error {
-		_, publishable := l.provider.Keys() // not every shop names the key, or knows it
-		checkout.PublishableKey = publishable.Reveal()
-		return v.Pay(ctx, l.providerURL, checkout, "pm_card_visa")
-	})
-	confirmed := step("confirm", func() error { return awaitSold(ctx, v, hold.ID) })
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.report.Retries += retries; err != nil {
+	l.report.Retries += retries
+	if err != nil {
 		l.report.Errors++
 		l.report.firstOrderError = cmp.Or(l.report.firstOrderError, err)
 		return false
 	}
 	l.report.Confirmed++
-	l.orders = append(l.orders, held+checkedOut+paid+confirmed)
-	l.holds, l.checkouts, l.finals = append(l.holds, held), append(l.checkouts, checkedOut), append(l.finals, confirmed)
+	l.orders = append(l.orders,
+		took[visitor.StepHold]+took[visitor.StepCheckout]+took[visitor.StepPay]+took[visitor.StepConfirm])
+	l.holds = append(l.holds, took[visitor.StepHold])
+	l.checkouts = append(l.checkouts, took[visitor.StepCheckout])
+	l.finals = append(l.finals, took[visitor.StepConfirm])
 	return true
-}
-
-// awaitSold asks for the result of a payment until there is one.
-func awaitSold(ctx context.Context, v *visitor.Visitor, hold string) error {
-	for {
-		c, err := v.Confirm(ctx, hold)
-		switch {
-		case err != nil || c.State == "sold":
-			return err
-		case c.State != "pending":
-			return fmt.Errorf("the payment is %q", c.State)
-		case !timing.Sleep(ctx, max(time.Duration(c.NextPollMs)*time.Millisecond, 50*time.Millisecond)):
-			return errors.New("the payment stays pending")
-		}
-	}
 }
 
 // clusterMeters holds the cumulative counters of a cluster's processes at one point in time.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/netip"
 	"time"
 
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -70,7 +69,7 @@ func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 	b.Visitor = visitor.New(
 		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
 			HTTP: crowd.http, Browser: true, Cookies: cookies, Patience: patience, OnRetry: crowd.recordRetry,
-			Address: netip.AddrFrom4([4]byte{10, byte(n >> 16), byte(n >> 8), byte(n)}).String()},
+			Address: visitor.NumberedAddress(n)},
 	)
 	return b
 }

@@ -3,7 +3,6 @@ package crowd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -14,21 +13,10 @@ import (
 // This file simulates payments with the sandbox's test cards. A purchase counts only once a frontend confirms it,
 // regardless of what the sandbox answers.
 
-// Test cards of the payment sandbox.
-const (
-	cardAccepted            = "pm_card_visa"
-	cardDeclined            = "pm_card_visa_chargeDeclined"
-	cardNeedsAuthentication = "pm_card_authenticationRequired"
-	cardLate                = "pm_sandbox_late"
-)
-
 // pay begins a payment, pays at the provider, and waits for the frontend's confirmation.
 func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	var c visitor.Checkout
-	who := visitor.Buyer{
-		Mail: fmt.Sprintf("buyer-%d@example.org", b.buyerNumber),
-		Name: fmt.Sprintf("Buyer %d", b.buyerNumber),
-	}
+	who := visitor.NumberedBuyer(b.buyerNumber)
 	asked, sent, err := b.takeClickTime(), time.Now(), error(nil)
 	for again := true; again; {
 		key := visitor.NewKey() // each click on the pay button gets a new idempotency key
@@ -54,11 +42,11 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 			b.recordRetry(err)
 		}
 		switch {
-		case card == cardNeedsAuthentication:
+		case card == visitor.CardNeedsAuthentication:
 			if b.answerBankChallenge(ctx, c) {
 				return b.leaveUnconfirmed(hold, abandonedPayment)
 			}
-		case card == cardAccepted && b.chance(skipConfirmationShare):
+		case card == visitor.CardAccepted && b.chance(skipConfirmationShare):
 			return b.leaveUnconfirmed(hold, paidUnconfirmed)
 		}
 		if result := b.awaitConfirmation(ctx, hold, c); result != ongoing {
@@ -86,13 +74,13 @@ func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (go
 func (b *buyer) cards() []string {
 	switch kind := b.rng.IntN(100); {
 	case kind < authenticateShare:
-		return []string{cardNeedsAuthentication}
+		return []string{visitor.CardNeedsAuthentication}
 	case kind < authenticateShare+lateShare:
-		return []string{cardLate}
+		return []string{visitor.CardLate}
 	case kind < authenticateShare+lateShare+declineShare:
-		return []string{cardDeclined, cardAccepted}
+		return []string{visitor.CardDeclined, visitor.CardAccepted}
 	}
-	return []string{cardAccepted}
+	return []string{visitor.CardAccepted}
 }
 
 // leaveUnconfirmed records that the buyer left without knowing whether the payment succeeded. The audit after the sale
@@ -108,33 +96,29 @@ func (b *buyer) leaveUnconfirmed(hold buyerHold, result outcome) outcome {
 // `ongoing`, because the buyer may try another card.
 func (b *buyer) awaitConfirmation(ctx context.Context, hold buyerHold, c visitor.Checkout) outcome {
 	// Poll until the hold and its grace period have expired, by which time the frontend must give a final answer.
-	for deadline := hold.earliestExpiry.Add(holdfast.PaymentGracePeriod + patience); ; {
-		var confirmation visitor.Confirmation
-		err := b.request(
-			ctx,
-			func(ctx context.Context) (err error) { confirmation, err = b.Confirm(ctx, hold.ID); return err },
-		)
-		if err != nil {
-			how := b.checkRefusal("sell", hold, err)
-			if how == unanswered {
-				return b.leaveUnconfirmed(hold, unanswered)
-			}
+	polling, cancel := context.WithDeadline(ctx, hold.earliestExpiry.Add(holdfast.PaymentGracePeriod+patience))
+	defer cancel()
+	confirmation, err := visitor.AwaitPayment(polling, retryDelayMin, func() (got visitor.Confirmation, err error) {
+		err = b.request(ctx, func(ctx context.Context) (err error) {
+			got, err = b.Confirm(ctx, hold.ID)
+			return err
+		})
+		return got, err
+	})
+	switch {
+	case err != nil:
+		if how := b.checkRefusal("sell", hold, err); how != unanswered {
 			return how
 		}
-		switch confirmation.State {
-		case "sold":
-			defer b.openOrder(ctx, confirmation.Order)
-			return b.recordSale(hold, c, confirmation.Order)
-		case "declined":
-			return ongoing
-		case "failed":
-			return abandonedPayment
-		}
-		if time.Now().After(deadline) ||
-			!timing.Sleep(ctx, max(time.Duration(confirmation.NextPollMs)*time.Millisecond, retryDelayMin)) {
-			return b.leaveUnconfirmed(hold, unanswered)
-		}
+	case confirmation.State == visitor.PaymentSold:
+		defer b.openOrder(ctx, confirmation.Order)
+		return b.recordSale(hold, c, confirmation.Order)
+	case confirmation.State == visitor.PaymentDeclined:
+		return ongoing
+	case confirmation.State == visitor.PaymentFailed:
+		return abandonedPayment
 	}
+	return b.leaveUnconfirmed(hold, unanswered)
 }
 
 // recordSale records a purchase that a frontend confirmed to the buyer.

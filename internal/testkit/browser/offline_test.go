@@ -58,14 +58,10 @@ func TestTicketsOpenOffline(t *testing.T) {
 	must(t, err)
 	_, err = buyer.AwaitTurn(ctx)
 	must(t, err)
-	hold, err := buyer.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Seats: []uint32{0, 1}})
-	must(t, err)
-	paid, err := buyer.Checkout(
-		ctx,
-		visitor.NewKey(),
-		hold.ID,
-		visitor.Buyer{Mail: "ada@example.org", Name: "Ada Lovelace"},
-	)
+	paid, err := buyer.Buy(ctx, visitor.Purchase{
+		Seats: visitor.SeatSelection{Seats: []uint32{0, 1}},
+		Buyer: visitor.Buyer{Mail: "ada@example.org", Name: "Ada Lovelace"},
+	})
 	must(t, err)
 	order, err := buyer.Order(ctx, paid.Order)
 	must(t, err)

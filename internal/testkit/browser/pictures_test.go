@@ -116,14 +116,8 @@ func (s *demoCluster) buyAsCrowd(ctx context.Context, v *visitor.Visitor, n int)
 	if err != nil || n%13 == 0 {
 		return err
 	}
-	payment, err := v.Checkout(ctx, visitor.NewKey(), hold.ID,
-		visitor.Buyer{Mail: fmt.Sprintf("buyer%d@example.org", n), Name: "A Buyer"})
-	if err == nil {
-		err = v.Pay(ctx, s.Sandbox, payment, "pm_card_visa")
-	}
-	if err == nil {
-		_, err = v.Confirm(ctx, hold.ID)
-	}
+	buyer := visitor.Buyer{Mail: fmt.Sprintf("buyer%d@example.org", n), Name: "A Buyer"}
+	_, err = v.PayHold(ctx, hold.ID, visitor.Purchase{Buyer: buyer, Provider: s.Sandbox})
 	return err
 }
 

@@ -1,5 +1,6 @@
 // Package visitor is a client for the frontends' HTTP API. It behaves like a buyer's browser: it joins the queue,
-// waits, reserves seats, pays and reads the order. Demos, benchmarks and fault tests use it.
+// waits, reserves seats, pays and reads the order. It is the one simulated buyer: tests and "bench checkout" call Buy,
+// while the demo's crowd and the fault harness put their own hesitation and mistakes between its steps.
 //
 // A Visitor identifies itself with a random secret and, after joining, a queue token. If a frontend fails, the Visitor
 // continues with the next one and repeats the request with the same Idempotency-Key, so that it takes effect once.

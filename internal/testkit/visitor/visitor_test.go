@@ -162,3 +162,25 @@ func (d slowRefusals) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, r.Context().Err()
 	}
 }
+
+func TestBuySucceedsOnlyIfTheSeatsAreSold(t *testing.T) {
+	for _, state := range []string{visitor.PaymentSold, visitor.PaymentDeclined, visitor.PaymentFailed} {
+		site := serve(t, &scriptedFrontend{answers: []func(http.ResponseWriter){
+			says(201, `{"id":"hold_1"}`),
+			says(200, `{"client_secret":"pi_1_secret_1"}`),
+			says(200, `{}`), // the provider
+			says(200, `{"state":"pending"}`),
+			says(200, `{"state":"`+state+`"}`),
+		}})
+		var steps []visitor.Step
+		v := visitor.New(visitor.Config{Frontends: []string{site}, Event: "e"})
+		got, err := v.Buy(t.Context(), visitor.Purchase{
+			Provider:  site,
+			AfterStep: func(step visitor.Step, _ time.Duration) { steps = append(steps, step) },
+		})
+		sold := state == visitor.PaymentSold
+		if got.State != state || (err == nil) != sold || slices.Contains(steps, visitor.StepConfirm) != sold {
+			t.Errorf("a payment that is %s: %+v, %v after the steps %v", state, got, err, steps)
+		}
+	}
+}

@@ -91,15 +91,6 @@ func codeOf(err error) string {
 	return refused.Code
 }
 
-// Test cards of the sandbox.
-const (
-	goodCard         = "pm_card_visa"
-	declinedCard     = "pm_card_visa_chargeDeclined"
-	authenticateCard = "pm_card_authenticationRequired"
-	slowCard         = "pm_sandbox_late"        // authorised after a while
-	uncapturableCard = "pm_sandbox_captureFail" // authorised, but every capture is declined
-)
-
 // pay begins the checkout, submits a card to the payment provider, and then asks the frontend for the result.
 func (v *visit) pay(hold visitor.Hold) {
 	if v.head.Workload == "checkout" && v.random.IntN(3) == 0 {
@@ -110,7 +101,7 @@ func (v *visit) pay(hold visitor.Hold) {
 		})
 	}
 	key, c := visitor.NewKey(), visitor.Checkout{}
-	buyer := visitor.Buyer{Mail: fmt.Sprintf("buyer-%d@example.org", v.record.Number), Name: "A Buyer"}
+	buyer := visitor.NumberedBuyer(v.record.Number)
 	if v.retry(
 		func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err },
 	) != nil {
@@ -120,25 +111,25 @@ func (v *visit) pay(hold visitor.Hold) {
 	if v.head.Workload == "checkout" && v.playMishap(hold, c) {
 		return
 	}
-	cards, authenticates := []string{goodCard}, v.random.IntN(2) == 0
+	cards, authenticates := []string{visitor.CardAccepted}, v.random.IntN(2) == 0
 	switch v.random.IntN(12) {
 	case 0:
 		v.record.LastAnswer = "left before paying"
 		return
 	case 1, 2:
-		cards = []string{declinedCard, goodCard}
+		cards = []string{visitor.CardDeclined, visitor.CardAccepted}
 	case 3, 4:
-		cards = []string{authenticateCard}
+		cards = []string{visitor.CardNeedsAuthentication}
 	case 5:
-		cards = []string{slowCard}
+		cards = []string{visitor.CardLate}
 	}
 	for _, card := range cards {
-		v.record.Paid = v.record.Paid || card == goodCard || card == slowCard ||
-			card == authenticateCard && authenticates
+		v.record.Paid = v.record.Paid || card == visitor.CardAccepted || card == visitor.CardLate ||
+			card == visitor.CardNeedsAuthentication && authenticates
 		// Try up to three times if the request fails. The confirm method later checks whether the payment succeeded.
 		for range 3 {
 			err := v.Pay(v.ctx, v.Shop.Provider, c, card)
-			if err == nil && card == authenticateCard && authenticates {
+			if err == nil && card == visitor.CardNeedsAuthentication && authenticates {
 				err = v.Authenticate(v.ctx, v.Shop.Provider, c, "yes")
 			}
 			if err == nil {
@@ -164,23 +155,22 @@ func (v *visit) pay(hold visitor.Hold) {
 // confirm polls until the payment has succeeded or failed. It returns false only if the card was declined, in which
 // case the buyer may try another card.
 func (v *visit) confirm(hold visitor.Hold) bool {
-	for {
-		var c visitor.Confirmation
-		if v.retry(func(ctx context.Context) (err error) { c, err = v.Confirm(ctx, hold.ID); return err }) != nil {
-			return true
+	c, _ := visitor.AwaitPayment(v.ctx, 100*time.Millisecond, func() (c visitor.Confirmation, err error) {
+		err = v.retry(func(ctx context.Context) (err error) {
+			c, err = v.Confirm(ctx, hold.ID)
+			return err
+		})
+		if err != nil {
+			return visitor.Confirmation{}, err
 		}
-		switch v.record.LastAnswer = c.State; c.State {
-		case "sold":
-			v.record.Sold = true
-			return true
-		case "failed":
-			return true
-		case "declined":
-			return false
+		v.record.LastAnswer = c.State
+		if c.State == visitor.PaymentPending && v.shouldStop() {
+			return c, context.Canceled
 		}
-		if v.shouldStop() || v.ctx.Err() != nil {
-			return true
-		}
-		time.Sleep(max(time.Duration(c.NextPollMs)*time.Millisecond, 100*time.Millisecond))
+		return c, nil
+	})
+	if c.State == visitor.PaymentSold {
+		v.record.Sold = true
 	}
+	return c.State != visitor.PaymentDeclined
 }

@@ -19,7 +19,7 @@ type mishap struct {
 
 var mishaps = []mishap{
 	{history.CaptureDeclined, func(v *visit, hold visitor.Hold, c visitor.Checkout) {
-		v.submitCard(c, uncapturableCard)
+		v.submitCard(c, visitor.CardNotCapturable)
 		v.confirm(hold)
 	}},
 	{"pays two attempts", (*visit).payTwoAttempts},
@@ -69,8 +69,8 @@ func (v *visit) checkOutAgain(hold visitor.Hold, promo string) (c visitor.Checko
 // payTwoAttempts pays an attempt that a later one has replaced, and then the later one. Only that may be charged.
 func (v *visit) payTwoAttempts(hold visitor.Hold, first visitor.Checkout) {
 	if second, ok := v.checkOutAgain(hold, promoCode); ok {
-		v.submitCard(first, goodCard)
-		v.submitCard(second, goodCard)
+		v.submitCard(first, visitor.CardAccepted)
+		v.submitCard(second, visitor.CardAccepted)
 		v.confirm(hold)
 	}
 }
@@ -81,7 +81,7 @@ func (v *visit) payAfterCancellation(hold visitor.Hold, first visitor.Checkout) 
 		return
 	}
 	if second, ok := v.checkOutAgain(hold, ""); ok {
-		v.submitCard(second, goodCard)
+		v.submitCard(second, visitor.CardAccepted)
 		v.confirm(hold)
 	}
 }
@@ -89,7 +89,7 @@ func (v *visit) payAfterCancellation(hold visitor.Hold, first visitor.Checkout) 
 // payAtDeadline pays at about the time when a worker checks the payment for the last time and cancels it.
 func (v *visit) payAtDeadline(hold visitor.Hold, c visitor.Checkout) {
 	time.Sleep(time.Duration(c.RemainingMs-300+v.random.Int64N(1200)) * time.Millisecond)
-	v.submitCard(c, goodCard)
+	v.submitCard(c, visitor.CardAccepted)
 	v.confirm(hold)
 }
 
@@ -97,7 +97,7 @@ func (v *visit) payAtDeadline(hold visitor.Hold, c visitor.Checkout) {
 // The bank decides at once, so that its webhooks overtake each other. The frontends must record the result.
 func disputeAtOnce(decision string) func(*visit, visitor.Hold, visitor.Checkout) {
 	return func(v *visit, hold visitor.Hold, c visitor.Checkout) {
-		v.submitCard(c, goodCard)
+		v.submitCard(c, visitor.CardAccepted)
 		if v.confirm(hold); !v.record.Sold || !v.Shop.Repairs {
 			return
 		}

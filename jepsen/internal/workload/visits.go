@@ -202,8 +202,7 @@ func (load *visitLoad) visit(number int, onAdmitted func(*visit)) {
 		random:    rand.New(rand.NewPCG(load.Seed, uint64(load.Round)<<40|uint64(number)<<8|7)),
 		record:    history.Visit{Number: number, QueueNumber: -1, Began: load.now()},
 	}
-	address := fmt.Sprintf("10.%d.%d.%d", number>>16&0xFF, number>>8&0xFF, number&0xFF)
-	v.Visitor = load.newVisitor(load.http, number, address)
+	v.Visitor = load.newVisitor(load.http, number, visitor.NumberedAddress(number))
 	if v.joinAndWait() {
 		onAdmitted(v)
 	}
