@@ -16,8 +16,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/grpc"
-
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
@@ -27,13 +25,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
-	"github.com/holdfast-db/holdfast/internal/testkit/memcluster"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/node"
-	"github.com/holdfast-db/holdfast/rpc"
 )
 
 // TestTheatreSellsByItself checks that the theatre example runs through its sale phases with no action from the
@@ -104,43 +101,25 @@ func (w *theatreWorld) until(instant string) {
 
 func openTheatre(t *testing.T) *theatreWorld {
 	time.Sleep(time.Until(time.Date(2027, time.September, 13, 0, 0, 0, 0, time.UTC)))
-	w, network, ctx := &theatreWorld{t: t, Clock: node.SystemClock()}, memcluster.NewNetwork(1), t.Context()
+	ctx := t.Context()
+	w := &theatreWorld{t: t, Clock: node.SystemClock()}
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
-	listen := func(host string) net.Listener {
-		l, err := network.Host(host).Listen(host + ":80")
-		must(t, err)
-		return l
-	}
-	dial := func(_ context.Context, to string) (net.Conn, error) {
-		return network.Host("shop").Dial(to, time.Second)
-	}
+	members := testcluster.NewLauncher(testcluster.LauncherConfig{Members: 1, Node: node.Config{Shards: 1, Clock: w}})
+	must(t, members.StartAll())
+	c, err := client.New(members.Endpoints(), client.WithDialOptions(members.DialOption("shop", time.Second)))
+	must(t, err)
+	t.Cleanup(func() {
+		c.Close()
+		members.StopAll()
+	})
+	host := members.Network.Host("shop")
+	listener, err := host.Listen("shop:80")
+	must(t, err)
 	w.web = &http.Transport{
 		DisableKeepAlives: true,
-		DialContext:       func(ctx context.Context, _, to string) (net.Conn, error) { return dial(ctx, to) },
+		DialContext:       func(_ context.Context, _, to string) (net.Conn, error) { return host.Dial(to, time.Second) },
 	}
-
-	n, err := node.New(
-		node.Config{
-			Name:            "n1",
-			RaftAddress:     "n1:7000",
-			ClientAddress:   "n1:80",
-			Peers:           []string{"n1:7000"},
-			BootstrapExpect: 1,
-			Shards:          1,
-			Clock:           w,
-			Network:         network.Host("n1"),
-			Disk:            memcluster.NewDisk(1, 4<<30).Mount(),
-		},
-	)
-	must(t, err)
-	must(t, n.Open(context.Background()))
-	server, err := rpc.New(rpc.Config{Node: n, Listener: listen("n1")})
-	must(t, err)
-	running.Go(func() { _ = server.Serve() })
-	c, err := client.New([]string{"n1:80"}, client.WithDialOptions(grpc.WithContextDialer(dial)))
-	must(t, err)
-	t.Cleanup(func() { c.Close(); server.Close(); n.Close() })
 
 	parsed, err := eventfile.ParseIn(eventexample.Files, "theatre.yaml", eventexample.Theatre)
 	must(t, err)
@@ -167,7 +146,7 @@ func openTheatre(t *testing.T) *theatreWorld {
 		frontend.Config{
 			Name:      "shop",
 			Client:    c,
-			Listener:  listen("shop"),
+			Listener:  listener,
 			Now:       w.Now,
 			PublicURL: "http://shop",
 			Secret: clustersecret.New(
