@@ -2,14 +2,11 @@ package client
 
 import (
 	"context"
-	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
-	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the calls of a box office, for owners, box office staff and operators. Sell completes a sale.
@@ -54,48 +51,4 @@ func (c *Client) StaffHold(ctx context.Context, req StaffHoldRequest) (holdfast.
 		return cmd, err
 	})
 	return c.conn().HoldFromResult(ctx, &result, err, result.Hold.StaffBuyer(), holdfast.HoldHeld)
-}
-
-// MarkInvoicePaid records that the money of an open invoice has arrived. It is refused with holdfast.InvoiceNotOpen if
-// the order has none.
-func (c *Client) MarkInvoicePaid(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
-	_, err := c.conn().Submit(ctx, event, &command.MarkInvoicePaid{Order: id})
-	return err
-}
-
-// CancelInvoice cancels an order whose invoice is open: its tickets become invalid, and its seats go back on sale. It is
-// refused with holdfast.InvoiceNotOpen if the order has no open invoice.
-func (c *Client) CancelInvoice(ctx context.Context, event holdfast.EventRef, id holdfast.OrderID) error {
-	_, err := c.conn().Submit(ctx, event, &command.CancelInvoice{Order: id})
-	return err
-}
-
-// Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
-// each event's own time zone decides when that day begins and ends. Without events, it adds up all that the client may
-// see: for a user, those of the organization. It makes one read for each event, which scans the orders of its shard.
-func (c *Client) Takings(ctx context.Context, day time.Time, events ...holdfast.EventRef) (sales.Takings, error) {
-	day = time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC)
-	if len(events) == 0 {
-		all, err := c.Events(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range all { // an event has had no sale or refund since it was offloaded
-			if e.OffloadedAt.IsZero() || e.OffloadedAt.After(day.AddDate(0, 0, -1)) {
-				events = append(events, e.EventRef)
-			}
-		}
-	}
-	var sum sales.Takings
-	for _, event := range events {
-		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}
-		totals, err := conn.Ask(ctx, c, event, query.Takings, request)
-		if err != nil {
-			return nil, err
-		}
-		for _, total := range totals {
-			sum.Add(total)
-		}
-	}
-	return sum, nil
 }

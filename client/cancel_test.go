@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -127,15 +128,25 @@ func (q *cancellingCaller) sellSeats() {
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
 	var event holdfast.EventRef
 	q.call("create event", holdfast.Directory, func(ctx context.Context, _ holdfast.CommandID) (any, error) {
-		applied, err := q.ApplyEvent(ctx, spec)
+		applied, err := eventplan.Put(ctx, q.Client, spec)
 		event = applied.EventRef
 		return event, err
 	})
-	q.plain("open sale", event, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
-	q.plain("pause sale", event, func(ctx context.Context) error { return q.PauseSale(ctx, event) })
-	q.plain("open sale again", event, func(ctx context.Context) error { return q.OpenSale(ctx, event) })
-	q.plain("block", event, func(ctx context.Context) error { return q.Block(ctx, event, 9) })
-	q.plain("unblock", event, func(ctx context.Context) error { return q.Unblock(ctx, event, 9) })
+	q.plain("open sale", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen})
+	})
+	q.plain("pause sale", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})
+	})
+	q.plain("open sale again", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen})
+	})
+	q.plain("block", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.Block{Seats: []holdfast.SeatIndex{9}})
+	})
+	q.plain("unblock", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{9}})
+	})
 	q.plain("hash state", event, func(ctx context.Context) error {
 		_, err := admin.Of(q.Client).HashState(ctx, event.Shard)
 		return err
@@ -219,7 +230,9 @@ func (q *cancellingCaller) sellSeats() {
 		func(ctx context.Context) error { return person.StoreOf(q.Client).ErasePerson(ctx, event, held.ID) },
 	)
 	q.settle(event, held)
-	q.plain("close sale", event, func(ctx context.Context) error { return q.CloseSale(ctx, event) })
+	q.plain("close sale", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed})
+	})
 }
 
 // settle tests cancellation of the calls that payment workers make for an order.
@@ -244,16 +257,7 @@ func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
 		)
 	})
 	q.call("refund", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		r, err := q.Refund(
-			ctx,
-			client.RefundRequest{
-				CommandID: id,
-				Event:     event,
-				Order:     sold.ID.Order(),
-				Reason:    holdfast.RefundBuyer,
-				All:       true,
-			},
-		)
+		r, err := conn.Of(q).Submit(ctx, event, &command.Refund{Header: command.Header{ID: id}, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer})
 		return r.Effect, err
 	})
 	q.call("dispute", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -285,7 +289,7 @@ func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := q.cluster.LoadEvent(spec)
-	q.plain("open waiting room", event, func(ctx context.Context) error { return q.OpenQueue(ctx, event) })
+	q.plain("open waiting room", event, func(ctx context.Context) error { return queue.Open(ctx, q.Client, event) })
 	entry := queue.EntryRef{Event: event, Key: sha256.Sum256([]byte("ann"))}
 	leaves := []draw.Hash{draw.Leaf(event.ID, entry.Key), draw.Leaf(event.ID, sha256.Sum256([]byte("bob")))}
 	entry.Path = draw.Path(leaves, 0)
@@ -297,9 +301,11 @@ func (q *cancellingCaller) runWaitingRoom() {
 	q.plain(
 		"change waiting room",
 		event,
-		func(ctx context.Context) error { return q.SetQueue(ctx, event, holdfast.QueueCeiling, 7) },
+		func(ctx context.Context) error {
+			return conn.Of(q).Send(ctx, event, &command.SetQueue{Change: holdfast.QueueCeiling, Value: 7})
+		},
 	)
-	q.plain("draw", event, func(ctx context.Context) error { return q.Draw(ctx, event, holdfast.BeaconRound{}) })
+	q.plain("draw", event, func(ctx context.Context) error { return conn.Of(q).Send(ctx, event, &command.Draw{}) })
 	q.cluster.AdvanceQueue(event, 2)
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		p := entry

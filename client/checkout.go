@@ -90,7 +90,7 @@ type SellRequest struct {
 	Attempt          holdfast.Attempt
 	Amount           holdfast.Money
 	Payment          string // the provider's id of the payment, or an optional reference, such as an invoice's number
-	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see MarkInvoicePaid
+	InvoiceOpen      bool   // with holdfast.SoldByInvoice: the buyer has yet to pay; see organizer.MarkInvoicePaid
 	// Mode (test or live) and Account identify the account at the payment provider that received the money. A paid sale
 	// needs them if the event has payment settings (eventspec.PaymentRules).
 	Mode    holdfast.PaymentMode

@@ -7,35 +7,38 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
 	c, other := cluster.Client(), cluster.Client()
-	first, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
+	first, err := eventplan.Put(t.Context(), c, hall("gala", 10, 10))
 	must(t, err)
 	if _, err := other.Event(t.Context(), client.Named("gala")); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []error{nil, holdfast.NotFound} {
-		if err := c.DeleteEvent(t.Context(), client.Named("gala")); !errors.Is(err, want) {
+		if err := eventplan.Delete(t.Context(), c, client.Named("gala")); !errors.Is(err, want) {
 			t.Errorf("deleting returned %v, want %v", err, want)
 		}
 	}
 	if events, err := c.Events(t.Context()); err != nil || len(events) > 0 {
 		t.Errorf("%d events after the deletion, %v", len(events), err)
 	}
-	again, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
+	again, err := eventplan.Put(t.Context(), c, hall("gala", 20, 10))
 	if err != nil || again.ID == first.ID {
 		t.Errorf("the same name again: %+v, %v", again, err)
 	}
 	// The other client has used the name for the deleted event.
-	must(t, other.OpenSale(t.Context(), client.Named("gala")))
+	must(t, conn.Of(other).Send(t.Context(), client.Named("gala"), &command.SetSale{State: holdfast.SaleOpen}))
 	if e, err := other.Event(t.Context(), client.Named("gala")); err != nil || e.ID != again.ID {
 		t.Errorf("the new event: %+v, %v", e.EventRef, err)
 	}
-	if err := c.DeleteEvent(t.Context(), again.EventRef); !errors.Is(err, holdfast.EventConflict) {
+	if err := eventplan.Delete(t.Context(), c, again.EventRef); !errors.Is(err, holdfast.EventConflict) {
 		t.Errorf("deleting an event on sale returned %v", err)
 	}
 }
@@ -43,16 +46,16 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, slow := cluster.Client(), cluster.Client()
-	draft, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
+	draft, err := eventplan.Put(t.Context(), c, hall("gala", 10, 10))
 	must(t, err)
 	// The first call is delayed before it frees the name. A second call finishes the deletion, and the name is reused.
 	delayed, ended := cluster.SuspendNext(holdfast.Directory, false), make(chan error)
-	go func() { ended <- slow.DeleteEvent(t.Context(), draft.EventRef) }()
+	go func() { ended <- eventplan.Delete(t.Context(), slow, draft.EventRef) }()
 	<-delayed.Arrived()
-	must(t, c.DeleteEvent(t.Context(), draft.EventRef))
-	live, err := c.ApplyEvent(t.Context(), hall("gala", 20, 10))
+	must(t, eventplan.Delete(t.Context(), c, draft.EventRef))
+	live, err := eventplan.Put(t.Context(), c, hall("gala", 20, 10))
 	must(t, err)
-	must(t, c.OpenSale(t.Context(), live.EventRef))
+	must(t, conn.Of(c).Send(t.Context(), live.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	delayed.Resume()
 	if err := <-ended; !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the delayed call returned %v", err)
@@ -61,7 +64,7 @@ func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 		t.Errorf("the name leads to %+v, %v; want %+v", found, err, live.EventRef)
 	}
 
-	if err := c.DeleteEvent(t.Context(), draft.EventRef); !errors.Is(err, holdfast.NotFound) {
+	if err := eventplan.Delete(t.Context(), c, draft.EventRef); !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the retry returned %v", err)
 	}
 }
@@ -73,17 +76,17 @@ func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
 	apply := func(opensMs int64) holdfast.EventRef {
 		spec := hall("gala", 10, 10)
 		spec.Queue.Enabled, spec.Queue.OpensMs = opensMs != 0, opensMs
-		applied, err := c.ApplyEvent(t.Context(), spec)
+		applied, err := eventplan.Put(t.Context(), c, spec)
 		must(t, err)
 		return applied.EventRef
 	}
 	apply(time.Now().Add(time.Hour).UnixMilli())
-	if err := other.DeleteEvent(t.Context(), gala); !errors.Is(err, holdfast.EventConflict) {
+	if err := eventplan.Delete(t.Context(), other, gala); !errors.Is(err, holdfast.EventConflict) {
 		t.Errorf("deleting returned %v", err)
 	}
 	_, err := other.Locate(t.Context(), gala) // caches the name
 	must(t, err)
-	must(t, c.DeleteEvent(t.Context(), apply(0)))
+	must(t, eventplan.Delete(t.Context(), c, apply(0)))
 	again := apply(0)
 	_, err = other.Events(t.Context())
 	must(t, err)

@@ -1,5 +1,5 @@
-// Package client is the Go client of a holdfast cluster, for shops and organizers: it sets up events, holds and sells
-// seats, and reads and refunds orders. The client finds each event's shard and that shard's leader by itself.
+// Package client is the Go client of a holdfast cluster, for shops and box offices: it reads events, holds and sells
+// seats, settles payments, and reads orders. The client finds each event's shard and that shard's leader by itself.
 //
 //	c, err := client.New([]string{"10.0.0.1:7001", "10.0.0.2:7001"})
 //	hold, err := c.Hold(ctx, client.HoldRequest{
@@ -9,7 +9,8 @@
 //	})
 //
 // A sale is Hold, Quote, BeginPayment and Sell. The package example sells a ticket, and the example PaymentProvider
-// goes on to the captured order. An organizer starts with ApplyEvent and OpenSale.
+// goes on to the captured order. What an organizer does, such as setting up an event or refunding an order, is an
+// operation of package organizer.
 //
 // Package holdfast has the types that calls take and return, and package view has an event's state. Describe an event
 // with package eventspec, or load its file with eventfile. Package admin operates the cluster, ticket verifies the

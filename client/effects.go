@@ -58,10 +58,3 @@ func (c *Client) ReportEffect(ctx context.Context, req EffectReport) error {
 func shortCode(code string) string {
 	return strings.ToValidUTF8(code[:min(len(code), command.ErrorCodeBytesMax)], "")
 }
-
-// RetryEffect restarts a capture, refund or other Effect that the settlement workers have given up on. The event
-// argument only selects the shard.
-func (c *Client) RetryEffect(ctx context.Context, event holdfast.EventRef, id holdfast.EffectID) error {
-	_, err := c.conn().Submit(ctx, event, &command.RetryEffect{Effect: id})
-	return err
-}

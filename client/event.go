@@ -28,17 +28,12 @@ func (c *Client) Locate(ctx context.Context, event holdfast.EventRef) (holdfast.
 
 // Event reads an event.
 func (c *Client) Event(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) (view.Event, error) {
-	e, err := c.event(ctx, event, opts)
+	e, err := conn.Ask(ctx, c, event, query.Event, query.None{}, conn.ReadOptions(opts)...)
 	if err == nil && e.Spec.Status == eventspec.StatusDeleted {
 		c.conn().EvictEvent(e.EventRef) // drop it from the cache, because a new event may reuse the name
 		return view.Event{}, conn.DeletedError("get event", e.Name)
 	}
 	return e, err
-}
-
-// The event method reads an event's current state, even if the event was deleted.
-func (c *Client) event(ctx context.Context, event holdfast.EventRef, opts []ReadOption) (view.Event, error) {
-	return conn.Ask(ctx, c, event, query.Event, query.None{}, conn.ReadOptions(opts)...)
 }
 
 // Dates returns all dates of an event's show, drafts included, ordered by their start. e is one of them, and is the only
@@ -65,4 +60,9 @@ func (c *Client) Dates(ctx context.Context, e *view.Event, opts ...ReadOption) (
 // Events returns all events of the cluster, ordered by id. The client remembers their shards.
 func (c *Client) Events(ctx context.Context, opts ...ReadOption) ([]holdfast.EventSummary, error) {
 	return c.conn().Events(ctx, conn.ReadOptions(opts)...)
+}
+
+// Picture downloads an event's picture. It returns an error of kind holdfast.NotFound if no picture has been uploaded.
+func (c *Client) Picture(ctx context.Context, event holdfast.EventRef, opts ...ReadOption) ([]byte, error) {
+	return conn.Ask(ctx, c, event, query.Picture, query.None{}, conn.ReadOptions(opts)...)
 }

@@ -5,14 +5,15 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -20,37 +21,37 @@ func TestApplyEventCreatesAndChanges(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
 	c, spec := cluster.Client(), hall("evening", 10, 10)
 
-	created, err := c.ApplyEvent(t.Context(), spec)
+	created, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || created.Version != 1 {
 		t.Fatalf("ApplyEvent returned %+v, %v", created, err)
 	}
-	same, err := c.ApplyEvent(t.Context(), spec)
+	same, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || same != created && same.Version != 1 {
 		t.Errorf("applying the same event again returned %+v, %v", same, err)
 	}
 	spec.Title = "Another evening"
-	changed, err := c.ApplyEvent(t.Context(), spec)
+	changed, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || changed.EventRef != created.EventRef || changed.Version != 2 {
 		t.Errorf("applying a change returned %+v, %v", changed, err)
 	}
-	back, err := c.ApplyEvent(t.Context(), hall("evening", 10, 10))
+	back, err := eventplan.Put(t.Context(), c, hall("evening", 10, 10))
 	if err != nil || back.Version != 3 {
 		t.Errorf("applying the earlier description returned %+v, %v", back, err)
 	}
 	for _, seats := range []int{9, 10} {
-		if _, err := c.ApplyEvent(t.Context(), hall("evening", seats, 10)); err != nil {
+		if _, err := eventplan.Put(t.Context(), c, hall("evening", seats, 10)); err != nil {
 			t.Errorf("a draft with %d seats: %v", seats, err)
 		}
 	}
-	must(t, c.OpenSale(t.Context(), created.EventRef))
+	must(t, conn.Of(c).Send(t.Context(), created.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	hold(t, c, created.EventRef, anna, 9)
 	var refused *holdfast.Refusal
-	_, err = c.ApplyEvent(t.Context(), hall("evening", 9, 10))
+	_, err = eventplan.Put(t.Context(), c, hall("evening", 9, 10))
 	if !errors.As(err, &refused) || !errors.Is(err, holdfast.EventConflict) || refused.Field != "sections" ||
 		refused.Reason == "" || len(refused.Unavailable) != 1 {
 		t.Errorf("removing a held seat returned %v", err)
 	}
-	if _, err := c.ApplyEvent(t.Context(), eventspec.Spec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
+	if _, err := eventplan.Put(t.Context(), c, eventspec.Spec{Name: "Not a name"}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("an invalid description returned %v", err)
 	}
 	e, err := c.Event(t.Context(), client.Named("evening"))
@@ -69,9 +70,9 @@ func TestSaleOpensPausesAndCloses(t *testing.T) {
 		do   func() error
 		want error
 	}{
-		{func() error { return c.PauseSale(ctx, event) }, holdfast.EventPaused},
-		{func() error { return c.OpenSale(ctx, event) }, nil},
-		{func() error { return c.CloseSale(ctx, event) }, holdfast.EventClosed},
+		{func() error { return conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}) }, holdfast.EventPaused},
+		{func() error { return conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}) }, nil},
+		{func() error { return conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}) }, holdfast.EventClosed},
 	} {
 		must(t, step.do())
 		if err := try(); !errors.Is(err, step.want) {
@@ -83,14 +84,14 @@ func TestSaleOpensPausesAndCloses(t *testing.T) {
 func TestBlockAllSeatsOrNone(t *testing.T) {
 	_, event, c := evening(t)
 	hold(t, c, event, anna, 3)
-	if err := c.Block(t.Context(), event, 2, 3); !errors.Is(err, holdfast.SeatTaken) {
+	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Seats: []holdfast.SeatIndex{2, 3}}); !errors.Is(err, holdfast.SeatTaken) {
 		t.Errorf("blocking a held seat returned %v", err)
 	}
-	must(t, c.Block(t.Context(), event, 1, 2))
+	must(t, conn.Of(c).Send(t.Context(), event, &command.Block{Seats: []holdfast.SeatIndex{1, 2}}))
 	if e, err := c.Event(t.Context(), event, client.AllowStale()); err != nil || e.Total.Blocked != 2 {
 		t.Errorf("reading the event returned %+v, %v", e, err)
 	}
-	must(t, c.Unblock(t.Context(), event, 1, 2))
+	must(t, conn.Of(c).Send(t.Context(), event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{1, 2}}))
 }
 
 func TestEventsAreFoundByNameAndNumber(t *testing.T) {
@@ -145,18 +146,18 @@ func TestPlanEventChangesNothing(t *testing.T) {
 	c := cluster.Client()
 	plan := func(spec eventspec.Spec) view.Plan {
 		t.Helper()
-		p, err := c.PlanEvent(t.Context(), spec)
+		p, err := eventplan.Preview(t.Context(), c, spec)
 		must(t, err)
 		return p
 	}
 	if p := plan(hall("gala", 10, 10)); !p.IsNew() || !p.Changes() || p.Refusal != nil {
 		t.Errorf("a new event: %+v", p)
 	}
-	created, err := c.ApplyEvent(t.Context(), hall("gala", 10, 10))
+	created, err := eventplan.Put(t.Context(), c, hall("gala", 10, 10))
 	must(t, err)
 	newer := hall("gala", 10, 10)
 	newer.TimeZone = eventspec.TimeZone{Name: "Europe/Berlin", Release: "2026f"}
-	if _, err := c.ApplyEvent(t.Context(), newer); err != nil {
+	if _, err := eventplan.Put(t.Context(), c, newer); err != nil {
 		t.Fatal(err)
 	}
 	newer.TimeZone.Release = "2027a"
@@ -166,7 +167,7 @@ func TestPlanEventChangesNothing(t *testing.T) {
 	if p := plan(hall("gala", 9, 10)); !p.Changes() || p.Refusal != nil {
 		t.Errorf("a smaller draft: %+v", p.Refusal)
 	}
-	must(t, c.OpenSale(t.Context(), created.EventRef))
+	must(t, conn.Of(c).Send(t.Context(), created.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	hold(t, c, created.EventRef, anna, 1)
 	other := newer
 	other.Currency = "gbp"
@@ -192,13 +193,13 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		next := spec
 		next.Sections = slices.Clone(spec.Sections)
 		next.Sections[0].Rows, next.Sections[1].Capacity = spec.Sections[0].Rows[2-rows:], places
-		plan, err := c.PlanEvent(t.Context(), next)
+		plan, err := eventplan.Preview(t.Context(), c, next)
 		must(t, err)
-		_, err = c.ApplyEvent(t.Context(), next)
+		_, err = eventplan.Put(t.Context(), c, next)
 		if (plan.Refusal == nil) != (err == nil) {
 			t.Errorf("the plan says %v, but applying returned %v", plan.Refusal, err)
 		}
-		if after, err := c.PlanEvent(t.Context(), next); plan.Refusal == nil && (err != nil || after.Changes()) {
+		if after, err := eventplan.Preview(t.Context(), c, next); plan.Refusal == nil && (err != nil || after.Changes()) {
 			t.Errorf("applying twice would change something: %v", err)
 		}
 		return err
@@ -223,7 +224,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Errorf("removing a row with a held seat: %v", err)
 	}
 	free(23)
-	if err := c.Unblock(t.Context(), event, 29); !errors.Is(err, holdfast.SelectionInvalid) {
+	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{29}}); !errors.Is(err, holdfast.SelectionInvalid) {
 		t.Errorf("unblocking a place that was removed: %v", err)
 	}
 	spec.Sections[0].Rows[0], spec.Sections[0].Rows[1] = spec.Sections[0].Rows[1], spec.Sections[0].Rows[0]
@@ -236,24 +237,4 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Error(err)
 	}
 	free(31)
-}
-
-func TestPostponedTimesKeepTheirClockTime(t *testing.T) {
-	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
-	spec.TimeZone.Name, spec.Details.Starts.UnixMs = "Europe/Berlin", time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC).
-		UnixMilli()
-	event, c := cluster.LoadEvent(spec), cluster.Client()
-	at := func(hour, minute int) time.Time { return time.Date(2040, 10, 28, hour, minute, 0, 0, time.UTC) }
-	inBerlin := func(t time.Time) time.Time { return timezone.In(t.UnixMilli(), "Europe/Berlin") }
-	// The clocks go back in that night, so 02:30 occurs twice.
-	must(t, c.PostponeEvent(t.Context(), event,
-		client.NewDate{Doors: inBerlin(at(0, 30)), Starts: inBerlin(at(19, 0)), Ends: at(21, 0)}))
-	e, err := c.Event(t.Context(), event)
-	must(t, err)
-	d := e.Spec.Details
-	if d.Doors != (eventspec.LocalTime{UnixMs: at(0, 30).UnixMilli()}) ||
-		d.Starts != (eventspec.LocalTime{UnixMs: at(19, 0).UnixMilli(), Local: "2040-10-28 20:00"}) ||
-		d.Ends != (eventspec.LocalTime{UnixMs: at(21, 0).UnixMilli()}) {
-		t.Errorf("doors %v, start %v, end %v", d.Doors, d.Starts, d.Ends)
-	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -18,23 +17,23 @@ import (
 
 const recital = `
 name: recital
+title: Piano recital
+venue: {name: City Hall, time_zone: Europe/Berlin}
+starts: 2040-03-12 19:30
 currency: eur
 tiers: [{name: Stalls, price: "25.00"}]
 sections: [{name: Stalls, tier: Stalls, rows: A-B x 12}]
 `
 
-func openSale(ctx context.Context, c *client.Client) error {
-	file, err := eventfile.Parse("recital.yaml", []byte(recital))
-	if err != nil {
+func openSale(ctx context.Context, api organizer.Caller) error {
+	if _, err := organizer.CreateEvent.Call(ctx, api, organizer.EventFile{File: recital}); err != nil {
 		return err
 	}
-	if _, err := c.ApplyEvent(ctx, file.Spec); err != nil {
-		return err
-	}
-	return c.OpenSale(ctx, client.Named("recital"))
+	_, err := organizer.OpenSale.Call(ctx, api, organizer.EventAction{Event: "recital"})
+	return err
 }
 
-func sellAndRefund(ctx context.Context, c *client.Client) error {
+func sellAndRefund(ctx context.Context, c *client.Client, api organizer.Caller) error {
 	event := client.Named("recital")
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("customer 17"),
 		Selections: []client.Selection{client.Best{Count: 2}}})
@@ -48,9 +47,9 @@ func sellAndRefund(ctx context.Context, c *client.Client) error {
 	}
 	fmt.Println(order.State, order.Amount.Decimal())
 
-	_, err = c.Refund(ctx, client.RefundRequest{Event: event, Order: order.ID, Seats: order.Seats[1:],
-		Reason: holdfast.RefundBuyer, ReturnSeats: true})
-	if err != nil {
+	refund := organizer.RefundRequest{Tickets: []string{"2"}}
+	refund.OrderAction = organizer.OrderAction{Event: "recital", Order: order.ID.String()}
+	if _, err := organizer.Refund.Call(ctx, api, refund); err != nil {
 		return err
 	}
 	order, err = c.GetOrder(ctx, event, order.ID)
@@ -72,13 +71,14 @@ func Example_connect() {
 		log.Fatal(err)
 	}
 	defer c.Close()
+	api := &organizer.Client{URL: "https://tickets.example.org", Token: os.Getenv("HOLDFAST_API_KEY")}
 
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if err := openSale(ctx, c); err != nil {
+	if err := openSale(ctx, api); err != nil {
 		log.Fatal(err)
 	}
-	if err := sellAndRefund(ctx, c); err != nil {
+	if err := sellAndRefund(ctx, c, api); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -87,12 +87,14 @@ func Example_connect() {
 func Example_testing() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	ctx, c := context.Background(), cluster.Client(identity.Operator)
-	if err := openSale(ctx, c); err != nil {
+	ctx := context.Background()
+	c := cluster.Client(identity.Operator)
+	api := cluster.Organizer()
+	if err := openSale(ctx, api); err != nil {
 		log.Fatal(err)
 	}
 	cluster.DropReply(1) // the answer to the hold is lost, and the client asks again
-	if err := sellAndRefund(ctx, c); err != nil {
+	if err := sellAndRefund(ctx, c, api); err != nil {
 		log.Fatal(err)
 	}
 	// Output:
@@ -111,10 +113,10 @@ func withKey(ctx context.Context, site, key string) error {
 		return err
 	}
 	defer c.Close()
-	if err := sellAndRefund(ctx, c); err != nil {
+	api := &organizer.Client{URL: site, Token: key}
+	if err := sellAndRefund(ctx, c, api); err != nil {
 		return err
 	}
-	api := &organizer.Client{URL: site, Token: key}
 	page, err := organizer.ListOrders.Call(ctx, api, organizer.OrderListRequest{
 		EventRef: organizer.EventRef{Event: "recital"},
 	})

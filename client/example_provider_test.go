@@ -50,13 +50,7 @@ func Example_paymentProvider() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	organizer, event := cluster.Client(identity.Operator), client.Named("jazz-night")
-	if _, err := organizer.ApplyEvent(ctx, file.Spec); err != nil {
-		log.Fatal(err)
-	}
-	if err := organizer.OpenSale(ctx, event); err != nil {
-		log.Fatal(err)
-	}
+	event := cluster.LoadEvent(file.Spec)
 
 	// The shop holds two seats and asks what they cost. To confirm payments, it needs the settlement role.
 	shop, buyer := cluster.Client(identity.Settlement), holdfast.BuyerOf("customer 17")

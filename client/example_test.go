@@ -32,7 +32,7 @@ func Example() {
 	defer cluster.Close()
 	ctx := context.Background()
 
-	// The organizer describes the event and puts it on sale.
+	// The organizer describes the event and puts it on sale. Outside a test, package organizer does that.
 	file, err := eventfile.Event{
 		Name: "concert", Currency: "eur",
 		Tiers:    []eventfile.Tier{{Name: "stalls", Price: "25.00"}},
@@ -41,13 +41,7 @@ func Example() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	organizer, concert := cluster.Client(identity.Operator), client.Named("concert")
-	if _, err := organizer.ApplyEvent(ctx, file.Spec); err != nil {
-		log.Fatal(err)
-	}
-	if err := organizer.OpenSale(ctx, concert); err != nil {
-		log.Fatal(err)
-	}
+	concert := cluster.LoadEvent(file.Spec)
 
 	// A buyer asks for the best two adjacent seats. The price is now fixed, and the seats are reserved for a while.
 	shop, buyer := cluster.Client(identity.Settlement), holdfast.BuyerOf("customer 17")
@@ -84,46 +78,6 @@ func Example() {
 	// sold 104/A/4
 	// sold 104/A/5
 	// 6 seats left
-}
-
-// This example prepares an event before it is announced. Visitors do not see the draft.
-func ExampleClient_PlanEvent() {
-	cluster := clienttest.New(clienttest.Config{})
-	defer cluster.Close()
-	c, ctx := cluster.Client(identity.Operator), context.Background()
-
-	gala := concert
-	gala.Name, gala.Status = "gala", eventspec.StatusDraft
-	if _, err := c.ApplyEvent(ctx, gala); err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println(c.PublishEvent(ctx, client.Named("gala")))
-
-	gala.TimeZone.Name, gala.Details.Venue.Name = "Europe/Berlin", "City Hall"
-	// Package eventfile computes UnixMs from the local time.
-	gala.Details.Starts = eventspec.LocalTime{UnixMs: 2_215_189_800_000, Local: "2040-03-12 19:30"}
-	plan, err := c.PlanEvent(ctx, gala)
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println("changes:", plan.Changes(), "refused:", plan.Refusal != nil)
-	if _, err := c.ApplyEvent(ctx, gala); err != nil {
-		log.Fatal(err)
-	}
-	if err := c.PublishEvent(ctx, client.Named("gala")); err != nil {
-		log.Fatal(err)
-	}
-	events, err := c.Events(ctx)
-	if err != nil {
-		log.Fatal(err)
-	}
-	fmt.Println("published:", events[0].Published)
-	fmt.Println(c.DeleteEvent(ctx, client.Named("gala")))
-	// Output:
-	// publish event: invalid: venue.name: buyers need to know venue.name, venue.time_zone, starts: add this to the event's file and apply it; nothing was changed
-	// changes: true refused: false
-	// published: true
-	// delete event: status cannot change: only drafts can be deleted, and buyers may have seen this event; close its sale instead; nothing was changed
 }
 
 // This example shows the details in a Refusal: which of the requested seats are taken, and which nearby seats are free.
@@ -226,51 +180,6 @@ func ExampleExtra() {
 	// two tickets and parking for 28.00
 }
 
-// This example moves seats into an allocation during the sale.
-func ExampleClient_Allocate() {
-	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
-	defer cluster.Close()
-	spec.Allocations = []eventspec.Allocation{{Name: "press"}}
-	c, ref := cluster.Client(identity.Operator), cluster.LoadEvent(spec)
-	if err := c.Allocate(ctx, ref, "press", 3, 4); err != nil {
-		log.Fatal(err)
-	}
-	event, err := c.Event(ctx, ref)
-	if err != nil {
-		log.Fatal(err)
-	}
-	press, err := event.Spec.FindAllocation("press")
-	fmt.Println(event.Allocations[press].Free, "seats for the press", err)
-	// Output: 2 seats for the press <nil>
-}
-
-// This example reads the sales figures that the dashboard shows.
-func ExampleClient_Sales() {
-	cluster := clienttest.New(clienttest.Config{})
-	defer cluster.Close()
-	ctx, event, c := context.Background(), cluster.LoadEvent(concert), cluster.Client(identity.Operator)
-	floor := []client.Selection{client.General{Count: 3}}
-	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"), Selections: floor})
-	if err == nil {
-		_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice,
-			Amount: hold.Amount, Payment: "invoice-1"})
-	}
-	if err != nil {
-		log.Fatal(err)
-	}
-
-	sales, err := c.Sales(ctx, event)
-	if err != nil {
-		log.Fatal(err)
-	}
-	for i, tier := range sales.Tiers {
-		fmt.Println(tier.Name, "sold:", tier.Sold, "free:", sales.Event.Tiers[i].Free, "revenue:", tier.RevenueMinor)
-	}
-	// Output:
-	// seat sold: 0 free: 8 revenue: 0
-	// floor sold: 3 free: 97 revenue: 3000
-}
-
 // To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
 // that a late retry cannot cancel a newer payment by the same buyer.
 func ExampleClient_CancelPaymentBefore() {
@@ -309,4 +218,23 @@ func ExampleClient_CancelPaymentBefore() {
 	// Output:
 	// 2 places; paying: false
 	// 2 places; paying: true
+}
+
+// This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.
+func ExampleClient_GetHold() {
+	ctx, spec := context.Background(), concert
+	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
+	cluster := clienttest.New(clienttest.Config{})
+	defer cluster.Close()
+	ref, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
+	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerOf("ada"),
+		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if hold, err = c.GetHold(ctx, ref, hold.ID); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("seats:", hold.Amount.AmountMinor, "total:", hold.Total().AmountMinor, "left:", hold.TimeLeft())
+	// Output: seats: 5000 total: 5400 left: 5m0s
 }

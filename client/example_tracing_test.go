@@ -8,8 +8,10 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/client/clienttrace"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -21,13 +23,12 @@ func Example_tracing() {
 	spans := tracetest.NewSpanRecorder()
 	provider := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(spans))
 	c := cluster.Client(identity.Operator, clienttrace.Option(provider))
-	event, err := c.ApplyEvent(context.Background(), concert) // not traced, because this context has no span
-	if err != nil {
-		log.Fatal(err)
-	}
+	event := cluster.LoadEvent(concert)
 
-	ctx, span := provider.Tracer("shop").Start(context.Background(), "open the sale")
-	if err := c.OpenSale(ctx, event.EventRef); err != nil {
+	ctx, span := provider.Tracer("shop").Start(context.Background(), "choose a seat")
+	request := client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
+		Selections: []client.Selection{client.SeatIndexes{0}}}
+	if _, err := c.Hold(ctx, request); err != nil {
 		log.Fatal(err)
 	}
 	span.End()
@@ -35,6 +36,6 @@ func Example_tracing() {
 		fmt.Println(s.Name())
 	}
 	// Output:
-	// client set_sale
-	// open the sale
+	// client hold
+	// choose a seat
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // HoldRequest asks for seats or general-admission tickets. The shard holds all of them or none.
@@ -151,4 +152,14 @@ func (c *Client) GetHold(
 	opts ...ReadOption,
 ) (holdfast.Hold, error) {
 	return c.conn().GetHold(ctx, event, id, conn.ReadOptions(opts))
+}
+
+// CheckCode reads one access code. It returns an error of kind holdfast.NotFound if the code does not exist.
+func (c *Client) CheckCode(
+	ctx context.Context,
+	event holdfast.EventRef,
+	code holdfast.AccessCode,
+	opts ...ReadOption,
+) (holdfast.Code, error) {
+	return conn.Ask(ctx, c, event, query.Code, query.CodeRequest{Code: code}, conn.ReadOptions(opts)...)
 }

@@ -332,7 +332,7 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 			t.Errorf("%s returned %v", name, err)
 		}
 	}
-	if err := c.Block(t.Context(), event, make([]holdfast.SeatIndex, 20_000)...); !errors.Is(err, holdfast.Invalid) {
+	if err := conn.Of(c).Send(t.Context(), event, &command.Block{Seats: make([]holdfast.SeatIndex, 20_000)}); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("blocking 20,000 seats returned %v", err)
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -20,7 +23,7 @@ func ExampleClient_MoveEvent() {
 	c := orExit(client.New([]string{address}))
 	defer c.Close()
 	ctx := context.Background()
-	created := orExit(c.ApplyEvent(ctx, eventspec.Spec{
+	created := orExit(eventplan.Put(ctx, c, eventspec.Spec{
 		Name:     "final",
 		Currency: "eur",
 		Tiers: []eventspec.Tier{
@@ -65,11 +68,11 @@ func TestPutPictureFollowsAMovedEvent(t *testing.T) {
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}
 	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}
 	operator := connect()
-	before := orExit(operator.ApplyEvent(ctx, spec)).EventRef
+	before := orExit(eventplan.Put(ctx, operator, spec)).EventRef
 	orExit(admin.Of(operator).MoveEvent(ctx, before, orExit(admin.Of(operator).AddShard(ctx))))
 
 	uninformed := connect() // this client has not heard of the move
-	if err := uninformed.PutPicture(ctx, before, picture); err != nil {
+	if err := conn.Of(uninformed).Send(ctx, before, &command.PutPicture{Data: picture}); err != nil {
 		t.Fatal(err)
 	}
 	if got := orExit(operator.Picture(ctx, before)); string(got) != string(picture) {

@@ -77,8 +77,8 @@ type RefundReport struct {
 }
 
 // ReportRefunds updates the shard's record of how much the provider has refunded. If the report shows that a refund has
-// failed, the buyer is still owed that money. Then either repeat the refund with RetryEffect, or pay it by other means
-// and call MarkRefunded.
+// failed, the buyer is still owed that money. The organizer then repeats the refund, or pays it by other means:
+// see organizer.RetryRefund and organizer.MarkRefunded.
 func (c *Client) ReportRefunds(ctx context.Context, req RefundReport) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.ReportRefunds{Header: command.Header{ID: req.CommandID}, Payment: req.Payment, Refunded: req.Refunded,
 		RecordedMinor: req.RecordedMinor, ErrorCode: shortCode(req.Code)})

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -40,7 +41,7 @@ func openQueue(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.C
 	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event, c := cluster.LoadEvent(spec), cluster.Client()
-	must(t, c.OpenQueue(t.Context(), event))
+	must(t, queue.Open(t.Context(), c, event))
 	return cluster, event, c
 }
 
@@ -58,13 +59,13 @@ func queuedSpec(cluster *testcluster.Cluster) eventspec.Spec {
 func TestQueueEntryLeadsToOrder(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, ctx, start := cluster.Client(), t.Context(), cluster.Wall()
-	applied, err := c.ApplyEvent(ctx, queuedSpec(cluster))
+	applied, err := eventplan.Put(ctx, c, queuedSpec(cluster))
 	must(t, err)
 	event := applied.EventRef
 	if l, err := c.Queue(ctx, event); err != nil || l.State != holdfast.QueueUnopened || l.Commitment != (draw.Hash{}) {
 		t.Errorf("before the queue opens: %+v, %v", l, err)
 	}
-	must(t, c.OpenQueue(ctx, event))
+	must(t, queue.Open(ctx, c, event))
 	early := &command.JoinBatch{Count: 1, Root: draw.Hash{1}}
 	var refused *holdfast.Refusal
 	if _, err := conn.Of(c).Submit(ctx, event, early); !errors.Is(err, holdfast.QueueNotOpen) || !errors.As(err, &refused) ||
@@ -80,7 +81,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 
 	cluster.SetWall(start.Add(2 * time.Hour))
 	late := joined(t, c, event, "dan")[0]
-	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
+	must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
 	record, err := c.DrawRecord(ctx, event)
 	if err != nil || draw.Verify(record) != nil || record.Participants != 3 {
 		t.Fatalf("the record of the draw: %+v, %v, %v", record, err, draw.Verify(record))
@@ -154,12 +155,12 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	_, event, c := openQueue(t)
 	ctx := t.Context()
-	if err := c.OpenQueue(ctx, event); err != nil {
+	if err := queue.Open(ctx, c, event); err != nil {
 		t.Errorf("opening an open queue returned %v", err)
 	}
 	entries := joined(t, c, event, "ann", "bob", "cid")
 	// Draw also freezes the queue (closes the lottery to new visitors), so the test needs no separate step for that.
-	must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
+	must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
 	for _, s := range []struct {
 		change holdfast.QueueChange
 		value  uint32
@@ -170,7 +171,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 		{holdfast.QueuePause, 0, func(l holdfast.Queue) bool { return l.Paused }},
 		{holdfast.QueueResume, 0, func(l holdfast.Queue) bool { return !l.Paused }},
 	} {
-		if err := c.SetQueue(ctx, event, s.change, s.value); err != nil {
+		if err := conn.Of(c).Send(ctx, event, &command.SetQueue{Change: s.change, Value: s.value}); err != nil {
 			t.Errorf("change %d returned %v", s.change, err)
 		}
 		if l, err := c.Queue(ctx, event); err != nil || !s.look(l) {
@@ -199,7 +200,7 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if _, err := conn.Of(c).Submit(ctx, event, &command.LeaveWaitlist{Buyer: entries[1].Key.Buyer()}); err != nil {
 		t.Errorf("leaving the waitlist without an entry returned %v", err)
 	}
-	if err := c.SetQueue(ctx, event, holdfast.QueueClose, 0); err != nil {
+	if err := conn.Of(c).Send(ctx, event, &command.SetQueue{Change: holdfast.QueueClose}); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
 	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(
@@ -225,7 +226,7 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 		case changes.Full:
 			joined(t, c, event, "ann", "bob")
 		case changes.Queue.State == holdfast.QueueOpen:
-			must(t, c.Draw(ctx, event, holdfast.BeaconRound{}))
+			must(t, conn.Of(c).Send(ctx, event, &command.Draw{}))
 		case changes.Queue.CalledUpTo == 0:
 			cluster.AdvanceQueue(event, 1)
 		}

@@ -13,6 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -72,13 +75,10 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	wantInvalid(t, hold(holdOf(event, 1, nil)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.Best{})), "count", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
-	_, err := c.Refund(
-		ctx,
-		client.RefundRequest{Event: event, Order: holdfast.OrderID{1}, Reason: holdfast.RefundBuyer},
-	)
+	_, err := conn.Of(c).Submit(ctx, event, &command.Refund{Order: holdfast.OrderID{1}, Reason: holdfast.RefundBuyer, NoTickets: true})
 	wantInvalid(t, err, "seats", "All")
-	wantInvalid(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ada@example.org"}), "role", "RemoveUser")
-	wantInvalid(t, c.Allocate(ctx, event, "", 1), "allocation", `"public"`)
+	wantInvalid(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ada@example.org"}}), "role", "RemoveUser")
+	wantInvalid(t, conn.Of(c).Send(ctx, event, &command.Allocate{Allocation: "", Seats: []holdfast.SeatIndex{1}}), "allocation", `"public"`)
 	if _, err := c.Sell(
 		ctx,
 		client.SellRequest{Event: event, Hold: holdfast.HoldID{1}},
@@ -126,7 +126,7 @@ func TestNamesCostOneReadForEachVersionOfTheEvent(t *testing.T) {
 	}
 	hold(1, 1)
 	hold(2, 1)
-	_, err := organizer.ApplyEvent(t.Context(), hall("evening", 10, 20))
+	_, err := eventplan.Put(t.Context(), organizer, hall("evening", 10, 20))
 	must(t, err)
 	hold(3, 2)
 	hold(4, 2)
@@ -143,7 +143,7 @@ func TestNamesFollowEdits(t *testing.T) {
 	event, c, organizer := cluster.LoadEvent(spec), cluster.Client(), cluster.Client()
 	edit := func() {
 		t.Helper()
-		_, err := organizer.ApplyEvent(ctx, spec)
+		_, err := eventplan.Put(ctx, organizer, spec)
 		must(t, err)
 	}
 	first := holdOf(event, 1, client.General{Count: 1})
@@ -199,7 +199,7 @@ func TestOneTargetMatchesEverythingThatDoesNotExist(t *testing.T) {
 		"Event by id":   errOf(c.Event(ctx, noEvent)),
 		"Hold by index": errOf(c.Hold(ctx, holdOf(noEvent, 1, client.SeatIndexes{1}))),
 		"Hold by name":  errOf(c.Hold(ctx, holdOf(noEvent, 1, client.Best{Count: 1}))),
-		"PauseSale":     c.PauseSale(ctx, noEvent),
+		"PauseSale":     conn.Of(c).Send(ctx, noEvent, &command.SetSale{State: holdfast.SalePaused}),
 		"GetHold":       errOf(c.GetHold(ctx, event, id)),
 		"Quote":         errOf(c.Quote(ctx, event, id, holdfast.PromoCode{})),
 		"Release":       c.Release(ctx, client.HoldRef{Event: event, Buyer: anna, Hold: id}),

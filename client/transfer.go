@@ -76,13 +76,6 @@ func (c *Client) AcceptTicket(ctx context.Context, req AcceptRequest) error {
 	return err
 }
 
-// RecallTicket gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It is for
-// staff, and changes nothing if the buyer has the ticket.
-func (c *Client) RecallTicket(ctx context.Context, event holdfast.EventRef, ticket holdfast.TicketID) error {
-	_, err := c.conn().Submit(ctx, event, &command.RecallTicket{Order: ticket.Order, Ticket: ticket.Number})
-	return err
-}
-
 // OrdersHeldBy returns the orders with a ticket that was passed on to the address that mailHash identifies. Their
 // Transfers are only those by which this address holds a ticket. The holder may see nothing else of the order.
 func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash,
@@ -96,6 +89,14 @@ func (c *Client) OrdersHeldBy(ctx context.Context, event holdfast.EventRef, mail
 func (c *Client) ReturnTicket(ctx context.Context, req TicketRequest) error {
 	_, err := c.conn().Submit(ctx, req.Event, &command.ReturnTicket{Order: req.Ticket.Order, Ticket: req.Ticket.Number, Version: req.Version})
 	return err
+}
+
+// PreviewReturn returns what the buyer would get for the ticket of this seat, and changes nothing. If the shard would
+// refuse the refund, that refusal is in the result's field Refused.
+func (c *Client) PreviewReturn(ctx context.Context, event holdfast.EventRef, order holdfast.OrderID,
+	seat holdfast.SeatIndex) (holdfast.RefundPreview, error) {
+	refund := command.Refund{Order: order, Seats: []holdfast.SeatIndex{seat}, Reason: holdfast.RefundBuyer}
+	return conn.Ask(ctx, c, event, query.RefundPreview, refund)
 }
 
 // WithdrawReturn makes a returned ticket valid again, with its old code. It is refused with holdfast.SeatTaken while

@@ -88,8 +88,9 @@ var machineAnswers = query.Table(
 		},
 	),
 	query.Answer(query.RefundPreview,
-		func(m *Machine, c *query.Call, q query.RefundRequest) (holdfast.RefundPreview, error) {
-			return m.PreviewRefund(q.Command(c.Event)), nil
+		func(m *Machine, c *query.Call, refund command.Refund) (holdfast.RefundPreview, error) {
+			refund.Event = c.Event
+			return m.PreviewRefund(&refund), nil
 		}),
 	query.Answer(query.Person, func(m *Machine, c *query.Call, q query.HoldRequest) ([]byte, error) {
 		if slot := m.findHold(q.Hold); slot != 0 && m.state.events[m.state.holds.At(slot).Event].id != c.Event {

@@ -24,8 +24,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/permission"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -79,7 +83,7 @@ func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOpt
 
 // staff adds a user, and returns a client that acts for them with a new token for each call or stream.
 func (g *guarded) staff(user holdfast.User) *client.Client {
-	must(g.t, g.operator.PutUser(g.t.Context(), user))
+	must(g.t, conn.Of(g.operator).SubmitToDirectory(g.t.Context(), &command.PutUser{User: user}))
 	frontend := g.identity(g.authority, identity.Settlement)
 	c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
 		client.WithUserToken(func(context.Context) (string, error) {
@@ -196,12 +200,12 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 			t.Fatal("an edge frontend holds seats:", err)
 		}
 		for what, try := range map[string]func() error{
-			"pause the sale": func() error { return edge.PauseSale(ctx, event) },
+			"pause the sale": func() error { return conn.Of(edge).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}) },
 			"refund": func() error {
-				_, err := edge.Refund(ctx, client.RefundRequest{Event: event, Order: h.ID.Order(), Reason: holdfast.RefundOrganizer, All: true})
+				_, err := conn.Of(edge).Submit(ctx, event, &command.Refund{Order: h.ID.Order(), Reason: holdfast.RefundOrganizer})
 				return err
 			},
-			"all access codes": func() error { return firstError(edge.Codes(ctx, event)) },
+			"all access codes": func() error { return firstError(conn.Items(ctx, edge, event, query.Codes, query.None{})) },
 			"all orders":       func() error { return firstError(edge.Orders(ctx, event)) },
 		} {
 			if err := try(); !errors.Is(err, holdfast.Denied) {
@@ -225,7 +229,7 @@ func TestLateUserTokenIsAskedForAgain(t *testing.T) {
 		g := guard(t, s)
 		frontend := g.identity(g.authority, identity.Settlement)
 		anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
-		must(t, g.operator.PutUser(t.Context(), anna))
+		must(t, conn.Of(g.operator).SubmitToDirectory(t.Context(), &command.PutUser{User: anna}))
 		for _, c := range []struct {
 			first func(context.Context) error
 			want  error
@@ -258,7 +262,7 @@ func TestUserTokens(t *testing.T) {
 		g, ctx := guard(t, s), t.Context()
 		frontend := g.identity(g.authority, identity.Settlement)
 		as := func(signer *identity.Identity, u holdfast.User) *client.Client {
-			must(t, g.operator.PutUser(ctx, u))
+			must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: u}))
 			token := func(context.Context) (string, error) {
 				token, _, err := signer.SignUser(u)
 				return token, err
@@ -284,18 +288,17 @@ func TestUserTokens(t *testing.T) {
 		anna := as(frontend, holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner})
 		viewer := as(frontend, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer})
 		other := as(frontend, holdfast.User{Organization: "other", Mail: "eve@example.org", Role: holdfast.RoleOwner})
-		event, err := anna.ApplyEvent(ctx, hall("acme"))
+		event, err := eventplan.Put(ctx, anna, hall("acme"))
 		must(t, err)
-		if err := anna.PutUser(
-			ctx,
-			holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer},
-		); err != nil {
+		if err := conn.Of(anna).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleViewer}}); err != nil {
 			t.Error(err)
 		}
 		allowed := map[string]func() error{
-			"the owner opens the sale": func() error { return anna.OpenSale(ctx, event.EventRef) },
-			"a viewer reads":           func() error { _, err := viewer.Event(ctx, event.EventRef); return err },
-			"the owner reads users":    func() error { _, err := anna.Users(ctx, ""); return err },
+			"the owner opens the sale": func() error {
+				return conn.Of(anna).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SaleOpen})
+			},
+			"a viewer reads":        func() error { _, err := viewer.Event(ctx, event.EventRef); return err },
+			"the owner reads users": func() error { _, err := conn.AskDirectory(ctx, anna, query.Users, query.UsersRequest{}); return err },
 		}
 		for what, try := range allowed {
 			if err := try(); err != nil {
@@ -308,12 +311,16 @@ func TestUserTokens(t *testing.T) {
 			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
 		)
 		refused := map[string]func() error{
-			"a viewer opens a sale":                 func() error { return viewer.PauseSale(ctx, event.EventRef) },
-			"a viewer reads the audit log":          func() error { return firstError(operation.ReadAudit(ctx, viewer, event.EventRef)) },
-			"another organization reads":            func() error { _, err := other.Event(ctx, event.EventRef); return err },
-			"another organization reads orders":     func() error { return firstError(other.Orders(ctx, event.EventRef)) },
-			"another organization pauses":           func() error { return other.PauseSale(ctx, event.EventRef) },
-			"an event for another organization":     func() error { _, err := other.ApplyEvent(ctx, hall("acme")); return err },
+			"a viewer opens a sale": func() error {
+				return conn.Of(viewer).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
+			},
+			"a viewer reads the audit log":      func() error { return firstError(operation.ReadAudit(ctx, viewer, event.EventRef)) },
+			"another organization reads":        func() error { _, err := other.Event(ctx, event.EventRef); return err },
+			"another organization reads orders": func() error { return firstError(other.Orders(ctx, event.EventRef)) },
+			"another organization pauses": func() error {
+				return conn.Of(other).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
+			},
+			"an event for another organization":     func() error { _, err := eventplan.Put(ctx, other, hall("acme")); return err },
 			"a token signed with another authority": func() error { _, err := forged.Event(ctx, event.EventRef); return err },
 		}
 		for what, try := range refused {

@@ -11,6 +11,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/node"
 )
@@ -94,9 +97,9 @@ func (s *served) conn(address string, options ...grpc.DialOption) *grpc.ClientCo
 // onSale creates an event and opens its sale.
 func (s *served) onSale(c *client.Client, spec eventspec.Spec) holdfast.EventRef {
 	s.t.Helper()
-	applied, err := c.ApplyEvent(s.t.Context(), spec)
+	applied, err := eventplan.Put(s.t.Context(), c, spec)
 	must(s.t, err)
-	must(s.t, c.OpenSale(s.t.Context(), applied.EventRef))
+	must(s.t, conn.Of(c).Send(s.t.Context(), applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	return applied.EventRef
 }
 

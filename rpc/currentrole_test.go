@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -20,28 +21,28 @@ func TestOpenStreamsFollowTheRole(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()
 		event, c := s.onSale(g.operator, hallOf("acme")), g.staff(owner)
-		must(t, c.PauseSale(ctx, event)) // these two commands open the streams to both shards
-		must(t, c.PutUser(ctx, owner))
+		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})) // these two commands open the streams to both shards
+		must(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
 
 		time.Sleep(identity.UserTokenLife + time.Minute)
-		if err := c.OpenSale(ctx, event); err != nil {
+		if err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 			t.Errorf("the client does not go on with a new token: %v", err)
 		}
-		must(t, c.PutUser(ctx, owner))
+		must(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
 
 		viewer := owner
 		viewer.Role = holdfast.RoleViewer
-		must(t, g.operator.PutUser(ctx, viewer))
-		if err := c.PauseSale(ctx, event); !errors.Is(err, holdfast.Denied) {
+		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: viewer}))
+		if err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}); !errors.Is(err, holdfast.Denied) {
 			t.Errorf("a former owner pauses the sale: %v", err)
 		}
 		if _, err := c.Event(ctx, event); err != nil {
 			t.Errorf("a viewer reads: %v", err)
 		}
 
-		must(t, g.operator.RemoveUser(ctx, owner.Organization, owner.Mail))
+		must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: owner.Organization, Mail: owner.Mail, Role: holdfast.NoRole}}))
 		for _, when := range []string{"on the open stream", "on a new stream"} {
-			if err := c.PutUser(ctx, owner); !errors.Is(err, holdfast.Denied) {
+			if err := conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}); !errors.Is(err, holdfast.Denied) {
 				t.Errorf("a removed owner adds herself %s: %v", when, err)
 			}
 			if _, err := c.Event(ctx, event); !errors.Is(err, holdfast.Denied) {
@@ -54,8 +55,10 @@ func TestOpenStreamsFollowTheRole(t *testing.T) {
 
 func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
 	for name, end := range map[string]func(*guarded){
-		"token":   func(*guarded) { time.Sleep(identity.UserTokenLife + 10*time.Second) },
-		"removal": func(g *guarded) { must(g.t, g.operator.RemoveUser(g.t.Context(), "acme", owner.Mail)) },
+		"token": func(*guarded) { time.Sleep(identity.UserTokenLife + 10*time.Second) },
+		"removal": func(g *guarded) {
+			must(g.t, conn.Of(g.operator).SubmitToDirectory(g.t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: owner.Mail, Role: holdfast.NoRole}}))
+		},
 	} {
 		inCluster(t, 1, 1, func(t *testing.T, s *served) {
 			g := guard(t, s)

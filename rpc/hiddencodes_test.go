@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -39,7 +40,7 @@ func TestEventWithHiddenCodesIsReadByEveryRole(t *testing.T) {
 					Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
 				}
 				add(&spec)
-				applied, err := g.operator.ApplyEvent(t.Context(), spec)
+				applied, err := eventplan.Put(t.Context(), g.operator, spec)
 				must(t, err)
 
 				edgeCredentials := g.identity(g.authority, identity.Edge).ClientCredentials()

@@ -5,9 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
@@ -15,9 +18,9 @@ func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
 		c, ctx := s.client(), t.Context()
 		event, orders := soldAndClosed(t, s, c, "acme")
 		soldAndClosed(t, s, c, "other")
-		year := client.LedgerRequest{Period: holdfast.Period(time.Now().UTC().Format("2006")), Organization: "acme"}
+		year := query.PeriodRequest{Period: holdfast.Period(time.Now().UTC().Format("2006")), Organization: "acme"}
 		list := func() (all []holdfast.Receipt) {
-			for r, err := range c.Receipts(ctx, year) {
+			for r, err := range report.Receipts(ctx, c, year) {
 				must(t, err)
 				all = append(all, r)
 			}
@@ -27,18 +30,17 @@ func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
 
 		event, err := admin.Of(c).MoveEvent(ctx, event, 3-event.Shard)
 		must(t, err)
-		must(t, c.OffloadEvent(ctx, event))
+		must(t, admin.Of(c).OffloadEvent(ctx, event))
 		time.Sleep(2 * time.Second)
 		if got := list(); len(got) != 2 || !reflect.DeepEqual(got, before) {
 			t.Errorf("the receipts were %+v, and are %+v", before, got)
 		}
-		_, err = c.Refund(ctx, client.RefundRequest{Event: event, Order: orders[0].ID, All: true,
-			Reason: holdfast.RefundBuyer, ManualReference: "cash"})
+		_, err = conn.Of(c).Submit(ctx, event, &command.Refund{Order: orders[0].ID, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
 		must(t, err)
 		if got := list(); len(got) != 3 || got[2].Number != "E1-000003" || got[2].Corrects != "E1-000001" {
 			t.Errorf("after a refund, the documents are %+v", got)
 		}
-		ledger, err := c.Ledger(ctx, year)
+		ledger, err := report.Ledger(ctx, c, year)
 		must(t, err)
 		if len(ledger.Totals) != 1 || ledger.Totals[0].SalesMinor != 5000 || ledger.Totals[0].CreditsMinor != -2500 {
 			t.Errorf("the ledger is %+v", ledger)

@@ -27,7 +27,7 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 				t.Errorf("move of an open sale to shard %s: %v", shard, err)
 			}
 		}
-		must(t, c.PauseSale(ctx, event))
+		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
 
 		var running sync.WaitGroup
 		start := func(name string, call func(context.Context, *client.Client) error) {
@@ -58,7 +58,9 @@ func TestClientsFollowAnInterruptedMove(t *testing.T) {
 			_, err := c.GetHold(ctx, event, hold.ID)
 			return err
 		})
-		start("command", func(ctx context.Context, c *client.Client) error { return c.OpenSale(ctx, event) })
+		start("command", func(ctx context.Context, c *client.Client) error {
+			return conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen})
+		})
 		start("list", func(ctx context.Context, c *client.Client) error {
 			return firstError(c.Orders(ctx, event))
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -30,9 +31,9 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 			}
 		}
 		acme, other := ownerOf("acme"), ownerOf("other")
-		_, err := acme.ApplyEvent(t.Context(), draft("gala", "acme"))
+		_, err := eventplan.Put(t.Context(), acme, draft("gala", "acme"))
 		must(t, err)
-		own, err := other.ApplyEvent(t.Context(), draft("own", "other"))
+		own, err := eventplan.Put(t.Context(), other, draft("own", "other"))
 		must(t, err)
 		send := func(shard holdfast.ShardID, event holdfast.EventID, cmd command.Command) error {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -64,13 +65,13 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 		if err := send(holdfast.Directory, own.ID, &command.AssignEvent{Spec: spec.Deleted()}); err == nil {
 			t.Error("the name of an event that still exists was freed")
 		}
-		plan, err := other.PlanEvent(t.Context(), draft("own", "acme"))
+		plan, err := eventplan.Preview(t.Context(), other, draft("own", "acme"))
 		if err != nil || plan.Refusal == nil || plan.Refusal.Field != "organization" {
 			t.Errorf("the plan for another organization has the refusal %v, %v", plan.Refusal, err)
 		}
 
-		must(t, other.DeleteEvent(t.Context(), own.EventRef))
-		_, err = acme.ApplyEvent(t.Context(), draft("own", "acme"))
+		must(t, eventplan.Delete(t.Context(), other, own.EventRef))
+		_, err = eventplan.Put(t.Context(), acme, draft("own", "acme"))
 		must(t, err)
 	})
 }

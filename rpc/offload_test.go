@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
@@ -32,10 +34,10 @@ func soldAndClosed(
 		must(t, err)
 		orders = append(orders, o)
 	}
-	if err := c.OffloadEvent(ctx, event); !errors.Is(err, holdfast.EventNotFinished) {
+	if err := admin.Of(c).OffloadEvent(ctx, event); !errors.Is(err, holdfast.EventNotFinished) {
 		t.Fatalf("the offload of an open sale: %v", err)
 	}
-	must(t, c.CloseSale(ctx, event))
+	must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}))
 	return event, orders
 }
 
@@ -65,7 +67,7 @@ func TestEveryReadOfAnOffloadedEventIsAnsweredAsBefore(t *testing.T) {
 		for _, read := range query.All() {
 			answers[read], reasons[read] = ask(read)
 		}
-		must(t, c.OffloadEvent(ctx, event))
+		must(t, admin.Of(c).OffloadEvent(ctx, event))
 		time.Sleep(time.Second)
 		// These show a revision, a clock, or the offload itself.
 		differs := map[*query.Row]bool{
@@ -115,22 +117,24 @@ func TestClientsDoNotNoticeAnOffload(t *testing.T) {
 			}
 		}()
 		offload := func() {
-			must(t, c.OffloadEvent(ctx, event))
+			must(t, admin.Of(c).OffloadEvent(ctx, event))
 			time.Sleep(2 * time.Second)
 		}
 
 		offload()
-		refund := client.RefundRequest{Event: event, Order: orders[0].ID, All: true, ReturnSeats: true,
-			Reason: holdfast.RefundBuyer, ManualReference: "cash", IdempotencyKey: "once"}
-		_, err := c.Refund(ctx, refund)
-		must(t, err)
+		refund := func() error {
+			head := command.Header{IdempotencyKey: holdfast.IdempotencyKey{1}}
+			return conn.Of(c).Send(ctx, event, &command.Refund{Header: head, Order: orders[0].ID, ReturnSeats: true,
+				Reason: holdfast.RefundBuyer, ManualReference: "cash"})
+		}
+		must(t, refund())
 		must(t, <-freed)
 		offload()
-		_, err = c.Refund(ctx, refund) // without its key, the order would have no seat left to refund
-		must(t, err)
+		must(t, refund()) // without its key, the order would have no seat left to refund
 
 		for range 2 { // there and back again
 			offload()
+			var err error
 			event, err = admin.Of(c).MoveEvent(ctx, event, 3-event.Shard)
 			must(t, err)
 		}

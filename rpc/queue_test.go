@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -26,23 +27,20 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
-		applied, err := c.ApplyEvent(
-			ctx,
-			eventspec.Spec{
-				Name:     "night",
-				Title:    "Night",
-				Currency: "eur",
-				Tiers:    []eventspec.Tier{{Name: "all"}},
-				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
-				Queue: eventspec.QueueRules{
-					Enabled: true,
-					OpensMs: at(5 * time.Second),
-					DrawMs:  at(10 * time.Second),
-					SaleMs:  at(15 * time.Second),
-					Ceiling: 10,
-				},
+		applied, err := eventplan.Put(ctx, c, eventspec.Spec{
+			Name:     "night",
+			Title:    "Night",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "all"}},
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
+			Queue: eventspec.QueueRules{
+				Enabled: true,
+				OpensMs: at(5 * time.Second),
+				DrawMs:  at(10 * time.Second),
+				SaleMs:  at(15 * time.Second),
+				Ceiling: 10,
 			},
-		)
+		})
 		must(t, err)
 		event := applied.EventRef
 		time.Sleep(6 * time.Second)
@@ -122,19 +120,16 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
-		applied, err := c.ApplyEvent(
-			ctx,
-			eventspec.Spec{
-				Name:     "night",
-				Title:    "Night",
-				Currency: "eur",
-				Tiers:    []eventspec.Tier{{Name: "all"}},
-				Sections: []eventspec.Section{
-					{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000},
-				},
-				Queue: eventspec.QueueRules{Enabled: true},
+		applied, err := eventplan.Put(ctx, c, eventspec.Spec{
+			Name:     "night",
+			Title:    "Night",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "all"}},
+			Sections: []eventspec.Section{
+				{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10_000},
 			},
-		)
+			Queue: eventspec.QueueRules{Enabled: true},
+		})
 		must(t, err)
 		report := query.LatencyReport{
 			Event:           applied.EventRef,
@@ -144,9 +139,9 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			OrdersPerMinute: 60,
 		}
 		err = errors.Join(
-			c.OpenQueue(ctx, report.Event),
-			c.Draw(ctx, report.Event, holdfast.BeaconRound{}),
-			c.OpenSale(ctx, report.Event),
+			queue.Open(ctx, c, report.Event),
+			conn.Of(c).Send(ctx, report.Event, &command.Draw{}),
+			conn.Of(c).Send(ctx, report.Event, &command.SetSale{State: holdfast.SaleOpen}),
 		)
 		if _, failed := conn.Of(c).Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil ||
 			failed != nil {

@@ -9,8 +9,11 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -33,7 +36,7 @@ func TestEveryQuota(t *testing.T) {
 			g, ctx := guard(t, s), t.Context()
 			grow := func(organization string) func(n int) error {
 				c := g.staff(holdfast.User{Organization: organization, Mail: owner.Mail, Role: holdfast.RoleOwner})
-				first, err := c.ApplyEvent(ctx, fieldOf(organization, organization, 1))
+				first, err := eventplan.Put(ctx, c, fieldOf(organization, organization, 1))
 				must(t, err)
 				return func(n int) (err error) {
 					spec := fieldOf(organization, fmt.Sprint(organization, n), 1)
@@ -42,19 +45,16 @@ func TestEveryQuota(t *testing.T) {
 						spec.Details.Picture = eventspec.Picture{Hash: [32]byte{byte(n)}, Width: 1, Height: 1}
 						fallthrough
 					case "events", "event-bytes":
-						_, err = c.ApplyEvent(ctx, spec)
+						_, err = eventplan.Put(ctx, c, spec)
 					case "seats":
-						_, err = c.ApplyEvent(ctx, fieldOf(organization, organization, uint32(1+n)))
+						_, err = eventplan.Put(ctx, c, fieldOf(organization, organization, uint32(1+n)))
 					case "access-codes":
-						err = c.PutCodes(ctx, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
+						err = accesscode.PutHashes(ctx, c, first.EventRef, eventspec.CodeScope{}, holdfast.AccessCode{byte(n)})
 					case "users":
-						err = c.PutUser(
-							ctx,
-							holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"),
-								Role: holdfast.RoleViewer},
-						)
+						err = conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: organization, Mail: fmt.Sprint(n, "@example.org"),
+							Role: holdfast.RoleViewer}})
 					case "commands-per-minute":
-						err = c.OpenSale(ctx, first.EventRef)
+						err = conn.Of(c).Send(ctx, first.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 					default:
 						t.Fatalf("this test cannot use up the quota %s", quota.Name)
 					}
@@ -63,11 +63,11 @@ func TestEveryQuota(t *testing.T) {
 			}
 			acme, other := grow("acme"), grow("other")
 			must(t, acme(1))
-			usage, err := g.operator.Organizations(ctx, "acme")
+			usage, err := admin.Of(g.operator).Organizations(ctx, "acme")
 			must(t, err)
 			o := usage[0].Organization
 			*quota.Of(&o.Quotas) = max(*quota.Of(&usage[0].Used), 1)
-			must(t, g.operator.PutOrganization(ctx, o))
+			must(t, admin.Of(g.operator).PutOrganization(ctx, o))
 			time.Sleep(4 * time.Minute) // the commands so far drain at the new rate
 			must(t, acme(1))            // it needs nothing more, or the one command of this minute
 			if err := acme(
@@ -78,7 +78,7 @@ func TestEveryQuota(t *testing.T) {
 			}
 			must(t, errors.Join(other(1), other(2)))
 			*quota.Of(&o.Quotas) *= 10
-			must(t, g.operator.PutOrganization(ctx, o))
+			must(t, admin.Of(g.operator).PutOrganization(ctx, o))
 			time.Sleep(time.Second)
 			must(t, acme(2))
 		})
@@ -89,10 +89,7 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		g, ctx := guard(t, s), t.Context()
 		c := g.staff(owner)
-		if _, err := c.ApplyEvent(
-			ctx,
-			fieldOf("acme", "huge", holdfast.UnitsPerEventMax),
-		); !errors.Is(
+		if _, err := eventplan.Put(ctx, c, fieldOf("acme", "huge", holdfast.UnitsPerEventMax)); !errors.Is(
 			err,
 			holdfast.Denied,
 		) {
@@ -100,7 +97,7 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		}
 		must(
 			t,
-			g.operator.PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}),
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}),
 		)
 
 		// The shard keeps the places of a section that is replaced during the sale.
@@ -110,15 +107,15 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		must(t, err)
 		for i := range 4 {
 			spec.Sections[0].Name = fmt.Sprint("floor-", i)
-			_, _ = c.ApplyEvent(ctx, spec)
+			_, _ = eventplan.Put(ctx, c, spec)
 		}
 		var creating sync.WaitGroup
 		for i := range 12 { // on several streams, and several in one batch
 			c := []*client.Client{c, g.staff(owner)}[i%2]
-			creating.Go(func() { _, _ = c.ApplyEvent(ctx, fieldOf("acme", fmt.Sprint("small-", i), 15)) })
+			creating.Go(func() { _, _ = eventplan.Put(ctx, c, fieldOf("acme", fmt.Sprint("small-", i), 15)) })
 		}
 		creating.Wait()
-		if usage, err := c.Organizations(ctx, ""); err != nil || len(usage) != 1 || usage[0].Used.Seats > 100 {
+		if usage, err := admin.Of(c).Organizations(ctx, ""); err != nil || len(usage) != 1 || usage[0].Used.Seats > 100 {
 			t.Errorf("%+v, %v", usage, err)
 		}
 	})
@@ -130,22 +127,16 @@ func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 		c := g.staff(owner)
 		must(
 			t,
-			g.operator.PutOrganization(
-				ctx,
-				holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}},
-			),
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}),
 		)
 		must(
 			t,
-			g.operator.PutOrganization(
-				ctx,
-				holdfast.Organization{Name: "other", PaymentAccounts: []string{"acct_other"}},
-			),
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "other", PaymentAccounts: []string{"acct_other"}}),
 		)
 		apply := func(c *client.Client, name, account string) error {
 			spec := fieldOf("acme", name, 9)
 			spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: account}
-			_, err := c.ApplyEvent(ctx, spec)
+			_, err := eventplan.Put(ctx, c, spec)
 			return err
 		}
 		must(t, apply(c, "own", "acct_acme"))

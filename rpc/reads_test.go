@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	engine "github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -95,7 +96,7 @@ func hallOf(organization string) eventspec.Spec {
 // asUser gives a user a role, and returns a context whose calls act for that user.
 func (g *guarded) asUser(signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
 	t, user := g.t, holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r}
-	must(t, g.operator.PutUser(t.Context(), user))
+	must(t, engine.Of(g.operator).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
 	token, _, err := signer.SignUser(user)
 	must(t, err)
 	return metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer "+token)
@@ -142,7 +143,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		must(t, err)
 		sold := h.ID
 		must(t, person.StoreOf(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
-		must(t, c.PutUser(ctx, holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}))
+		must(t, engine.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}}))
 		frontend := g.identity(g.authority, identity.Settlement)
 		conn, user := g.conn(
 			g.options(frontend.ClientCredentials())...), g.asUser(
@@ -290,7 +291,7 @@ func TestEveryReadFollowsAMovedEvent(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
 		c, conn := s.client(), s.conn("n1")
 		event := s.onSale(c, concert(10))
-		must(t, c.PauseSale(t.Context(), event))
+		must(t, engine.Of(c).Send(t.Context(), event, &command.SetSale{State: holdfast.SalePaused}))
 		_, err := admin.Of(c).MoveEvent(t.Context(), event, 3-event.Shard)
 		must(t, err)
 		for _, read := range query.All() {

@@ -245,26 +245,28 @@ func testPayments(t *testing.T, w *wire) {
 	if err := w.client.ReportEffect(t.Context(), long); err != nil {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
-	seatsOrAll := func(q client.RefundRequest) client.RefundRequest {
-		if q.Owed = q.Owed && !q.All; q.Owed { // it excludes tickets and an amount
-			q.ReturnSeats, q.Amount = false, holdfast.Money{}
-		}
-		if q.All || !q.ReturnSeats { // without All, this refunds an amount and no ticket
-			q.Seats = nil
-		}
-		return q
+	type refund struct {
+		Event  holdfast.EventRef
+		Refund command.Refund
 	}
-	claims(t, w, func(c *client.Client, ctx context.Context, q client.RefundRequest) (client.Refunded, error) {
-		return c.Refund(ctx, seatsOrAll(q))
-	}, func(q client.RefundRequest) command.Command {
-		q = seatsOrAll(q)
-		header := keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.Refund](),
-			holdfast.BuyerID(q.Order), q.Order.Hold())
-		return &command.Refund{Header: header, Order: q.Order, Reason: q.Reason,
-			ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
-			NoTickets: !q.All && len(q.Seats) == 0}
-	}, func(_ client.RefundRequest, d decided) client.Refunded {
-		return client.Refunded{State: d.Result.OrderState, Effect: d.Result.Effect, LogPosition: d.LogPosition}
+	refundOf := func(q refund) *command.Refund {
+		q.Refund.Event = q.Event.ID
+		if q.Refund.NoTickets { // it excludes these
+			q.Refund.Seats = nil
+			q.Refund.ReturnSeats = false
+		}
+		return &q.Refund
+	}
+	type refunded struct {
+		State       holdfast.OrderState
+		Effect      holdfast.EffectID
+		LogPosition holdfast.LogPosition
+	}
+	claims(t, w, func(c *client.Client, ctx context.Context, q refund) (refunded, error) {
+		result, err := conn.Of(c).Submit(ctx, q.Event, refundOf(q))
+		return refunded{result.OrderState, result.Effect, result.LogPosition}, err
+	}, func(q refund) command.Command { return refundOf(q) }, func(_ refund, d decided) refunded {
+		return refunded{d.Result.OrderState, d.Result.Effect, d.LogPosition}
 	})
 	claims(t, w, plain((*client.Client).ReportDispute), func(q client.DisputeRequest) command.Command {
 		return &command.Dispute{
@@ -284,14 +286,17 @@ func testPayments(t *testing.T, w *wire) {
 			ErrorCode:     q.Code,
 		}
 	}, nothing)
-	claims(t, w, plain((*client.Client).ReseatOrder), func(q client.ReseatRequest) command.Command {
-		return &command.ReseatOrder{
-			Header: head(q.CommandID, q.Event),
-			Order:  q.Order,
-			From:   q.From,
-			To:     q.To,
-			Block:  q.Block,
-		}
+	type reseat struct {
+		Event    holdfast.EventRef
+		Order    holdfast.OrderID
+		From, To []holdfast.SeatIndex
+		Block    bool
+	}
+	claims(t, w, plain(func(c *client.Client, ctx context.Context, q reseat) error {
+		return conn.Of(c).Send(ctx, q.Event, &command.ReseatOrder{Order: q.Order, From: q.From, To: q.To, Block: q.Block})
+	}), func(q reseat) command.Command {
+		return &command.ReseatOrder{Header: head(holdfast.CommandID{}, q.Event), Order: q.Order, From: q.From, To: q.To,
+			Block: q.Block}
 	}, nothing)
 	type manual struct {
 		Event     holdfast.EventRef
@@ -299,7 +304,7 @@ func testPayments(t *testing.T, w *wire) {
 		Reference string
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q manual) error {
-		return c.MarkRefunded(ctx, q.Event, q.Refund, q.Reference)
+		return conn.Of(c).Send(ctx, q.Event, &command.MarkRefunded{Effect: q.Refund, Reference: q.Reference})
 	}), func(q manual) command.Command {
 		return &command.MarkRefunded{
 			Header:    head(holdfast.CommandID{}, q.Event),
@@ -312,7 +317,7 @@ func testPayments(t *testing.T, w *wire) {
 		ID    holdfast.EffectID
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q effect) error {
-		return c.RetryEffect(ctx, q.Event, q.ID)
+		return conn.Of(c).Send(ctx, q.Event, &command.RetryEffect{Effect: q.ID})
 	}), func(q effect) command.Command {
 		return &command.RetryEffect{Header: head(holdfast.CommandID{}, q.Event), Effect: q.ID}
 	}, nothing)
@@ -345,12 +350,11 @@ func testPayments(t *testing.T, w *wire) {
 
 // testOrganizers covers the commands that change an event.
 func testOrganizers(t *testing.T, w *wire) {
-	for state, ask := range map[holdfast.SaleState]func(*client.Client, context.Context, holdfast.EventRef) error{
-		holdfast.SaleOpen: (*client.Client).OpenSale, holdfast.SalePaused: (*client.Client).PauseSale,
-		holdfast.SaleClosed: (*client.Client).CloseSale,
-	} {
+	for _, state := range []holdfast.SaleState{holdfast.SaleOpen, holdfast.SalePaused, holdfast.SaleClosed} {
 		type sale struct{ Event holdfast.EventRef }
-		claims(t, w, plain(func(c *client.Client, ctx context.Context, q sale) error { return ask(c, ctx, q.Event) }),
+		claims(t, w, plain(func(c *client.Client, ctx context.Context, q sale) error {
+			return conn.Of(c).Send(ctx, q.Event, &command.SetSale{State: state})
+		}),
 			func(q sale) command.Command {
 				return &command.SetSale{Header: head(holdfast.CommandID{}, q.Event), State: state}
 			}, nothing)
@@ -362,9 +366,9 @@ func testOrganizers(t *testing.T, w *wire) {
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q block) error {
 		if q.Unblock {
-			return c.Unblock(ctx, q.Event, q.Seats...)
+			return conn.Of(c).Send(ctx, q.Event, &command.Block{Unblock: true, Seats: q.Seats})
 		}
-		return c.Block(ctx, q.Event, q.Seats...)
+		return conn.Of(c).Send(ctx, q.Event, &command.Block{Seats: q.Seats})
 	}), func(q block) command.Command {
 		return &command.Block{Header: head(holdfast.CommandID{}, q.Event), Unblock: q.Unblock, Seats: q.Seats}
 	}, nothing)
@@ -420,7 +424,7 @@ func testQueues(t *testing.T, w *wire) {
 		Round holdfast.BeaconRound
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q round) error {
-		return c.Draw(ctx, q.Event, q.Round)
+		return conn.Of(c).Send(ctx, q.Event, &command.Draw{Beacon: q.Round})
 	}), func(q round) command.Command {
 		return &command.Draw{Header: head(holdfast.CommandID{}, q.Event), Beacon: q.Round}
 	}, nothing)
@@ -450,7 +454,7 @@ func testQueues(t *testing.T, w *wire) {
 		Value  uint32
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q change) error {
-		return c.SetQueue(ctx, q.Event, q.Change, q.Value)
+		return conn.Of(c).Send(ctx, q.Event, &command.SetQueue{Change: q.Change, Value: q.Value})
 	}), func(q change) command.Command {
 		return &command.SetQueue{Header: head(holdfast.CommandID{}, q.Event), Change: q.Change, Value: q.Value}
 	}, nothing)
@@ -459,7 +463,7 @@ func testQueues(t *testing.T, w *wire) {
 		Message string
 	}
 	claims(t, w, plain(func(c *client.Client, ctx context.Context, q message) error {
-		return c.SetQueueMessage(ctx, q.Event, q.Message)
+		return conn.Of(c).Send(ctx, q.Event, &command.SetQueue{Change: holdfast.QueueMessage, Message: q.Message})
 	}), func(q message) command.Command {
 		return &command.SetQueue{
 			Header:  head(holdfast.CommandID{}, q.Event),

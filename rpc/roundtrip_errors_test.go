@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -124,7 +125,7 @@ func testFailures(t *testing.T, w *wire) {
 	}
 }
 
-// testApply covers ApplyEvent when it updates an existing event.
+// testApply covers eventplan.Put when it updates an existing event.
 func testApply(t *testing.T, w *wire) {
 	type applied struct {
 		Spec          eventspec.Spec
@@ -165,9 +166,9 @@ func testApply(t *testing.T, w *wire) {
 			w.seen.note(reflect.ValueOf(step.wants))
 			return single(rpc.BatchResult(b, step.gives.LogPosition, step.gives.Result.Append(nil), nil)), nil
 		})
-		got, err := w.client.ApplyEvent(t.Context(), in.Spec, client.Confirm())
+		got, err := eventplan.Put(t.Context(), w.client, in.Spec, eventplan.Confirm())
 		must(t, err)
-		w.checked(t, f, got, client.Applied{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event,
+		w.checked(t, f, got, eventplan.Applied{EventRef: holdfast.EventRef{Name: in.Spec.Name, ID: in.Event,
 			Shard: in.Shard}, Version: in.Is, LogPosition: in.Last})
 	}
 }

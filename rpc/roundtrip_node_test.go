@@ -20,8 +20,10 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -94,7 +96,7 @@ func testNode(t *testing.T, w *wire) {
 func (p *shop) create(spec eventspec.Spec) {
 	for _, name := range []string{"a", "b", "c", "d", "e", "f"} {
 		spec.Name = spec.Title + name
-		applied, err := p.c.ApplyEvent(p.Context(), spec)
+		applied, err := eventplan.Put(p.Context(), p.c, spec)
 		must(p, err)
 		if p.event = applied.EventRef; p.event.Shard == 2 && p.event.ID > 2 {
 			return
@@ -136,7 +138,7 @@ func (p *shop) sale() {
 		HoldRules: eventspec.HoldRules{ManyOpenHolds: true, SkipCoolDown: true},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 50,
 			Promos: []eventspec.Promo{{Code: promo, AmountMinor: 300}}}})
-	must(p, c.OpenSale(ctx, p.event))
+	must(p, conn.Of(c).Send(ctx, p.event, &command.SetSale{State: holdfast.SaleOpen}))
 	hold := func(count uint8) holdfast.Hold {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: p.event, Buyer: anna,
 			Selections: []client.Selection{client.General{Count: int(count)}}})
@@ -199,23 +201,23 @@ func (p *shop) sale() {
 		return readAt(p.event, machine(p, order), at)
 	})
 	same(p, func(o ...client.ReadOption) (holdfast.Order, error) {
-		return c.OrderByCode(ctx, p.event, machine(p, order).Code, o...)
+		return conn.Ask(ctx, c, p.event, query.OrderByCode, query.OrderCodeRequest{Code: machine(p, order).Code}, conn.ReadOptions(o)...)
 	}, func(o holdfast.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) holdfast.Order {
 		return readAt(p.event, machine(p, order), at)
 	})
-	if _, err := c.OrderByCode(ctx, p.event, 1); !errors.Is(err, holdfast.NotFound) {
+	if _, err := conn.Ask(ctx, c, p.event, query.OrderByCode, query.OrderCodeRequest{Code: 1}); !errors.Is(err, holdfast.NotFound) {
 		p.Errorf("an unused order code reads %v", err)
 	}
-	goodwill := client.RefundRequest{Event: p.event, Order: sold[0].ID.Order(), Reason: holdfast.RefundOrganizer,
+	goodwill := command.Refund{NoTickets: true, Order: sold[0].ID.Order(), Reason: holdfast.RefundOrganizer,
 		Amount: holdfast.Money{AmountMinor: 7, Currency: sold[0].Amount.Currency}}
-	if v, err := c.PreviewRefund(ctx, goodwill); err != nil || v.Entry.Amounts().Total() != -7 || len(v.Tickets) > 0 {
+	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Entry.Amounts().Total() != -7 || len(v.Tickets) > 0 {
 		p.Errorf("the preview of goodwill is %+v, %v", v, err)
 	}
 	goodwill.Amount.AmountMinor = 1 << 40
-	if v, err := c.PreviewRefund(ctx, goodwill); err != nil || v.Refused != holdfast.RefundTooLarge {
+	if v, err := conn.Ask(ctx, c, p.event, query.RefundPreview, goodwill); err != nil || v.Refused != holdfast.RefundTooLarge {
 		p.Errorf("the preview of too large a refund is %+v, %v", v, err)
 	}
-	if found, err := collect(c.OrdersWithCode(ctx, p.event, holdfast.AccessCode{99}), 9); err != nil || len(found) > 0 {
+	if found, err := collect(conn.Items(ctx, c, p.event, query.Orders, query.OrdersRequest{Code: new(holdfast.AccessCode{99})}), 9); err != nil || len(found) > 0 {
 		p.Errorf("orders with an unused code: %v, %v", found, err)
 	}
 	same(p, func(o ...client.ReadOption) ([]holdfast.Order, error) {

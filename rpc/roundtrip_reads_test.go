@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/rpc"
 	"github.com/holdfast-db/holdfast/rpc/api"
@@ -34,7 +35,7 @@ func testReads(t *testing.T, w *wire) {
 			request, answer := reflect.New(read.Request), reflect.New(read.Answer)
 			f.fill(request.Elem())
 			f.fill(answer.Elem())
-			if q, ok := request.Interface().(*query.RefundRequest); ok && q.NoTickets {
+			if q, ok := request.Interface().(*command.Refund); ok && q.NoTickets {
 				q.Seats, q.ReturnSeats = nil, false // they exclude each other
 			}
 			if q, ok := request.Interface().(*query.PeriodRequest); ok {

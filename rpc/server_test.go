@@ -21,7 +21,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -99,27 +101,24 @@ func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c, ctx := s.client(), t.Context()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
-		event, err := c.ApplyEvent(
-			ctx,
-			eventspec.Spec{
-				Name:     "show",
-				Title:    "Show",
-				Currency: "eur",
-				Tiers:    []eventspec.Tier{{Name: "one"}},
-				Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
-				Details: eventspec.Details{
-					Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9},
-				},
+		event, err := eventplan.Put(ctx, c, eventspec.Spec{
+			Name:     "show",
+			Title:    "Show",
+			Currency: "eur",
+			Tiers:    []eventspec.Tier{{Name: "one"}},
+			Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}},
+			Details: eventspec.Details{
+				Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9},
 			},
-		)
+		})
 		must(t, err)
 		if _, err := c.Picture(ctx, event.EventRef); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("a picture that is not stored: %v", err)
 		}
-		if err := c.PutPicture(ctx, event.EventRef, picture[1:]); !errors.Is(err, holdfast.EventChanged) {
+		if err := conn.Of(c).Send(ctx, event.EventRef, &command.PutPicture{Data: picture[1:]}); !errors.Is(err, holdfast.EventChanged) {
 			t.Errorf("another picture: %v", err)
 		}
-		must(t, c.PutPicture(ctx, event.EventRef, picture))
+		must(t, conn.Of(c).Send(ctx, event.EventRef, &command.PutPicture{Data: picture}))
 		if stored, err := c.Picture(ctx, event.EventRef); err != nil || !bytes.Equal(stored, picture) {
 			t.Errorf("%d bytes, %v", len(stored), err)
 		}

@@ -10,9 +10,13 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -96,7 +100,7 @@ func (c *Cluster) Client(role identity.Role, opts ...client.Option) *client.Clie
 func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Client {
 	operator := c.Client(identity.Operator)
 	defer operator.Close()
-	if err := operator.PutUser(context.Background(), user); err != nil {
+	if err := conn.Of(operator).SubmitToDirectory(context.Background(), &command.PutUser{User: user}); err != nil {
 		panic(err)
 	}
 	signer := c.identity(identity.Settlement)
@@ -105,6 +109,12 @@ func (c *Cluster) Staff(user holdfast.User, opts ...client.Option) *client.Clien
 		return token, err
 	})
 	return c.Client(identity.Settlement, append([]client.Option{token}, opts...)...)
+}
+
+// Organizer returns a caller for the operations of package organizer, which executes them in this process with an
+// operator's rights. It has no secrets, so operations on buyers' names and on ticket codes fail.
+func (c *Cluster) Organizer() organizer.Caller {
+	return operation.New(operation.Config{DataClient: c.Client(identity.Operator), Now: c.Now}).AsOperator("")
 }
 
 // LoadEvent creates an event and opens its sale, as an operator. It panics if the cluster refuses the event.
@@ -118,6 +128,13 @@ func (c *Cluster) Now() time.Time { return c.cluster.Wall() }
 // Advance lets d pass in the cluster. When it returns, holds have expired and sales have opened as they would have in
 // that time. While anything waits to expire, an hour takes some tenths of a second.
 func (c *Cluster) Advance(d time.Duration) { c.cluster.Advance(d) }
+
+// DrawQueue runs the lottery of an event's waiting room. It panics unless the queue is open.
+func (c *Cluster) DrawQueue(event holdfast.EventRef) {
+	operator := c.Client(identity.Operator)
+	defer operator.Close()
+	must(conn.Of(operator).Send(context.Background(), event, &command.Draw{}))
+}
 
 // AdvanceQueue admits up to count visitors from an event's waiting room. It panics unless the queue has been drawn and
 // the sale is open. The event must be one that the cluster returned, not only a name.

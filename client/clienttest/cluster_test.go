@@ -14,6 +14,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/clienttest"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -31,7 +33,7 @@ func Example() {
 	defer cluster.Close()
 	ctx, event := context.Background(), cluster.LoadEvent(concert)
 	pause := func(who string, c *client.Client) {
-		err := c.PauseSale(ctx, event)
+		err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})
 		fmt.Printf("%s: done %t, denied %t\n", who, err == nil, errors.Is(err, holdfast.Denied))
 	}
 	staff := func(organization string, role holdfast.UserRole) *client.Client {

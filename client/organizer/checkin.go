@@ -3,6 +3,7 @@ package organizer
 import (
 	"bytes"
 	"compress/gzip"
+	"crypto/rand"
 	"encoding/json"
 	"time"
 
@@ -175,4 +176,10 @@ func ReadDoorList(file File) (list DoorList, err error) {
 		err = json.NewDecoder(r).Decode(&list)
 	}
 	return list, err
+}
+
+// NewScanID returns a random id for a scan.
+func NewScanID() (id holdfast.ScanID) {
+	rand.Read(id[:])
+	return id
 }

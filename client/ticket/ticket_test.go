@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
@@ -117,11 +118,13 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 			TicketRef: holdfast.TicketRef{Event: 7, Order: order, Check: 9, Number: 1, Version: version},
 		}
 	}
-	list, err := ticket.NewList(7, func(yield func(holdfast.DoorTicket, error) bool) {
-		yield(holdfast.DoorTicket{Ref: code(1, 0).TicketRef, Status: holdfast.TicketRefunded}, nil)
-		yield(holdfast.DoorTicket{Ref: code(2, 2).TicketRef, Status: holdfast.TicketValid, PassedOnVersion: 1}, nil)
-		yield(holdfast.DoorTicket{Ref: code(3, 0).TicketRef, Status: holdfast.TicketValid}, nil)
-	})
+	list, err := ticket.NewList(organizer.DoorList{Event: 7, Tickets: []organizer.DoorTicket{
+		{Ticket: code(1, 0).TicketRef.String(), Check: 9, Refusal: "refunded"},
+		{Ticket: code(2, 2).TicketRef.String(), Check: 9, Version: 2, PassedOnVersion: 1},
+		{Ticket: code(3, 0).TicketRef.String(), Check: 9},
+		{Ticket: code(5, 0).TicketRef.String(), Check: 9, Door: "north"},
+		{Ticket: code(6, 0).TicketRef.String(), Check: 9, Refusal: "of_a_newer_version"},
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,6 +150,8 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 		{ticket.Ticket{TicketRef: holdfast.TicketRef{Order: 4, Number: 1}}, false, holdfast.ScanUnknown},
 		{code(4, 0), false, holdfast.ScanWelcome}, // sold since
 		{code(4, 0), false, holdfast.ScanAlreadyIn},
+		{code(5, 0), false, holdfast.ScanAlreadyIn},
+		{code(6, 0), false, holdfast.ScanUnknown},
 	} {
 		if got := list.Scan(step.code, step.out, false); got != step.want {
 			t.Errorf("step %d: %s, want %s", i, got, step.want)

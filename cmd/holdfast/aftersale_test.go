@@ -24,6 +24,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
@@ -151,7 +153,7 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	s.must("event", "cancel", "gig", "--yes")
 	var p holdfast.RefundProgress
 	await(t, "the first refunds", patience, func() bool {
-		p, _ = s.client.Progress(t.Context(), client.Named("gig"))
+		p, _ = conn.Ask(t.Context(), s.client, client.Named("gig"), query.Progress, query.None{})
 		return p.Refunded > int64(orders/10)
 	})
 	must(t, s.Frontends[1].Kill())

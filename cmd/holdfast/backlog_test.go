@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
@@ -52,9 +53,9 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 		},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: localcluster.ShopAccount},
 	}
-	applied, err := c.ApplyEvent(b.Context(), spec)
+	applied, err := eventplan.Put(b.Context(), c, spec)
 	must(b, err)
-	must(b, c.OpenSale(b.Context(), applied.EventRef))
+	must(b, conn.Of(c).Send(b.Context(), applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	event := applied.EventRef
 	measureHolds(b, c, event, "nothing", 0)
 	for n := 0; n < backlog; n += 1000 {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
@@ -42,7 +41,7 @@ code, an operator needs the secret of the frontends. The command fails unless th
 		Example: "  holdfast checkin scan hamlet K7M3QXA-2 --door North",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			in.Event, in.ID = args[0], cmp.Or(in.ID, client.NewScanID().String())
+			in.Event, in.ID = args[0], cmp.Or(in.ID, organizer.NewScanID().String())
 			if _, err := holdfast.ParseTicketName(args[1]); err == nil {
 				in.Ticket = args[1]
 			} else {

@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/store/atomicfile"
 )
 
@@ -273,7 +275,7 @@ func (a *app) eachCode(ctx context.Context, event string, f func(organizer.Code)
 	if err != nil {
 		return err
 	}
-	for code, err := range c.Codes(ctx, e.EventRef) {
+	for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.None{}) {
 		if err == nil {
 			err = f(operation.NewCode(&e, code))
 		}

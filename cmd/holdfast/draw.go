@@ -17,6 +17,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 func (a *app) queueDraw() *cobra.Command {
@@ -29,7 +31,7 @@ this command works only after the fallback time.`,
 		Example: "  holdfast queue draw harbour-arena-last-night",
 		Args:    cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
-			if err := c.Draw(cmd.Context(), cli.ParseEventRef(args[0]), holdfast.BeaconRound{}); err != nil {
+			if err := conn.Of(c).Send(cmd.Context(), cli.ParseEventRef(args[0]), &command.Draw{}); err != nil {
 				return err
 			}
 			return a.printQueue(cli.Call(a.App, cmd, organizer.GetQueue, organizer.EventRef{Event: args[0]}))

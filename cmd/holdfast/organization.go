@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -62,7 +63,7 @@ func (a *app) organizationList() *cobra.Command {
 }
 
 func (a *app) listOrganizations(cmd *cobra.Command, c *client.Client, name string) error {
-	all, err := c.Organizations(cmd.Context(), name)
+	all, err := admin.Of(c).Organizations(cmd.Context(), name)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 			if args[0] == "" {
 				return console.Usage(cmd, "the name of the organization is empty")
 			}
-			current, err := c.Organizations(cmd.Context(), args[0])
+			current, err := admin.Of(c).Organizations(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -113,7 +114,7 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 					}
 				}
 			}
-			if err := c.PutOrganization(cmd.Context(), o); err != nil {
+			if err := admin.Of(c).PutOrganization(cmd.Context(), o); err != nil {
 				return err
 			}
 			return a.listOrganizations(cmd, c, o.Name)

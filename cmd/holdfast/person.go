@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -116,7 +118,7 @@ func (f eraseFlags) find(
 	}
 	for _, text := range orders {
 		if code, err := holdfast.ParseOrderCode(text); err == nil {
-			o, err := c.OrderByCode(cmd.Context(), event, code)
+			o, err := conn.Ask(cmd.Context(), c, event, query.OrderByCode, query.OrderCodeRequest{Code: code})
 			if err != nil {
 				return nil, err
 			}

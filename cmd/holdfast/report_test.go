@@ -17,6 +17,9 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -33,10 +36,10 @@ type festival struct {
 
 func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *festival {
 	masters, keysErr := person.ReadMasterKeys(keys)
-	e, err := c.ApplyEvent(tb.Context(), eventspec.Spec{Name: "fest", Organization: "acme", Currency: "eur",
+	e, err := eventplan.Put(tb.Context(), c, eventspec.Spec{Name: "fest", Organization: "acme", Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "day", PriceMinor: 49_50}},
 		Sections: []eventspec.Section{{Name: "Field", Tier: eventspec.TierOf(0), Capacity: uint32(capacity)}}})
-	must(tb, errors.Join(keysErr, err, c.OpenSale(tb.Context(), e.EventRef)))
+	must(tb, errors.Join(keysErr, err, conn.Of(c).Send(tb.Context(), e.EventRef, &command.SetSale{State: holdfast.SaleOpen})))
 	return &festival{client: c, vault: person.NewVault(masters, person.StoreOf(c)), event: e.EventRef}
 }
 
@@ -78,7 +81,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	f := newFestival(t, s.client, secret, 10)
 	must(t, f.sell(ctx))
 	for name, role := range map[string]holdfast.UserRole{"anna": holdfast.RoleOwner, "vic": holdfast.RoleViewer} {
-		must(t, s.client.PutUser(ctx, holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}))
+		must(t, conn.Of(s.client).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: name + "@example.org", Role: role}}))
 		must(t, s.login(name, name+"@example.org"))
 	}
 
@@ -128,7 +131,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	defer frontend.Close()
 	for organization, persons := range map[string]bool{"acme": true, "rival": false} {
 		eve := holdfast.User{Organization: organization, Mail: "eve@example.org", Role: holdfast.RoleOwner}
-		must(t, s.client.PutUser(ctx, eve))
+		must(t, conn.Of(s.client).SubmitToDirectory(ctx, &command.PutUser{User: eve}))
 		token, _, err := signer.SignUser(eve)
 		must(t, err)
 		user, err := conn.Of(frontend).As(token)
@@ -141,7 +144,7 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 		for _, err = range conn.Pages(ctx, c, f.event, read, query.None{}) {
 			break
 		}
-		_, salesErr := c.Sales(ctx, f.event)
+		_, salesErr := report.Sales(ctx, c, f.event)
 		if !errors.Is(err, holdfast.Denied) || errors.Is(salesErr, holdfast.Denied) != (organization == "rival") {
 			t.Errorf("an owner of %s reads orders: %v; sales: %v", organization, err, salesErr)
 		}

@@ -27,6 +27,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -283,7 +285,7 @@ func (f *serveFlags) startNode(ctx context.Context, failed func()) (stop func() 
 // awaitUsers waits until the node answers, which after a restart takes as long as it needs to read its log.
 func awaitUsers(ctx context.Context, c *client.Client) ([]holdfast.User, error) {
 	for {
-		users, err := c.Users(ctx, "")
+		users, err := conn.AskDirectory(ctx, c, query.Users, query.UsersRequest{})
 		if exitCode(err) != exitUnavailable {
 			return users, err
 		}

@@ -20,11 +20,15 @@ import (
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -125,11 +129,11 @@ func openTheatre(t *testing.T) *theatreWorld {
 	must(t, err)
 	spec := parsed.Spec
 	spec.Status = eventspec.StatusDraft
-	event, err := c.ApplyEvent(ctx, spec)
+	event, err := eventplan.Put(ctx, c, spec)
 	must(t, err)
 	codes := []holdfast.AccessCode{eventspec.AccessCodeOf("MEMBER-1"), eventspec.AccessCodeOf("MEMBER-2")}
-	must(t, c.PutCodes(ctx, event.EventRef, eventspec.CodeScope{UsesMax: 1, Phase: spec.Phases[0].Name}, codes...))
-	must(t, c.PublishEvent(ctx, event.EventRef))
+	must(t, accesscode.PutHashes(ctx, c, event.EventRef, eventspec.CodeScope{UsesMax: 1, Phase: spec.Phases[0].Name}, codes...))
+	must(t, conn.Of(c).Send(ctx, event.EventRef, &command.PublishEvent{}))
 
 	w.bank, err = sandbox.New(sandbox.Config{})
 	must(t, err)

@@ -18,6 +18,9 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -88,9 +91,9 @@ func (c *virtualCluster) openSale(name string) holdfast.EventRef {
 			{Name: "floor", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 500}}},
 		},
 	}
-	applied, err := c.client.ApplyEvent(c.t.Context(), spec)
+	applied, err := eventplan.Put(c.t.Context(), c.client, spec)
 	must(c.t, err)
-	must(c.t, c.client.OpenSale(c.t.Context(), applied.EventRef))
+	must(c.t, conn.Of(c.client).Send(c.t.Context(), applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	return applied.EventRef
 }
 

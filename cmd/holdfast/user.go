@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -130,7 +132,7 @@ func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address strin
 	if err != nil {
 		return "", "", err
 	}
-	users, err := c.Users(cmd.Context(), "")
+	users, err := conn.AskDirectory(cmd.Context(), c, query.Users, query.UsersRequest{})
 	if err != nil {
 		return "", "", err
 	}

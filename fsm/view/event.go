@@ -19,7 +19,7 @@ type Event struct {
 	// Suspended is true after a restore from a backup, until an operator resumes sales. Nothing can be held meanwhile,
 	// whatever Sale says. A watch does not report when it changes.
 	Suspended bool   `cbor:",omitzero"`
-	Version   uint32 // version of Spec; ApplyEvent increments it on each change
+	Version   uint32 // version of Spec; each change increments it
 	Revision  holdfast.Revision
 	Spec      eventspec.Spec
 	// Dates has the ids of all dates of the event's show, its own and drafts included, in rising order. It is empty if

@@ -23,8 +23,12 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -275,9 +279,9 @@ func (f checkoutFlags) withShop(ctx context.Context,
 		return err
 	}
 	defer c.Close()
-	event, err := c.ApplyEvent(ctx, file.Spec)
+	event, err := eventplan.Put(ctx, c, file.Spec)
 	if err == nil {
-		err = c.OpenSale(ctx, event.EventRef)
+		err = conn.Of(c).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 	}
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
@@ -90,11 +91,11 @@ type callerResult struct {
 
 // nextEvent creates another event, opens its sale and shuffles its seats.
 func (b *claimsLoad) nextEvent(ctx context.Context) error {
-	applied, err := b.client.ApplyEvent(ctx, benchSpec(len(b.events)+1, holdfast.UnitsPerEventMax))
+	applied, err := eventplan.Put(ctx, b.client, benchSpec(len(b.events)+1, holdfast.UnitsPerEventMax))
 	if err != nil {
 		return err
 	}
-	if err := b.client.OpenSale(ctx, applied.EventRef); err != nil {
+	if err := conn.Of(b.client).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return err
 	}
 	b.events = append(

@@ -23,7 +23,10 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/resources"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -195,9 +198,9 @@ sections:
 	if err != nil {
 		return e, nil, err
 	}
-	applied, err := c.ApplyEvent(ctx, file.Spec)
+	applied, err := eventplan.Put(ctx, c, file.Spec)
 	if err == nil {
-		err = c.OpenSale(ctx, applied.EventRef)
+		err = conn.Of(c).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 	}
 	if err == nil {
 		e, err = c.Event(ctx, applied.EventRef)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -53,12 +54,12 @@ type sample struct{ from, to time.Time }
 func (s *steadyLoad) fill(ctx context.Context) error {
 	spec := benchSpec(1, s.snapshotFlags.seats)
 	spec.HoldRules.HoldTTLMs = fillTTLMs
-	applied, err := s.client.ApplyEvent(ctx, spec)
+	applied, err := eventplan.Put(ctx, s.client, spec)
 	if err != nil {
 		return err
 	}
 	s.event = applied.EventRef
-	if err := s.client.OpenSale(ctx, s.event); err != nil {
+	if err := conn.Of(s.client).Send(ctx, s.event, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return err
 	}
 	s.seats = shuffledSeats(s.snapshotFlags.seats, rand.New(rand.NewPCG(1, 1)))

@@ -102,7 +102,7 @@ func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (
 				var scan organizer.Scan
 				scan, errs[door] = organizer.ScanTicket.Call(ctx, scanner, organizer.ScanRequest{
 					EventAction: organizer.EventAction{Event: d.event},
-					ID:          client.NewScanID().String(),
+					ID:          organizer.NewScanID().String(),
 					Code:        codes[guest],
 					Door:        fmt.Sprint("Gate ", door+1),
 				})

@@ -22,7 +22,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // These settings override the event file's rules, so that the demo's sale finishes in seconds.
@@ -284,7 +288,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 		return err
 	}
 	d.screen.log("the cluster is ready after %v", time.Since(d.started).Round(time.Millisecond))
-	applied, err := d.client.ApplyEvent(ctx, d.spec)
+	applied, err := eventplan.Put(ctx, d.client, d.spec)
 	if err != nil {
 		return err
 	}
@@ -292,14 +296,14 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 		return err
 	}
 	if file, err := d.readEvent(); err == nil && file.Picture != nil && d.spec.Details.Picture.Width > 0 {
-		if err := d.client.PutPicture(ctx, applied.EventRef, file.Picture); err != nil {
+		if err := conn.Of(d.client).Send(ctx, applied.EventRef, &command.PutPicture{Data: file.Picture}); err != nil {
 			return err
 		}
 	}
 	if err := d.blockSeats(ctx); err != nil {
 		return err
 	}
-	if err := d.client.OpenQueue(ctx, d.event.EventRef); err != nil {
+	if err := queue.Open(ctx, d.client, d.event.EventRef); err != nil {
 		return err
 	}
 	shop := localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(d.seed, d.providerLimit)}
@@ -335,7 +339,7 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 			}
 		}
 		d.blockedSeats = len(seats)
-		return d.client.Block(ctx, d.event.EventRef, seats...)
+		return conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Block{Seats: seats})
 	}
 	return nil
 }

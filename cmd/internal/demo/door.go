@@ -5,9 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file ends the demo: the buyers come to the event, and show their tickets at the doors.
@@ -46,8 +48,7 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 		return err
 	}
 	seat := orders[first].Tickets[slices.IndexFunc(orders[first].Tickets, admits)].Seat // that of codes[0]
-	if _, err := d.client.Refund(ctx, client.RefundRequest{Event: d.event.EventRef, Order: orders[first].ID,
-		Seats: []holdfast.SeatIndex{seat}, ReturnSeats: true, Reason: holdfast.RefundOrganizer}); err != nil {
+	if _, err := conn.Of(d.client).Submit(ctx, d.event.EventRef, &command.Refund{Order: orders[first].ID, Seats: []holdfast.SeatIndex{seat}, ReturnSeats: true, Reason: holdfast.RefundOrganizer}); err != nil {
 		return err
 	}
 	doors, err := crowd.OpenDoors(ctx, d.shop, d.client, &d.event, demoDoors)
@@ -71,7 +72,7 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 	if err != nil {
 		return err
 	}
-	attendance, err := d.client.Attendance(ctx, d.event.EventRef)
+	attendance, err := conn.Ask(ctx, d.client, d.event.EventRef, query.Attendance, query.None{})
 	r := &doorReport{
 		Doors:       demoDoors,
 		Guests:      len(guests.Took),

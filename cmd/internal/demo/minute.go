@@ -20,6 +20,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -249,7 +251,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldOrders > 0 {
 				// With --short, the run ends once 95% of the seats are sold, so close the queue. If that fails, the
 				// sale simply runs to its end.
-				_ = d.client.SetQueue(watching, d.event.EventRef, holdfast.QueueClose, 0)
+				_ = conn.Of(d.client).Send(watching, d.event.EventRef, &command.SetQueue{Change: holdfast.QueueClose})
 				// Wait for frontends and the CDN to see the closed queue.
 				timing.Sleep(watching, 2*time.Second)
 				d.crowd.Reload()

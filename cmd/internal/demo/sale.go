@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/crowd"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -84,10 +85,10 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 
 // openSale makes the draw, which puts the queue in random order, and then opens the sale.
 func (d *demonstration) openSale(ctx context.Context) error {
-	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
+	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
 		return err
 	}
-	if err := d.client.OpenSale(ctx, d.event.EventRef); err != nil {
+	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return err
 	}
 	d.saleOpenedAt = time.Now()

@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -60,10 +62,10 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 	if !timing.Sleep(ctx, d.prequeue) {
 		return nil
 	}
-	if err := d.client.Draw(ctx, d.event.EventRef, holdfast.BeaconRound{}); err != nil {
+	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.Draw{}); err != nil {
 		return err
 	}
-	if err := d.client.OpenSale(ctx, d.event.EventRef); err != nil {
+	if err := conn.Of(d.client).Send(ctx, d.event.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return err
 	}
 	d.screen.close()

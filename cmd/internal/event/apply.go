@@ -21,6 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file implements the commands "event plan", "event apply", "event publish" and "event delete".
@@ -114,7 +116,7 @@ func (a *app) defaultOrganization(ctx context.Context, c *client.Client, spec *e
 		spec.Organization = all[i].Organization
 		return nil
 	}
-	users, err := c.Users(ctx, "")
+	users, err := conn.AskDirectory(ctx, c, query.Users, query.UsersRequest{})
 	if len(users) > 0 &&
 		!slices.ContainsFunc(users, func(u holdfast.User) bool { return u.Organization != users[0].Organization }) {
 		spec.Organization = users[0].Organization
@@ -234,8 +236,8 @@ question at a terminal, or give --yes. If it concerns their visit, every buyer g
 
 // confirmPlans gets the confirmation of every plan that needs one, before any is applied. It returns the options for
 // each plan. A confirmation holds only for the version of the event that was planned.
-func (a *app) confirmPlans(cmd *cobra.Command, plans []eventplan.Step, yes bool) ([][]client.ChangeOption, error) {
-	options := make([][]client.ChangeOption, len(plans))
+func (a *app) confirmPlans(cmd *cobra.Command, plans []eventplan.Step, yes bool) ([][]eventplan.Option, error) {
+	options := make([][]eventplan.Option, len(plans))
 	for i, p := range plans {
 		if len(p.Impacts) == 0 {
 			continue
@@ -253,12 +255,12 @@ func (a *app) confirmPlans(cmd *cobra.Command, plans []eventplan.Step, yes bool)
 				Reason:  "people have tickets, so this needs a confirmation: " + p.Impacts[0].Text,
 			}
 		}
-		options[i] = []client.ChangeOption{client.Confirm(), client.IfVersion(p.Current.Version)}
+		options[i] = []eventplan.Option{eventplan.Confirm(), eventplan.IfVersion(p.Current.Version)}
 	}
 	return options, nil
 }
 
-func (a *app) applyStep(ctx context.Context, step *eventplan.Step, opts []client.ChangeOption) (appliedEvent, error) {
+func (a *app) applyStep(ctx context.Context, step *eventplan.Step, opts []eventplan.Option) (appliedEvent, error) {
 	c, err := a.Connect()
 	if err != nil {
 		return appliedEvent{}, err

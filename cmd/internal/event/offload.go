@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 )
 
@@ -25,7 +26,7 @@ and no open dispute. Other events of its shard pause for a moment, so do not run
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
 			if err == nil {
-				err = c.OffloadEvent(cmd.Context(), e.EventRef)
+				err = admin.Of(c).OffloadEvent(cmd.Context(), e.EventRef)
 			}
 			if err != nil {
 				return err

@@ -155,7 +155,7 @@ func (w *watchPrinter) printLine(o changesOutput) error {
 func (a *app) watchFigures(ctx context.Context, c *client.Client, event holdfast.EventRef, once bool) error {
 	var printed holdfast.Revision
 	for {
-		s, err := c.Sales(ctx, event)
+		s, err := report.Sales(ctx, c, event)
 		switch {
 		case ctx.Err() != nil:
 			return nil // Ctrl-C is the normal way to end a watch, not an error

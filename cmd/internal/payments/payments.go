@@ -388,7 +388,7 @@ func (a *app) paymentsRetry() *cobra.Command {
 			}
 			out := retriedOutput{Event: event.ID.String(), Effects: []string{}}
 			for _, id := range ids {
-				if err := c.RetryEffect(cmd.Context(), event, id); err != nil {
+				if err := conn.Of(c).Send(cmd.Context(), event, &command.RetryEffect{Effect: id}); err != nil {
 					return err
 				}
 				out.Effects = append(out.Effects, id.String())
@@ -428,7 +428,7 @@ First look at the payment provider whether the refund was made after all, so tha
 			if err != nil {
 				return err
 			}
-			if err := c.MarkRefunded(cmd.Context(), event, id, reference); err != nil {
+			if err := conn.Of(c).Send(cmd.Context(), event, &command.MarkRefunded{Effect: id, Reference: reference}); err != nil {
 				return err
 			}
 			return a.Print(markedRefundedOutput{Event: event.ID.String(), Effect: id.String(), Reference: reference})

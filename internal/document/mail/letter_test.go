@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -64,8 +63,7 @@ func TestMailsHaveTheOrganizersLookAndTranslations(t *testing.T) {
 
 func TestRefundMailNamesWhatWasRefunded(t *testing.T) {
 	s := newShop(t, anna)
-	_, err := s.client.Refund(t.Context(), client.RefundRequest{Event: s.cause.Event, Order: s.cause.Order,
-		Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{3}, ManualReference: "cash"})
+	_, err := conn.Of(s.client).Submit(t.Context(), s.cause.Event, &command.Refund{Order: s.cause.Order, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{3}, ManualReference: "cash"})
 	must(t, err)
 	eur := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: "eur"} }
 	for i, c := range []struct {

@@ -18,7 +18,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -141,7 +144,7 @@ func TestReceiptHasDateVenueAndCalendarEntry(t *testing.T) {
 	}
 	event.Spec.Details.Description = "One interval."
 	event.Spec.Details.Picture = eventspec.Picture{Hash: [32]byte{0xAB}, Width: 16, Height: 9}
-	if _, err := s.client.ApplyEvent(t.Context(), event.Spec); err != nil {
+	if _, err := eventplan.Put(t.Context(), s.client, event.Spec); err != nil {
 		t.Fatal(err)
 	}
 	must(t, s.receipts.Send(t.Context(), s.cause))
@@ -299,7 +302,7 @@ func TestReceiptErrorsAreClassified(t *testing.T) {
 
 func TestTicketsOfACancelledEventAreMarkedCancelled(t *testing.T) {
 	s := newShop(t, anna)
-	must(t, s.client.CancelEvent(t.Context(), s.cause.Event, client.Confirm()))
+	must(t, conn.Of(s.client).Send(t.Context(), s.cause.Event, &command.CancelEvent{Confirm: true}))
 	s.cause.Reason = holdfast.NotificationRefunded
 	must(t, s.receipts.Send(t.Context(), s.cause))
 	if plain, _ := parts(t, s.server.Mails()[0]); strings.Count(plain, "(cancelled)") != 2 {

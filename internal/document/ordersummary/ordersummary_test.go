@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -153,7 +154,7 @@ func TestSummary(t *testing.T) {
 		t.Errorf("its seats are %+v", s.Tickets)
 	}
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{Label: "B", First: 1, Seats: 3})
-	if _, err := c.ApplyEvent(ctx, spec); err != nil {
+	if _, err := eventplan.Put(ctx, c, spec); err != nil {
 		t.Fatal(err)
 	}
 	s, err = book.Summary(ctx, event, buy(4))

@@ -19,6 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/spreadsheet"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Random returns new codes like K7QF-2M4X-7RTC.
@@ -41,7 +43,7 @@ func Put(
 	codes []string,
 ) (int, error) {
 	revoked := map[holdfast.AccessCode]bool{}
-	for code, err := range c.Codes(ctx, event) {
+	for code, err := range conn.Items(ctx, c, event, query.Codes, query.None{}) {
 		if err != nil {
 			return 0, err
 		}
@@ -55,7 +57,7 @@ func Put(
 			hashes = append(hashes, hash)
 		}
 	}
-	return len(hashes), c.PutCodes(ctx, event, scope, hashes...)
+	return len(hashes), PutHashes(ctx, c, event, scope, hashes...)
 }
 
 // Check returns an error if a text is too short or too long for an access code.
@@ -137,7 +139,7 @@ func TermsOf(e *view.Event, code holdfast.Code) organizer.CodeTerms {
 // Groups counts an event's codes by their terms, in the order of creation. The list is not nil.
 func Groups(ctx context.Context, c *client.Client, e *view.Event) ([]organizer.CodeGroup, error) {
 	groups := []organizer.CodeGroup{}
-	for code, err := range c.Codes(ctx, e.EventRef) {
+	for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.None{}) {
 		if err != nil {
 			return nil, err
 		}

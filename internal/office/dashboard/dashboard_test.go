@@ -13,7 +13,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 const (
@@ -137,7 +139,7 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 func TestSignInByMail(t *testing.T) {
 	s := newSite(t)
 	anna := holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}
-	s.must(s.client.PutUser(t.Context(), anna))
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: anna}))
 	b := s.stranger()
 	b.post("/dashboard/signin", "mail", "").want(400, "Mail: ")
 	b.post("/dashboard/signin", "mail", "eve@example.org").want(200, "sent it a code")
@@ -159,7 +161,7 @@ func TestAccessEnds(t *testing.T) {
 	s := newSite(t)
 	owner, viewer := s.as(holdfast.RoleOwner), s.as(holdfast.RoleViewer)
 	link, stream := s.link("owner@example.org", time.Hour), viewer.get(gala+"/stream")
-	s.must(s.client.RemoveUser(t.Context(), "acme", "viewer@example.org"))
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "viewer@example.org", Role: holdfast.NoRole}}))
 	viewer.get(gala).want(401)
 	s.ahead.Add(int64(2 * time.Hour))
 	stream.streamUntil("event: denied")
@@ -188,7 +190,7 @@ func TestStreamShowsSalesAndAlerts(t *testing.T) {
 
 func TestControls(t *testing.T) {
 	s := newSite(t, func(e *eventspec.Spec) { e.Queue.Enabled = true })
-	s.must(s.client.OpenQueue(t.Context(), s.event))
+	s.must(queue.Open(t.Context(), s.client, s.event))
 	b := s.as(holdfast.RoleOwner)
 	for _, step := range []struct{ path, field, value, says, state string }{
 		{"/pause", "", "", "Resume the sale", `paused false 0 ""`},

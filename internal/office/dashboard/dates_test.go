@@ -8,6 +8,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const secondDate = "gala-2041-03-13-1930"
@@ -85,8 +87,7 @@ func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	s.must(err)
 	id, err := holdfast.ParseOrderID(path.Base(moved))
 	s.must(err)
-	_, err = s.client.Refund(s.Context(),
-		client.RefundRequest{Event: date.EventRef, Order: id, All: true, Reason: holdfast.RefundOrganizer})
+	_, err = conn.Of(s.client).Submit(s.Context(), date.EventRef, &command.Refund{Order: id, Reason: holdfast.RefundOrganizer})
 	s.must(err)
 	auditor.get(receipts).want(200, "E1-000002,credit_note,refund,E1-000001", "-25.00").lacks("E1-000003", "E2-", "E3-")
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -17,6 +18,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventexample"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -27,10 +30,7 @@ func newHamlet(t *testing.T) *browser {
 	t.Parallel()
 	s := newSite(t)
 	s.must(
-		s.client.PutOrganization(
-			t.Context(),
-			holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test"}},
-		),
+		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test"}}),
 	)
 	b := s.as(holdfast.RoleOwner)
 	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-14T19:30", "venue.name", "City Theatre",
@@ -339,10 +339,7 @@ func TestOnlyOwnersCreateEvents(t *testing.T) {
 	}
 	// This person only looks on at acme, but owns another organization.
 	s.must(
-		s.client.PutUser(
-			t.Context(),
-			holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner},
-		),
+		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner}}),
 	)
 	viewer.form("/dashboard/new/file").send("text", file+"name: mine\norganization: acme").is(422, "not an owner")
 	viewer.form("/dashboard/new/file").send("text", file+"name: gala").is(422, "nother event has")

@@ -6,8 +6,12 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // sellAtCounter sells the best seat of an event as staff.
@@ -81,13 +85,12 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	// The time zone moves west, the seller is renamed, a January order is refunded, and an event leaves memory.
 	changed := s.current().Spec
 	changed.TimeZone.Name, changed.Seller.Name = "Pacific/Honolulu", "Acme Inc"
-	_, err := s.client.ApplyEvent(t.Context(), changed, client.Confirm())
+	_, err := eventplan.Put(t.Context(), s.client, changed, eventplan.Confirm())
 	s.must(err)
-	_, err = s.client.Refund(t.Context(),
-		client.RefundRequest{Event: s.event, Order: cash, All: true, Reason: holdfast.RefundOrganizer})
+	_, err = conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: cash, Reason: holdfast.RefundOrganizer})
 	s.must(err)
-	s.must(s.client.CloseSale(t.Context(), tour))
-	s.must(s.client.OffloadEvent(t.Context(), tour))
+	s.must(conn.Of(s.client).Send(t.Context(), tour, &command.SetSale{State: holdfast.SaleClosed}))
+	s.must(admin.Of(s.client).OffloadEvent(t.Context(), tour))
 	totals("period=2051", append(january,
 		"2051,2,open,live,eur,cash,7,25.00,-25.00,0.00,0.00,0.00",
 		"2051,2,open,live,eur,cash,19,2.00,-2.00,0.00,0.00,0.00")...)

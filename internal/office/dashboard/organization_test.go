@@ -19,6 +19,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 const settings = "/dashboard/organization"
@@ -162,7 +164,7 @@ sections: [{name: Floor, tier: all, capacity: 10}]
 		want(200, "Saved")
 	events, err := s.client.Events(t.Context())
 	s.must(err)
-	s.must(s.client.PublishEvent(t.Context(), events[2].EventRef))
+	s.must(conn.Of(s.client).Send(t.Context(), events[2].EventRef, &command.PublishEvent{}))
 	s.stranger().get("/e/"+events[2].Name+"?lang=de").want(200, "Der Sturm").lacks("The Tempest")
 
 	owner.post(settings+"/webhooks", "action", "save", "url", "https://shop.example.org").want(200, events[2].Name)

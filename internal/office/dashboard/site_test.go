@@ -23,6 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -154,7 +156,7 @@ func (s *site) link(mail string, life time.Duration) string {
 
 func (s *site) signIn(u holdfast.User) *browser {
 	s.Helper()
-	s.must(s.client.PutUser(s.Context(), u))
+	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: u}))
 	b := s.stranger()
 	b.csrf = b.get(s.link(u.Mail, time.Hour)).find(`name="csrf" value="([^"]+)"`)
 	return b

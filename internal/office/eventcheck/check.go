@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Result is the result of one check.
@@ -133,7 +134,7 @@ phases:
 		if p.Audience != eventspec.ForCodes || p.Opens.UnixMs <= now.UnixMilli() {
 			continue
 		}
-		for code, err := range c.Codes(ctx, e.EventRef) {
+		for code, err := range conn.Items(ctx, c, e.EventRef, query.Codes, query.None{}) {
 			if err != nil {
 				return fmt.Sprintf("the access codes cannot be read: %v", err)
 			}

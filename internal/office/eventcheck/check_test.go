@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -66,7 +67,7 @@ func TestEachProblemIsFound(t *testing.T) {
 	var sender mail.Sender
 	problems := func() string {
 		t.Helper()
-		if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+		if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
 			t.Fatal(err)
 		}
 		e, err := c.Event(t.Context(), client.Named("gala"))
@@ -108,7 +109,7 @@ func TestCharactersThatPDFsLackAreListed(t *testing.T) {
 	c, spec := testcluster.New(t, testcluster.Config{}).Client(), gala(t)
 	for title, want := range map[string]string{"Γκαλά": "", "Gala 能": `"能"`} {
 		spec.Title = title
-		if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+		if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
 			t.Fatal(err)
 		}
 		e, err := c.Event(t.Context(), client.Named("gala"))
@@ -139,7 +140,7 @@ func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
 		{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 9}}},
 	}
 	c := cluster.Client()
-	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+	if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
 		t.Fatal(err)
 	}
 	for i, terms := range []holdfast.CodeTerms{{Phase: 2}, {Phase: 1}, {Revoked: true}} {
@@ -171,10 +172,10 @@ func (b *mailbox) Deliver(_ context.Context, m mail.Message) error {
 func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c, spec := cluster.Client(), gala(t)
-	if _, err := c.ApplyEvent(t.Context(), spec); err != nil {
+	if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.PublishEvent(t.Context(), client.Named(spec.Name)); err != nil {
+	if err := conn.Of(c).Send(t.Context(), client.Named(spec.Name), &command.PublishEvent{}); err != nil {
 		t.Fatal(err)
 	}
 	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}

@@ -1,5 +1,5 @@
-// Package eventplan works out what an event file would change, applies it, and publishes the event. The command line
-// and the frontends both use it, so that they refuse and warn of the same things.
+// Package eventplan works out what an event file would change, applies it, and publishes the event. Operations, tools and
+// tests all use it, so that they refuse and warn of the same things.
 package eventplan
 
 import (
@@ -14,14 +14,17 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // Make asks the cluster what Apply would do with this description. It changes nothing. It fails if the event was
 // described with newer time zone rules than this program has.
 func Make(ctx context.Context, c *client.Client, spec eventspec.Spec) (view.Plan, error) {
 	spec.Status = eventspec.StatusDraft
-	plan, err := c.PlanEvent(ctx, spec)
+	plan, err := Preview(ctx, c, spec)
 	if err != nil {
 		return view.Plan{}, err
 	}
@@ -89,19 +92,19 @@ func Apply(
 	ctx context.Context,
 	c *client.Client,
 	f eventfile.File,
-	opts ...client.ChangeOption,
-) (client.Applied, error) {
+	opts ...Option,
+) (Applied, error) {
 	if len(f.Dates) > 0 {
-		return client.Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
+		return Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
 			Message: "this takes the file of a single event; nothing was changed"}
 	}
 	f.Spec.Status = eventspec.StatusDraft
-	applied, err := c.ApplyEvent(ctx, f.Spec, opts...)
+	applied, err := Put(ctx, c, f.Spec, opts...)
 	if err != nil || f.Picture == nil {
 		return applied, err
 	}
 	if _, err = c.Picture(ctx, applied.EventRef); errors.Is(err, holdfast.NotFound) {
-		err = c.PutPicture(ctx, applied.EventRef, f.Picture)
+		err = conn.Of(c).Send(ctx, applied.EventRef, &command.PutPicture{Data: f.Picture})
 	}
 	return applied, err
 }
@@ -114,10 +117,10 @@ func Publish(ctx context.Context, c *client.Client, event holdfast.EventRef) (vi
 		err = eventcheck.Payable(&e.Spec, e.PaymentAccounts, false)
 	}
 	if err == nil && len(e.Dates) > 0 { // an apply may have been interrupted before it had copied all codes
-		err = c.InheritCodes(ctx, event)
+		err = accesscode.Inherit(ctx, c, event)
 	}
 	if err == nil {
-		err = c.PublishEvent(ctx, event)
+		err = conn.Of(c).Send(ctx, event, &command.PublishEvent{})
 	}
 	if err != nil {
 		return view.Event{}, err

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
 )
 
 // A Step is what a file does to one event.
@@ -27,13 +28,13 @@ type Step struct {
 func (s *Step) Deletes() bool { return s.Next.Status == eventspec.StatusDeleted }
 
 // Apply carries out the step. It is safe to repeat after an error.
-func (s *Step) Apply(ctx context.Context, c *client.Client, opts ...client.ChangeOption) (client.Applied, error) {
+func (s *Step) Apply(ctx context.Context, c *client.Client, opts ...Option) (Applied, error) {
 	if s.Deletes() {
-		return client.Applied{EventRef: s.Current.EventRef}, c.DeleteEvent(ctx, s.Current.EventRef)
+		return Applied{EventRef: s.Current.EventRef}, Delete(ctx, c, s.Current.EventRef)
 	}
 	applied, err := Apply(ctx, c, s.File, opts...)
 	if err == nil && s.IsNew() && s.Next.Details.Show != "" {
-		err = c.InheritCodes(ctx, applied.EventRef)
+		err = accesscode.Inherit(ctx, c, applied.EventRef)
 	}
 	return applied, err
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file has the changes of an event that mail all its buyers, and their previews.
@@ -75,7 +77,7 @@ func newVenue(in *organizer.VenueChange) eventspec.Venue {
 // in copies of the event and of that order.
 func (c *Call) announcement(reason holdfast.NotificationReason, change string,
 	pretend func(*eventspec.Spec, *holdfast.Order)) (out organizer.Announcement, err error) {
-	affected, err := c.Client.Affected(c, c.Event.EventRef)
+	affected, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Affected, query.None{})
 	out = organizer.Announcement{Change: change, Orders: affected.Orders, Mails: affected.Mails}
 	if reason == holdfast.NotificationEventCancelled {
 		out.Refund = &holdfast.Money{AmountMinor: affected.RefundMinor, Currency: c.Event.Spec.Currency}

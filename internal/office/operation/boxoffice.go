@@ -2,7 +2,6 @@ package operation
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,15 +15,29 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 func init() {
 	handle(organizer.Sell, sell)
-	handleChange(organizer.MarkInvoicePaid, settleInvoice((*client.Client).MarkInvoicePaid), showOrder)
-	handleChange(organizer.CancelInvoice, settleInvoice((*client.Client).CancelInvoice), showOrder)
+	handleChange(organizer.MarkInvoicePaid, func(c *Call, in *organizer.OrderAction) error {
+		o, err := c.Order(in.Order)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.MarkInvoicePaid{Order: o.ID})
+	}, showOrder)
+	handleChange(organizer.CancelInvoice, func(c *Call, in *organizer.OrderAction) error {
+		o, err := c.Order(in.Order)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.CancelInvoice{Order: o.ID})
+	}, showOrder)
 	handle(organizer.GetTakings, takings)
 }
 
@@ -193,18 +206,6 @@ func describeQuestion(q eventspec.Question) string {
 	return fmt.Sprintf("%s: %s (%s)", q.Name, q.Label, form)
 }
 
-func settleInvoice(
-	send func(*client.Client, context.Context, holdfast.EventRef, holdfast.OrderID) error,
-) func(*Call, *organizer.OrderAction) error {
-	return func(c *Call, in *organizer.OrderAction) error {
-		o, err := c.Order(in.Order)
-		if err != nil {
-			return err
-		}
-		return send(c.Client, c, c.Event.EventRef, o.ID)
-	}
-}
-
 func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err error) {
 	day, err := time.Parse(time.DateOnly, in.Day)
 	if err != nil {
@@ -228,7 +229,7 @@ func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err 
 			return out, nil
 		}
 	}
-	totals, err := c.Client.Takings(c, day, events...)
+	totals, err := report.Takings(c, c.Client, day, events...)
 	for _, total := range totals {
 		total.Cashier = apikey.AuthorLabel(total.Cashier)
 		out.Totals = append(out.Totals, total)

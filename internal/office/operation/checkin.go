@@ -6,11 +6,13 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/client/ticket"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -48,34 +50,45 @@ var VerdictTexts = map[holdfast.Verdict]VerdictText{
 }
 
 func scanTicket(c *Call, in *organizer.ScanRequest) (out organizer.Scan, err error) {
-	req := client.ScanRequest{Event: c.Event.EventRef, Door: strings.TrimSpace(in.Door), Out: in.Out,
-		Vouchers: in.Vouchers, OfflineAt: in.OfflineAt}
+	cmd := &command.Scan{Door: strings.TrimSpace(in.Door), Out: in.Out, Vouchers: in.Vouchers,
+		OfflineMs: holdfast.WallMs(in.OfflineAt)}
 	if in.ID != "" {
-		if req.ID, err = holdfast.ParseScanID(in.ID); err != nil {
+		if cmd.Scan, err = holdfast.ParseScanID(in.ID); err != nil {
 			return out, apierror.Invalid("id", "write scan_ and 32 random hex digits")
 		}
 	} else if in.IdempotencyKey != "" {
 		hash := sha256.Sum256([]byte(c.key(in.IdempotencyKey)))
-		req.ID = holdfast.ScanID(hash[:])
+		cmd.Scan = holdfast.ScanID(hash[:])
+	}
+	if cmd.Scan == (holdfast.ScanID{}) {
+		cmd.Scan = organizer.NewScanID()
 	}
 	switch {
 	case (in.Code == "") == (in.Ticket == ""):
 		return out, apierror.Invalid("code", "give either a code or the name of a ticket")
 	case in.Ticket != "":
-		if req.Ticket, err = holdfast.ParseTicketName(in.Ticket); err != nil {
+		if cmd.Ticket, err = holdfast.ParseTicketName(in.Ticket); err != nil {
 			return out, apierror.Invalid("ticket", "%v", err)
 		}
 	default:
 		var valid bool
-		if req.Ticket, valid, err = c.verify(in.Code, in.Alternative); err != nil {
+		if cmd.Ticket, valid, err = c.verify(in.Code, in.Alternative); err != nil {
 			return out, err
 		} else if !valid {
 			v := holdfast.ScanInvalid
-			return organizer.Scan{Verdict: v.String(), Message: VerdictTexts[v].Title, Door: req.Door, Out: in.Out}, nil
+			return organizer.Scan{Verdict: v.String(), Message: VerdictTexts[v].Title, Door: cmd.Door, Out: in.Out}, nil
 		}
 	}
-	scan, err := c.Client.Scan(c, req)
-	return newScan(c.Event, scan), err
+	return c.sendScan(cmd.Scan, cmd)
+}
+
+// sendScan sends a command about a scan, and returns the scan's record. With an error, the result has only the id.
+func (c *Call) sendScan(id holdfast.ScanID, cmd command.Command) (organizer.Scan, error) {
+	result, err := conn.Of(c.Client).Submit(c, c.Event.EventRef, cmd)
+	if err != nil || result.Scan == nil {
+		return newScan(c.Event, holdfast.Scan{ID: id}), err
+	}
+	return newScan(c.Event, *result.Scan), nil
 }
 
 // verify returns the ticket of the first code that has a valid signature.
@@ -113,20 +126,18 @@ func undoScan(c *Call, in *organizer.ScanRef) (organizer.Scan, error) {
 	if err != nil {
 		return organizer.Scan{}, apierror.Invalid("scan", "write scan_ and 32 hex digits")
 	}
-	scan, err := c.Client.UndoScan(c, c.Event.EventRef, id)
-	return newScan(c.Event, scan), err
+	return c.sendScan(id, &command.UndoScan{Scan: id})
 }
 
 func listScans(c *Call, in *organizer.ScansRequest) (out organizer.Scans, _ error) {
-	limit, list, skipping := cmp.Or(in.Limit, 100), c.Client.Scans, in.After != ""
+	limit := cmp.Or(in.Limit, 100)
 	if limit < 0 || limit > 10_000 {
 		return out, apierror.Invalid("limit", "it must be from 1 to 10000")
 	}
-	if in.Conflicts {
-		list = c.Client.Conflicts
-	}
+	skipping := in.After != ""
+	request := query.ScansRequest{OnlyConflicts: in.Conflicts}
 	out.Scans = []organizer.Scan{}
-	for scan, err := range list(c, c.Event.EventRef) {
+	for scan, err := range conn.Items(c, c.Client, c.Event.EventRef, query.Scans, request) {
 		switch {
 		case err != nil:
 			return organizer.Scans{}, err
@@ -146,7 +157,7 @@ func listScans(c *Call, in *organizer.ScansRequest) (out organizer.Scans, _ erro
 }
 
 func getAttendance(c *Call, _ *organizer.EventRef) (organizer.Attendance, error) {
-	a, err := c.Client.Attendance(c, c.Event.EventRef)
+	a, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Attendance, query.None{})
 	out := organizer.Attendance{Tickets: a.Tickets, Arrived: a.Arrived, Inside: a.Inside, Conflicts: a.Conflicts,
 		Doors: []organizer.DoorCount{}}
 	for _, d := range a.Doors {

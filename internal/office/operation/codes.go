@@ -30,7 +30,7 @@ func init() {
 	})
 	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
 		n := 0 // codes are never removed
-		codes, paging, err := pageOf(c.Client.Codes(c, c.Event.EventRef), in.Cursor, in.Limit, numberCursor,
+		codes, paging, err := pageOf(conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.None{}), in.Cursor, in.Limit, numberCursor,
 			func(holdfast.Code) string { n++; return fmt.Sprintf("%010d", n) })
 		list := organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
 		for _, code := range codes {
@@ -63,7 +63,7 @@ func revokeCodes(c *Call, in *organizer.CodeRevocation) (_ organizer.CodeCount, 
 			hashes[i] = eventspec.AccessCodeOf(code)
 		}
 	}
-	if err = c.Client.RevokeCodes(c, c.Event.EventRef, hashes...); errors.Is(err, holdfast.CodeInvalid) {
+	if err = accesscode.Revoke(c, c.Client, c.Event.EventRef, hashes...); errors.Is(err, holdfast.CodeInvalid) {
 		err = apierror.Invalid("codes", "the event does not have one of these codes: correct it and repeat the request")
 	}
 	return organizer.CodeCount{Codes: len(hashes)}, err

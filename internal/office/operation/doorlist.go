@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // This file makes the list with which a scanner goes on without a network.
@@ -31,7 +33,7 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 		list := organizer.DoorList{At: began.UTC(), Keys: [][]byte{signer.Public()}}
 		var tickets []holdfast.DoorTicket
 		// Other doors wait for this list too, so it goes on if this one hangs up.
-		for t, err := range c.Client.DoorList(context.WithoutCancel(c), c.Event.EventRef) {
+		for t, err := range conn.Items(context.WithoutCancel(c), c.Client, c.Event.EventRef, query.DoorList, query.None{}) {
 			if err != nil {
 				return nil, 0, err
 			}

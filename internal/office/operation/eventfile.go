@@ -108,7 +108,7 @@ func (c *Call) apply(p *filePlan, confirm bool) error {
 		if step.Untouched() {
 			continue
 		}
-		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), client.IfVersion(step.Current.Version))...)
+		applied, err := step.Apply(c, c.Client, append(confirmed(confirm), eventplan.IfVersion(step.Current.Version))...)
 		if err != nil && slices.ContainsFunc(p.steps[:i], func(s eventplan.Step) bool { return s.Changes() }) {
 			return &holdfast.Error{Kind: holdfast.Unknown, Op: "apply event", Err: err,
 				Message: "only the dates before " + step.Next.Name + " are changed: plan and apply the file again"}
@@ -226,4 +226,11 @@ func exportEvent(c *Call, _ *organizer.EventRef) (organizer.ExportedEvent, error
 	}
 	text, err := file.Format()
 	return organizer.ExportedEvent{File: string(text), Version: version}, err
+}
+
+func confirmed(yes bool) []eventplan.Option {
+	if yes {
+		return []eventplan.Option{eventplan.Confirm()}
+	}
+	return nil
 }

@@ -1,16 +1,17 @@
 package operation
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -31,10 +32,10 @@ func init() {
 		return out, err
 	})
 	handle(organizer.DeleteEvent, func(c *Call, _ *organizer.EventRef) (organizer.None, error) {
-		return organizer.None{}, c.Client.DeleteEvent(c, c.Event.EventRef)
+		return organizer.None{}, eventplan.Delete(c, c.Client, c.Event.EventRef)
 	})
 	handle(organizer.GetProgress, func(c *Call, _ *organizer.EventRef) (holdfast.RefundProgress, error) {
-		return c.Client.Progress(c, c.Event.EventRef)
+		return conn.Ask(c, c.Client, c.Event.EventRef, query.Progress, query.None{})
 	})
 	handleChange(organizer.PublishEvent, func(c *Call, _ *organizer.EventAction) error {
 		if c.namesShow {
@@ -52,27 +53,38 @@ func init() {
 		if err != nil {
 			return err
 		}
-		return c.Client.OpenSale(c, c.Event.EventRef)
+		return c.send(&command.SetSale{State: holdfast.SaleOpen})
 	}, showEvent)
 	handleChange(organizer.PauseSale, func(c *Call, _ *organizer.EventAction) error {
-		return c.Client.PauseSale(c, c.Event.EventRef)
+		return c.send(&command.SetSale{State: holdfast.SalePaused})
 	}, showEvent)
 	handleChange(organizer.CloseSale, func(c *Call, _ *organizer.EventAction) error {
-		return c.Client.CloseSale(c, c.Event.EventRef)
+		return c.send(&command.SetSale{State: holdfast.SaleClosed})
 	}, showEvent)
 	handleChange(organizer.BlockSeats, func(c *Call, in *organizer.SeatsRequest) error {
-		return c.changeSeats(in.Seats, c.Client.Block)
+		seats, err := c.seatsListed(in.Seats)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.Block{Seats: seats})
 	}, showEvent)
 	handleChange(organizer.UnblockSeats, func(c *Call, in *organizer.SeatsRequest) error {
-		return c.changeSeats(in.Seats, c.Client.Unblock)
+		seats, err := c.seatsListed(in.Seats)
+		if err != nil {
+			return err
+		}
+		return c.send(&command.Block{Unblock: true, Seats: seats})
 	}, showEvent)
 	handleChange(organizer.AllocateSeats, func(c *Call, in *organizer.AllocateRequest) error {
-		return c.changeSeats(
-			in.Seats,
-			func(ctx context.Context, event holdfast.EventRef, seats ...holdfast.SeatIndex) error {
-				return c.Client.Allocate(ctx, event, in.To, seats...)
-			},
-		)
+		seats, err := c.seatsListed(in.Seats)
+		if err != nil {
+			return err
+		}
+		to, err := c.Event.Spec.FindAllocation(in.To) // the shard needs the exact spelling
+		if err != nil {
+			return err
+		}
+		return c.send(&command.Allocate{Allocation: c.Event.Spec.AllocationName(to), Seats: seats})
 	}, showEvent)
 }
 
@@ -85,37 +97,28 @@ func showEvent[In any](c *Call, _ *In) (organizer.Event, error) {
 	return NewEvent(e), nil
 }
 
-func confirmed(yes bool) []client.ChangeOption {
-	if yes {
-		return []client.ChangeOption{client.Confirm()}
-	}
-	return nil
-}
-
 // publishDraft publishes the event if it is still a draft. This fails if the draft lacks a date or venue.
 func (c *Call) publishDraft() error {
 	if c.Event.Spec.Status != eventspec.StatusDraft {
 		return nil
 	}
-	return c.Client.PublishEvent(c, c.Event.EventRef)
+	return c.send(&command.PublishEvent{})
 }
 
-func (c *Call) changeSeats(
-	names []string,
-	change func(context.Context, holdfast.EventRef, ...holdfast.SeatIndex) error,
-) error {
+// seatsListed returns the seats of the event that the names stand for, sorted and each once.
+func (c *Call) seatsListed(names []string) ([]holdfast.SeatIndex, error) {
 	var seats []holdfast.SeatIndex
 	for _, name := range names {
 		found, err := c.Event.Layout.FindSeats(name)
 		if err != nil {
-			return apierror.Invalid("seats", "%v; nothing was changed", err)
+			return nil, apierror.Invalid("seats", "%v; nothing was changed", err)
 		}
 		if seats = append(seats, found...); len(seats) > 2*c.Event.Spec.Units()+len(names) {
-			return apierror.Invalid("seats", "the list repeats itself; nothing was changed")
+			return nil, apierror.Invalid("seats", "the list repeats itself; nothing was changed")
 		}
 	}
 	slices.Sort(seats)
-	return change(c, c.Event.EventRef, slices.Compact(seats)...)
+	return slices.Compact(seats), nil
 }
 
 func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error) {

@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 func init() { handle(organizer.GetOrderHistory, getOrderHistory) }
@@ -18,7 +20,7 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 	if err != nil {
 		return out, err
 	}
-	entries, err := c.Client.OrderHistory(c, c.Event.EventRef, o.ID)
+	entries, err := conn.Ask(c, c.Client, c.Event.EventRef, query.OrderHistory, query.OrderRequest{Order: o.ID})
 	for _, x := range entries {
 		entry := organizer.HistoryEntry{
 			At:     x.At.UTC(),

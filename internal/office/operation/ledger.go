@@ -5,7 +5,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
@@ -14,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -26,8 +26,8 @@ func init() {
 
 // ledgerRequest names the caller's organization, because an operator's client sees all, and so does a user's in a
 // cluster without certificates.
-func (c *Call) ledgerRequest(in *organizer.LedgerRequest) client.LedgerRequest {
-	return client.LedgerRequest{Period: holdfast.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
+func (c *Call) ledgerRequest(in *organizer.LedgerRequest) query.PeriodRequest {
+	return query.PeriodRequest{Period: holdfast.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
 }
 
 func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err error) {
@@ -36,7 +36,7 @@ func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err 
 		return out, err
 	}
 	defer free()
-	ledger, err := c.Client.Ledger(c, c.ledgerRequest(in))
+	ledger, err := report.Ledger(c, c.Client, c.ledgerRequest(in))
 	if err != nil {
 		return out, err
 	}
@@ -77,7 +77,7 @@ func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	all := c.Client.Receipts(c, c.ledgerRequest(&in.LedgerRequest))
+	all := report.Receipts(c, c.Client, c.ledgerRequest(&in.LedgerRequest))
 	return TableFile("receipts-"+in.Period, format, report.ReceiptTable(all)), nil
 }
 

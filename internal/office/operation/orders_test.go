@@ -14,7 +14,11 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/office/accesscode"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -73,7 +77,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 	e := must(c.Event(ctx, event))
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
-	must(0, c.PutCodes(ctx, event, eventspec.CodeScope{}, code))
+	must(0, accesscode.PutHashes(ctx, c, event, eventspec.CodeScope{}, code))
 	meal, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 0, Value: "fish"}})
 	for i, p := range []person.Person{{Name: "Jürgen Großmann", Mail: "jg@exmaple.org", Answers: meal}, {Name: "Zoë O’Neill", Mail: "zoe@example.org"}} {
 		buyer := holdfast.BuyerID{byte(1 + i)}
@@ -206,8 +210,8 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	d, _, withCheckout := newDesk(t)
 	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
 	spec.Name, spec.PaymentRules = "counter", eventspec.PaymentRules{}
-	counter := must(c.ApplyEvent(ctx, spec)).EventRef
-	must(0, c.OpenSale(ctx, counter))
+	counter := must(eventplan.Put(ctx, c, spec)).EventRef
+	must(0, conn.Of(c).Send(ctx, counter, &command.SetSale{State: holdfast.SaleOpen}))
 	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))
 	defer closed.Close()
 	for _, e := range []view.Event{withCheckout, must(c.Event(ctx, counter))} {

@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 func TestNewDate(t *testing.T) {
@@ -44,5 +46,26 @@ func TestNewDate(t *testing.T) {
 		if to := must(parseNewDate(organizer.Postponement{Starts: c.newStart}, &spec, now)); to.Ends.Format(form) != c.newEnd {
 			t.Errorf("%+v: it ends at %s", c, to.Ends.Format(form))
 		}
+	}
+}
+
+func TestPostponedTimesKeepTheirClockTime(t *testing.T) {
+	spec := eventspec.Spec{Name: "evening", Currency: "eur", Tiers: []eventspec.Tier{{Name: "free"}},
+		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 10}}}
+	spec.TimeZone.Name = "Europe/Berlin"
+	spec.Details.Starts.UnixMs = time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
+	cluster := testcluster.New(t, testcluster.Config{})
+	c := cluster.Client()
+	e := must(c.Event(t.Context(), cluster.LoadEvent(spec)))
+	at := func(hour, minute int) time.Time { return time.Date(2040, 10, 28, hour, minute, 0, 0, time.UTC) }
+	inBerlin := func(t time.Time) time.Time { return timezone.In(t.UnixMilli(), "Europe/Berlin") }
+	// The clocks go back in that night, so 02:30 occurs twice.
+	to := newDate{Doors: inBerlin(at(0, 30)), Starts: inBerlin(at(19, 0)), Ends: at(21, 0)}
+	must(0, conn.Of(c).Send(t.Context(), e.EventRef, to.command(&e, false)))
+	d := must(c.Event(t.Context(), e.EventRef)).Spec.Details
+	if d.Doors != (eventspec.LocalTime{UnixMs: at(0, 30).UnixMilli()}) ||
+		d.Starts != (eventspec.LocalTime{UnixMs: at(19, 0).UnixMilli(), Local: "2040-10-28 20:00"}) ||
+		d.Ends != (eventspec.LocalTime{UnixMs: at(21, 0).UnixMilli()}) {
+		t.Errorf("doors %v, start %v, end %v", d.Doors, d.Starts, d.Ends)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 func init() {
@@ -14,25 +16,25 @@ func init() {
 		if err := c.publishDraft(); err != nil {
 			return err
 		}
-		return c.Client.OpenQueue(c, c.Event.EventRef)
+		return queue.Open(c, c.Client, c.Event.EventRef)
 	}, showQueue)
 	for op, change := range map[organizer.Operation[organizer.EventAction, organizer.Queue]]holdfast.QueueChange{
 		organizer.PauseQueue: holdfast.QueuePause, organizer.ResumeQueue: holdfast.QueueResume,
 		organizer.FreezeQueue: holdfast.QueueFreeze, organizer.CloseQueue: holdfast.QueueClose,
 	} {
 		handleChange(op, func(c *Call, _ *organizer.EventAction) error {
-			return c.Client.SetQueue(c, c.Event.EventRef, change, 0)
+			return c.send(&command.SetQueue{Change: change})
 		}, showQueue)
 	}
 	for op, change := range map[organizer.Operation[organizer.QueueLimit, organizer.Queue]]holdfast.QueueChange{
 		organizer.SetQueueRate: holdfast.QueueRate, organizer.SetQueueCeiling: holdfast.QueueCeiling,
 	} {
 		handleChange(op, func(c *Call, in *organizer.QueueLimit) error {
-			return c.Client.SetQueue(c, c.Event.EventRef, change, in.Value)
+			return c.send(&command.SetQueue{Change: change, Value: in.Value})
 		}, showQueue)
 	}
 	handleChange(organizer.SetQueueMessage, func(c *Call, in *organizer.QueueMessage) error {
-		return c.Client.SetQueueMessage(c, c.Event.EventRef, in.Text)
+		return c.send(&command.SetQueue{Change: holdfast.QueueMessage, Message: in.Text})
 	}, showQueue)
 }
 

@@ -3,11 +3,13 @@ package operation
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -15,61 +17,59 @@ func init() {
 	handle(organizer.PreviewRefund, previewRefund)
 	handleChange(organizer.Refund, func(c *Call, in *organizer.RefundRequest) error {
 		refund, err := c.refundOf(in)
-		if err == nil {
-			_, err = c.Client.Refund(c, refund)
+		if err != nil {
+			return err
 		}
-		return err
+		return c.send(refund)
 	}, showOrder)
 }
 
-// refundOf returns the request in the terms of the client. It reads the order only to find the tickets or seats that
-// the request names. Otherwise the shard says whether the order exists.
-func (c *Call) refundOf(in *organizer.RefundRequest) (q client.RefundRequest, err error) {
-	var o report.Order
+// refundOf returns the command for a request. It reads the order only to find the tickets or seats that the request names.
+// Otherwise the shard says whether the order exists.
+func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	named := len(in.Seats)+len(in.Tickets) > 0
+	var o report.Order
+	var err error
 	if o.ID, err = holdfast.ParseOrderID(in.Order); err != nil || named {
 		if o, err = c.Order(in.Order); err != nil {
-			return q, err
+			return nil, err
 		}
 	}
-	q = client.RefundRequest{
-		Event: c.Event.EventRef,
-		Order: o.ID,
-		All:   in.All,
-		Owed:  in.Owed,
-		ReturnSeats: !in.KeepSeats &&
-			(named || in.All),
-		Reason:          holdfast.RefundBuyer,
-		ManualReference: in.ManualReference,
-	}
+	cmd := &command.Refund{Order: o.ID, Reason: holdfast.RefundBuyer, ManualReference: in.ManualReference}
+	cmd.NoTickets = !in.All && !named
+	cmd.ReturnSeats = !cmd.NoTickets && !in.KeepSeats
 	if in.AmountMinor != nil {
-		q.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
+		cmd.Amount = holdfast.Money{AmountMinor: *in.AmountMinor, Currency: c.Event.Spec.Currency}
 	}
 	if in.Reason == holdfast.RefundOrganizer.String() {
-		q.Reason = holdfast.RefundOrganizer
+		cmd.Reason = holdfast.RefundOrganizer
 	}
 	switch {
-	case in.Reason != "" && in.Reason != q.Reason.String():
+	case in.Reason != "" && in.Reason != cmd.Reason.String():
 		err = apierror.Invalid("reason", "it is buyer or organizer, not %q", in.Reason)
-	case in.All && named,
-		len(in.Seats) > 0 && len(in.Tickets) > 0,
-		!in.All && !named && in.AmountMinor == nil && !in.Owed:
-		err = apierror.Invalid("tickets", "give one of all, tickets and seats, or an amount; nothing was refunded")
-	case in.AmountMinor != nil && *in.AmountMinor <= 0:
-		err = apierror.Invalid("amount_minor", "it must be more than 0; nothing was refunded")
+	case in.Owed && !cmd.PaysOutOwed():
+		err = apierror.Invalid("owed",
+			"it needs a reference, and takes neither tickets nor an amount; nothing was recorded")
+	case !in.Owed && cmd.PaysOutOwed():
+		err = apierror.Invalid("tickets", "say what the reference is for: tickets, an amount or what is owed")
+	case in.All && named, len(in.Seats) > 0 && len(in.Tickets) > 0:
+		err = apierror.Invalid("tickets", "give only one of all, tickets and seats; nothing was refunded")
 	case len(in.Tickets) > 0:
-		q.Seats, err = seatsOfTickets(&o.Order, in.Tickets)
+		cmd.Seats, err = seatsOfTickets(&o.Order, in.Tickets)
 	case named:
-		q.Seats, err = c.seatsNamed(&o.Order, in.Seats)
+		cmd.Seats, err = c.seatsNamed(&o.Order, in.Seats)
 	}
-	if err == nil && in.CommandID != "" {
-		if q.CommandID, err = holdfast.ParseCommandID(in.CommandID); err != nil {
-			err = apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was refunded")
+	if err != nil {
+		return nil, err
+	}
+	if in.CommandID != "" {
+		if cmd.ID, err = holdfast.ParseCommandID(in.CommandID); err != nil {
+			return nil, apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was refunded")
 		}
 	}
-	slices.Sort(q.Seats)
-	q.Seats = slices.Compact(q.Seats)
-	return q, err
+	slices.Sort(cmd.Seats)
+	cmd.Seats = slices.Compact(cmd.Seats)
+	return cmd, nil
 }
 
 func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPreview, err error) {
@@ -81,7 +81,7 @@ func previewRefund(c *Call, in *organizer.RefundRequest) (out organizer.RefundPr
 	if err != nil {
 		return out, err
 	}
-	p, err := c.Client.PreviewRefund(c, refund)
+	p, err := conn.Ask(c, c.Client, c.Event.EventRef, query.RefundPreview, *refund)
 	if err != nil {
 		return out, err
 	} else if p.Refused > holdfast.OK {

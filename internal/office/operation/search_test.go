@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 )
 
 // sellTo creates an event of the caller's organization, and sells one ticket to each name. It returns the orders.
@@ -73,7 +74,7 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 	for i := range searchBudget / eventCost {
 		spec := first.Spec
 		spec.Name = fmt.Sprint("later-", i)
-		_, err := s.client.ApplyEvent(t.Context(), spec)
+		_, err := eventplan.Put(t.Context(), s.client, spec)
 		s.must(err)
 	}
 	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")

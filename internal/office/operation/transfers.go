@@ -2,6 +2,7 @@ package operation
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -15,5 +16,5 @@ func recallTicket(c *Call, in *organizer.RecallRequest) error {
 	if in.Ticket < 1 || in.Ticket > len(o.Tickets) {
 		return apierror.Invalid("ticket", "order %s has the tickets 1 to %d", o.Code, len(o.Tickets))
 	}
-	return c.Client.RecallTicket(c, c.Event.EventRef, o.TicketID(o.Tickets[in.Ticket-1]))
+	return c.send(&command.RecallTicket{Order: o.ID, Ticket: o.Tickets[in.Ticket-1].Number})
 }

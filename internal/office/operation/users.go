@@ -8,6 +8,9 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -23,16 +26,19 @@ func init() {
 		if apikey.Is(u.Mail) {
 			return u, apierror.Invalid("mail", "this is an API key: revoke it, and create another")
 		}
+		if u.Role == holdfast.NoRole {
+			return u, apierror.Invalid("role", "it is missing; nothing was changed")
+		}
 		if err := c.keepAnOwner(u); err != nil {
 			return u, err
 		}
-		return u, c.Client.PutUser(c, u)
+		return u, conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u})
 	})
 	handle(organizer.RemoveUser, func(c *Call, in *organizer.UserRef) (organizer.None, error) {
 		if err := c.keepAnOwner(holdfast.User{Mail: strings.ToLower(in.Mail)}); err != nil {
 			return organizer.None{}, err
 		}
-		return organizer.None{}, c.Client.RemoveUser(c, c.User.Organization, strings.ToLower(in.Mail))
+		return organizer.None{}, c.removeUser(c.User.Organization, strings.ToLower(in.Mail))
 	})
 	handle(organizer.CreateAPIKey, createAPIKey)
 	handle(organizer.ListAPIKeys, func(c *Call, in *organizer.ListRequest) (organizer.APIKeyList, error) {
@@ -44,6 +50,13 @@ func init() {
 		return list, err
 	})
 	handle(organizer.RevokeAPIKey, revokeAPIKey)
+}
+
+// removeUser removes a person or a key. Each node refuses the user's calls as soon as its replica of the directory has the
+// change.
+func (c *Call) removeUser(organization, mail string) error {
+	removed := holdfast.User{Organization: organization, Mail: mail, Role: holdfast.NoRole}
+	return conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: removed})
 }
 
 // keepAnOwner refuses a change that leaves no person who can manage the organization. An operator may make it.
@@ -72,7 +85,7 @@ func (c *Call) users(keys bool) ([]holdfast.User, error) {
 	if keys && c.User.Organization == "" {
 		return nil, apierror.Invalid("organization", "name one")
 	}
-	all, err := c.Client.Users(c, c.User.Organization)
+	all, err := conn.AskDirectory(c, c.Client, query.Users, query.UsersRequest{Organization: c.User.Organization})
 	return slices.DeleteFunc(all, func(u holdfast.User) bool { return apikey.Is(u.Mail) != keys }), err
 }
 
@@ -91,7 +104,7 @@ func createAPIKey(c *Call, in *organizer.APIKeyRequest) (out organizer.APIKey, e
 		return out, apierror.Invalid("organization", "lower-case letters, digits and dashes only")
 	}
 	user := holdfast.User{Organization: c.User.Organization, Mail: address, Role: in.Role}
-	if err := c.Client.PutUser(c, user); errors.Is(err, holdfast.NameTaken) {
+	if err := conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: user}); errors.Is(err, holdfast.NameTaken) {
 		return out, apierror.Invalid("name", "a key of this name exists: revoke it, or choose another name")
 	} else if err != nil {
 		return out, err
@@ -110,5 +123,5 @@ func revokeAPIKey(c *Call, in *organizer.APIKeyRef) (none organizer.None, err er
 	if at < 0 {
 		return none, apierror.NotFound("API key")
 	}
-	return none, c.Client.RemoveUser(c, keys[at].Organization, keys[at].Mail)
+	return none, c.removeUser(keys[at].Organization, keys[at].Mail)
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
 // Guest is a ticket with the name of its holder, which is all the personal data that a door gets.
@@ -59,7 +61,7 @@ func (f Finder) orderWithCode(ctx context.Context, text string) (report.Order, e
 	if err != nil {
 		return report.Order{}, holdfast.OrderUnknown
 	}
-	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code)
+	o, err := conn.Ask(ctx, f.Client, f.Event.EventRef, query.OrderByCode, query.OrderCodeRequest{Code: code})
 	if err != nil {
 		return report.Order{}, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -181,7 +182,7 @@ func (f Finder) namedOrder(ctx context.Context, text string) (id holdfast.OrderI
 	if !named {
 		return id, false, nil
 	}
-	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code.Ticket.Order)
+	o, err := conn.Ask(ctx, f.Client, f.Event.EventRef, query.OrderByCode, query.OrderCodeRequest{Code: code.Ticket.Order})
 	if err == nil && (code.Ticket.Event != f.Event.ID || code.Ticket.Check != o.ID.Check()) {
 		err = holdfast.OrderUnknown
 	}
@@ -197,7 +198,7 @@ func (f Finder) OrderID(ctx context.Context, text string) (holdfast.OrderID, err
 	if err != nil {
 		return holdfast.ParseOrderID(text)
 	}
-	o, err := f.Client.OrderByCode(ctx, f.Event.EventRef, code)
+	o, err := conn.Ask(ctx, f.Client, f.Event.EventRef, query.OrderByCode, query.OrderCodeRequest{Code: code})
 	return o.ID, err
 }
 
@@ -238,7 +239,7 @@ func (f Finder) parseQuery(ctx context.Context, text string) (q parsedQuery, err
 	if err != nil {
 		code = eventspec.AccessCodeOf(text)
 	}
-	for o, err := range f.Client.OrdersWithCode(ctx, f.Event.EventRef, code) {
+	for o, err := range conn.Items(ctx, f.Client, f.Event.EventRef, query.Orders, query.OrdersRequest{Code: &code}) {
 		if err != nil {
 			return q, err
 		}

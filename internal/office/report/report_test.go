@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -152,8 +154,7 @@ func TestReportsOfASale(t *testing.T) {
 	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
 	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
 		must(
-			s.client.Refund(ctx, client.RefundRequest{Event: s.event, Order: friends, Seats: []holdfast.SeatIndex{seat},
-				ReturnSeats: back, Reason: holdfast.RefundBuyer}),
+			conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: friends, Seats: []holdfast.SeatIndex{seat}, ReturnSeats: back, Reason: holdfast.RefundBuyer}),
 		)
 	}
 	must(person.StoreOf(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
@@ -208,11 +209,12 @@ func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
 	s := newTheatre(t)
 	h := s.hold(client.SeatIndexes{0, 1, 2})
 	s.invoice(h)
-	refund := client.RefundRequest{Event: s.event, Order: h.Hold.Order(), Seats: []holdfast.SeatIndex{0},
-		Reason: holdfast.RefundBuyer}
-	must(s.client.Refund(t.Context(), refund))
-	refund.Seats, refund.Reason, refund.ManualReference = []holdfast.SeatIndex{1}, holdfast.RefundOrganizer, "cash"
-	must(s.client.Refund(t.Context(), refund))
+	for _, refund := range []*command.Refund{
+		{Order: h.Hold.Order(), Seats: []holdfast.SeatIndex{0}, Reason: holdfast.RefundBuyer},
+		{Order: h.Hold.Order(), Seats: []holdfast.SeatIndex{1}, Reason: holdfast.RefundOrganizer, ManualReference: "cash"},
+	} {
+		must(conn.Of(s.client).Submit(t.Context(), s.event, refund))
+	}
 	s.shows("orders", `total|revenue|refunded|refunded_by_hand|refund_pending|refunded_unrecorded
 198.00|72.00|0.00|66.00|0.00|60.00`)
 }
@@ -235,10 +237,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 		if count++; count == 1 {
 			s.invoice(s.hold(pit))
 			must(
-				s.client.Refund(
-					t.Context(),
-					client.RefundRequest{Event: s.event, Order: last, Reason: holdfast.RefundBuyer, All: true},
-				),
+				conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: last, Reason: holdfast.RefundBuyer}),
 			)
 		}
 		if err != nil || o.State != holdfast.OrderPaid || o.Person.Name != strings.TrimPrefix(o.Payment, "press") {
@@ -258,14 +257,11 @@ func TestOrdersAreFromOneState(t *testing.T) {
 func TestDropOutsAndAlerts(t *testing.T) {
 	s, ctx := newTheatre(t), t.Context()
 	order := s.buy(s.hold(pit), "Ann")
-	if o := NewOverview(new(must(s.client.Sales(ctx, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
+	if o := NewOverview(new(must(Sales(ctx, s.client, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
 		t.Errorf("%+v", o)
 	}
 	refund := must(
-		s.client.Refund(
-			ctx,
-			client.RefundRequest{Event: s.event, Order: order, Reason: holdfast.RefundOrganizer, All: true},
-		),
+		conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer}),
 	)
 	must(
 		0,
@@ -291,7 +287,7 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	}
 	s.cluster.Advance(20 * time.Minute)
 	s.hold(client.SeatIndexes{0, 1})
-	o := NewOverview(new(must(s.client.Sales(ctx, s.event))))
+	o := NewOverview(new(must(Sales(ctx, s.client, s.event))))
 	var titles []string
 	for _, a := range o.Alerts {
 		titles = append(titles, a.Title)

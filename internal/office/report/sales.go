@@ -40,7 +40,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Ev
 	case "guests":
 		return GuestTable(e, orders), nil
 	case "sales":
-		s, err := c.Sales(ctx, e.EventRef)
+		s, err := Sales(ctx, c, e.EventRef)
 		return salesTable(&s), err
 	}
 	return sheet.Table{}, &holdfast.Error{Kind: holdfast.NotFound, Field: "report", Message: "there is no such report"}

@@ -2,6 +2,7 @@ package staff
 
 import (
 	"context"
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -19,9 +20,9 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"golang.org/x/oauth2"
 
-	"crypto"
-
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/mac"
@@ -116,10 +117,7 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 
 func (p *provider) service(t *testing.T) *Service {
 	c := testcluster.New(t, testcluster.Config{}).Client()
-	if err := c.PutUser(
-		t.Context(),
-		holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
-	); err != nil {
+	if err := conn.Of(c).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner}}); err != nil {
 		t.Fatal(err)
 	}
 	keys := mac.Keys{[]byte("key")}

@@ -8,7 +8,9 @@ import (
 	"sync"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -56,13 +58,10 @@ func (s *Setup) AddOwner(ctx context.Context, link string, owner holdfast.User) 
 	}
 	account, err := s.account(ctx)
 	if err == nil && account != "" {
-		err = s.operator.PutOrganization(
-			ctx,
-			holdfast.Organization{Name: owner.Organization, PaymentAccounts: []string{account}},
-		)
+		err = admin.Of(s.operator).PutOrganization(ctx, holdfast.Organization{Name: owner.Organization, PaymentAccounts: []string{account}})
 	}
 	if err != nil {
 		return err
 	}
-	return s.operator.PutUser(ctx, owner) // last, because it uses up the link
+	return conn.Of(s.operator).SubmitToDirectory(ctx, &command.PutUser{User: owner}) // last, because it uses up the link
 }

@@ -4,10 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
@@ -31,11 +31,7 @@ func (w *world) deadLettered() (n int) {
 // refundOne refunds the first seat of an order.
 func (w *world) refundOne(b begun) {
 	w.t.Helper()
-	if _, err := w.client.Refund(
-		w.ctx,
-		client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), Seats: b.hold.Seats[:1], ReturnSeats: true,
-			Reason: holdfast.RefundOrganizer},
-	); err != nil {
+	if _, err := conn.Of(w.client).Submit(w.ctx, w.event, &command.Refund{Order: b.hold.ID.Order(), Seats: b.hold.Seats[:1], ReturnSeats: true, Reason: holdfast.RefundOrganizer}); err != nil {
 		w.t.Fatal(err)
 	}
 }

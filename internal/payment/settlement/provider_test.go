@@ -15,6 +15,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 )
 
@@ -268,12 +270,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 					// If only the failed refund is left, resolve it as an organizer would: mark it as paid by bank
 					// transfer.
 					if err == nil && len(r.Differences) == 1 && r.Differences[0].Kind == settlement.EffectDeadLettered {
-						if err := w.client.MarkRefunded(
-							w.ctx,
-							w.event,
-							r.Differences[0].Effect,
-							"transfer 7",
-						); err != nil {
+						if err := conn.Of(w.client).Send(w.ctx, w.event, &command.MarkRefunded{Effect: r.Differences[0].Effect, Reference: "transfer 7"}); err != nil {
 							t.Error(err)
 						}
 					}
@@ -308,7 +305,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 		w.must(w.refundAll(b, holdfast.RefundOrganizer))
 		w.await("the other refund failed", 2*time.Minute, func() bool { return len(w.order(b).FailedRefunds) == 2 })
 		for _, r := range w.order(b).FailedRefunds {
-			w.must(w.client.MarkRefunded(t.Context(), w.event, r.Effect, "SEPA 7"))
+			w.must(conn.Of(w.client).Send(t.Context(), w.event, &command.MarkRefunded{Effect: r.Effect, Reference: "SEPA 7"}))
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if o := w.order(

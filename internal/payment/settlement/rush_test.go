@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
@@ -121,7 +122,7 @@ func (r *rush) open(limits payment.RateLimits) (stop func()) {
 }
 
 func (r *rush) orders() int {
-	sales, err := r.client.Sales(r.ctx, r.event)
+	sales, err := report.Sales(r.ctx, r.client, r.event)
 	r.must(err)
 	return sales.Event.Total.Sold
 }

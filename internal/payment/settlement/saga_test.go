@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
@@ -219,7 +220,7 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		// An operator makes the refund directly at the provider, and then retries the dead-lettered effect. The shard
 		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
-		w.must(w.client.RetryEffect(t.Context(), w.event, deadLettered.ID))
+		w.must(conn.Of(w.client).Send(t.Context(), w.event, &command.RetryEffect{Effect: deadLettered.ID}))
 		w.await(
 			"the shard has booked the refund",
 			time.Minute,

@@ -17,10 +17,13 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -380,8 +383,7 @@ func (w *world) awaitPaid(b begun, within time.Duration) {
 }
 
 func (w *world) refundAll(b begun, reason holdfast.RefundReason) error {
-	_, err := w.client.Refund(w.ctx, client.RefundRequest{Event: w.event, Order: b.hold.ID.Order(), ReturnSeats: true,
-		Reason: reason, All: true})
+	_, err := conn.Of(w.client).Submit(w.ctx, w.event, &command.Refund{Order: b.hold.ID.Order(), ReturnSeats: true, Reason: reason})
 	return err
 }
 
@@ -500,7 +502,7 @@ func (w *world) moneyEqualsSeats() {
 			w.t.Errorf("%s has seats for %d, but was charged %d", hold, amount, charged[hold])
 		}
 	}
-	sales, err := w.client.Sales(w.ctx, w.event)
+	sales, err := report.Sales(w.ctx, w.client, w.event)
 	w.must(err)
 	payout := int64(0)
 	for _, amount := range charged {

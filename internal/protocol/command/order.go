@@ -33,8 +33,10 @@ type Refund struct {
 
 func (c *Refund) Validate() error {
 	switch {
-	case c.Amount.AmountMinor <= 0 && (c.NoTickets && c.ManualReference == "" || c.Amount != holdfast.Money{}):
-		return malformed("amount", "%d minor units; refund at least 1", c.Amount.AmountMinor)
+	case c.NoTickets && c.Amount == holdfast.Money{} && c.ManualReference == "":
+		return malformed("tickets", "give all, some tickets or an amount; nothing was refunded")
+	case c.Amount != holdfast.Money{} && c.Amount.AmountMinor <= 0:
+		return malformed("amount_minor", "it must be more than 0; nothing was refunded")
 	case c.NoTickets && (len(c.Seats) > 0 || c.ReturnSeats):
 		return malformed("seats", "a refund without tickets can neither name seats nor return them")
 	case c.Amount != holdfast.Money{}:
@@ -47,6 +49,12 @@ func (c *Refund) Validate() error {
 		validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),
 		validText("reference", c.ManualReference, 0, ReferenceBytesMax),
 	)
+}
+
+// PaysOutOwed reports whether the command refunds nothing new, and only records that the organizer has paid out what they
+// owed.
+func (c *Refund) PaysOutOwed() bool {
+	return c.NoTickets && c.Amount == holdfast.Money{} && c.ManualReference != ""
 }
 
 // ReferenceBytesMax is the maximum length of the reference for a refund that was paid manually, such as by bank

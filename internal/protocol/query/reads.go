@@ -5,6 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 )
@@ -52,7 +53,7 @@ var (
 	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
 	OrderHistory  = define[OrderRequest, []holdfast.HistoryEntry]("order_history", trusted|office&^role.Viewer, 0)
 	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
-	RefundPreview = define[RefundRequest, holdfast.RefundPreview]("refund_preview", programs|office, 0)
+	RefundPreview = define[command.Refund, holdfast.RefundPreview]("refund_preview", programs|office, 0)
 )
 
 // The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.

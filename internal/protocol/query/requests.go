@@ -4,7 +4,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 )
 
@@ -59,27 +58,6 @@ type OrderCodeRequest struct{ Code holdfast.OrderCode }
 
 // KeyRequest asks for the outcome that is stored under an idempotency key. The answer is 0 if there is none.
 type KeyRequest struct{ Key holdfast.IdempotencyKey }
-
-// RefundRequest describes a refund to preview. Its fields are those of command.Refund.
-type RefundRequest struct {
-	Order           holdfast.OrderID
-	Reason          holdfast.RefundReason
-	ReturnSeats     bool
-	Seats           []holdfast.SeatIndex
-	ManualReference string
-	Amount          holdfast.Money
-	NoTickets       bool
-}
-
-// Command returns the command that would make the refund.
-func (q *RefundRequest) Command(event holdfast.EventID) *command.Refund {
-	return &command.Refund{Header: command.Header{Event: event}, Order: q.Order, Reason: q.Reason,
-		ReturnSeats: q.ReturnSeats, Seats: q.Seats, ManualReference: q.ManualReference, Amount: q.Amount,
-		NoTickets: q.NoTickets}
-}
-
-// Validate refuses what the command would refuse as malformed.
-func (q *RefundRequest) Validate() error { return q.Command(0).Validate() }
 
 // OrdersOfRequest asks for the orders that were placed with one email address.
 type OrdersOfRequest struct {

@@ -22,7 +22,10 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -215,7 +218,7 @@ func TestAddedShardIsRestored(t *testing.T) {
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
 	first := hall
 	first.Name = "first"
-	if _, err := s.ApplyEvent(t.Context(), first); err != nil {
+	if _, err := eventplan.Put(t.Context(), s.Client, first); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(20 * time.Millisecond)
@@ -262,13 +265,13 @@ func TestMovedEventIsRestored(t *testing.T) {
 	s.sell(t, 1, 3)
 	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
-	must(t, s.PauseSale(ctx, event))
+	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
 	before := time.Now()
 	time.Sleep(5 * time.Millisecond)
 	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 2)
 	must(t, err)
 	quick := time.Since(before) < 2*time.Second
-	must(t, s.OpenSale(ctx, event))
+	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
 	s.sell(t, 2, 7)
 	m, err := backup.Create(ctx, s.Client, to, backup.Options{Recipient: key.Recipient()})
 	must(t, err)
@@ -287,7 +290,7 @@ func TestMovedEventIsRestored(t *testing.T) {
 	payments, err := s.Payments(ctx, event)
 	must(t, err)
 	must(t, admin.Of(s.Client).SetRestoreEpoch(ctx, 2, payments.RestoreEpoch, true))
-	must(t, s.PauseSale(ctx, event))
+	must(t, conn.Of(s).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
 	_, err = admin.Of(s.Client).AddShard(ctx)
 	must(t, err)
 	_, err = admin.Of(s.Client).MoveEvent(ctx, event, 3)
@@ -300,11 +303,11 @@ func TestMovedEventIsRestored(t *testing.T) {
 // openHall creates the event and opens its sale. It checks that the event is on the given shard.
 func (s server) openHall(t testing.TB, shard holdfast.ShardID) {
 	t.Helper()
-	event, err := s.ApplyEvent(t.Context(), hall)
+	event, err := eventplan.Put(t.Context(), s.Client, hall)
 	if err != nil || event.Shard != shard {
 		t.Fatalf("on shard %s: %v", event.Shard, err)
 	}
-	must(t, s.OpenSale(t.Context(), event.EventRef))
+	must(t, conn.Of(s).Send(t.Context(), event.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 }
 
 // checkRestored checks a restored cluster: the seats in `want` are sold, and sales are paused until payments are

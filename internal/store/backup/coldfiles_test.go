@@ -13,6 +13,8 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 )
@@ -20,7 +22,7 @@ import (
 // offloadHall returns when the node has the hall only in a file.
 func (s server) offloadHall(t *testing.T) {
 	t.Helper()
-	must(t, s.OffloadEvent(t.Context(), client.Named("hall")))
+	must(t, admin.Of(s.Client).OffloadEvent(t.Context(), client.Named("hall")))
 	for done := false; !done; time.Sleep(5 * time.Millisecond) {
 		_, err := s.node.Read(t.Context(), 1, false, func(m *fsm.Machine) { done = len(m.Cold(1).Data) == 0 })
 		must(t, err)
@@ -63,8 +65,7 @@ func TestOffloadedEventsAreRestored(t *testing.T) {
 		return s, cfg.Dir
 	}
 	refund := func(s server, order holdfast.HoldID) {
-		_, err := s.Refund(ctx, client.RefundRequest{Event: client.Named("hall"), Order: order.Order(), All: true,
-			ReturnSeats: true, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
+		_, err := conn.Of(s).Submit(ctx, client.Named("hall"), &command.Refund{Order: order.Order(), ReturnSeats: true, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
 		must(t, err)
 		s.offloadHall(t)
 	}
@@ -74,7 +75,7 @@ func TestOffloadedEventsAreRestored(t *testing.T) {
 	s.openHall(t, 1)
 	first := s.sell(t, 1, 3)
 	s.sell(t, 2, 7)
-	must(t, s.CloseSale(ctx, client.Named("hall")))
+	must(t, conn.Of(s).Send(ctx, client.Named("hall"), &command.SetSale{State: holdfast.SaleClosed}))
 	stop := s.run(t, to, options)
 	s.offloadHall(t)
 	s.awaitCopy(t)

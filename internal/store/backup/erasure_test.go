@@ -10,6 +10,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/store/backup"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -24,9 +27,9 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	for _, organization := range []string{"acme", "rival"} {
 		spec := hall
 		spec.Name, spec.Organization = organization, organization
-		applied, err := s.ApplyEvent(ctx, spec)
+		applied, err := eventplan.Put(ctx, s.Client, spec)
 		must(t, err)
-		must(t, s.OpenSale(ctx, applied.EventRef))
+		must(t, conn.Of(s).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 		events[organization] = applied.EventRef
 	}
 

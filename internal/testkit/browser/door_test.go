@@ -26,6 +26,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
@@ -63,8 +65,7 @@ func newVenue(t *testing.T) *venue {
 	v.cluster.SetWall(time.Now())
 	v.event, v.client = v.cluster.LoadEvent(spec), v.cluster.Client()
 	v.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(v.client))
-	must(t, v.client.PutUser(t.Context(),
-		holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}))
+	must(t, conn.Of(v.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	v.url = &url.URL{Scheme: "http", Host: listener.Addr().String()}
@@ -249,8 +250,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	v := newVenue(t)
 	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
 	_, others := v.sell("Grace Hopper", 120, 121)
-	_, err := v.client.Refund(t.Context(), client.RefundRequest{Event: v.event, Order: order.ID,
-		Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{96}})
+	_, err := conn.Of(v.client).Submit(t.Context(), v.event, &command.Refund{Order: order.ID, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{96}})
 	must(t, err)
 	ofFriend := v.passOn(order.ID, 3, "Charles Babbage")
 	s := v.openScanner("North", "127.0.0.1")
@@ -304,8 +304,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	v := newVenue(t)
 	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
-	must(t, v.client.ReseatOrder(t.Context(), client.ReseatRequest{Event: v.event, Order: order.ID,
-		From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
+	must(t, conn.Of(v.client).Send(t.Context(), v.event, &command.ReseatOrder{Order: order.ID, From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
 	v.passOn(order.ID, 3, "Charles Babbage")
 	north, south := v.openScanner("North", "127.0.0.1"), v.openScanner("South", plainHost)
 	north.until("the page is stored", `navigator.serviceWorker.controller`)

@@ -11,8 +11,9 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/frontendtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
@@ -105,8 +106,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 
 	// A refund reaches an open copy when the network is back, and stays.
 	showsCopy(offline, 2)
-	_, err = s.Client().
-		Refund(ctx, client.RefundRequest{Event: s.Event, Order: id, Seats: []holdfast.SeatIndex{1}, Reason: holdfast.RefundBuyer})
+	_, err = conn.Of(s.Client()).Submit(ctx, s.Event, &command.Refund{Order: id, Seats: []holdfast.SeatIndex{1}, Reason: holdfast.RefundBuyer})
 	must(t, err)
 	network.Store(online)
 	v.eval("the network is back", `void dispatchEvent(new Event('online'))`)

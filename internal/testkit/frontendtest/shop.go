@@ -21,12 +21,15 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/stripe"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // tick is how often the cluster's clock advances and waiting visitors are admitted.
@@ -56,8 +59,8 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
 	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
-	s.must(s.client.OpenQueue(tb.Context(), s.Event))
-	s.must(s.client.Draw(tb.Context(), s.Event, holdfast.BeaconRound{}))
+	s.must(queue.Open(tb.Context(), s.client, s.Event))
+	s.must(conn.Of(s.client).Send(tb.Context(), s.Event, &command.Draw{}))
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -183,7 +186,7 @@ func (s *Shop) setPaused(paused bool, change holdfast.QueueChange) {
 	s.tb.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.must(s.client.SetQueue(s.tb.Context(), s.Event, change, 0))
+	s.must(conn.Of(s.client).Send(s.tb.Context(), s.Event, &command.SetQueue{Change: change}))
 	s.paused = paused
 }
 

@@ -20,11 +20,14 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
@@ -48,11 +51,8 @@ func TestTenantsAreApart(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"acme", "rival"} {
 		w.must(
-			w.client.PutOrganization(
-				t.Context(),
-				holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name},
-					Quotas: holdfast.Quotas{Pictures: 100}},
-			),
+			admin.Of(w.client).PutOrganization(t.Context(), holdfast.Organization{Name: name, PaymentAccounts: []string{"acct_" + name},
+				Quotas: holdfast.Quotas{Pictures: 100}}),
 		)
 	}
 	tr := &trial{world: w, victim: w.tenant("acme"), eve: w.user("eve", "rival", holdfast.RoleOwner),
@@ -205,7 +205,7 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			answer := func(t *tenant) string {
 				switch c := naming(t).(type) { // random values would be refused before anything is looked up
 				case *command.Scan:
-					c.Scan, c.Ticket = client.NewScanID(), holdfast.TicketRef{Order: t.orderCode, Number: 1}
+					c.Scan, c.Ticket = organizer.NewScanID(), holdfast.TicketRef{Order: t.orderCode, Number: 1}
 				case *command.MoveTickets:
 					if seed > 0 { // the order is looked up only after the hold has been found
 						c.To = onOtherDate
@@ -244,9 +244,9 @@ func (tr *trial) tryCommand(kind command.Kind) {
 func (tr *trial) holdOnAnotherDate(t *tenant) holdfast.HoldID {
 	spec := t.spec
 	spec.Name, spec.Details.Show = t.spec.Name+"-later", t.spec.ShowName()
-	date, err := tr.client.ApplyEvent(tr.Context(), spec)
+	date, err := eventplan.Put(tr.Context(), tr.client, spec)
 	tr.must(err)
-	tr.must(tr.client.OpenSale(tr.Context(), date.EventRef))
+	tr.must(conn.Of(tr.client).Send(tr.Context(), date.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	h, err := tr.client.StaffHold(tr.Context(),
 		client.StaffHoldRequest{Event: date.EventRef, Selections: []client.Selection{client.SeatIndexes{0}}})
 	tr.must(err)
@@ -257,7 +257,7 @@ func (tr *trial) request(row *query.Row, t *tenant) any {
 	request := reflect.New(row.Request).Interface()
 	tr.aimAt(t, "the read "+row.Name, row.Roles, request)
 	switch q := request.(type) {
-	case *query.RefundRequest:
+	case *command.Refund:
 		q.Reason = holdfast.RefundOrganizer
 	case *query.PeriodRequest:
 		q.Period = holdfast.Period(time.Now().Format("2006"))

@@ -13,12 +13,16 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
 )
@@ -96,10 +100,7 @@ checkout: {mode: test, account: acct_acme, invoices: true}
 func TestAProgramWorksWithAnAPIKey(t *testing.T) {
 	s := newSite(t)
 	s.must(
-		s.client.PutOrganization(
-			t.Context(),
-			holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}},
-		),
+		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}),
 	)
 	owner, rival := s.key("acme", holdfast.RoleOwner), s.key("rival", holdfast.RoleOwner)
 	s.describeEvent(owner, rival)
@@ -381,7 +382,7 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	s.equal("the rival's audit log", len(do(s, rival, organizer.ListAudit, organizer.ListRequest{}).Items), 1)
 
 	// The directory has no secret, and its form of a key opens nothing, not even in another organization.
-	stored, err := s.client.Users(s.Context(), "acme")
+	stored, err := conn.AskDirectory(s.Context(), s.client, query.Users, query.UsersRequest{Organization: "acme"})
 	s.must(err)
 	if secret := owner.Token[strings.LastIndex(owner.Token, "_")+1:]; strings.Contains(
 		strings.ToUpper(fmt.Sprint(stored)),
@@ -393,10 +394,7 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	rival.Token = do(s, rival, organizer.CreateAPIKey, second).Key
 	do(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "owner"}) // frees the name
 	s.must(
-		s.client.PutUser(
-			s.Context(),
-			holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner},
-		),
+		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner}}),
 	)
 	owner.Organization = "rival"
 	refused(s, owner, organizer.ListUsers, organizer.ListRequest{}, holdfast.Denied, "")

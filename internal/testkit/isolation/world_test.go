@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/codec"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -86,7 +87,7 @@ func (w *world) program(role identity.Role) caller {
 // user gives a person a role, and returns a caller with a token for that organization.
 func (w *world) user(name, organization string, role holdfast.UserRole) caller {
 	u := holdfast.User{Organization: organization, Mail: name + "@example.org", Role: role}
-	w.must(w.client.PutUser(w.Context(), u))
+	w.must(conn.Of(w.client).SubmitToDirectory(w.Context(), &command.PutUser{User: u}))
 	token, _, err := w.frontend.SignUser(u)
 	w.must(err)
 	c := w.program(identity.Settlement)
@@ -211,7 +212,7 @@ func (w *world) imaginary(organization string) *tenant {
 // tenant creates an event of an organization, with its objects.
 func (w *world) tenant(name string) *tenant {
 	t, ctx := w.imaginary(name), w.Context()
-	applied, err := w.client.ApplyEvent(ctx, t.spec)
+	applied, err := eventplan.Put(ctx, w.client, t.spec)
 	w.must(err)
 	t.event, t.mailHash = applied.ID, w.vault.MailHash(applied.ID, t.person.Mail)
 	do := func(cmd command.Command) command.Result {

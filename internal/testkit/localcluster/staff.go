@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/officehttp"
 )
@@ -22,7 +24,7 @@ func (s *Shop) Secrets() (*clustersecret.Secrets, error) {
 func (s *Shop) SignInLink(ctx context.Context, c *client.Client, user holdfast.User) (string, error) {
 	secrets, err := s.Secrets()
 	if err == nil {
-		err = c.PutUser(ctx, user)
+		err = conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: user})
 	}
 	if err != nil {
 		return "", err

@@ -26,7 +26,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/state/directory"
 	"github.com/holdfast-db/holdfast/node"
 	"github.com/holdfast-db/holdfast/rpc"
@@ -292,9 +294,9 @@ func (c *Cluster) LoadEvent(spec eventspec.Spec, opts ...client.Option) holdfast
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	applied, err := cl.ApplyEvent(ctx, spec)
+	applied, err := eventplan.Put(ctx, cl, spec)
 	if err == nil {
-		err = cl.OpenSale(ctx, applied.EventRef)
+		err = conn.Of(cl).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 	}
 	if err != nil {
 		c.fail(fmt.Errorf("load event %s: %w", spec.Name, err))

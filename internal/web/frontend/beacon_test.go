@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
@@ -59,7 +61,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	newBrowser(t).join(s)
 	newBrowser(t).join(other)
 	g.cluster.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))
-	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueueFreeze, 0))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueueFreeze}))
 	until(t, "the relay was asked", func() bool { return r.asked.Load() > 2 })
 	// Forge the signature by flipping its sign bit. The result is still well-formed, but does not verify.
 	forged := strings.Replace(lateSignature, "88", "a8", 1)

@@ -10,13 +10,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
 
 // storedRoutes has the Cache-Control of the routes whose successful responses a cache may store. Every other response
@@ -138,11 +141,11 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 		c.checkHeaders("no event", pattern, c.buyer.get(s, path).want(404))
 	}
 
-	applied, err := g.client.ApplyEvent(t.Context(), spec)
+	applied, err := eventplan.Put(t.Context(), g.client, spec)
 	must(t, err)
 	g.event = applied.EventRef
-	must(t, g.client.OpenQueue(t.Context(), g.event))
-	must(t, g.client.PutPicture(t.Context(), g.event, picture))
+	must(t, queue.Open(t.Context(), g.client, g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutPicture{Data: picture}))
 	s = c.frontend()
 	c.buyer.header.Del("Origin") // requests that change something need cookies or an Origin, but not both
 	c.buyer.join(s)
@@ -170,14 +173,14 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	c.buyer.header.Set("Origin", embeddingSite)
 	c.check("with an order", s)
 
-	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueuePause, 0))
-	must(t, g.client.PauseSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueuePause}))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SalePaused}))
 	c.check("paused", c.frontend())
-	must(t, g.client.OpenSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleOpen}))
 
 	g.cluster.Leap(3 * time.Hour)
 	g.cluster.Advance(time.Second)
-	must(t, g.client.OpenQueue(t.Context(), g.event))
+	must(t, queue.Open(t.Context(), g.client, g.event))
 	s = c.frontend()
 	newBrowser(t).join(s)
 	s.draw()
@@ -187,9 +190,9 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	c.buyer.api(s, "GET", firstDraw, nil).want(404)
 	c.buyer.get(s, "/e/evening/draw").wantNoText("data-key") // the buyer's entry is not in this draw
 
-	must(t, g.client.CloseSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
 	c.check("closed", c.frontend())
-	must(t, g.client.CancelEvent(t.Context(), g.event, client.Confirm()))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.CancelEvent{Confirm: true}))
 	c.check("cancelled", c.frontend())
 	s = g.serve(func(cfg *Config) { cfg.Limits.AddressBurst, cfg.Limits.AddressPerSecond = 1, 0.001 })
 	s.draining.Store(true)

@@ -6,6 +6,10 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -16,10 +20,10 @@ func TestOpenedEventIsVisibleAtOnce(t *testing.T) {
 	b.get(s, "/e/gala").want(http.StatusNotFound)
 	spec := hallSpec("gala")
 	spec.Status = eventspec.StatusDraft
-	draft, err := g.client.ApplyEvent(t.Context(), spec)
+	draft, err := eventplan.Put(t.Context(), g.client, spec)
 	must(t, err)
 	b.get(s, "/e/gala").want(http.StatusNotFound)
-	must(t, g.client.OpenSale(t.Context(), draft.EventRef))
+	must(t, conn.Of(g.client).Send(t.Context(), draft.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	b.get(s, "/e/gala").want(http.StatusOK)
 }
 

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -92,8 +93,7 @@ func TestFreeTicketsWithoutJavaScript(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the form leads to %s", link)
 	}
-	_, err = money.g.client.Refund(t.Context(), client.RefundRequest{Event: holdfast.EventRef{Name: spec.Name},
-		Order: order, All: true, Reason: holdfast.RefundOrganizer})
+	_, err = conn.Of(money.g.client).Submit(t.Context(), holdfast.EventRef{Name: spec.Name}, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer})
 	must(t, err)
 	b.get(s, link).want(200).wantText("Your order was cancelled", "You were not charged.")
 }

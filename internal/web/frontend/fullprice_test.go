@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -38,7 +40,7 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 				FeeBps: uint16(random.IntN(1500)), TaxBps: uint16(random.IntN(2500)), TaxIncluded: random.IntN(2) == 0},
 		}
 		event := g.load(spec)
-		must(t, g.client.Draw(t.Context(), event, holdfast.BeaconRound{}))
+		must(t, conn.Of(g.client).Send(t.Context(), event, &command.Draw{}))
 		b := newBrowser(t)
 		var shown []string
 		look := func(path string) {
@@ -135,7 +137,7 @@ func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	for seat := range holdfast.SeatIndex(18) {
 		all = append(all, seat)
 	}
-	must(t, g.client.Block(t.Context(), g.event, all...))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.Block{Seats: all}))
 	until(t, "tier A is sold out", func() bool { return free()[0].Free == 0 })
 	b.get(s, "/e/evening/queue").want(200).wantText(`data-tier-free="0">none<`)
 }

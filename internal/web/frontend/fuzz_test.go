@@ -19,10 +19,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
@@ -251,7 +251,7 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 	case v.hold == "":
 		if v.event.spec.Queue.Enabled {
 			call("POST /api/v1/events/{event}/queue", queuehttp.JoinQueueRequest{})
-			f.survive("draw", f.g.client.Draw(f.t.Context(), v.event.ref, holdfast.BeaconRound{}))
+			f.survive("draw", conn.Of(f.g.client).Send(f.t.Context(), v.event.ref, &command.Draw{}))
 			f.submit(v.event, &command.SetQueue{Change: holdfast.QueueResume})
 			f.submit(v.event, &command.AdvanceQueue{Count: uint32(1 + f.IntN(3))})
 			call("GET /api/v1/events/{event}/queue/entry", nil)
@@ -612,7 +612,7 @@ func (f *shopFuzzer) edit(e *fuzzedEvent) {
 		f.trace = append(f.trace, fmt.Sprintf("%s edit %T%s", e.ref.Name, part, f.mutate(reflect.ValueOf(part).Elem())))
 	}
 	spec.Name, spec.Organization = e.spec.Name, e.spec.Organization
-	applied, err := f.g.client.ApplyEvent(f.t.Context(), spec, client.Confirm())
+	applied, err := eventplan.Put(f.t.Context(), f.g.client, spec, eventplan.Confirm())
 	if f.survive("edit", err); err == nil {
 		e.ref, e.spec = applied.EventRef, spec
 		f.submit(e, &command.SetSale{State: holdfast.SaleOpen})

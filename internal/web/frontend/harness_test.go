@@ -135,7 +135,7 @@ func (g *testCluster) load(spec eventspec.Spec) holdfast.EventRef {
 	g.t.Helper()
 	event := g.cluster.LoadEvent(spec)
 	if spec.Queue.Enabled {
-		must(g.t, g.client.OpenQueue(g.t.Context(), event))
+		must(g.t, queue.Open(g.t.Context(), g.client, event))
 	}
 	return event
 }
@@ -159,7 +159,7 @@ func (g *testCluster) putCode(code string, terms holdfast.CodeTerms) {
 // draw runs the lottery that puts the waiting visitors in random order.
 func (g *testCluster) draw() {
 	g.t.Helper()
-	must(g.t, g.client.Draw(g.t.Context(), g.event, holdfast.BeaconRound{}))
+	must(g.t, conn.Of(g.client).Send(g.t.Context(), g.event, &command.Draw{}))
 }
 
 // testFrontend is one frontend that serves on loopback.

@@ -15,6 +15,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
@@ -192,13 +195,13 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 			money.pay(begun.ClientSecret, "pm_card_visa")
 			start = strings.TrimPrefix(c.b.confirm(s, h).wantPayment("sold").URL, s.cfg.PublicURL)
 		case "pause":
-			must(c.t, g.client.PauseSale(ctx, g.event))
+			must(c.t, conn.Of(g.client).Send(ctx, g.event, &command.SetSale{State: holdfast.SalePaused}))
 		case "sell-out":
 			for seat := range holdfast.SeatIndex(46) {
-				_ = g.client.Block(ctx, g.event, seat)
+				_ = conn.Of(g.client).Send(ctx, g.event, &command.Block{Seats: []holdfast.SeatIndex{seat}})
 			}
 		case "close":
-			must(c.t, g.client.CloseSale(ctx, g.event))
+			must(c.t, conn.Of(g.client).Send(ctx, g.event, &command.SetSale{State: holdfast.SaleClosed}))
 		default:
 			c.t.Fatalf("unknown step %q", step)
 		}
@@ -210,7 +213,7 @@ func (c *crawler) prepare(money *bank, steps string) (start string) {
 func newDraft(t testing.TB, spec eventspec.Spec) *testCluster {
 	t.Helper()
 	g := newEmptyCluster(t, testcluster.Config{})
-	applied, err := g.client.ApplyEvent(t.Context(), spec)
+	applied, err := eventplan.Put(t.Context(), g.client, spec)
 	must(t, err)
 	g.event = applied.EventRef
 	return g
@@ -304,7 +307,7 @@ func TestDraftsAreNotPublic(t *testing.T) {
 	}
 	// The error page must not link to an event that visitors cannot see.
 	b.get(s, "/e/secret-reunion").wantNoText(`href="/e/`)
-	must(t, g.client.OpenSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleOpen}))
 	for _, path := range paths {
 		until(t, path+" shows the event", func() bool { return public(path) })
 	}
@@ -317,10 +320,10 @@ func TestDeletedDraftStaysHiddenAndItsNameCanBeReused(t *testing.T) {
 	g := newDraft(t, draft)
 	s, b := g.serve(), newBrowser(t)
 	b.get(s, "/e/gala").want(http.StatusNotFound) // the frontend now has the draft in both of its caches
-	must(t, g.client.DeleteEvent(t.Context(), g.event))
-	again, err := g.client.ApplyEvent(t.Context(), hallSpec("gala"))
+	must(t, eventplan.Delete(t.Context(), g.client, g.event))
+	again, err := eventplan.Put(t.Context(), g.client, hallSpec("gala"))
 	must(t, err)
-	must(t, g.client.OpenSale(t.Context(), again.EventRef))
+	must(t, conn.Of(g.client).Send(t.Context(), again.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	until(t, "the new event has a page", func() bool {
 		time.Sleep(100 * time.Millisecond)
 		a := b.get(s, "/e/gala")

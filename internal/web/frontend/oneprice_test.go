@@ -22,17 +22,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
@@ -56,7 +59,7 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 			w.day(func(e *pricedEvent) { w.refundEach(e); w.buy(e) })
 			w.day(func(e *pricedEvent) {
 				e.drawFeesAndTax(w.random)
-				_, err := w.g.client.ApplyEvent(t.Context(), w.parse(e))
+				_, err := eventplan.Put(t.Context(), w.g.client, w.parse(e))
 				must(t, err)
 				w.refundEach(e)
 			})
@@ -204,7 +207,7 @@ func (w *priceWorld) day(act func(*pricedEvent)) {
 	}
 	for _, e := range w.events {
 		until(w.t, "the outbox is empty", func() bool {
-			progress, err := w.g.client.Progress(w.t.Context(), e.ref)
+			progress, err := conn.Ask(w.t.Context(), w.g.client, e.ref, query.Progress, query.None{})
 			must(w.t, err)
 			for _, err := range w.g.client.Effects(w.t.Context(), e.ref) {
 				must(w.t, err)
@@ -375,7 +378,7 @@ func (o *wantedOrder) validTickets() (indexes []int) {
 // refundEach refunds some tickets of each order, or an amount, or both.
 func (w *priceWorld) refundEach(e *pricedEvent) {
 	for _, o := range e.orders {
-		request := client.RefundRequest{Event: e.ref, Order: o.id, Reason: holdfast.RefundOrganizer}
+		request := command.Refund{Order: o.id, Reason: holdfast.RefundOrganizer}
 		tickets := slices.DeleteFunc(o.validTickets(), func(int) bool { return w.random.IntN(5) > 1 })
 		for _, i := range tickets {
 			request.Seats = append(request.Seats, holdfast.SeatIndex(o.tickets[i].seat))
@@ -390,19 +393,19 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 		} else if len(tickets) == 0 {
 			continue
 		}
+		request.NoTickets = len(tickets) == 0
 		keepFees := e.keepFees && request.Reason == holdfast.RefundBuyer
 		o.lastRefund, o.lastTickets = o.refund(tickets, "refunded", keepFees, request.Amount.AmountMinor), tickets
 		o.changed = true
-		preview, err := w.g.client.PreviewRefund(w.t.Context(), request)
+		preview, err := conn.Ask(w.t.Context(), w.g.client, e.ref, query.RefundPreview, request)
 		must(w.t, err)
 		w.same("the preview", preview.Entry.AmountMinor, o.lastRefund)
-		_, err = w.g.client.Refund(w.t.Context(), request)
-		must(w.t, err)
+		must(w.t, conn.Of(w.g.client).Send(w.t.Context(), e.ref, &request))
 	}
 }
 
 func (w *priceWorld) cancel(e *pricedEvent) {
-	must(w.t, w.g.client.CancelEvent(w.t.Context(), e.ref, client.Confirm()))
+	must(w.t, conn.Of(w.g.client).Send(w.t.Context(), e.ref, &command.CancelEvent{Confirm: true}))
 	for _, o := range e.orders {
 		tickets := o.validTickets()
 		o.refund(tickets, "event_cancelled", false, 0)

@@ -13,6 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -32,7 +34,7 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 		Picture: eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900},
 	}
 	g := newTestCluster(t, spec)
-	must(t, g.client.PutPicture(t.Context(), g.event, picture))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutPicture{Data: picture}))
 	s, b := g.serve(), newBrowser(t)
 	for _, path := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats"} {
 		b.get(s, path).want(200).wantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")

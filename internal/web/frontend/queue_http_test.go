@@ -10,6 +10,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
@@ -331,7 +333,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	buyer.checkout(one, h, annsDetails)
 	call(func() bool { return truth(1) == holdfast.EntryCalled })
 	g.cluster.Advance(eventspec.CallMsDefault*time.Millisecond + time.Second)
-	must(t, g.client.CloseSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SaleClosed}))
 	for _, s := range []*testFrontend{one, two} {
 		until(t, "the frontend knows the end of the sale", func() bool {
 			c, err := s.events.Get(t.Context(), "evening")
@@ -413,7 +415,7 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	s := g.serve(func(c *Config) { c.LeaderTimeout = 0 })
 	b := newBrowser(t)
 	b.join(s)
-	must(t, g.client.SetQueue(t.Context(), g.event, holdfast.QueuePause, 0))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetQueue{Change: holdfast.QueuePause}))
 	until(t, "the pause is shown", func() bool { return b.poll(s).Paused })
 	// Advance the frontend's clock by 2 s, so that the cluster seems to have been silent for that long. Repeat if
 	// necessary, because a heartbeat may arrive before the poll.

@@ -12,11 +12,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 )
 
@@ -74,15 +77,15 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 			g.t.Errorf("%s: %s: %v", spec.Name, what, err)
 		}
 	}
-	applied, err := g.client.ApplyEvent(ctx, spec)
+	applied, err := eventplan.Put(ctx, g.client, spec)
 	if err != nil {
 		must("create", err)
 		return
 	}
 	event := applied.EventRef
-	must("open", g.client.OpenSale(ctx, event))
+	must("open", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
 	if spec.Queue.Enabled {
-		must("open the waiting room", g.client.OpenQueue(ctx, event))
+		must("open the waiting room", queue.Open(ctx, g.client, event))
 	}
 	var crowd sync.WaitGroup
 	for i := range visitors {
@@ -100,12 +103,12 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 	}
 	for change := range 4 {
 		spec.Title = fmt.Sprintf("An evening, version %d", change)
-		_, err := g.client.ApplyEvent(ctx, spec, client.Confirm())
+		_, err := eventplan.Put(ctx, g.client, spec, eventplan.Confirm())
 		must("change", err)
-		must("pause", g.client.PauseSale(ctx, event))
-		must("open again", g.client.OpenSale(ctx, event))
+		must("pause", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused}))
+		must("open again", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleOpen}))
 		if change == 1 && spec.Queue.Enabled {
-			must("draw", g.client.Draw(ctx, event, holdfast.BeaconRound{}))
+			must("draw", conn.Of(g.client).Send(ctx, event, &command.Draw{}))
 		}
 		if change >= 1 && spec.Queue.Enabled {
 			g.cluster.AdvanceQueue(event, visitors)
@@ -123,7 +126,7 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	must("close", g.client.CloseSale(ctx, event))
+	must("close", conn.Of(g.client).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed}))
 	g.waitUntilClosed(event, sites[0])
 }
 

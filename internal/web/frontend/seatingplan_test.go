@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
 
@@ -98,7 +99,7 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 	// In the new plan, remove seats 4 and 6 from the second row and add seat 7.
 	row := &next.Sections[0].Rows[1]
 	*row = eventspec.NewRow("7", eventspec.TierRef{}, append([]eventspec.Seat{{Label: "7"}}, row.SeatList()[:4]...))
-	if _, err := g.client.ApplyEvent(t.Context(), next); err != nil {
+	if _, err := eventplan.Put(t.Context(), g.client, next); err != nil {
 		t.Fatal(err)
 	}
 	s, b := g.serve(), newBrowser(t)

@@ -23,6 +23,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/queuehttp"
 	"github.com/holdfast-db/holdfast/internal/web/signin"
 )
@@ -446,10 +448,7 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 	})
 	must(
 		t,
-		g.client.PutUser(
-			t.Context(),
-			holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner},
-		),
+		conn.Of(g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}}),
 	)
 	for _, c := range []struct {
 		mail           string

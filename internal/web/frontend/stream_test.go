@@ -9,6 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
 )
@@ -102,7 +105,7 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	if e := next(t, events, "seats"); !strings.Contains(e.data, "[[5,1]]") {
 		t.Errorf("resumed: %+v", e)
 	}
-	must(t, g.client.PauseSale(t.Context(), g.event))
+	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.SetSale{State: holdfast.SalePaused}))
 	var sale shop.SaleMessage
 	for sale.Sale != "paused" {
 		must(t, json.Unmarshal([]byte(next(t, events, "sale").data), &sale))

@@ -11,12 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/checkouthttp"
 	"github.com/holdfast-db/holdfast/internal/web/orders"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -191,8 +193,7 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 		!slices.Contains(eve, order.Tickets[1].Holder.Hold()) {
 		t.Errorf("abandoned: %v, Eve's: %v, of %+v", abandoned, eve, order.Transfers)
 	}
-	_, err = s.g.client.Refund(t.Context(), client.RefundRequest{Event: s.g.event, Order: w.order, All: true,
-		Reason: holdfast.RefundOrganizer})
+	_, err = conn.Of(s.g.client).Submit(t.Context(), s.g.event, &command.Refund{Order: w.order, Reason: holdfast.RefundOrganizer})
 	must(t, err)
 	w.mailTo("eve@example.org", "no longer valid")
 	_, err = person.StoreOf(s.g.client).ErasePersons(t.Context(), eve)
@@ -239,8 +240,8 @@ func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, out := range []bool{false, true} {
-		scan := client.ScanRequest{Event: w.s.cachedEvent().Ref, Ticket: ref, Door: "North", Out: out}
-		if _, err := w.s.cfg.Client.Scan(t.Context(), scan); err != nil {
+		scan := &command.Scan{Scan: organizer.NewScanID(), Ticket: ref, Door: "North", Out: out}
+		if err := conn.Of(w.s.cfg.Client).Send(t.Context(), w.s.cachedEvent().Ref, scan); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 	"github.com/holdfast-db/holdfast/internal/web/shop"
@@ -134,10 +136,10 @@ func TestAWishOffersNoSectionThatIsOffSale(t *testing.T) {
 			g := newEmptyCluster(t, testcluster.Config{})
 			presale.Opens.UnixMs = g.cluster.Wall().Add(time.Minute).UnixMilli()
 			c.change(&spec)
-			applied, err := g.client.ApplyEvent(t.Context(), spec)
+			applied, err := eventplan.Put(t.Context(), g.client, spec)
 			must(t, err)
 			g.event = applied.EventRef
-			must(t, g.client.OpenQueue(t.Context(), g.event))
+			must(t, queue.Open(t.Context(), g.client, g.event))
 			s := g.serve()
 			until(t, "the seats are known", func() bool { return s.cachedEvent().Summary(time.Now()).SeatsKnown })
 			page := newBrowser(t).get(s, "/e/evening/wish").wantText(">Parkett", c.offered)

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
@@ -94,8 +93,7 @@ func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong m
 		v.OfferedUntil, v.OfferedTo = acceptDeadline(p, c.offer), s.personOf(p.Request, c.offer.ID.Hold()).Mail
 	}
 	if c.canReturn || c.returned {
-		preview, err := s.cfg.Client.PreviewRefund(p.Context(), client.RefundRequest{Event: p.Event.Ref,
-			Order: t.link.order.ID, Seats: []holdfast.SeatIndex{t.Seat}, Reason: holdfast.RefundBuyer})
+		preview, err := s.cfg.Client.PreviewReturn(p.Context(), p.Event.Ref, t.link.order.ID, t.Seat)
 		if err != nil {
 			return err
 		}

@@ -23,8 +23,11 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/mail"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -194,21 +197,18 @@ func buy(
 ) (event holdfast.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
-	applied, err := w.client.ApplyEvent(
-		ctx,
-		eventspec.Spec{
-			Name:     "concert",
-			Currency: "eur",
-			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
-			Sections: []eventspec.Section{
-				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
-			},
-			PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"},
-			Notify:       true,
+	applied, err := eventplan.Put(ctx, w.client, eventspec.Spec{
+		Name:     "concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 		},
-	)
+		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "sandbox"},
+		Notify:       true,
+	})
 	must(t, err)
-	must(t, w.client.OpenSale(ctx, applied.EventRef))
+	must(t, conn.Of(w.client).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	event = applied.EventRef
 	watching, stop := context.WithCancel(ctx)
 	var watched sync.WaitGroup

@@ -21,6 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // BeaconFetcher supplies public randomness for draws, so that not even the operator can predict their result.
@@ -153,7 +155,7 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 		return false
 	}
 	if err == nil {
-		err = b.Client.Draw(ctx, d.event, round)
+		err = conn.Of(b.Client).Send(ctx, d.event, &command.Draw{Beacon: round})
 	}
 	if err == nil {
 		b.draws.Add(1)

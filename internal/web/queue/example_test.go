@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
@@ -41,9 +42,9 @@ func Example() {
 	// schedule, so the example triggers each step itself.
 	spec := concert
 	spec.Queue = eventspec.QueueRules{Enabled: true}
-	applied, err := c.ApplyEvent(ctx, spec)
+	applied, err := eventplan.Put(ctx, c, spec)
 	if err == nil {
-		err = errors.Join(c.OpenQueue(ctx, applied.EventRef), c.OpenSale(ctx, applied.EventRef))
+		err = errors.Join(queue.Open(ctx, c, applied.EventRef), conn.Of(c).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -64,9 +65,7 @@ func Example() {
 		entries[i].Number, entries[i].Path = first.QueueNumber+holdfast.QueueNumber(i), draw.Path(leaves, i)
 	}
 
-	if err := c.Draw(ctx, event, holdfast.BeaconRound{}); err != nil {
-		log.Fatal(err)
-	}
+	cluster.DrawQueue(event)
 	record, err := c.DrawRecord(ctx, event)
 	if err != nil {
 		log.Fatal(err)
@@ -95,7 +94,7 @@ func ExampleJoinOnce() {
 	defer cluster.Close()
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := cluster.LoadEvent(spec)
-	if err := cluster.Client(identity.Operator).OpenQueue(ctx, event); err != nil {
+	if err := queue.Open(ctx, cluster.Client(identity.Operator), event); err != nil {
 		log.Fatal(err)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
@@ -79,7 +80,7 @@ func (load *visitLoad) setQueue(change holdfast.QueueChange, value uint32) {
 	ctx, cancel := context.WithTimeout(context.Background(), boxOfficeTimeout)
 	defer cancel()
 	// Faults can make this call fail. If that leaves the queue paused, checkLateAdmission resumes it at the end.
-	_ = load.Client.SetQueue(ctx, load.event, change, value)
+	_ = conn.Of(load.Client).Send(ctx, load.event, &command.SetQueue{Change: change, Value: value})
 }
 
 // pickSold picks a random visit that ended in an order for which the given function returns true.
@@ -179,17 +180,8 @@ func (load *visitLoad) refund(random *rand.Rand) {
 	defer cancel()
 	// Exercise MailOrder as well. Its result does not matter: orders without an email address are refused.
 	_ = load.Client.MailOrder(ctx, load.event, one.Order, holdfast.MailHash{})
-	_, err := load.Client.Refund(
-		ctx,
-		client.RefundRequest{
-			Event:       load.event,
-			Order:       one.Order,
-			Seats:       one.Seats,
-			All:         len(one.Seats) == 0,
-			ReturnSeats: one.ReturnSeats,
-			Reason:      holdfast.RefundOrganizer,
-		},
-	)
+	err := conn.Of(load.Client).Send(ctx, load.event, &command.Refund{Order: one.Order, Seats: one.Seats,
+		ReturnSeats: one.ReturnSeats, Reason: holdfast.RefundOrganizer})
 	var refusal *holdfast.Refusal
 	switch {
 	case err == nil:
@@ -214,7 +206,7 @@ func (load *visitLoad) retryEffects() {
 			return // listing failed; a later call will try again
 		}
 		if e.Event.ID == load.event.ID && e.DeadLettered() {
-			_ = load.Client.RetryEffect(ctx, load.event, e.ID) // if this fails, a later call tries again
+			_ = conn.Of(load.Client).Send(ctx, load.event, &command.RetryEffect{Effect: e.ID}) // if this fails, a later call tries again
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -65,7 +66,7 @@ func playCounter(s *script) {
 			}
 		}
 		for day := range days {
-			totals, err := s.Client.Takings(ctx, day, s.event)
+			totals, err := report.Takings(ctx, s.Client, day, s.event)
 			if err != nil {
 				return err
 			}

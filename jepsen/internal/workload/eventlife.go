@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -97,7 +98,7 @@ func (l *life) draft(name string, pictureBytes int) {
 	l.create(l.spec)
 	deleted := l.event
 	l.step("delete", func(ctx context.Context) error {
-		if err := l.Client.DeleteEvent(ctx, deleted); !errors.Is(err, holdfast.NotFound) {
+		if err := eventplan.Delete(ctx, l.Client, deleted); !errors.Is(err, holdfast.NotFound) {
 			return err
 		}
 		return nil // a try without an answer has deleted it

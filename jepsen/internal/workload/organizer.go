@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
 )
 
@@ -38,14 +39,11 @@ var organizer = Workload{
 		if err != nil {
 			return nil, err
 		}
-		if err := e.Client.PutUser(
-			ctx,
-			holdfast.User{
-				Organization: "jepsen",
-				Mail:         fmt.Sprintf("user%d@example.org", e.Round),
-				Role:         holdfast.RoleViewer,
-			},
-		); err != nil {
+		if err := conn.Of(e.Client).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{
+			Organization: "jepsen",
+			Mail:         fmt.Sprintf("user%d@example.org", e.Round),
+			Role:         holdfast.RoleViewer,
+		}}); err != nil {
 			return nil, err
 		}
 		o := &organizerLoad{seatLoad{c, seatLoadOptions{batchSize: 6}, n * 100}}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/retry"
@@ -136,7 +137,7 @@ func (s *script) expect(what string, got, want any) {
 func (s *script) create(spec eventspec.Spec) {
 	s.event = holdfast.EventRef{Name: spec.Name}
 	s.step("create", func(ctx context.Context) error {
-		applied, err := s.Client.ApplyEvent(ctx, spec)
+		applied, err := eventplan.Put(ctx, s.Client, spec)
 		if err == nil {
 			s.event = applied.EventRef
 		}

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -24,10 +25,7 @@ var wholeShards = Workload{
 			time.Sleep(e.Length / 10) // let the first fault begin
 			s.addShards()
 			s.step("set a quota", func(ctx context.Context) error {
-				return s.Client.PutOrganization(
-					ctx,
-					holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Users: 5000}},
-				)
+				return admin.Of(s.Client).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Users: 5000}})
 			})
 			s.step("create the ticket key", func(ctx context.Context) error {
 				_, err := ticket.Salt(ctx, s.Client)

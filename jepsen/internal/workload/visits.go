@@ -138,7 +138,7 @@ func startVisits(
 		return nil, err
 	}
 	// QueueConflict is not a failure here: the shard's leader also opens the queue, and may have done so first.
-	if err := e.Client.OpenQueue(ctx, load.event); err != nil && !errors.Is(err, holdfast.QueueConflict) {
+	if err := queue.Open(ctx, e.Client, load.event); err != nil && !errors.Is(err, holdfast.QueueConflict) {
 		return nil, err
 	}
 	before, err := e.Client.DrawRecord(ctx, load.event)
@@ -169,7 +169,7 @@ func (load *visitLoad) requestDraw() {
 	time.Sleep(time.Second)
 	for !load.shouldStop() {
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		err := load.Client.Draw(ctx, load.event, holdfast.BeaconRound{})
+		err := conn.Of(load.Client).Send(ctx, load.event, &command.Draw{})
 		cancel()
 		if err == nil || errors.Is(err, holdfast.QueueConflict) {
 			return
@@ -383,7 +383,7 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 	defer cancel()
 	// The queue may still be paused, if a fault kept the simulated organizer from resuming it.
 	var refusal *holdfast.Refusal
-	if err := load.Client.SetQueue(ctx, load.event, holdfast.QueueResume, 0); err != nil && !errors.As(err, &refusal) {
+	if err := conn.Of(load.Client).Send(ctx, load.event, &command.SetQueue{Change: holdfast.QueueResume}); err != nil && !errors.As(err, &refusal) {
 		return fmt.Errorf("resume the queue after all faults were healed: %w", err)
 	}
 	key := draw.Leaf(load.event.ID, holdfast.QueueKey{1})

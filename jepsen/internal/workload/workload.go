@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
@@ -151,11 +152,11 @@ func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*
 	if len(spec.Tiers) == 0 {
 		spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: price}}
 	}
-	applied, err := e.Client.ApplyEvent(ctx, spec)
+	applied, err := eventplan.Put(ctx, e.Client, spec)
 	if err != nil {
 		return nil, err
 	}
-	if err := e.Client.OpenSale(ctx, applied.EventRef); err != nil {
+	if err := conn.Of(e.Client).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return nil, err
 	}
 	r := spec.HoldRules.WithDefaults()

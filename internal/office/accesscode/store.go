@@ -1,12 +1,12 @@
-package client
+package accesscode
 
 import (
 	"context"
 	"errors"
-	"iter"
 	"reflect"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -15,20 +15,20 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// PutCodes creates access codes that unlock what scope names, or changes the scope of existing ones. It sends them in
+// This file stores the hashes of codes on all dates of a show.
+
+// PutHashes creates access codes that unlock what scope names, or changes the scope of existing ones. It sends them in
 // batches, so after an error only some may have been stored; repeat the call to store the rest. Storing a revoked code
 // again makes it valid. An event can have at most holdfast.CodesPerEventMax codes.
 //
 // The other dates of the event's show get the codes too, unless they lack what scope names. A code's uses are counted
 // across all dates.
-func (c *Client) PutCodes(
-	ctx context.Context,
-	event holdfast.EventRef,
+func PutHashes(ctx context.Context, c *client.Client, event holdfast.EventRef,
 	scope eventspec.CodeScope,
 	codes ...holdfast.AccessCode,
 ) error {
 	const op = "put codes"
-	dates, err := c.datesForCodes(ctx, event)
+	dates, err := datesForCodes(ctx, c, event)
 	if err != nil {
 		return conn.WithOp(op, err)
 	}
@@ -39,7 +39,7 @@ func (c *Client) PutCodes(
 		} else if err != nil {
 			return conn.WithOp(op, err)
 		}
-		if err := c.putCodes(ctx, op, e.EventRef, terms, codes); err != nil {
+		if err := putCodes(ctx, c, e.EventRef, terms, codes); err != nil {
 			return err
 		}
 	}
@@ -47,7 +47,7 @@ func (c *Client) PutCodes(
 }
 
 // datesForCodes returns the event, and then the other dates of its show that are neither over nor cancelled.
-func (c *Client) datesForCodes(ctx context.Context, event holdfast.EventRef) ([]view.Event, error) {
+func datesForCodes(ctx context.Context, c *client.Client, event holdfast.EventRef) ([]view.Event, error) {
 	e, err := c.Event(ctx, event)
 	if err != nil {
 		return nil, err
@@ -58,9 +58,9 @@ func (c *Client) datesForCodes(ctx context.Context, event holdfast.EventRef) ([]
 		slices.DeleteFunc(dates, func(d view.Event) bool { return d.ID == e.ID || d.IsPast() })...), err
 }
 
-// InheritCodes gives a draft the access codes of the latest date that its show had before, if possible one that is still to
+// Inherit gives a draft the access codes of the latest date that its show had before, if possible one that is still to
 // come. It leaves out codes that the draft has, and those for something that it lacks. It is safe to repeat.
-func (c *Client) InheritCodes(ctx context.Context, event holdfast.EventRef) error {
+func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) error {
 	const op = "copy codes"
 	e, err := c.Event(ctx, event)
 	if err != nil || e.Spec.Status != eventspec.StatusDraft {
@@ -82,14 +82,14 @@ func (c *Client) InheritCodes(ctx context.Context, event holdfast.EventRef) erro
 	if from.ID == 0 {
 		return nil
 	}
-	has, err := c.codeSet(ctx, e.EventRef)
+	has, err := codeSet(ctx, c, e.EventRef)
 	if err != nil {
 		return err
 	}
 	var groups []command.PutCodes // of codes that follow each other and have the same terms
 	var revoked []holdfast.AccessCode
 	renumbering := from.Layout.Renumber(&e.Spec, true)
-	for code, err := range c.Codes(ctx, from.EventRef) {
+	for code, err := range conn.Items(ctx, c, from.EventRef, query.Codes, query.None{}) {
 		if err != nil {
 			return err
 		}
@@ -106,32 +106,32 @@ func (c *Client) InheritCodes(ctx context.Context, event holdfast.EventRef) erro
 		groups[len(groups)-1].Codes = append(groups[len(groups)-1].Codes, code.Code)
 	}
 	for _, group := range groups {
-		if err := c.putCodes(ctx, op, e.EventRef, group.CodeTerms, group.Codes); err != nil {
+		if err := putCodes(ctx, c, e.EventRef, group.CodeTerms, group.Codes); err != nil {
 			return err
 		}
 	}
-	return c.putCodes(ctx, op, e.EventRef, holdfast.CodeTerms{Revoked: true}, revoked)
+	return putCodes(ctx, c, e.EventRef, holdfast.CodeTerms{Revoked: true}, revoked)
 }
 
-// RevokeCodes makes access codes invalid, on all dates of the event's show. Holds and orders that use them stay. It is
+// Revoke makes access codes invalid, on all dates of the event's show. Holds and orders that use them stay. It is
 // safe to repeat the call.
-func (c *Client) RevokeCodes(ctx context.Context, event holdfast.EventRef, codes ...holdfast.AccessCode) error {
+func Revoke(ctx context.Context, c *client.Client, event holdfast.EventRef, codes ...holdfast.AccessCode) error {
 	const op = "revoke codes"
 	revoked := holdfast.CodeTerms{Revoked: true}
-	dates, err := c.datesForCodes(ctx, event)
+	dates, err := datesForCodes(ctx, c, event)
 	if err != nil {
 		return conn.WithOp(op, err)
 	}
 	for i, e := range dates {
-		err := c.putCodes(ctx, op, e.EventRef, revoked, codes)
+		err := putCodes(ctx, c, e.EventRef, revoked, codes)
 		if i > 0 && errors.Is(err, holdfast.CodeInvalid) { // this date has only some of the codes
 			var has map[holdfast.AccessCode]bool
-			if has, err = c.codeSet(ctx, e.EventRef); err == nil {
+			if has, err = codeSet(ctx, c, e.EventRef); err == nil {
 				known := slices.DeleteFunc(
 					slices.Clone(codes),
 					func(code holdfast.AccessCode) bool { return !has[code] },
 				)
-				err = c.putCodes(ctx, op, e.EventRef, revoked, known)
+				err = putCodes(ctx, c, e.EventRef, revoked, known)
 			}
 		}
 		if err != nil {
@@ -142,9 +142,9 @@ func (c *Client) RevokeCodes(ctx context.Context, event holdfast.EventRef, codes
 }
 
 // codeSet returns the event's access codes, revoked ones included.
-func (c *Client) codeSet(ctx context.Context, event holdfast.EventRef) (map[holdfast.AccessCode]bool, error) {
+func codeSet(ctx context.Context, c *client.Client, event holdfast.EventRef) (map[holdfast.AccessCode]bool, error) {
 	has := map[holdfast.AccessCode]bool{}
-	for code, err := range c.Codes(ctx, event) {
+	for code, err := range conn.Items(ctx, c, event, query.Codes, query.None{}) {
 		if err != nil {
 			return nil, err
 		}
@@ -153,37 +153,12 @@ func (c *Client) codeSet(ctx context.Context, event holdfast.EventRef) (map[hold
 	return has, nil
 }
 
-func (c *Client) putCodes(
-	ctx context.Context,
-	op string,
-	event holdfast.EventRef,
-	terms holdfast.CodeTerms,
-	codes []holdfast.AccessCode,
-) error {
+func putCodes(ctx context.Context, c *client.Client, event holdfast.EventRef, terms holdfast.CodeTerms,
+	codes []holdfast.AccessCode) error {
 	for batch := range slices.Chunk(codes, command.CodesPerCommandMax) {
-		if _, err := c.conn().Submit(ctx, event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
+		if _, err := conn.Of(c).Submit(ctx, event, &command.PutCodes{CodeTerms: terms, Codes: batch}); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// Codes returns a consistent listing of an event's access codes, in order of creation. If the iterator yields an error,
-// it stops, and the listing is incomplete.
-func (c *Client) Codes(
-	ctx context.Context,
-	event holdfast.EventRef,
-	opts ...ReadOption,
-) iter.Seq2[holdfast.Code, error] {
-	return conn.Items(ctx, c, event, query.Codes, query.None{}, conn.ReadOptions(opts)...)
-}
-
-// CheckCode reads one access code. It returns an error of kind holdfast.NotFound if the code does not exist.
-func (c *Client) CheckCode(
-	ctx context.Context,
-	event holdfast.EventRef,
-	code holdfast.AccessCode,
-	opts ...ReadOption,
-) (holdfast.Code, error) {
-	return conn.Ask(ctx, c, event, query.Code, query.CodeRequest{Code: code}, conn.ReadOptions(opts)...)
 }

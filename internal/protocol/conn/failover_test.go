@@ -1,4 +1,4 @@
-package client_test
+package conn_test
 
 import (
 	"fmt"
@@ -7,8 +7,12 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
@@ -30,22 +34,24 @@ func TestATicketEntersOnceDuringFailovers(t *testing.T) {
 	_, err = c.Sell(ctx, client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge,
 		Amount: hold.Amount})
 	must(err)
+	scan := func(cmd command.Scan) (holdfast.Scan, error) {
+		result, err := conn.Of(c).Submit(ctx, event, &cmd)
+		if err != nil {
+			return holdfast.Scan{}, err
+		}
+		return *result.Scan, nil
+	}
 
-	for ticket, err := range c.DoorList(ctx, event) {
+	for ticket, err := range conn.Items(ctx, c, event, query.DoorList, query.None{}) {
 		must(err)
 		var doors sync.WaitGroup
 		var admitted atomic.Int32
 		cluster.DropReply(1)
 		for door := range 4 {
 			doors.Go(func() {
-				req := client.ScanRequest{
-					Event:  event,
-					ID:     client.NewScanID(),
-					Ticket: ticket.Ref,
-					Door:   fmt.Sprint(door),
-				}
-				first, err := c.Scan(ctx, req)
-				again, errAgain := c.Scan(ctx, req)
+				id := organizer.NewScanID()
+				first, err := scan(command.Scan{Scan: id, Ticket: ticket.Ref, Door: fmt.Sprint(door)})
+				again, errAgain := scan(command.Scan{Scan: id, Ticket: ticket.Ref, Door: fmt.Sprint(door)})
 				if err != nil || errAgain != nil || first != again {
 					t.Errorf("a scan is answered %+v, %v, and its repeat %+v, %v", first, err, again, errAgain)
 				}
@@ -59,7 +65,7 @@ func TestATicketEntersOnceDuringFailovers(t *testing.T) {
 			t.Errorf("%d doors admitted %s", admitted.Load(), ticket.Ref)
 		}
 	}
-	a, err := c.Attendance(ctx, event)
+	a, err := conn.Ask(ctx, c, event, query.Attendance, query.None{})
 	if must(err); a.Inside != 4 || a.Conflicts != 0 || len(a.Doors) != 4 {
 		t.Errorf("the attendance is %+v", a)
 	}
