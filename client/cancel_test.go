@@ -284,7 +284,7 @@ func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
 	})
 }
 
-// runWaitingRoom tests cancellation of the waiting room calls and of Client.Do.
+// runWaitingRoom tests cancellation of the waiting room calls and of SubmitBatch.
 func (q *cancellingCaller) runWaitingRoom() {
 	spec := hall("queued", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}

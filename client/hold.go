@@ -30,6 +30,8 @@ type HoldRequest struct {
 	// Allocation names the pool of seats to take from, such as "press". Empty means the seats that are on sale now.
 	Allocation string
 	Code       holdfast.AccessCode // optional; create it with eventspec.AccessCodeOf or eventspec.AddressCodeOf
+	// ByIndex can take the place of Selections and Allocation.
+	ByIndex IndexSelections
 }
 
 // SwapRequest asks to replace a hold's seats or tickets with others. The hold keeps its deadline.
@@ -42,6 +44,7 @@ type SwapRequest struct {
 	Selections     []Selection         // extras that are not selected stay; if only extras are selected, the seats stay
 	Allocation     string              // see HoldRequest.Allocation
 	Code           holdfast.AccessCode // new access code for the hold; zero keeps the current one
+	ByIndex        IndexSelections     // see HoldRequest.ByIndex
 }
 
 // HoldRef identifies a buyer's hold.
@@ -70,6 +73,7 @@ func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, erro
 		req.Event,
 		req.Allocation,
 		req.Selections,
+		req.ByIndex,
 		func(s selected) command.Command {
 			return &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
 				Code: req.Code, SpecVersion: s.specVersion}
@@ -87,6 +91,7 @@ func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, erro
 		req.Event,
 		req.Allocation,
 		req.Selections,
+		req.ByIndex,
 		func(s selected) command.Command {
 			return &command.Swap{Header: head, Buyer: req.Buyer, Hold: req.Hold, Allocation: s.allocation,
 				Selections: s.selections, Code: req.Code, SpecVersion: s.specVersion}
@@ -103,18 +108,26 @@ type PriceTypesRequest struct {
 	Buyer          holdfast.BuyerID
 	Hold           holdfast.HoldID
 	Types          map[holdfast.SeatIndex]string // the name of the price type for each seat that changes
+	ByIndex        []SeatPriceType               // instead of Types; it needs no read of the event
 }
 
 // SetPriceTypes chooses price types, such as "child", for seats of an open hold. By default, a held seat has the
 // event's first price type.
 func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (holdfast.Hold, error) {
-	head := conn.BuyerHeader(
-		req.CommandID,
-		req.IdempotencyKey,
-		command.KindFor[command.SetPriceTypes](),
-		req.Buyer,
-		req.Hold,
-	)
+	kind := command.KindFor[command.SetPriceTypes]()
+	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, kind, req.Buyer, req.Hold)
+	if len(req.ByIndex) > 0 {
+		if len(req.Types) > 0 {
+			return holdfast.Hold{}, conn.WithOp("set price types", conn.Invalid("types", "give them by name or by index, not both"))
+		}
+		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold}
+		cmd.Seats = make([]command.SeatPriceType, len(req.ByIndex))
+		for i, seat := range req.ByIndex {
+			cmd.Seats[i] = command.SeatPriceType(seat)
+		}
+		result, err := c.conn().Submit(ctx, req.Event, cmd)
+		return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
+	}
 	result, err := c.conn().
 		SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
 			cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}

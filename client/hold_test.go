@@ -386,7 +386,7 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 	}
 }
 
-func TestDoReturnsOneOutcomePerCommand(t *testing.T) {
+func TestSubmitBatchReturnsOneOutcomePerCommand(t *testing.T) {
 	_, event, c := evening(t)
 	first, second := &command.Hold{
 		Buyer:      anna,

@@ -162,7 +162,13 @@ func resolve(e *view.Event, allocation string, selections []Selection) (out sele
 
 // submitSelections resolves the names in a request for seats, and submits the command that build makes of the result.
 func (c *Client) submitSelections(ctx context.Context, op string, event holdfast.EventRef, allocation string,
-	selections []Selection, build func(selected) command.Command) (conn.EventResult, error) {
+	selections []Selection, byIndex IndexSelections, build func(selected) command.Command) (conn.EventResult, error) {
+	if byIndex.Len() > 0 {
+		if len(selections) > 0 || allocation != "" {
+			return conn.EventResult{}, conn.WithOp(op, conn.Invalid("selections", "give them by name or by index, not both"))
+		}
+		return c.conn().Submit(ctx, event, build(selected{allocation: byIndex.allocation, selections: byIndex.list}))
+	}
 	if usesNames(allocation, selections) {
 		return c.conn().SubmitNamed(ctx, op, event, func(e *view.Event) (command.Command, error) {
 			s, err := resolve(e, allocation, selections)

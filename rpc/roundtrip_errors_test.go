@@ -173,7 +173,7 @@ func testApply(t *testing.T, w *wire) {
 	}
 }
 
-// testBatches covers Client.Do.
+// testBatches covers Conn.SubmitBatch.
 func testBatches(t *testing.T, w *wire) {
 	type batch struct {
 		Event       holdfast.EventRef

@@ -83,6 +83,8 @@ var notTraced = []exempt{
 	field(func(q *client.SellRequest) any { return &q.Person }, "the same"),
 	field(func(v *client.HoldRequest) any { return &v.Allocation }, byName),
 	field(func(v *client.SwapRequest) any { return &v.Allocation }, byName),
+	field(func(v *client.HoldRequest) any { return &v.ByIndex }, "see byindex_test.go of the client"),
+	field(func(v *client.SwapRequest) any { return &v.ByIndex }, "the same"),
 	field(func(v *holdfast.Ticket) any { return &v.Door }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.ScannedAt }, notInBill),
 	field(func(v *holdfast.Ticket) any { return &v.Inside }, notInBill),

@@ -2,7 +2,7 @@
 //
 // A code identifies one version of one ticket, and has no personal data. It is signed, so a Verifier with the public key
 // detects forgeries offline. Whether the ticket has since been refunded, passed on or used is decided by
-// client.Client.Scan or, without a network, by a List.
+// organizer.ScanTicket or, without a network, by a List.
 package ticket
 
 import (

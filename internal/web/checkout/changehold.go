@@ -6,8 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 // This file releases or changes holds, including those with a payment in progress.
@@ -21,10 +19,13 @@ func (s *Service) Release(ctx context.Context, request client.HoldRef) error {
 	})
 }
 
-// Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change.
-func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Swap) (h holdfast.Hold, err error) {
+// Swap exchanges the seats of a hold. A payment in progress is cancelled first, because its amount cannot change. A zero
+// code keeps the hold's access code.
+func (s *Service) Swap(ctx context.Context, ref client.HoldRef, seats client.IndexSelections,
+	code holdfast.AccessCode) (h holdfast.Hold, err error) {
 	err = s.changeHold(ctx, client.StepSwap, ref, func(ref client.HoldRef) (err error) {
-		h, err = s.Claim(ctx, ref, swap)
+		h, err = s.Client.Swap(ctx, client.SwapRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
+			Buyer: ref.Buyer, Hold: ref.Hold, ByIndex: seats, Code: code})
 		return err
 	})
 	return h, err
@@ -35,11 +36,11 @@ func (s *Service) Swap(ctx context.Context, ref client.HoldRef, swap *command.Sw
 func (s *Service) SetPriceTypes(
 	ctx context.Context,
 	ref client.HoldRef,
-	seats []command.SeatPriceType,
+	seats []client.SeatPriceType,
 ) (holdfast.Hold, error) {
-	cmd := &command.SetPriceTypes{Buyer: ref.Buyer, Hold: ref.Hold, Seats: seats}
 	err := s.changeHold(ctx, client.StepSetPriceTypes, ref, func(ref client.HoldRef) error {
-		_, err := s.Claim(ctx, ref, cmd)
+		_, err := s.Client.SetPriceTypes(ctx, client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey,
+			Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold, ByIndex: seats})
 		return err
 	})
 	if err != nil {
@@ -74,11 +75,4 @@ func (s *Service) changeHold(
 		return err
 	}
 	return send(ref)
-}
-
-// Claim sends a command that makes or changes an open hold, with the command id and the idempotency key from ref.
-func (s *Service) Claim(ctx context.Context, ref client.HoldRef, cmd command.Command) (holdfast.Hold, error) {
-	*cmd.Head() = conn.BuyerHeader(ref.CommandID, ref.IdempotencyKey, command.KindOfCommand(cmd), ref.Buyer, ref.Hold)
-	result, err := conn.Of(s.Client).Submit(ctx, ref.Event, cmd)
-	return conn.Of(s.Client).HoldFromResult(ctx, &result, err, ref.Buyer, holdfast.HoldHeld)
 }

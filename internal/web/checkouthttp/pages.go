@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/payment"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -273,11 +272,11 @@ func priceTypeField(seat holdfast.SeatIndex) string {
 
 // changePriceTypes applies the price types chosen in the checkout form to the hold, if they have changed.
 func (s *Service) changePriceTypes(p *server.PageRequest, h holdfast.Hold) (_ holdfast.Hold, changed bool, err error) {
-	var seats []command.SeatPriceType
+	var seats []client.SeatPriceType
 	for _, t := range h.Tickets {
 		kind, err := strconv.ParseUint(p.PostFormValue(priceTypeField(t.Seat)), 10, 8)
 		if err == nil && holdfast.PriceTypeIndex(kind) != t.Type {
-			seats = append(seats, command.SeatPriceType{Seat: t.Seat, Type: holdfast.PriceTypeIndex(kind)})
+			seats = append(seats, client.SeatPriceType{Seat: t.Seat, Type: holdfast.PriceTypeIndex(kind)})
 		}
 	}
 	if len(seats) == 0 {

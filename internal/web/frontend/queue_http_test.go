@@ -365,7 +365,7 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 	}
 }
 
-// The proof method converts the HTTP response for joining a queue into a QueueEntryRef, including the Merkle proof that
+// The proof method converts the HTTP response for joining a queue into a queue.EntryRef, including the Merkle proof that
 // the shard verifies.
 func (g *testCluster) proof(t *testing.T, p queuehttp.EntryResponse) queue.EntryRef {
 	t.Helper()

@@ -108,3 +108,8 @@ func LeaveWaitlist(ctx context.Context, c *client.Client, ref client.HoldRef) er
 	_, err := conn.Of(c).Submit(ctx, ref.Event, &command.LeaveWaitlist{Header: head, Buyer: ref.Buyer})
 	return err
 }
+
+// ClaimOffer makes ref.Buyer the buyer of ref.Hold, which the waitlist has offered by mail.
+func ClaimOffer(ctx context.Context, c *client.Client, ref client.HoldRef) error {
+	return conn.Of(c).Send(ctx, ref.Event, &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer})
+}

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -26,8 +26,8 @@ type Wish struct {
 	OrAnywhere bool  `json:"or_anywhere,omitempty"` // if none of the sections has the tickets, take any other
 }
 
-// Selection validates the wish, and converts it for a command. An error names the JSON field.
-func (w *Wish) Selection() (out command.SeatSelection, err error) {
+// Selection validates the wish, and converts it for the client. An error names the JSON field.
+func (w *Wish) Selection() (out client.IndexWish, err error) {
 	switch {
 	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
 		return out, apierror.Invalid(
@@ -57,7 +57,8 @@ func (w *Wish) Selection() (out command.SeatSelection, err error) {
 			wishSectionsMax,
 		)
 	}
-	wish := &command.Wish{PriceMaxMinor: w.PriceMaxMinor, Wheelchairs: uint8(w.Wheelchairs)}
+	wish := client.IndexWish{Count: uint8(w.Count), Wheelchairs: uint8(w.Wheelchairs), AllowSplit: w.AllowSplit,
+		PriceMaxMinor: w.PriceMaxMinor}
 	for _, section := range w.Sections {
 		if section < 0 || section >= int(holdfast.AnySection) {
 			return out, apierror.Invalid("wish.sections", "there is no section %d", section)
@@ -67,12 +68,7 @@ func (w *Wish) Selection() (out command.SeatSelection, err error) {
 	if w.OrAnywhere && len(w.Sections) > 0 {
 		wish.Sections = append(wish.Sections, holdfast.AnySection)
 	}
-	return command.SeatSelection{
-		Kind:     command.SelectWish,
-		Count:    uint8(w.Count),
-		Adjacent: !w.AllowSplit,
-		Wish:     wish,
-	}, nil
+	return wish, nil
 }
 
 // wishSectionsMax leaves room in the command for "or anywhere".

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
@@ -121,13 +120,13 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 	if err != nil {
 		return hold, err
 	}
-	claim.Code = s.cfg.Codes.AccessCode(r, code)
+	accessCode := s.cfg.Codes.AccessCode(r, code)
 	done, err := s.limitSeats(r, ref.Hold, body.seatCount())
 	if err != nil {
 		return hold, err
 	}
 	err = s.cfg.Codes.UseCode(r, code, codecheck.WrongCode, func() error {
-		hold, err = s.sendClaim(r, ref, claim)
+		hold, err = s.sendClaim(r, ref, claim, accessCode)
 		return err
 	})
 	if errors.Is(err, holdfast.SoldOut) && !r.Event.Settings().MoreTicketsAt.IsZero() {
@@ -139,12 +138,14 @@ func (s *Service) holdSeats(r *server.Request, ref client.HoldRef,
 
 // sendClaim asks the shard for a new hold or, if ref names one, to change that hold's seats. It records the latency,
 // from which the waiting room decides how fast to admit visitors.
-func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim command.Hold) (hold holdfast.Hold, err error) {
+func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim client.IndexSelections,
+	code holdfast.AccessCode) (hold holdfast.Hold, err error) {
 	began := time.Now()
 	if ref.Hold.IsZero() {
-		hold, err = s.cfg.Checkout.Claim(r.Context(), ref, &claim)
+		hold, err = s.cfg.Client.Hold(r.Context(), client.HoldRequest{IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
+			Buyer: ref.Buyer, ByIndex: claim, Code: code})
 	} else {
-		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, swapOf(ref.Hold, claim))
+		hold, err = s.cfg.Checkout.Swap(r.Context(), ref, claim, code)
 	}
 	if !errors.Is(err, holdfast.Invalid) {
 		r.Event.HoldLatencies.Record(began)
@@ -153,11 +154,6 @@ func (s *Service) sendClaim(r *server.Request, ref client.HoldRef, claim command
 		r.Event.HoldLatencies.RecordSuccess(began)
 	}
 	return hold, err
-}
-
-func swapOf(id holdfast.HoldID, claim command.Hold) *command.Swap {
-	return &command.Swap{Buyer: claim.Buyer, Hold: id, Allocation: claim.Allocation, Selections: claim.Selections,
-		Code: claim.Code}
 }
 
 // seatCount returns how many seats a valid request asks for, not counting add-ons such as parking.
@@ -175,11 +171,10 @@ func (body *CreateHoldRequest) seatCount() int {
 	return n
 }
 
-// claim validates the HTTP request and converts it to a command for the cluster. The caller must add the access
-// code.
-func (body *CreateHoldRequest) claim(event *eventcache.Event, ref client.HoldRef) (claim command.Hold, err error) {
-	claim.Buyer = ref.Buyer
-	if claim.Selections, err = body.selections(); err != nil {
+// claim validates the HTTP request and converts it for the client.
+func (body *CreateHoldRequest) claim(event *eventcache.Event,
+	ref client.HoldRef) (claim client.IndexSelections, err error) {
+	if claim, err = body.selections(); err != nil {
 		return claim, err
 	}
 	// Sort the add-ons by name, so that a retried request produces an identical command.
@@ -188,38 +183,40 @@ func (body *CreateHoldRequest) claim(event *eventcache.Event, ref client.HoldRef
 		if err != nil {
 			return claim, err
 		}
-		claim.Selections = append(claim.Selections,
-			command.SeatSelection{Kind: command.SelectExtra, Section: section, Count: uint8(body.Extras[name])})
+		claim.AddExtra(uint8(body.Extras[name]), section)
 	}
-	if len(claim.Selections) == 0 || ref.Hold.IsZero() && len(claim.Selections) == len(body.Extras) {
+	if claim.Len() == 0 || ref.Hold.IsZero() && claim.Len() == len(body.Extras) {
 		return claim, apierror.Invalid("seats", "give seats, or a count of best seats, or a count in a section")
 	}
-	claim.Allocation, err = body.allocation(event)
+	allocation, err := body.allocation(event)
+	claim.SetAllocation(allocation)
 	return claim, err
 }
 
 // selections converts the request to seat selections and validates them. The shard validates them too, but its errors
 // do not name the JSON field.
-func (body *CreateHoldRequest) selections() (list []command.SeatSelection, err error) {
+func (body *CreateHoldRequest) selections() (list client.IndexSelections, err error) {
 	if body.Wish != nil {
 		if body.Best != nil || len(body.Seats) > 0 || body.General != nil || body.Accessible {
-			return nil, apierror.Invalid("wish", "only extras and a code can go with it")
+			return list, apierror.Invalid("wish", "only extras and a code can go with it")
 		}
-		selection, err := body.Wish.Selection()
-		return []command.SeatSelection{selection}, err
+		wish, err := body.Wish.Selection()
+		list.AddWish(wish)
+		return list, err
 	}
 	if body.Best != nil {
-		selection, err := body.Best.selection()
+		best, err := body.Best.validate()
 		if err != nil {
-			return nil, err
+			return list, err
 		}
 		if body.Accessible {
-			selection.Kind, selection.Adjacent = command.SelectWheelchair, false
+			list.AddWheelchair(best.Count, best.Section, best.Tier)
+		} else {
+			list.AddBest(best.Count, best.Section, best.Tier, body.Best.AllowSplit)
 		}
-		list = append(list, selection)
 	}
 	if len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid(
+		return list, apierror.Invalid(
 			"seats",
 			"%d seats were given; give at most %d",
 			len(body.Seats),
@@ -227,11 +224,11 @@ func (body *CreateHoldRequest) selections() (list []command.SeatSelection, err e
 		)
 	}
 	if len(body.Seats) > 0 {
-		list = append(list, command.SeatSelection{Kind: command.SelectSeats, Seats: body.Seats})
+		list.AddSeats(body.Seats)
 	}
 	if g := body.General; g != nil {
 		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
-			return nil, apierror.Invalid(
+			return list, apierror.Invalid(
 				"general.count",
 				"the count is %d, but must be 1 to %d",
 				g.Count,
@@ -239,35 +236,24 @@ func (body *CreateHoldRequest) selections() (list []command.SeatSelection, err e
 			)
 		}
 		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
-			return nil, apierror.Invalid("general.section", "there is no section %d", g.Section)
+			return list, apierror.Invalid("general.section", "there is no section %d", g.Section)
 		}
-		list = append(
-			list,
-			command.SeatSelection{
-				Kind:    command.SelectGeneral,
-				Count:   uint8(g.Count),
-				Section: holdfast.SectionIndex(g.Section),
-			},
-		)
+		list.AddGeneral(uint8(g.Count), holdfast.SectionIndex(g.Section))
 	}
 	return list, nil
 }
 
-func (b *BestRequest) selection() (command.SeatSelection, error) {
-	out := command.SeatSelection{
-		Kind:     command.SelectBest,
-		Count:    uint8(b.Count),
-		Section:  holdfast.AnySection,
-		Tier:     holdfast.AnyTier,
-		Adjacent: !b.AllowSplit,
-	}
+// bestSeats is a valid BestRequest.
+type bestSeats struct {
+	Count   uint8
+	Section holdfast.SectionIndex
+	Tier    holdfast.TierIndex
+}
+
+func (b *BestRequest) validate() (bestSeats, error) {
+	out := bestSeats{Count: uint8(b.Count), Section: holdfast.AnySection, Tier: holdfast.AnyTier}
 	if b.Count < 1 || b.Count > holdfast.UnitsPerHoldMax {
-		return out, apierror.Invalid(
-			"best.count",
-			"the count is %d, but must be 1 to %d",
-			b.Count,
-			holdfast.UnitsPerHoldMax,
-		)
+		return out, apierror.Invalid("best.count", "the count is %d, but must be 1 to %d", b.Count, holdfast.UnitsPerHoldMax)
 	}
 	if b.Section != nil {
 		if *b.Section < 0 || *b.Section >= int(holdfast.AnySection) {
@@ -453,7 +439,7 @@ func (s *Service) SetExtras(p *server.PageRequest, h holdfast.Hold, extras map[s
 	ref := client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}
 	claim, err := body.claim(p.Event, ref)
 	if err == nil {
-		_, err = s.cfg.Checkout.Swap(p.Context(), ref, swapOf(h.ID, claim))
+		_, err = s.cfg.Checkout.Swap(p.Context(), ref, claim, holdfast.AccessCode{})
 	}
 	if err != nil {
 		return h, err

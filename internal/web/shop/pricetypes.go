@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -44,7 +43,7 @@ func (s *Service) setPriceTypes(r *server.Request, ref client.HoldRef) error {
 }
 
 // seats validates the request, and replaces the name of each seat's price type with that type's index in spec.
-func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []command.SeatPriceType, err error) {
+func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []client.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
 		return nil, apierror.Invalid(
 			"seats",
@@ -62,7 +61,7 @@ func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []command.Seat
 				seat.PriceType,
 			)
 		}
-		seats = append(seats, command.SeatPriceType{Seat: seat.Index, Type: kind})
+		seats = append(seats, client.SeatPriceType{Seat: seat.Index, Type: kind})
 	}
 	return seats, nil
 }

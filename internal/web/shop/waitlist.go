@@ -80,7 +80,7 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	if best.Section == nil {
 		best.Section = standingSection(r.Event.Spec(), body.Tier)
 	}
-	want, err := best.selection()
+	want, err := best.validate()
 	if err != nil {
 		return response, err
 	}

@@ -4,11 +4,10 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
-	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
+	"github.com/holdfast-db/holdfast/internal/web/queue"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -41,8 +40,7 @@ func (s *Service) offerForm(p *server.PageRequest) error {
 	if err != nil {
 		return p.RedirectError(err, "/queue")
 	}
-	claim := &command.ClaimOffer{Hold: ref.Hold, Buyer: ref.Buyer}
-	if _, err := conn.Of(s.cfg.Client).Submit(p.Context(), ref.Event, claim); err != nil {
+	if err := queue.ClaimOffer(p.Context(), s.cfg.Client, ref); err != nil {
 		return p.RedirectError(err, "/waitlist")
 	}
 	p.SetCookie(CookieHold, ref.Hold.String(), server.VisitorLife)
