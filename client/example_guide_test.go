@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/clienttest"
-	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -104,19 +103,7 @@ func Example_testing() {
 }
 
 func withKey(ctx context.Context, site, key string) error {
-	endpoints, options, err := login.Site{URL: site}.KeyOptions(key)
-	if err != nil {
-		return err
-	}
-	c, err := client.New(endpoints, options...)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
 	api := &organizer.Client{URL: site, Token: key}
-	if err := sellAndRefund(ctx, c, api); err != nil {
-		return err
-	}
 	page, err := organizer.ListOrders.Call(ctx, api, organizer.OrderListRequest{
 		EventRef: organizer.EventRef{Event: "recital"},
 	})

@@ -1,31 +1,18 @@
-// Package login signs in an organizer's staff, and connects their client to the cluster through a frontend. An
-// organizer's program does the same with an API key: see Site.KeyOptions.
+// Package login signs in an organizer's staff. The token of the session is for organizer.Client.
 package login
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
-	"sync"
-	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/local"
-	"google.golang.org/grpc/metadata"
-	"google.golang.org/grpc/status"
-
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 )
@@ -183,122 +170,4 @@ func (s Site) FinishMail(ctx context.Context, state, code string) (Session, erro
 func (s Site) session(ctx context.Context, path string, in fields) (Session, error) {
 	session := Session{Site: s.URL}
 	return session, s.call(ctx, path, in, &session)
-}
-
-// Options returns the arguments for client.New. The resulting client reaches the cluster through this frontend, and
-// acts as the session's user in the given organization. The organization may be empty if the user belongs to only one.
-func (s Site) Options(session Session, organization string) (endpoints []string, options []client.Option, err error) {
-	u, err := s.parse()
-	if err != nil {
-		return nil, nil, err
-	}
-	cfg := &tls.Config{}
-	if s.TLS != nil {
-		cfg = s.TLS.Clone()
-	}
-	cfg.ServerName = u.Hostname()
-	transport, port := credentials.NewTLS(cfg), "443"
-	if u.Scheme == "http" {
-		transport, port = loopbackCredentials{local.NewCredentials()}, "80"
-	}
-	address := net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
-	tokens := &tokens{site: s, session: session.Session, organization: organization}
-	return []string{AnyMember}, []client.Option{
-		client.WithCredentials(transport),
-		client.WithUserToken(tokens.get),
-		client.WithDialOptions(
-			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
-				var d net.Dialer
-				return d.DialContext(ctx, "tcp", address)
-			}),
-			grpc.WithChainUnaryInterceptor(
-				func(ctx context.Context, method string, q, r any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
-					return invoke(toMember(ctx, conn), method, q, r, conn, opts...)
-				},
-			),
-			grpc.WithChainStreamInterceptor(
-				func(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-					return open(toMember(ctx, conn), desc, conn, method, opts...)
-				},
-			),
-		),
-	}, nil
-}
-
-// KeyOptions is like Options for an API key. The client has the rights of the key's role, and needs no certificate.
-func (s Site) KeyOptions(key string) (endpoints []string, options []client.Option, err error) {
-	return s.Options(Session{Session: key}, "")
-}
-
-// loopbackCredentials wraps gRPC's local credentials, which refuse every peer that is not on this machine. It declares
-// their connections private, because gRPC sends tokens on no others.
-type loopbackCredentials struct {
-	credentials.TransportCredentials
-}
-
-func (c loopbackCredentials) ClientHandshake(
-	ctx context.Context,
-	authority string,
-	raw net.Conn,
-) (net.Conn, credentials.AuthInfo, error) {
-	conn, _, err := c.TransportCredentials.ClientHandshake(ctx, authority, raw)
-	return conn, loopbackInfo{credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity}}, err
-}
-
-func (c loopbackCredentials) Clone() credentials.TransportCredentials { return c }
-
-type loopbackInfo struct{ credentials.CommonAuthInfo }
-
-func (loopbackInfo) AuthType() string { return "local" }
-
-// AnyMember is a placeholder address that lets the frontend choose a cluster member. The client uses it until it has
-// learned the members' addresses.
-const AnyMember = "any"
-
-// toMember adds gRPC metadata that tells the frontend which cluster member to forward the call to.
-func toMember(ctx context.Context, conn *grpc.ClientConn) context.Context {
-	member := strings.TrimPrefix(conn.Target(), "passthrough:///")
-	if member == AnyMember {
-		return ctx
-	}
-	return metadata.AppendToOutgoingContext(ctx, "holdfast-member", member)
-}
-
-// The tokens type exchanges a login session for short-lived user tokens. It caches the current token until shortly
-// before it expires.
-type tokens struct {
-	site                  Site
-	session, organization string
-
-	mu      sync.Mutex
-	token   string
-	expires time.Time
-}
-
-// renewBefore is how long before its expiry a token is renewed. A stream, such as that of a report, ends with
-// its token, and so has at least this long.
-const renewBefore = 10 * time.Minute
-
-func (t *tokens) get(ctx context.Context) (string, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if time.Until(t.expires) > renewBefore {
-		return t.token, nil
-	}
-	var out struct {
-		Token     string `json:"token"`
-		ExpiresMs int64  `json:"expires_ms"`
-	}
-	err := t.site.call(ctx, "/token", fields{"session": t.session, "organization": t.organization}, &out)
-	if refused, ok := errors.AsType[*Error](
-		err,
-	); ok &&
-		(refused.Code == "no_role" || refused.Code == "session_expired" || refused.Code == "key_invalid") {
-		return "", status.Error(codes.Unauthenticated, refused.Message) // gRPC adds its own words to any other error
-	}
-	if err != nil {
-		return "", err
-	}
-	t.token, t.expires = out.Token, time.UnixMilli(out.ExpiresMs)
-	return t.token, nil
 }

@@ -34,7 +34,7 @@ type AuditRecord struct {
 	Author   string         `json:"author"`
 	Action   string         `json:"action"`
 	Outcome  string         `json:"outcome"`
-	Change   string         `json:"change"` // the changed fields in one line, for people
+	Change   string         `json:"change,omitempty"` // the changed fields in one line, for people
 	Before   map[string]any `json:"before,omitempty"`
 	After    map[string]any `json:"after,omitempty"`
 	LogIndex uint64         `json:"log_index"`

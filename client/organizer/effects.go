@@ -40,7 +40,7 @@ First look at the payment provider whether the refund was made after all, so tha
 type ManualRefundRequest struct {
 	EventAction
 	Effect    string `json:"-" path:"effect"` // such as eff_712; an order lists its failed refunds
-	Reference string `json:"reference" cli:",required" help:"of your transfer, for the buyer's questions; no account numbers"`
+	Reference string `json:"reference" cli:",required" help:"the reference of your transfer; no account numbers"`
 }
 
 // MarkedRefund is a failed refund that was paid by other means.

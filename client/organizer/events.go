@@ -24,12 +24,13 @@ type EventList struct {
 
 // EventSummary is an event in a list.
 type EventSummary struct {
-	Event     string           `json:"event"`
-	Name      string           `json:"name"`
-	Title     string           `json:"title"`
-	Show      string           `json:"show"` // events with the same show are its dates
-	Published bool             `json:"published"`
-	Shard     holdfast.ShardID `json:"shard"`
+	Event        string           `json:"event"`
+	Organization string           `json:"organization,omitempty"`
+	Name         string           `json:"name"`
+	Title        string           `json:"title"`
+	Show         string           `json:"show"` // events with the same show are its dates
+	Published    bool             `json:"published"`
+	Shard        holdfast.ShardID `json:"shard"`
 }
 
 // GetEvent reads an event.

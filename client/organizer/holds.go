@@ -2,6 +2,23 @@ package organizer
 
 import "github.com/holdfast-db/holdfast/fsm/holdfast"
 
+// CreateHold holds seats as a buyer would: all of them or none, while the sale is open, and within the buyer's limits.
+var CreateHold = define[HoldRequest, Hold](Row{Name: "createHold", Route: "POST /events/{event}/holds",
+	Roles: SeatManagers, Command: "hold create",
+	Summary: "Hold seats for a buyer: all of them or none",
+	Example: `holdfast hold create hamlet --buyer ada --best 2 --tier "Lower bowl"
+holdfast hold create hamlet --buyer ada --seat 105/C/7 --seat 105/C/8
+holdfast hold create hamlet --buyer ada --general 2 --section Floor`,
+})
+
+// HoldRequest asks for seats for a buyer.
+type HoldRequest struct {
+	EventAction
+	Selection
+	Buyer     string `json:"buyer,omitempty" help:"buyer_… or any text, which is hashed; by default a new buyer"`
+	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
+}
+
 // HoldAtBoxOffice holds seats past the waiting room, the phases of the sale and the limits for buyers. Sell takes the
 // hold. Each call gives the hold its full time again.
 var HoldAtBoxOffice = define[BoxOfficeHoldRequest, Hold](Row{Name: "holdAtBoxOffice",
@@ -22,6 +39,11 @@ type BoxOfficeHoldRequest struct {
 	PriceTypes []string `json:"price_types,omitempty" cli:"price-type,commas" help:"those of the tickets, in their order"`
 }
 
+// GetHold reads a hold. One that has expired or was released is refused.
+var GetHold = define[HoldRef, Hold](Row{Name: "getHold", Route: "GET /events/{event}/holds/{hold}",
+	Roles: FigureReaders, Command: "hold show",
+	Summary: "Show a hold"})
+
 // HoldRef names a hold.
 type HoldRef struct {
 	EventRef
@@ -32,17 +54,23 @@ type HoldRef struct {
 var ReleaseHold = define[ReleaseRequest, ReleasedHold](Row{Name: "releaseHold",
 	Route: "POST /events/{event}/holds/{hold}/release", Roles: SeatManagers, Command: "hold release",
 	Summary: "Release a hold, so that its seats are on sale again",
+	Help: `"hold show" prints the buyer. A hold in payment is released only with --cancel-payment. Money that still arrives
+for the payment is refunded.`,
+	Example: "holdfast hold release hamlet hold_0000018b0a5e4f1c9d2a6b3c8e7f0011 --buyer ada",
 })
 
 // HoldAction names a hold that an operation changes.
 type HoldAction struct {
 	EventAction
-	Hold string `json:"-" path:"hold"`
+	Hold      string `json:"-" path:"hold"`
+	Buyer     string `json:"buyer,omitempty" help:"as given when the hold was made; none for a hold of the box office"`
+	CommandID string `json:"command_id,omitempty" help:"repeats the command of an unknown outcome, if it had no key"`
 }
 
 // ReleaseRequest names the hold to release.
 type ReleaseRequest struct {
 	HoldAction
+	CancelPayment bool `json:"cancel_payment,omitempty" help:"also if the buyer is paying"`
 }
 
 // ReleasedHold is a hold that has ended.
@@ -53,9 +81,17 @@ type ReleasedHold struct {
 
 // Hold is seats that are reserved for a time.
 type Hold struct {
-	Hold        string         `json:"hold"`
-	Event       string         `json:"event"`
-	Seats       []Seat         `json:"seats"`
-	Amount      holdfast.Money `json:"amount"`
-	RemainingMs int64          `json:"remaining_ms"`
+	Hold           string           `json:"hold"`
+	Event          string           `json:"event"`
+	Buyer          string           `json:"buyer"`
+	State          string           `json:"state"`
+	Seats          []Seat           `json:"seats"`
+	Amount         holdfast.Money   `json:"amount"`
+	RemainingMs    int64            `json:"remaining_ms"`
+	Attempt        holdfast.Attempt `json:"attempt,omitempty"`
+	Extended       bool             `json:"extended,omitempty"`
+	RemainingLimit int              `json:"remaining_limit,omitempty"` // how many more tickets the buyer may take
+	Repeated       bool             `json:"repeated,omitempty"`        // the request had been executed before
+	Shard          holdfast.ShardID `json:"shard"`
+	Index          uint64           `json:"index"`
 }

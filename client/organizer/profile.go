@@ -50,7 +50,7 @@ type ProfileUpdate struct {
 	TermsURL   *string `json:"terms_url,omitempty" help:"the address of the terms"`
 	// A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.
 	Logo       []byte `json:"logo,omitempty" help:"a picture, which is trimmed and scaled; mails do not show SVG"`
-	RemoveLogo bool   `json:"remove_logo,omitempty" help:"remove the logo"`
+	RemoveLogo bool   `json:"remove_logo,omitempty" cli:"-"`
 }
 
 // ListTranslations lists the organizer's own texts with their translations into a language.

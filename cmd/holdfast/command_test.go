@@ -343,7 +343,7 @@ func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	out := s.must("event", "block", "club", "Stalls/A", "Stalls/B/4", "-o", "json") // a row of ten seats and one more
-	mustContain(t, out, `"changed": 11`, `"blocked": 11`)
+	mustContain(t, out, `"blocked": 11`, `"free": 39`)
 	s.exits(exitDenied, "hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	s.must("event", "unblock", "club", "Stalls/A/2")
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")

@@ -5,12 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client/login"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
@@ -122,8 +121,8 @@ type errorOutput struct {
 	Leader         string           `json:"leader,omitempty"`
 	Command        string           `json:"command,omitempty"`
 	Hold           string           `json:"hold,omitempty"`
-	Unavailable    []console.Seat   `json:"unavailable_seats,omitempty"` // requested seats that are already taken
-	Alternatives   []console.Seat   `json:"alternatives,omitempty"`      // free seats near the requested ones
+	Unavailable    []organizer.Seat `json:"unavailable_seats,omitempty"` // requested seats that are already taken
+	Alternatives   []organizer.Seat `json:"alternatives,omitempty"`      // free seats near the requested ones
 	RemainingLimit int              `json:"remaining_limit,omitempty"`
 	RetryAfter     int64            `json:"retry_after_ms,omitempty"`
 }
@@ -144,13 +143,9 @@ func (a *app) describeError(err error) errorOutput {
 		e.Code = "check_failed"
 	case errors.As(err, &refusal):
 		e.Code, e.Command = refusal.Outcome.String(), refusal.Command.String()
-		e.Unavailable, e.Alternatives, e.RemainingLimit = console.SeatsOf(
-			a.Layout,
-			refusal.Unavailable,
-		), console.SeatsOf(
-			a.Layout,
-			refusal.Alternatives,
-		), refusal.RemainingLimit
+		e.Unavailable = labelled(refusal.Unavailable, err)
+		e.Alternatives = labelled(refusal.Alternatives, err)
+		e.RemainingLimit = refusal.RemainingLimit
 		e.Field, e.RetryAfter = refusal.Field, refusal.RetryAfter.Milliseconds()
 		e.Retryable = refusal.RetryAfter > 0 || retryableOutcomes[refusal.Outcome]
 		if refusal.Outcome == holdfast.ConfirmationRequired {
@@ -164,9 +159,6 @@ func (a *app) describeError(err error) errorOutput {
 	case errors.As(err, &failure):
 		e.Code, e.Field, e.Shard, e.Leader = failure.Kind.String(), failure.Field, failure.Shard, failure.Leader
 		e.RetryAfter = failure.RetryAfter.Milliseconds()
-		if text, ok := strings.CutPrefix(failure.Message, login.AnyMember+": "); ok { // no address that users know
-			e.Message = strings.Replace(e.Message, failure.Message, text, 1)
-		}
 		switch failure.Kind {
 		case holdfast.Unknown:
 			if failure.Command == (holdfast.CommandID{}) {
@@ -183,6 +175,18 @@ func (a *app) describeError(err error) errorOutput {
 		}
 	}
 	return e
+}
+
+// labelled returns seats with the names that an error has for them.
+func labelled(seats []holdfast.SeatIndex, err error) (all []organizer.Seat) {
+	var labels map[holdfast.SeatIndex]string
+	if named, ok := errors.AsType[*organizer.SeatsError](err); ok {
+		labels = named.Labels
+	}
+	for _, seat := range seats {
+		all = append(all, organizer.Seat{Seat: seat, Label: labels[seat]})
+	}
+	return all
 }
 
 // retryableOutcomes are the refusals after which the same request may succeed later.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"strings"
@@ -19,8 +20,9 @@ func (a *app) loginCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "login SITE",
 		Short: "Sign in as a user of an organization",
-		Long: `Sign in as a user of an organization: in a browser, or with --mail by a code that is mailed to you. For 12 hours, all
-commands then go through the site, with the rights of your role, unless --endpoints or --identity is given.
+		Long: `Sign in as a user of an organization: in a browser, or with --mail by a code that is mailed to you. For 12 hours, the
+organizers' commands then go to the site, with the rights of your role, unless --endpoints or --identity is given. The
+operators' commands, such as cluster and backup, always need a certificate.
 
 The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.SessionFileEnv + ` says. "holdfast logout" deletes it.`,
 		Example: `  holdfast login https://tickets.example.org
@@ -57,6 +59,17 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.
 	c.Flags().StringVar(&mail, "mail", "", "your mail address, to get a code instead of using a browser")
 	c.Flags().StringVar(&organization, "organization", "", "the organization to work for, if there are several")
 	return c
+}
+
+type userList struct {
+	Items []holdfast.User `json:"items"`
+}
+
+func (l userList) Table(w io.Writer) {
+	console.Row(w, "ORGANIZATION", "MAIL", "ROLE")
+	for _, u := range l.Items {
+		console.Row(w, u.Organization, u.Mail, u.Role)
+	}
 }
 
 func organizations(roles []holdfast.User) string {

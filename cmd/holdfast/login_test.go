@@ -191,13 +191,20 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		"event.yaml",
 		dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n",
 	)
-	s.prints("eve", "event apply -f "+s.file("event.yaml"), exitDenied, "other organizations")
+	s.prints("eve", "event apply -f "+s.file("event.yaml"), exitUsage, "organization: it must be other")
 	s.prints("anna", "event apply -f "+s.file("event.yaml"), exitOK, "hall")
 	s.prints("anna", "event open hall", exitOK, "")
 	s.prints("vic", "event show hall", exitOK, "hall")
 	s.prints("vic", "event pause hall", exitDenied, "your role does not allow this")
 	s.prints("eve", "event show hall", exitNotFound, "")
-	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, "")
+	s.prints("anna", "hold create hall --general 2 --section floor", exitOK, `seat +floor`)
+	s.prints("vic", "event watch hall --once", exitOK, "2 held, 7 free")
+	s.prints("anna", "organization list", exitOK, `acme +events +1 `)
+	s.prints("anna", "code create hall --count 3 --file "+s.file("codes.txt"), exitOK, "")
+	s.prints("anna", "code list hall", exitOK, ` 1 +3 +0 `)
+	s.prints("anna", "code export hall", exitOK, `(?s)^id,code,state.*(,valid,.*){3}`)
+	s.prints("anna", "payments retry hall --all", exitOK, "nothing is dead-lettered")
+	s.prints("anna", "report sales hall", exitOK, `(?m)^total `)
 	sold, err := s.command("anna", "order", "sell", "hall", "--by", "complimentary", "--general", "2", "--section", "floor",
 		"--pdf", s.file("sold.pdf"), "-o", "json").
 		Output()
@@ -215,7 +222,7 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		t.Errorf("the PDF has %d bytes: %.20q", len(file), file)
 	}
 	s.prints("anna", "audit list hall", exitOK, `acme/anna@example\.org`)
-	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "")
+	s.prints("anna", "cluster transfer --shard 1 --to n1", exitDenied, "for the operators of the cluster.*--identity")
 	s.write("hall.yaml", strings.Replace(readFile(t, s.file("event.yaml")), "organization: acme\n", "", 1))
 	s.prints("anna", "event apply -f "+s.file("hall.yaml"), exitOK, "hall")
 	s.write("other.yaml", strings.Replace(readFile(t, s.file("hall.yaml")), "name: hall", "name: yard", 1))
@@ -225,18 +232,6 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "user remove acme vic@example.org", exitOK, "")
 	s.prints("vic", "event list", exitDenied, `^holdfast: event list: this address works for no organization here`)
 	s.prints("anna", "logout", exitOK, "")
-
-	// The frontend must refuse to forward a gRPC call that has no user token. Such a call would run with the frontend's
-	// own permissions.
-	transport := s.transport()
-	transport.ForceAttemptHTTP2 = true
-	browser := http.Client{Transport: transport}
-	r, err := browser.Post(s.address+"/holdfast.v1.Reads/Get", "application/grpc", http.NoBody)
-	must(t, err)
-	defer r.Body.Close()
-	if r.StatusCode != http.StatusUnauthorized {
-		t.Errorf("a call without a token: %s", r.Status)
-	}
 }
 
 func TestLoginWithoutTLSWorksOnlyOnThisMachine(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -134,7 +135,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	must(t, err)
 	_, err = s.client.BeginPayment(
 		t.Context(),
-		client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
+		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
 			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash(s.event.ID, "ann@example.org")},
 	)
 	must(t, err)
@@ -208,7 +209,7 @@ func TestTicketsAndAmountsAreRefundedByOrderCode(t *testing.T) {
 	s.prints(exitUsage, "more than 0", refund("--amount", "0.00", "--all")...)
 	s.prints(exitUsage, "is not a price", refund("--amount", "")...)
 	s.prints(exitUsage, "2 decimals", refund("--amount", "1.5")...)
-	s.prints(exitUsage, "only one of", refund("--all", "--ticket", "1")...)
+	s.prints(exitUsage, "one of all, tickets and seats", refund("--all", "--ticket", "1")...)
 	if exit, _, _ := s.run(refund("--amount", "105.46")...); exit == exitOK {
 		t.Error("more than was paid was refunded")
 	}

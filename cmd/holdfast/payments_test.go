@@ -14,11 +14,11 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
@@ -84,7 +84,7 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	must(s.t, err)
 	if _, err := s.client.BeginPayment(
 		ctx,
-		client.PaymentRequest{Event: s.event, Buyer: cli.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
+		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
 			Promo: eventspec.PromoOf("early"), MailHash: holdfast.MailHash{1}},
 	); err != nil {
 		s.t.Fatal(err)

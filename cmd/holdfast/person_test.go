@@ -87,7 +87,13 @@ func TestPersonErase(t *testing.T) {
 		must(t, err)
 		return slices.Contains(holds, hold)
 	}
-	decode := func(text string) (out erasedOutput) {
+	type erased struct {
+		Holds    int
+		Complete bool
+		Orders   []string
+		Members  []struct{ Confirmed bool }
+	}
+	decode := func(text string) (out erased) {
 		t.Helper()
 		if err := json.Unmarshal([]byte(text), &out); err != nil {
 			t.Fatalf("%v\n%s", err, text)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -32,7 +33,7 @@ func (s *shell) join(names ...string) {
 	}
 }
 
-func (s *shell) queueNow(args ...string) (o queueOutput) {
+func (s *shell) queueNow(args ...string) (o organizer.Queue) {
 	s.t.Helper()
 	must(s.t, json.Unmarshal([]byte(s.must(append(args, "-o", "json")...)), &o))
 	return o
@@ -93,7 +94,12 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "draw.json")
 	s.exits(exitUnhealthy, "queue", "verify-draw", "club") // the draw has not been made
 	s.must("queue", "draw", "club")
-	var verified drawOutput
+	var verified struct {
+		Valid        bool
+		Event        string
+		DrawnEntries int `json:"drawn_entries"`
+		Batches      int `json:"headers"`
+	}
 	if err := json.Unmarshal(
 		[]byte(s.must("queue", "verify-draw", "club", "-o", "json")),
 		&verified,

@@ -10,11 +10,12 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/bench"
+	"github.com/holdfast-db/holdfast/cmd/internal/capacity"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
-	"github.com/holdfast-db/holdfast/cmd/internal/event"
-	"github.com/holdfast-db/holdfast/cmd/internal/order"
+	"github.com/holdfast-db/holdfast/cmd/internal/operate"
+	"github.com/holdfast-db/holdfast/cmd/internal/organize"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
@@ -22,7 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
 )
 
-// app is the state that all commands share. Each cobra command is built by a method of app, such as holdCreate.
+// app is the state that all commands share. Each cobra command is built by a method of app, such as loginCommand.
 type app struct{ *cli.App }
 
 const (
@@ -97,14 +98,14 @@ Exit codes:         holdfast help exit-codes`,
 		}
 		return console.Usage(cmd, "%v", err)
 	})
+	organize.AddCommands(root, a.App)
+	operate.AddCommands(root, a.App)
+	organize.Group(root, "event").AddCommand(capacity.Command(a.Console))
+	organize.Group(root, "payments").AddCommand(payments.Commands(a.App)...)
 	root.AddCommand(
-		demo.Command(a.Console), a.serveCommand(&serveFlags{}), a.settingsCommand(),
-		event.Command(a.App), a.codeCommand(), venue.Command(a.Console), a.queueCommand(), a.holdCommand(),
-		order.Command(a.App), a.checkinCommand(), a.reportCommand(), payments.Command(a.App), a.personCommand(),
+		demo.Command(a.Console), a.serveCommand(&serveFlags{}), a.settingsCommand(), venue.Command(a.Console),
 		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(),
-		a.auditCommand(), a.userCommand(),
-		a.invitationCommand(), a.profileCommand(), a.translationCommand(), a.webhookCommand(),
-		a.apiKeyCommand(), a.organizationCommand(), a.loginCommand(), a.logoutCommand(), a.caCommand(),
+		a.loginCommand(), a.logoutCommand(), a.caCommand(),
 		bench.Command(a.Console), a.debugCommand(), a.versionCommand(), exitCodesTopic(),
 	)
 	for _, c := range root.Commands() {

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/join"
+	"github.com/holdfast-db/holdfast/cmd/internal/operate"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -355,7 +356,7 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 		out.Backups = "not on this machine, which has joined as " + front.Name
 	}
 	file, isFile := a.Out.(*os.File)
-	if owner := onlyOwner(users); front.Setup != nil {
+	if owner := operate.OnlyOwner(users); front.Setup != nil {
 		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
 	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
 		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.

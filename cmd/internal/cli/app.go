@@ -12,9 +12,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -34,33 +32,36 @@ type App struct {
 	Client          *client.Client     // created by Connect
 	Served          *servedir.State    // set by UseServeDir if the command works on the shop of "holdfast serve"
 	Tracer          *tracing.Tracer    // set for frontends; nil means no tracing
-
-	Layout *eventspec.Layout // the current event's layout, if known; used to name seats in errors
 }
 
-// Connect returns a client for the cluster, creating it on the first call.
+// Connect returns a client for the cluster, creating it on the first call. It fails with holdfast.Denied for a user who
+// has signed in: those reach the cluster only through Organizer.
 func (a *App) Connect(extra ...client.Option) (*client.Client, error) {
 	if a.Client != nil {
 		return a.Client, nil
 	}
-	endpoints, options, err := a.SessionOptions()
+	session, err := a.Session()
 	if err != nil {
 		return nil, err
 	}
-	if endpoints == nil {
-		own, err := a.OpenIdentity(nil)
-		if err != nil {
-			return nil, err
-		}
-		if endpoints = a.Endpoints; own != nil {
-			options = append(options, client.WithCredentials(own.ClientCredentials()))
-		}
+	if session != nil {
+		return nil, &holdfast.Error{Kind: holdfast.Denied, Op: "connect", Message: "this command is for the operators of " +
+			"the cluster, and a session or an API key is not enough: give a certificate with --identity and the nodes " +
+			"with --endpoints, or the folder of holdfast serve with --data-dir"}
+	}
+	own, err := a.OpenIdentity(nil)
+	if err != nil {
+		return nil, err
+	}
+	var options []client.Option
+	if own != nil {
+		options = append(options, client.WithCredentials(own.ClientCredentials()))
 	}
 	if a.Tracer != nil {
 		options = append(options, client.Option(conn.WithTracer(a.Tracer)))
 	}
 	options = append(options, extra...)
-	a.Client, err = client.New(endpoints, append(options, client.WithTimeout(a.Timeout))...)
+	a.Client, err = client.New(a.Endpoints, append(options, client.WithTimeout(a.Timeout))...)
 	return a.Client, err
 }
 
@@ -78,19 +79,7 @@ func (a *App) WithClient(run func(cmd *cobra.Command, c *client.Client, args []s
 	}
 }
 
-// ConnectEvent connects to the cluster and reads the event that name refers to. ParseEventRef describes the accepted
-// names.
-func (a *App) ConnectEvent(ctx context.Context, name string) (*client.Client, view.Event, error) {
-	c, err := a.Connect()
-	if err != nil {
-		return nil, view.Event{}, err
-	}
-	event, err := c.Event(ctx, ParseEventRef(name))
-	return c, event, err
-}
-
-// ConnectEventRef connects to the cluster and looks up only the id and shard of the named event. ConnectEvent reads the
-// whole event.
+// ConnectEventRef connects to the cluster and looks up only the id and shard of the named event.
 func (a *App) ConnectEventRef(ctx context.Context, name string) (*client.Client, holdfast.EventRef, error) {
 	c, err := a.Connect()
 	if err != nil {
@@ -111,14 +100,4 @@ func (a *App) OpenIdentity(log *slog.Logger) (*identity.Identity, error) {
 	}
 	a.Identity = own
 	return own, nil
-}
-
-// FetchLayout returns an event's layout, which is used to print seat names. It returns nil if the event cannot be read;
-// seats are then printed as numbers.
-func FetchLayout(ctx context.Context, c *client.Client, event holdfast.EventRef) *eventspec.Layout {
-	e, err := c.Event(ctx, event, client.AllowStale())
-	if err != nil {
-		return nil
-	}
-	return e.Layout
 }

@@ -34,10 +34,8 @@ func AddSecretFlags(c *cobra.Command) (secretFile, publicURL *string) {
 // Organizer returns the caller of organizers' operations. After "holdfast login" it sends them to the site, which has
 // the secrets. An operator runs them in this process, with the secrets that the flags of AddMasterKeysFlag and
 // AddSecretFlags name, if cmd has them. For the shop of "holdfast serve", UseServeDir has set those flags.
-func (a *App) Organizer(cmd *cobra.Command) (organizer.Caller, error) { return a.OrganizerOf(cmd, "") }
-
-// OrganizerOf is like Organizer, for the operations on an organization's users and keys.
-func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Caller, error) {
+// organization is the one that calls without an event are for; it may be empty.
+func (a *App) Organizer(cmd *cobra.Command, organization string) (organizer.Caller, error) {
 	flag := func(name string) string {
 		value, _ := cmd.Flags().GetString(name) // empty if there is no such flag
 		return value
@@ -73,13 +71,4 @@ func (a *App) OrganizerOf(cmd *cobra.Command, organization string) (organizer.Ca
 		cfg.Signer = func(ctx context.Context) (*ticketcode.Signer, error) { return secrets.TicketSigner(ctx, c) }
 	}
 	return operation.New(cfg).AsOperator(organization), nil // it opens no clients, and so needs no Close
-}
-
-// Call executes one operation with the caller that Organizer returns.
-func Call[In, Out any](a *App, cmd *cobra.Command, op organizer.Operation[In, Out], in In) (out Out, err error) {
-	caller, err := a.Organizer(cmd)
-	if err != nil {
-		return out, err
-	}
-	return op.Call(cmd.Context(), caller, in)
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
@@ -56,16 +55,6 @@ func SaveSession(s SavedSession) error {
 		return err
 	}
 	return os.WriteFile(path, text, 0o600)
-}
-
-// SessionOptions returns the arguments for client.New to connect through the frontend where the user signed in. If the
-// user is not signed in, endpoints is nil.
-func (a *App) SessionOptions() (endpoints []string, options []client.Option, err error) {
-	s, err := a.Session()
-	if s == nil {
-		return nil, nil, err
-	}
-	return login.Site{URL: s.Site}.Options(s.Session, s.Organization)
 }
 
 // Session returns the session saved by "holdfast login", or one that has the API key of the environment. It returns

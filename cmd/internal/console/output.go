@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -110,24 +109,6 @@ func Row(w io.Writer, cells ...any) {
 	fmt.Fprintln(w)
 }
 
-// Counts holds the number of seats in each state.
-type Counts = organizer.Counts
-
-// Seat is a seat with its name.
-type Seat = organizer.Seat
-
-// SeatsOf looks up the label of each seat. If layout is nil, the labels stay empty.
-func SeatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) []Seat {
-	out := make([]Seat, len(seats))
-	for i, s := range seats {
-		out[i].Seat = s
-		if layout != nil {
-			out[i].Label = layout.Label(s)
-		}
-	}
-	return out
-}
-
 func YesNo(v bool) string {
 	if v {
 		return "yes"
@@ -146,7 +127,7 @@ func Minor(amount int64, c holdfast.Currency) string {
 }
 
 // SeatList joins the names of the seats with semicolons.
-func SeatList(seats []Seat) string {
+func SeatList(seats []organizer.Seat) string {
 	labels := make([]string, len(seats))
 	for i, s := range seats {
 		labels[i] = s.String()

@@ -442,7 +442,7 @@ func (r *auditReport) checkSeatMap(e evidence) {
 	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
 	total := organizer.CountsOf(e.event.Total)
 	addsUp := sum == r.Capacity &&
-		total == console.Counts{
+		total == organizer.Counts{
 			Capacity: r.Capacity,
 			Free:     r.Free,
 			Held:     r.Held,

@@ -39,7 +39,8 @@ func (f *demoFlags) readEvent() (eventfile.File, error) {
 	if f.eventFile == "" {
 		return eventfile.ParseIn(eventexample.Files, "event.yaml", eventexample.Arena)
 	}
-	return cli.LoadEventFile(f.eventFile, os.Stdin)
+	loaded, err := cli.LoadEventFile(f.eventFile, os.Stdin)
+	return loaded.File, err
 }
 
 // chooseSize sets the number of seats and buyers if the flags do not.

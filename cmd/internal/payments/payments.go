@@ -1,4 +1,4 @@
-// Package payments implements the "holdfast payments" commands, which reconcile payments, and list and retry effects.
+// Package payments has the operators' "holdfast payments" commands, which reconcile payments and list effects.
 // An effect is work outside the cluster, such as a capture or refund. The package also defines the flags that select
 // the payment provider.
 package payments
@@ -16,26 +16,21 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
-	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
 type app struct{ *cli.App }
 
-// Command returns the "holdfast payments" command with its subcommands.
-func Command(shared *cli.App) *cobra.Command {
+// Commands returns the subcommands of "holdfast payments" that are for operators.
+func Commands(shared *cli.App) []*cobra.Command {
 	a := &app{shared}
-	c := &cobra.Command{Use: "payments", Short: "Show and repeat payment work, compare it with the provider"}
-	c.AddCommand(
+	return []*cobra.Command{
 		a.paymentsStatus(),
 		a.paymentsEffects(),
-		a.paymentsRetry(),
-		a.paymentsMarkRefunded(),
 		a.paymentsReconcile(),
 		a.paymentsResume(),
 		a.paymentsSandbox(),
-	)
-	return c
+	}
 }
 
 func (a *app) paymentsStatus() *cobra.Command {
@@ -363,131 +358,5 @@ func (o effectListOutput) Table(w io.Writer) {
 			amount = console.Money(*e.Amount)
 		}
 		console.Row(w, e.Effect, e.Event, e.Kind, e.State, e.Hold, e.Payment, amount, e.Tries, e.Code)
-	}
-}
-
-func (a *app) paymentsRetry() *cobra.Command {
-	var all bool
-	c := &cobra.Command{
-		Use:   "retry EVENT [EFFECT…]",
-		Short: "Retry dead-lettered payment work: the given effects, or all with --all",
-		Example: `  holdfast payments retry harbour-arena-last-night eff_712
-  holdfast payments retry harbour-arena-last-night --all`,
-		Args: cobra.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if all == (len(args) > 1) {
-				return console.Usage(cmd, "give effects or --all")
-			}
-			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			ids, err := parseEffects(cmd, c, event, args[1:])
-			if err != nil {
-				return err
-			}
-			out := retriedOutput{Event: event.ID.String(), Effects: []string{}}
-			for _, id := range ids {
-				if err := conn.Of(c).Send(cmd.Context(), event, &command.RetryEffect{Effect: id}); err != nil {
-					return err
-				}
-				out.Effects = append(out.Effects, id.String())
-			}
-			return a.Print(out)
-		},
-	}
-	c.Flags().BoolVar(&all, "all", false, "all dead-lettered effects of the event")
-	return c
-}
-
-func (a *app) paymentsMarkRefunded() *cobra.Command {
-	var reference string
-	c := &cobra.Command{
-		Use:   "mark-refunded EVENT EFFECT --reference TEXT",
-		Short: "Record that you returned the money of a failed refund by other means, such as a bank transfer",
-		Long: `Record that you returned the money of a failed refund by other means, such as a bank transfer: the buyer's card may be
-closed. Nothing is paid by this command. The order then shows the amount, the time, your name and the reference, and the
-failed refund is no longer an alarm. "order show" prints the effect.
-
-First look at the payment provider whether the refund was made after all, so that the buyer does not get the money twice.`,
-		Example: `  holdfast payments mark-refunded harbour-arena-last-night eff_712 --reference "SEPA 2026-12-22/0047"`,
-		Args:    cobra.ExactArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if reference = strings.TrimSpace(reference); reference == "" || len(reference) > command.ReferenceBytesMax {
-				return console.Usage(
-					cmd,
-					"--reference: give the reference of the transfer, at most %d bytes",
-					command.ReferenceBytesMax,
-				)
-			}
-			id, err := holdfast.ParseEffectID(args[1])
-			if err != nil {
-				return err
-			}
-			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if err := conn.Of(c).Send(cmd.Context(), event, &command.MarkRefunded{Effect: id, Reference: reference}); err != nil {
-				return err
-			}
-			return a.Print(markedRefundedOutput{Event: event.ID.String(), Effect: id.String(), Reference: reference})
-		},
-	}
-	c.Flags().
-		StringVar(&reference, "reference", "", "reference of the transfer, for the buyer's questions; no account numbers")
-	return c
-}
-
-type markedRefundedOutput struct {
-	Event     string `json:"event"`
-	Effect    string `json:"effect"`
-	Reference string `json:"reference"`
-}
-
-func (o markedRefundedOutput) Table(w io.Writer) {
-	console.Row(w, o.Effect, "is completed: the money was returned by other means, "+o.Reference)
-}
-
-// parseEffects parses args as ids of effects. If args is empty, it returns the ids of the event's effects that have
-// failed permanently (dead-lettered).
-func parseEffects(
-	cmd *cobra.Command,
-	c *client.Client,
-	event holdfast.EventRef,
-	args []string,
-) (ids []holdfast.EffectID, err error) {
-	for _, arg := range args {
-		id, err := holdfast.ParseEffectID(arg)
-		if err != nil {
-			return nil, err
-		}
-		ids = append(ids, id)
-	}
-	if len(args) > 0 {
-		return ids, nil
-	}
-	for e, err := range conn.Of(c).Effects(cmd.Context(), event.Shard) {
-		if err != nil {
-			return nil, err
-		}
-		if e.DeadLettered() && e.Event.ID == event.ID {
-			ids = append(ids, e.ID)
-		}
-	}
-	return ids, nil
-}
-
-type retriedOutput struct {
-	Event   string   `json:"event"`
-	Effects []string `json:"effects"`
-}
-
-func (o retriedOutput) Table(w io.Writer) {
-	if len(o.Effects) == 0 {
-		console.Row(w, "nothing is dead-lettered")
-	}
-	for _, e := range o.Effects {
-		console.Row(w, e, "will be tried again")
 	}
 }

@@ -130,12 +130,13 @@ func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error)
 		list.Items = append(
 			list.Items,
 			organizer.EventSummary{
-				Event:     e.ID.String(),
-				Name:      e.Name,
-				Title:     e.Title,
-				Show:      e.Show,
-				Published: e.Published,
-				Shard:     e.Shard,
+				Event:        e.ID.String(),
+				Name:         e.Name,
+				Title:        e.Title,
+				Organization: e.Organization,
+				Show:         e.Show,
+				Published:    e.Published,
+				Shard:        e.Shard,
 			},
 		)
 	}

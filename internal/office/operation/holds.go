@@ -1,6 +1,10 @@
 package operation
 
 import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -11,15 +15,86 @@ import (
 
 func init() {
 	handle(organizer.HoldAtBoxOffice, holdAtBoxOffice)
-	handle(organizer.ReleaseHold, func(c *Call, in *organizer.ReleaseRequest) (out organizer.ReleasedHold, _ error) {
+	handle(organizer.CreateHold, createHold)
+	handle(organizer.GetHold, func(c *Call, in *organizer.HoldRef) (organizer.Hold, error) {
 		id, err := holdfast.ParseHoldID(in.Hold)
 		if err != nil {
-			return out, apierror.NotFound("hold")
+			return organizer.Hold{}, err
 		}
-		err = c.Client.Release(c, client.HoldRef{IdempotencyKey: c.key(in.IdempotencyKey), Event: c.Event.EventRef,
-			Hold: id, Buyer: id.StaffBuyer()})
-		return organizer.ReleasedHold{Hold: in.Hold, State: "released"}, err
+		return c.showHold(c.Client.GetHold(c, c.Event.EventRef, id))
 	})
+	handle(organizer.ReleaseHold, releaseHold)
+}
+
+func createHold(c *Call, in *organizer.HoldRequest) (organizer.Hold, error) {
+	request := client.HoldRequest{
+		IdempotencyKey: c.key(in.IdempotencyKey),
+		Event:          c.Event.EventRef,
+		Selections:     Selections(&in.Selection),
+		Allocation:     in.Allocation,
+	}
+	if len(request.Selections) == 0 {
+		return organizer.Hold{}, apierror.Invalid("seats", "give seats, best, wheelchair or general; nothing was held")
+	}
+	// A new buyer is named after the key, so that a repeat has the same one.
+	request.Buyer = ParseBuyer(cmp.Or(in.Buyer, request.IdempotencyKey, rand.Text()))
+	var err error
+	request.CommandID, err = parseCommandID(in.CommandID)
+	if err != nil {
+		return organizer.Hold{}, err
+	}
+	return c.showHold(c.Client.Hold(c, request))
+}
+
+// ParseBuyer parses a buyer id of the form buyer_<32 hex digits>. Any other text is hashed to an id.
+func ParseBuyer(text string) holdfast.BuyerID {
+	if id, err := holdfast.ParseBuyerID(text); err == nil {
+		return id
+	}
+	return holdfast.BuyerOf(text)
+}
+
+// parseCommandID returns the zero id for an empty text.
+func parseCommandID(text string) (holdfast.CommandID, error) {
+	id, err := holdfast.ParseCommandID(text)
+	if err != nil && text != "" {
+		return id, apierror.Invalid("command_id", "it is cmd_ and 32 hex digits; nothing was changed")
+	}
+	return id, nil
+}
+
+// holdRef returns a request in the terms of package client.
+func (c *Call) holdRef(in *organizer.HoldAction) (ref client.HoldRef, err error) {
+	ref = client.HoldRef{IdempotencyKey: c.key(in.IdempotencyKey), Event: c.Event.EventRef}
+	ref.Hold, err = holdfast.ParseHoldID(in.Hold)
+	if err != nil {
+		return ref, err
+	}
+	ref.Buyer = ref.Hold.StaffBuyer()
+	if in.Buyer != "" {
+		ref.Buyer = ParseBuyer(in.Buyer)
+	}
+	ref.CommandID, err = parseCommandID(in.CommandID)
+	return ref, err
+}
+
+// explainBuyer says what is missing if a request without a buyer was refused for a buyer's hold.
+func explainBuyer(in *organizer.HoldAction, err error) error {
+	if in.Buyer == "" && errors.Is(err, holdfast.HoldNotYours) {
+		return apierror.Invalid("buyer", "give the buyer for whom the hold was made; nothing was changed")
+	}
+	return err
+}
+
+func releaseHold(c *Call, in *organizer.ReleaseRequest) (organizer.ReleasedHold, error) {
+	ref, err := c.holdRef(&in.HoldAction)
+	if err == nil && in.CancelPayment {
+		_, err = c.Client.CancelPayment(c, client.HoldRef{Event: ref.Event, Buyer: ref.Buyer, Hold: ref.Hold})
+	}
+	if err == nil {
+		err = c.Client.Release(c, ref)
+	}
+	return organizer.ReleasedHold{Hold: in.Hold, State: "released"}, explainBuyer(&in.HoldAction, err)
 }
 
 func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer.Hold, err error) {
@@ -39,11 +114,32 @@ func holdAtBoxOffice(c *Call, in *organizer.BoxOfficeHoldRequest) (out organizer
 	if err != nil {
 		return out, err
 	}
+	h.Amount = h.Total() // what the customer pays
+	return c.showHold(h, nil)
+}
+
+// showHold returns the JSON form of the hold that a call has returned, or that call's error.
+func (c *Call) showHold(h holdfast.Hold, err error) (organizer.Hold, error) {
+	if err != nil {
+		return organizer.Hold{}, err
+	}
+	seats := seatsOf(c.Event.Layout, h.Seats)
+	if len(h.Tickets) > 0 { // only a read knows the price types
+		seats = TicketSeats(c.Event.Layout, h.Tickets)
+	}
 	return organizer.Hold{
-		Hold:        h.ID.String(),
-		Event:       c.Event.ID.String(),
-		Seats:       seatsOf(c.Event.Layout, h.Seats),
-		Amount:      h.Total(),
-		RemainingMs: h.Remaining.Milliseconds(),
+		Hold:           h.ID.String(),
+		Event:          c.Event.ID.String(),
+		Buyer:          h.Buyer.String(),
+		State:          h.State.String(),
+		Seats:          seats,
+		Amount:         h.Amount,
+		RemainingMs:    h.Remaining.Milliseconds(),
+		Attempt:        h.Attempt,
+		Extended:       h.Extended,
+		RemainingLimit: h.RemainingLimit,
+		Repeated:       h.Repeated,
+		Shard:          h.LogPosition.Shard,
+		Index:          h.LogPosition.Index,
 	}, nil
 }

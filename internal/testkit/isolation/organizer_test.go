@@ -14,7 +14,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
-	"github.com/holdfast-db/holdfast/client/login"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -243,27 +242,12 @@ func (s *site) changeOnce(owner *organizer.Client) {
 }
 
 func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
-	endpoints, options, err := login.Site{URL: s.url}.KeyOptions(boxOffice.Token)
-	s.must(err)
-	shop, err := client.New(endpoints, options...)
-	s.must(err)
-	defer shop.Close()
+	event := organizer.EventAction{Event: "gala"}
 	sell := func(buyer string) string {
-		h, err := shop.Hold(s.Context(), client.HoldRequest{Event: client.Named("gala"), Buyer: holdfast.BuyerOf(buyer),
-			Selections: []client.Selection{client.Best{Count: 2}}})
-		s.must(err)
-		o, err := shop.Sell(
-			s.Context(),
-			client.SellRequest{
-				Event:    h.Event,
-				Hold:     h.ID,
-				SaleKind: holdfast.SoldByInvoice,
-				Amount:   h.Total(),
-				Payment:  buyer,
-			},
-		)
-		s.must(err)
-		return o.ID.String()
+		two := organizer.Selection{Best: 2}
+		h := do(s, boxOffice, organizer.CreateHold, organizer.HoldRequest{EventAction: event, Selection: two, Buyer: buyer})
+		sale := organizer.SellRequest{EventAction: event, Hold: h.Hold, By: "invoice", Paid: true, Reference: buyer}
+		return do(s, boxOffice, organizer.Sell, sale).Order
 	}
 	feed := organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "gala"}, Limit: 1}
 	changed := func() (orders []string) {
@@ -356,9 +340,6 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 
 	do(s, owner, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "box-office"})
 	refused(s, boxOffice, organizer.GetEvent, organizer.EventRef{Event: "gala"}, holdfast.Denied, "")
-	if _, err := shop.Event(s.Context(), client.Named("gala")); !errors.Is(err, holdfast.Denied) {
-		s.Errorf("a connected client with a revoked key: %v", err)
-	}
 }
 
 func (s *site) manageKeys(owner, rival *organizer.Client) {

@@ -1,0 +1,47 @@
+package operate
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+)
+
+func (a *app) eventOffload() *cobra.Command {
+	return &cobra.Command{
+		Use:     "offload EVENT",
+		Aliases: []string{"archive"},
+		Short:   "Move a finished event from the nodes' memory to their disks now",
+		Long: `Move a finished event from the nodes' memory to their disks now. Nodes do this by themselves some time after the
+event's end: see --offload-after of "node run". Its orders can still be found, reported, refunded and erased.
+
+The event must be over or cancelled, or have no date and a closed sale. It must have no pending capture, refund or mail,
+and no open dispute. Other events of its shard pause for a moment, so do not run this during a large sale.`,
+		Example: "  holdfast event offload hamlet-2027-03-12",
+		Args:    cobra.ExactArgs(1),
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
+			e, err := c.Event(cmd.Context(), cli.ParseEventRef(args[0]))
+			if err == nil {
+				err = admin.Of(c).OffloadEvent(cmd.Context(), e.EventRef)
+			}
+			if err != nil {
+				return err
+			}
+			return a.Print(offloadedOutput{Event: e.ID.String(), Name: e.Name, Orders: e.Orders})
+		}),
+	}
+}
+
+type offloadedOutput struct {
+	Event  string `json:"event"`
+	Name   string `json:"name"`
+	Orders int    `json:"orders"`
+}
+
+func (o offloadedOutput) Table(w io.Writer) {
+	fmt.Fprintf(w, "%s is offloaded; orders: %d\n", o.Name, o.Orders)
+}

@@ -1,0 +1,302 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func (a *app) personCommand() *cobra.Command {
+	c := &cobra.Command{Use: "person", Short: "Erase personal data of buyers, and check that all nodes have done so"}
+	c.AddCommand(a.personErase(), a.personStatus())
+	return c
+}
+
+const eraseBatchSize = 1000
+
+// eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
+type eraseFlags struct {
+	mail, abandoned, all, yes bool
+	masterKeysFile            string
+}
+
+func (a *app) personErase() *cobra.Command {
+	var f eraseFlags
+	c := &cobra.Command{
+		Use:   "erase EVENT [ORDER...]",
+		Short: "Erase buyers' names and addresses for good",
+		Long: `Erase buyers' names and addresses for good, by destroying the keys that decrypt them on all nodes. The data is then
+unreadable in logs, snapshots and backups too. Orders, seats and payments do not change.
+
+Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
+they are back. Run the same command again to check.`,
+		Example: `  holdfast person erase concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
+  echo anna@example.org | holdfast person erase concert --mail --master-keys-file keys
+  holdfast person erase concert --abandoned`,
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			holds, err := f.find(cmd, c, event, args[1:])
+			if err != nil {
+				return err
+			}
+			what := fmt.Sprintf("the names and addresses of %d orders and holds of %s", len(holds), args[0])
+			if f.all && !f.yes && len(holds) > 0 {
+				e, err := c.Event(cmd.Context(), event)
+				if err != nil {
+					return err
+				}
+				if !e.Over {
+					return console.Usage(cmd, "the event is not over, and its buyers would get no more mails; this "+
+						"destroys %s and cannot be undone: add --yes", what)
+				}
+			}
+			a.Progress("erasing %s", what)
+			return a.erase(cmd.Context(), c, event, holds)
+		},
+	}
+	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
+	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
+	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
+	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: although the event is not over")
+	c.Flags().
+		StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	return c
+}
+
+// find returns the holds whose personal data is to be erased.
+func (f eraseFlags) find(
+	cmd *cobra.Command,
+	c *client.Client,
+	event holdfast.EventRef,
+	orders []string,
+) (holds []holdfast.HoldID, err error) {
+	selectors := 0
+	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
+		if given {
+			selectors++
+		}
+	}
+	switch ctx := cmd.Context(); {
+	case selectors != 1:
+		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
+	case f.mail:
+		masters, err := person.ReadMasterKeys(f.masterKeysFile)
+		if err != nil {
+			return nil, err
+		}
+		mail, err := cli.ReadLine(cmd.InOrStdin())
+		if err != nil {
+			return nil, err
+		}
+		return person.NewVault(masters, person.StoreOf(c)).FindByMail(ctx, c, event, mail)
+	case f.abandoned:
+		return person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
+	case f.all:
+		holds, complete, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
+		if err == nil && !complete {
+			cmd.PrintErrln("Not everyone could be erased in one call: run the command again.")
+		}
+		return holds, err
+	}
+	for _, text := range orders {
+		if code, err := holdfast.ParseOrderCode(text); err == nil {
+			o, err := conn.Ask(cmd.Context(), c, event, query.OrderByCode, query.OrderCodeRequest{Code: code})
+			if err != nil {
+				return nil, err
+			}
+			holds = append(holds, o.ID.Hold())
+			continue
+		}
+		id, err := holdfast.ParseOrderID(text)
+		if err != nil {
+			return nil, err
+		}
+		if _, err := c.GetOrder(cmd.Context(), event, id); err != nil {
+			return nil, err
+		}
+		holds = append(holds, id.Hold())
+	}
+	return holds, nil
+}
+
+// erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
+// makes the data unreadable, and then deletes the encrypted data to save space.
+func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) error {
+	out := erasedOutput{
+		Event:    event.ID.String(),
+		Holds:    len(holds),
+		Orders:   []string{},
+		Complete: true,
+		Members:  []erasedMember{},
+	}
+	for batch := range slices.Chunk(holds, eraseBatchSize) {
+		erasure, err := person.StoreOf(c).ErasePersons(ctx, batch)
+		if err != nil {
+			return err
+		}
+		out.Complete = out.Complete && erasure.Complete()
+		out.addBatch(erasure)
+	}
+	for _, hold := range holds {
+		out.Orders = append(out.Orders, hold.Order().String())
+	}
+	failure := deleteCiphertexts(ctx, c, event, holds)
+	if err := a.Print(out); err != nil {
+		return err
+	}
+	if failure != nil {
+		return failure
+	}
+	if !out.Complete {
+		return &console.CheckFailed{Message: "not all nodes have destroyed the keys yet"}
+	}
+	return nil
+}
+
+// deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
+func deleteCiphertexts(
+	ctx context.Context,
+	c *client.Client,
+	event holdfast.EventRef,
+	holds []holdfast.HoldID,
+) (failure error) {
+	const concurrency = 64
+	var (
+		deleting sync.WaitGroup
+		once     sync.Once
+		slots    = make(chan struct{}, concurrency)
+	)
+	for _, hold := range holds {
+		slots <- struct{}{}
+		deleting.Go(func() {
+			defer func() { <-slots }()
+			if err := person.StoreOf(c).ErasePerson(ctx, event, hold); err != nil {
+				once.Do(func() { failure = err })
+			}
+		})
+	}
+	deleting.Wait()
+	return failure
+}
+
+type erasedOutput struct {
+	Event string `json:"event"`
+	Holds int    `json:"holds"`
+	// Orders has one order id for each hold whose personal data was erased. Holds that were never sold are included,
+	// under the id that their order would have had.
+	Orders   []string       `json:"orders"`
+	Complete bool           `json:"complete"`
+	Members  []erasedMember `json:"members"`
+}
+
+type erasedMember struct {
+	Member    string `json:"member"`
+	Address   string `json:"address"`
+	Confirmed bool   `json:"confirmed"`
+	Error     string `json:"error,omitempty"`
+}
+
+// addBatch merges the result of erasing one batch of holds into o. A node is marked Confirmed only if it has confirmed
+// the erasure of every batch.
+func (o *erasedOutput) addBatch(erasure person.Erasure) {
+	for i, m := range erasure.Members {
+		if i == len(o.Members) {
+			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})
+		}
+		if m.Err != nil {
+			o.Members[i].Confirmed, o.Members[i].Error = false, m.Err.Error()
+		}
+	}
+}
+
+func (o erasedOutput) Table(w io.Writer) {
+	console.Row(w, "event", o.Event)
+	console.Row(w, "holds", o.Holds)
+	console.Row(w, "complete", console.YesNo(o.Complete))
+	for _, m := range o.Members {
+		console.Row(w, "member "+m.Member, m.Address, erasureStatus(m.Confirmed, m.Error))
+	}
+}
+
+func erasureStatus(confirmed bool, why string) string {
+	if confirmed {
+		return "has destroyed its keys"
+	}
+	return "has not confirmed: " + why
+}
+
+func (a *app) personStatus() *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show how many keys to personal data each node has",
+		Long: `Show how many keys to personal data each node has, and whether all nodes have the same. Nodes synchronize within seconds;
+a node that still differs after that is not reachable for the others. Exit code 3: they differ.`,
+		Args: cobra.NoArgs,
+		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+			all, err := admin.Of(c).PersonsSummaries(cmd.Context())
+			if err != nil {
+				return err
+			}
+			out := personKeysOutput{Agree: true, Members: []personKeysMember{}}
+			for _, m := range all {
+				one := personKeysMember{
+					Member:  m.Name,
+					Address: m.Address,
+					Keys:    m.Keys,
+					Erased:  m.Erased,
+					Digest:  fmt.Sprintf("%x", m.Digest[:8]),
+				}
+				if m.Err != nil {
+					one.Error, one.Digest = m.Err.Error(), ""
+				}
+				out.Members = append(out.Members, one)
+				out.Agree = out.Agree && m.Err == nil && m.Digest == all[0].Digest
+			}
+			return a.PrintCheck(out, out.Agree, "the nodes do not have the same keys")
+		}),
+	}
+}
+
+type personKeysOutput struct {
+	Agree   bool               `json:"agree"`
+	Members []personKeysMember `json:"members"`
+}
+
+type personKeysMember struct {
+	Member  string `json:"member"`
+	Address string `json:"address"`
+	Keys    int    `json:"keys"`
+	Erased  int    `json:"erased"`
+	Digest  string `json:"digest,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+func (o personKeysOutput) Table(w io.Writer) {
+	console.Row(w, "MEMBER", "ADDRESS", "KEYS", "ERASED", "DIGEST")
+	for _, m := range o.Members {
+		if m.Error != "" {
+			console.Row(w, m.Member, m.Address, "", "", m.Error)
+			continue
+		}
+		console.Row(w, m.Member, m.Address, m.Keys, m.Erased, m.Digest)
+	}
+	console.Row(w, "agree", console.YesNo(o.Agree))
+}

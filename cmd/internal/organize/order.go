@@ -1,0 +1,140 @@
+package organize
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
+)
+
+// This file has what the commands for one order share, and draws an order.
+
+func init() { screen(drawOrder) }
+
+// checkOrderName finds a mistyped ORDER argument before the command connects. "order show" also takes a ticket's name.
+// Other commands do not, because "order refund K7M3QXA-2" must not refund all tickets of the order.
+func (c *command) checkOrderName() error {
+	order, ok := c.request.(organizer.OrderRequest)
+	if !ok {
+		return nil
+	}
+	err := parseOrderName(order.OrderName())
+	if ref, isRef := c.request.(*organizer.OrderRef); err != nil && isRef && c.row == organizer.GetOrder.Row {
+		ref.Order = ordersearch.TrimTicketNumber(ref.Order)
+		return parseOrderName(ref.Order)
+	}
+	return err
+}
+
+func parseOrderName(text string) error {
+	if _, err := holdfast.ParseOrderCode(text); err == nil {
+		return nil
+	}
+	_, err := holdfast.ParseOrderID(text)
+	return err
+}
+
+func drawOrder(w io.Writer, o organizer.Order) {
+	money := func(name string, amount int64) {
+		if amount != 0 {
+			console.Row(w, name, console.Minor(amount, o.Amount.Currency))
+		}
+	}
+	console.Row(w, "order", o.Order)
+	console.Row(w, "code", o.Code)
+	console.Row(w, "event", o.Event)
+	console.Row(w, "buyer", o.Buyer)
+	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}, {"cashier", o.Cashier}} {
+		if row[1] != "" {
+			console.Row(w, row[0], row[1])
+		}
+	}
+	for _, a := range o.Answers {
+		console.Row(w, "answer "+a.Question, strings.TrimSuffix(a.Answer+", "+a.Seat, ", "))
+	}
+	state := o.State
+	if o.Disputed {
+		state += ", disputed: the ticket is suspended"
+	}
+	if len(o.FailedRefunds) > 0 {
+		state += ", but a refund failed: the buyer does not have the money"
+	}
+	if o.InvoiceDueMinor > 0 {
+		state = "invoice open, " + console.Minor(o.InvoiceDueMinor, o.Amount.Currency) + " due"
+	}
+	console.Row(w, "state", state)
+	console.Row(w, "amount", console.Money(o.Amount))
+	for _, l := range o.LineItems {
+		name := "  " + l.Kind
+		if l.Kind == holdfast.LineItemTaxIncluded.String() {
+			name = "tax included" // not indented, because it is no further part of the amount
+		}
+		console.Row(w, name, console.Minor(l.AmountMinor, o.Amount.Currency))
+	}
+	console.Row(w, "sold by", o.Kind)
+	if o.Payment != "" {
+		console.Row(w, "payment", o.Payment)
+	}
+	money("captured", o.CapturedMinor)
+	money("refund pending", o.OwedMinor)
+	for _, r := range o.FailedRefunds {
+		console.Row(
+			w,
+			"refund failed",
+			fmt.Sprintf(
+				"%s, %s: %s",
+				console.Minor(r.AmountMinor, o.Amount.Currency),
+				r.Effect,
+				cmp.Or(r.Code, "not tried yet"),
+			),
+		)
+	}
+	money("refunded", o.RefundedMinor)
+	for _, r := range o.ManualRefunds {
+		by := ""
+		if r.Author != "" {
+			by = " by " + r.Author
+		}
+		console.Row(
+			w,
+			"  by other means",
+			fmt.Sprintf(
+				"%s, recorded at %s%s: %s",
+				console.Minor(r.AmountMinor, o.Amount.Currency),
+				r.At,
+				by,
+				r.Reference,
+			),
+		)
+	}
+	money("charged back", o.ChargedBackMinor)
+	console.Row(w, "sold at", o.SoldAt)
+	for _, t := range o.Tickets {
+		console.Row(
+			w,
+			"ticket "+t.Name,
+			fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
+				strings.ReplaceAll(t.Status, "_", " ")),
+		)
+		if t.PassedOn {
+			console.Row(w, "  passed on to", cmp.Or(strings.Trim(t.HolderName+", "+t.HolderMail, ", "), "a friend"))
+		}
+	}
+	if o.OrderFee != nil {
+		money("order fee", o.OrderFee.TotalMinor)
+	}
+	if len(o.Ledger) < 2 {
+		return
+	}
+	for _, e := range o.Ledger {
+		console.Row(w, "ledger", strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
+			time.UnixMilli(e.AtMs).UTC().Format(console.TimeLayout), strings.ReplaceAll(e.Kind, "_", " "),
+			console.Minor(cmp.Or(e.TotalMinor, e.AmountMinor), o.Amount.Currency), strings.Join(e.Tickets, " "))))
+	}
+}

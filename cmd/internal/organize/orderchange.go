@@ -1,0 +1,81 @@
+package organize
+
+import (
+	"bufio"
+	"strings"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+)
+
+// This file has the commands that change the buyer or the seats of an order. Names and addresses come from standard
+// input, because other users of the machine can see arguments.
+
+func orderResend(a *cli.App) *command {
+	c, in := fromRow(a, organizer.MailOrder)
+	c.Aliases = []string{"mail"}
+	c.Long = longHelp(c.Short, `With --mail, the address on standard input replaces the buyer's: buyers mistype theirs.
+"payments effects --kind receipt" shows mails that were not accepted.`)
+	c.Example = indent("echo anna@example.org | holdfast order resend hamlet K7M3QXA --mail")
+	mail := c.Flags().Bool("mail", false, "replace the mail address by the one on standard input")
+	c.run = func() (err error) {
+		if *mail {
+			err = changeBuyer(c, *in, true, false)
+		} else {
+			err = c.callAndPrint()
+		}
+		if err == nil {
+			a.Progress("The mail is sent within a few seconds.")
+		}
+		return err
+	}
+	return c
+}
+
+func orderChange(a *cli.App) *command {
+	c, in := fromRow(a, organizer.Reseat)
+	c.Use += " --mail | --name | --seat OLD --to NEW"
+	c.Short = "Correct the address or the name of an order, or move it to other seats"
+	c.Long = `Correct the buyer, or move tickets to free seats. The buyer gets a mail with the tickets.
+
+Address and name are read from standard input, one on each line, the address first. A move changes all of its seats or
+none. Tickets keep their prices, also in another tier. For general admission, name only the section.`
+	c.Example = indent(`echo Anna Müller | holdfast order change hamlet K7M3QXA --name
+holdfast order change hamlet K7M3QXA --seat 105/A/2 --to 105/C/7`)
+	mail := c.Flags().Bool("mail", false, "replace the mail address")
+	name := c.Flags().Bool("name", false, "replace the name")
+	c.run = func() error {
+		moved := len(in.From) + len(in.Tickets)
+		changesBuyer := *mail || *name
+		switch {
+		case moved != len(in.To) || changesBuyer == (moved > 0):
+			return c.usage("give either --mail and/or --name, or one --to for each --seat")
+		case changesBuyer:
+			return changeBuyer(c, in.OrderAction, *mail, *name)
+		}
+		return c.callAndPrint()
+	}
+	return c
+}
+
+// changeBuyer replaces the address, the name or both, each by a line of standard input.
+func changeBuyer(c *command, order organizer.OrderAction, mail, name bool) (err error) {
+	lines := bufio.NewScanner(c.InOrStdin())
+	read := func(flag string) (string, error) {
+		if !lines.Scan() || strings.TrimSpace(lines.Text()) == "" {
+			return "", c.usage("--%s: standard input has no line for it", flag)
+		}
+		return lines.Text(), nil
+	}
+	change := organizer.BuyerChange{OrderAction: order}
+	if mail {
+		change.Mail, err = read("mail")
+	}
+	if name && err == nil {
+		change.Name, err = read("name")
+	}
+	if err != nil {
+		return err
+	}
+	return printResult(c, organizer.ChangeBuyer, change)
+}
