@@ -50,6 +50,21 @@ type HoldRef struct {
 	Hold string `json:"-" path:"hold"`
 }
 
+// SetHoldPriceType chooses the price type of seats of an open hold. New seats have the event's first price type.
+var SetHoldPriceType = define[PriceTypeRequest, Hold](Row{Name: "setHoldPriceType",
+	Route: "POST /events/{event}/holds/{hold}/price-type", Roles: SeatManagers, Command: "hold price",
+	Summary: "Choose the price type of held seats, such as child",
+	Args:    "EVENT HOLD TYPE",
+	Example: "holdfast hold price hamlet hold_0000018b0a5e4f1c9d2a6b3c8e7f0011 child --buyer ada --seat Stalls/C/7",
+})
+
+// PriceTypeRequest gives seats of a hold a price type.
+type PriceTypeRequest struct {
+	HoldAction
+	PriceType string   `json:"price_type" cli:"type"`
+	Seats     []string `json:"seats,omitempty" cli:"seat" help:"each as SECTION/ROW/NUMBER; by default all of the hold"`
+}
+
 // ReleaseHold ends a hold, so that its seats are on sale again.
 var ReleaseHold = define[ReleaseRequest, ReleasedHold](Row{Name: "releaseHold",
 	Route: "POST /events/{event}/holds/{hold}/release", Roles: SeatManagers, Command: "hold release",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"slices"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -23,6 +24,7 @@ func init() {
 		}
 		return c.showHold(c.Client.GetHold(c, c.Event.EventRef, id))
 	})
+	handle(organizer.SetHoldPriceType, setHoldPriceType)
 	handle(organizer.ReleaseHold, releaseHold)
 }
 
@@ -84,6 +86,36 @@ func explainBuyer(in *organizer.HoldAction, err error) error {
 		return apierror.Invalid("buyer", "give the buyer for whom the hold was made; nothing was changed")
 	}
 	return err
+}
+
+func setHoldPriceType(c *Call, in *organizer.PriceTypeRequest) (none organizer.Hold, _ error) {
+	ref, err := c.holdRef(&in.HoldAction)
+	if err != nil {
+		return none, err
+	}
+	h, err := c.Client.GetHold(c, ref.Event, ref.Hold)
+	if err != nil {
+		return none, err
+	}
+	seats := h.Seats
+	if len(in.Seats) > 0 {
+		seats, err = c.Event.Layout.PickSeats(in.Seats, func(place holdfast.SeatIndex, priceType string) bool {
+			i := slices.Index(h.Seats, place)
+			return i >= 0 && (priceType == "" || priceType == c.Event.Layout.PriceType(h.Prices[i].Type))
+		})
+		if err != nil {
+			return none, apierror.Invalid("seats", "%v; nothing was changed", err)
+		}
+	}
+	request := client.PriceTypesRequest{CommandID: ref.CommandID, IdempotencyKey: ref.IdempotencyKey, Event: ref.Event,
+		Buyer: ref.Buyer, Hold: ref.Hold, Types: map[holdfast.SeatIndex]string{}}
+	for _, seat := range seats {
+		request.Types[seat] = in.PriceType
+	}
+	if _, err := c.Client.SetPriceTypes(c, request); err != nil {
+		return none, explainBuyer(&in.HoldAction, err)
+	}
+	return c.showHold(c.Client.GetHold(c, ref.Event, ref.Hold))
 }
 
 func releaseHold(c *Call, in *organizer.ReleaseRequest) (organizer.ReleasedHold, error) {
