@@ -251,7 +251,7 @@ func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 		strings.Contains(errs, token) {
 		t.Errorf("a token as a flag: exit code %d, %s", code, errs)
 	}
-	m2.env = append(m2.env, joinTokenEnv+"="+token)
+	m2.env = append(m2.env, "HOLDFAST_JOIN_TOKEN="+token)
 	s2 := watchServe(t, m2.command(t, "holdfast serve", ""))
 	s2.buy(http.DefaultClient, "big", "ada@example.org")
 	if code, _, errs := execute(

@@ -80,3 +80,6 @@ func find(t *testing.T, pattern, text string) string {
 	}
 	return html.UnescapeString(match[1])
 }
+
+// verifiedArchives is the part of the output of "archive verify" that tests read.
+type verifiedArchives struct{ Archives []struct{ Sold uint64 } }

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -78,7 +79,7 @@ func (s *liveSale) open(program, nodeFlags, frontendFlags string) {
 	})
 	s.nodes = s.cluster.Members
 	s.env = append(s.env,
-		"HOLDFAST_ENDPOINTS="+strings.Join(s.cluster.Endpoints(), ","), identityEnv+"="+s.cluster.OperatorDir())
+		"HOLDFAST_ENDPOINTS="+strings.Join(s.cluster.Endpoints(), ","), cli.IdentityEnv+"="+s.cluster.OperatorDir())
 	addresses := freeAddresses(s, 2)
 	s.openBank(addresses[0])
 	s.cli = program

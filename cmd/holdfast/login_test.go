@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
+	"github.com/holdfast-db/holdfast/internal/testkit/certtest"
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
@@ -94,7 +95,7 @@ func browserCertificate(t *testing.T, dir string) {
 		IsCA:                  true,
 		BasicConstraintsValid: true,
 	}
-	cert, key := selfSigned(t, form)
+	cert, key := certtest.SelfSigned(t, form)
 	// Ignore the error: the file does not exist on the first call.
 	trusted, _ := os.ReadFile(filepath.Join(dir, "roots.pem"))
 	for _, file := range []struct {

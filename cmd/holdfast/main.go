@@ -1,9 +1,9 @@
 // Command holdfast runs nodes and frontends, and provides the command-line tools for organizers and operators. Most of
 // the logic is in the packages client, rpc, node and frontend.
 //
-// Most command groups (hold, queue, node, …) have one file here. The larger groups have their own packages: event,
-// order, payments and venue under internal/, and demo and bench. root.go lists the groups, errors.go maps errors to
-// messages and exit codes, and internal/cli has the code that all commands share.
+// This package only puts the commands together (root.go), and maps errors to messages and exit codes (errors.go). The
+// commands are in cmd/internal: serve runs servers, operate is for operators, organize for organizers, and demo and bench
+// start clusters of their own. Package cli has what they share. The tests here run the whole program.
 package main
 
 import (

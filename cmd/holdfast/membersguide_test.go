@@ -85,7 +85,7 @@ func (g *guidedSite) soldInBackup() (sold int) {
 	must(g.t, err)
 	g.write("backup.key", key.String())
 	g.as("backup", "create", "backups", "--recipient", key.Recipient().String())
-	var verified verifyOutput
+	var verified verifiedArchives
 	out, err := g.command("office", "archive", "verify", "backups", "--key", "backup.key", "-o", "json").Output()
 	must(g.t, errors.Join(err, json.Unmarshal(out, &verified)))
 	for _, shard := range verified.Archives {

@@ -142,7 +142,7 @@ func (s *restoreSite) once(args ...string) string {
 func (s *restoreSite) awaitBackup(sold uint64) {
 	await(s.t, fmt.Sprint(sold, " sales in the backup"), patience, func() bool {
 		time.Sleep(500 * time.Millisecond)
-		var verified verifyOutput
+		var verified verifiedArchives
 		out, _ := s.command("office", "backup", "verify", "s3://backups/tickets", "--key", "backup.key", "-o", "json").
 			Output()
 		return json.Unmarshal(out, &verified) == nil && len(verified.Archives) > 1 && verified.Archives[1].Sold == sold

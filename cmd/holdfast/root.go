@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/cmd/internal/bench"
 	"github.com/holdfast-db/holdfast/cmd/internal/capacity"
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
@@ -16,22 +15,14 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/demo"
 	"github.com/holdfast-db/holdfast/cmd/internal/operate"
 	"github.com/holdfast-db/holdfast/cmd/internal/organize"
-	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/serve"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
-	"github.com/holdfast-db/holdfast/cmd/internal/venue"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
 )
 
-// app is the state that all commands share. Each cobra command is built by a method of app, such as loginCommand.
+// app is the state that all commands share.
 type app struct{ *cli.App }
-
-const (
-	// endpointDefault is the default client address of a node.
-	endpointDefault = "127.0.0.1:7400"
-	// identityEnv is the environment variable with the default of --identity.
-	identityEnv = "HOLDFAST_IDENTITY"
-)
 
 // run executes one command line and returns the exit code.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
@@ -69,12 +60,7 @@ Exit codes:         holdfast help exit-codes`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
-	root.PersistentFlags().StringVarP(&a.Format, "output", "o", console.FormatTable, "output format: table or json")
-	root.PersistentFlags().
-		StringSliceVar(&a.Endpoints, "endpoints", endpointsFromEnv(), "client addresses of the cluster's nodes; also from "+console.EndpointsEnv)
-	root.PersistentFlags().
-		StringVar(&a.IdentityDir, "identity", os.Getenv(identityEnv), "folder with this program's certificate: see holdfast ca; also from "+identityEnv)
-	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", client.TimeoutDefault, "timeout of one call")
+	a.AddFlags(root)
 	dataDir := root.PersistentFlags().String("data-dir", os.Getenv(settings.Variable("data-dir")),
 		"folder of the holdfast serve to work on; also from HOLDFAST_DATA_DIR; default: "+string(
 			servedir.Default,
@@ -85,7 +71,7 @@ Exit codes:         holdfast help exit-codes`,
 		if err := a.CheckFormat(cmd); err != nil {
 			return err
 		}
-		if cmd.LocalFlags().Lookup("data-dir") != nil || cmd.Flags().Lookup(settingsFlag) != nil ||
+		if cmd.LocalFlags().Lookup("data-dir") != nil || serve.IsServer(cmd) ||
 			cmd.DisableFlagParsing {
 			return nil // servers, and commands for a stopped node, have folders and certificates of their own
 		}
@@ -98,16 +84,11 @@ Exit codes:         holdfast help exit-codes`,
 		}
 		return console.Usage(cmd, "%v", err)
 	})
+	serve.AddCommands(root, a.App, serve.Build{Version: buildVersion(), InstallTestHooks: installTestHooks})
 	organize.AddCommands(root, a.App)
 	operate.AddCommands(root, a.App)
 	organize.Group(root, "event").AddCommand(capacity.Command(a.Console))
-	organize.Group(root, "payments").AddCommand(payments.Commands(a.App)...)
-	root.AddCommand(
-		demo.Command(a.Console), a.serveCommand(&serveFlags{}), a.settingsCommand(), venue.Command(a.Console),
-		a.nodeCommand(), a.frontendCommand(), a.clusterCommand(), a.backupCommand(), a.archiveCommand(),
-		a.loginCommand(), a.logoutCommand(), a.caCommand(),
-		bench.Command(a.Console), a.debugCommand(), a.versionCommand(), exitCodesTopic(),
-	)
+	root.AddCommand(demo.Command(a.Console), bench.Command(a.Console), a.versionCommand(), exitCodesTopic())
 	for _, c := range root.Commands() {
 		strictUsage(c)
 	}
@@ -122,13 +103,6 @@ func wantsJSON(args []string) bool {
 		strings.Contains(line, "--output json ") ||
 		strings.Contains(line, "-o=json ") ||
 		strings.Contains(line, "--output=json ")
-}
-
-func endpointsFromEnv() []string {
-	if list := os.Getenv(console.EndpointsEnv); list != "" {
-		return strings.Split(list, ",")
-	}
-	return []string{endpointDefault}
 }
 
 // strictUsage makes c return a UsageError for invalid arguments and unknown subcommands. By default, Cobra answers an

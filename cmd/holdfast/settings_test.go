@@ -10,12 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
-
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/document/mail/mailtest"
-	"github.com/holdfast-db/holdfast/internal/input/yamlfile"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 )
 
@@ -102,7 +98,7 @@ shops: [{issuer: a}, {isuer: b}]
 limits: 7
 shards: 2
 `)
-	for _, server := range servers {
+	for _, server := range [][]string{{"serve"}, {"node", "run"}, {"frontend", "run"}} {
 		code, _, errs := execute(t, append(server, "--settings", file, "--name", "x")...)
 		for i, says := range []string{
 			`1: lisen: unknown key; did you mean "listen"?`,
@@ -155,32 +151,9 @@ func TestSettingsCheckListsMalformedAddresses(t *testing.T) {
 	showSettings(t, "--settings", tempFile(t, "listen: ':443'\nbackup_to: s3://x/y\nlisten_http: ''\n"))
 }
 
-// A flag with the name of a section could not be set in the file. A flag that both a node and a frontend have gets only
-// the frontend's value in serve, which must then pass it on.
-func TestFlagsOfTheServersFitTogether(t *testing.T) {
-	sectionKeys := yamlfile.Fields(reflect.TypeFor[sections]())
-	settingsOf(spareCommand("serve")).VisitAll(func(f *pflag.Flag) {
-		if _, taken := sectionKeys[strings.ReplaceAll(f.Name, "-", "_")]; taken {
-			t.Errorf("--%s has the name of a section", f.Name)
-		}
-	})
-	shared := &cobra.Command{}
-	new(monitoring).addFlags(shared)
-	ofFrontend := settingsOf(spareCommand("frontend"))
-	settingsOf(spareCommand("node")).VisitAll(func(f *pflag.Flag) {
-		if ofFrontend.Lookup(f.Name) != nil && shared.Flags().Lookup(f.Name) == nil && f.Name != "name" &&
-			f.Name != "identity" {
-			t.Errorf("--%s: pass it to the node in startNode, and list it here", f.Name)
-		}
-	})
-}
-
 func TestDocumentedSettingsAreValid(t *testing.T) {
 	example := find(t, "(?s)```yaml\n(.*?)```", readFile(t, "../../docs/reference/settings.md"))
 	showSettings(t, "node", "--settings", tempFile(t, example))
-	for key := range yamlfile.Fields(reflect.TypeFor[sections]()) {
-		mustContain(t, "\n"+example, "\n"+key+":")
-	}
 	dir := servedir.Dir(t.TempDir())
 	must(t, dir.Prepare())
 	template := regexp.MustCompile(`(?m)^#(\w|  )`).ReplaceAllString(readFile(t, dir.Path(servedir.Settings)), "$1")

@@ -122,3 +122,6 @@ func (l MemberList) Table(w io.Writer) {
 		console.Row(w, m.Name, m.ID, m.ClientAddress, m.Zone, console.YesNo(m.Reachable), part, caughtUp)
 	}
 }
+
+// IsDeadVoter reports whether the member votes, but does not answer.
+func (m Member) IsDeadVoter() bool { return m.Voter && !m.Reachable }

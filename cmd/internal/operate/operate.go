@@ -7,15 +7,26 @@ import (
 
 	"github.com/holdfast-db/holdfast/cmd/internal/cli"
 	"github.com/holdfast-db/holdfast/cmd/internal/organize"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 )
 
 // app builds each command with a method, such as eventMove.
 type app struct{ *cli.App }
 
-// AddCommands adds the operators' commands to root. Some join a group of the organizers' commands.
+// AddCommands adds the operators' commands to root. Some join a group of the servers' or the organizers' commands,
+// so add those first.
 func AddCommands(root *cobra.Command, shared *cli.App) {
 	a := &app{shared}
-	root.AddCommand(a.personCommand())
+	root.AddCommand(
+		a.archiveCommand(),
+		a.backupCommand(),
+		a.caCommand(),
+		a.clusterCommand(),
+		a.debugCommand(),
+		a.personCommand(),
+	)
+	organize.Group(root, "node").AddCommand(a.nodeDrain(), a.nodeRecover())
+	organize.Group(root, "payments").AddCommand(payments.Commands(shared)...)
 	organize.Group(root, "event").AddCommand(a.eventMove(), a.eventOffload())
 	organize.Group(root, "organization").AddCommand(a.organizationSet())
 	organize.Group(root, "queue").AddCommand(a.queueDraw())

@@ -105,6 +105,7 @@ func AddCommands(root *cobra.Command, a *cli.App) {
 		c.Use = strings.TrimSpace(verb + " " + c.Use)
 		Group(root, group).AddCommand(c.Command)
 	}
+	root.AddCommand(loginCommand(a), logoutCommand(a), venueCommand(a.Console))
 }
 
 // Group returns the subcommand of root that has this name, such as "event". It adds it if there is none.

@@ -1,0 +1,226 @@
+package operate
+
+import (
+	"cmp"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+func (a *app) caCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "ca",
+		Short: "Issue certificates to nodes, frontends and operators",
+		Long: `Issue certificates to nodes, frontends and operators, from an authority in a folder: for development and small sites.
+Certificates of step-ca, cert-manager or SPIRE work as well; see docs/operating/security.md.`,
+	}
+	var dir string
+	c.PersistentFlags().StringVar(&dir, "dir", "ca", "folder of the authority; keep it off the servers")
+	c.AddCommand(a.caInit(&dir), a.caIssue(&dir), a.caList(&dir), a.caRevoke(&dir), a.caRotate(&dir))
+	return c
+}
+
+// certificateOutput is one certificate, as "ca issue" and "ca list" print it.
+type certificateOutput struct {
+	Serial  string               `json:"serial"`
+	Name    string               `json:"name"`
+	Expires time.Time            `json:"expires_at"`
+	Revoked bool                 `json:"revoked"`
+	Key     authority.SigningKey `json:"signing_key"`
+	Dir     string               `json:"dir,omitempty"`
+}
+
+type certificateList struct {
+	Certificates []certificateOutput `json:"certificates"`
+}
+
+func (l certificateList) Table(w io.Writer) {
+	console.Row(w, "NAME", "EXPIRES", "REVOKED", "SIGNING KEY", "SERIAL")
+	for _, c := range l.Certificates {
+		console.Row(w, c.Name, c.Expires.Format(time.DateTime), console.YesNo(c.Revoked), c.Key, c.Serial)
+	}
+}
+
+func (a *app) caInit(dir *string) *cobra.Command {
+	var cluster string
+	c := &cobra.Command{
+		Use:     "init --cluster NAME",
+		Short:   "Create the authority of a cluster",
+		Example: "  holdfast ca init --cluster tickets.example.org",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := authority.Create(*dir, cluster); err != nil {
+				return console.Usage(cmd, "%v", err)
+			}
+			a.Progress("created %s; next: holdfast ca issue member NAME", filepath.Join(*dir, identity.CAFile))
+			return nil
+		},
+	}
+	c.Flags().
+		StringVar(&cluster, "cluster", "", "name of the cluster, part of every certificate, such as tickets.example.org; required")
+	return c
+}
+
+func (a *app) caIssue(dir *string) *cobra.Command {
+	var out string
+	var days int
+	c := &cobra.Command{
+		Use:   "issue ROLE NAME",
+		Short: "Issue a certificate, as a folder for --identity",
+		Long: `Issue a certificate, as a folder for --identity. Roles:
+
+  member      a node; NAME is the node's --name
+  edge        a frontend for buyers, which delegates payments
+  settlement  a frontend with the payment provider's secret key
+  operator    the command line and automation: may do everything
+  monitor     Prometheus: may only read metrics
+
+Running programs read their folder again when it changes: to renew a certificate, issue it again and replace the files.`,
+		Example: "  holdfast ca issue member n1\n  holdfast ca issue operator anna --days 7",
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ca, err := authority.Open(*dir)
+			if err != nil {
+				return err
+			}
+			out = cmp.Or(out, filepath.Join(*dir, args[0]+"-"+args[1]))
+			cert, err := ca.Issue(identity.Role(args[0]), args[1], out, time.Duration(days)*24*time.Hour)
+			if err != nil {
+				return console.Usage(cmd, "%v", err)
+			}
+			return a.Print(
+				certificateList{
+					[]certificateOutput{
+						{
+							Serial:  cert.SerialNumber.Text(16),
+							Name:    cert.URIs[0].String(),
+							Expires: cert.NotAfter.UTC(),
+							Key:     authority.CurrentKey,
+							Dir:     out,
+						},
+					},
+				},
+			)
+		},
+	}
+	c.Flags().StringVar(&out, "out", "", "folder to write; default: ROLE-NAME in the folder of the authority")
+	c.Flags().IntVar(&days, "days", 90, "how long the certificate is valid")
+	return c
+}
+
+func (a *app) caList(dir *string) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "List the issued certificates",
+		Args:  cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			authority, err := authority.Open(*dir)
+			if err != nil {
+				return err
+			}
+			issued, err := authority.List()
+			if err != nil {
+				return err
+			}
+			list := certificateList{Certificates: []certificateOutput{}}
+			for _, c := range issued {
+				list.Certificates = append(
+					list.Certificates,
+					certificateOutput{
+						Serial:  c.Serial,
+						Name:    c.Name,
+						Expires: c.Expires,
+						Revoked: c.Revoked,
+						Key:     c.Key,
+					},
+				)
+			}
+			return a.Print(list)
+		},
+	}
+}
+
+func (a *app) caRevoke(dir *string) *cobra.Command {
+	return &cobra.Command{
+		Use:   "revoke SERIAL",
+		Short: "Revoke a certificate",
+		Long: `Revoke a certificate. Copy the file revoked.crl from the folder of the authority into the --identity folder of every
+program: within two seconds, each closes the connections of the revoked program and accepts no new ones.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			authority, err := authority.Open(*dir)
+			if err != nil {
+				return err
+			}
+			issued, err := authority.List()
+			if err != nil {
+				return err
+			}
+			for _, c := range issued {
+				if strings.EqualFold(c.Serial, strings.TrimLeft(args[0], "0")) {
+					a.Progress(
+						"revoking the certificate of %s, which expires %s",
+						c.Name,
+						c.Expires.Format(time.DateOnly),
+					)
+				}
+			}
+			if err := authority.Revoke(args[0]); err != nil {
+				return console.Usage(cmd, "%v", err)
+			}
+			a.Progress(
+				"revoked; now copy %s to the --identity folder of every program",
+				filepath.Join(*dir, identity.RevokedFile),
+			)
+			return nil
+		},
+	}
+}
+
+func (a *app) caRotate(dir *string) *cobra.Command {
+	var yes bool
+	c := &cobra.Command{
+		Use:   "rotate",
+		Short: "Replace the key of the authority, in three steps",
+		Long: `Replace the key of the authority, in three steps. Each call does the next step, and says what every program needs before
+the call after it. Sales go on meanwhile. The third step deletes the old key, and is refused while a program has a valid
+certificate of that key only.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			authority, err := authority.Open(*dir)
+			if err != nil {
+				return err
+			}
+			stranded, err := authority.Stranded()
+			if err != nil {
+				return err
+			}
+			if names := strings.Join(stranded, ", "); names != "" && !yes {
+				return console.Usage(cmd, "step 3 deletes the old key, which would lock out %s; nothing was changed: "+
+					"issue these certificates again or revoke them, or add --yes", names)
+			} else if names != "" {
+				a.Progress("locking out %s", names)
+			}
+			step, err := authority.Rotate()
+			if err != nil {
+				return err
+			}
+			next := []string{
+				"Step 1 of 3: there is a new key, which signs nothing yet. Copy %s to every program, then run this again.",
+				"Step 2 of 3: the new key signs. Issue all certificates again, replace the files of every program, then run this again.",
+				"Step 3 of 3: the old key is deleted. Copy %s to every program.",
+			}[step-1]
+			a.Progress(strings.ReplaceAll(next, "%s", filepath.Join(*dir, identity.CAFile)))
+			return nil
+		},
+	}
+	c.Flags().BoolVar(&yes, "yes", false, "delete the old key although programs have no certificate of the new one")
+	return c
+}

@@ -1,0 +1,57 @@
+package operate
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/join"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+)
+
+type tokenOutput struct {
+	Token   string    `json:"token"`
+	Expires time.Time `json:"expires_at"`
+}
+
+func (o tokenOutput) Table(w io.Writer) { fmt.Fprintln(w, o.Token) }
+
+func (a *app) clusterToken() *cobra.Command {
+	var valid time.Duration
+	var nodeOnly bool
+	c := &cobra.Command{
+		Use:   "token",
+		Short: "Print a token with which one more machine joins holdfast serve",
+		Long: `Print a token with which one more machine joins "holdfast serve". Run it on the first machine. The token works once, and
+gives its holder the shop's secrets: pass it on like a password. See docs/operating/growing.md.`,
+		Example: `  holdfast cluster token
+  holdfast cluster token --node-only --valid 1h`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if valid <= 0 || valid > join.TokenLifeMax {
+				return console.Usage(cmd, "--valid must be positive, and at most %v", join.TokenLifeMax)
+			}
+			dir := cmp.Or(servedir.Dir(cmd.Flag("data-dir").Value.String()), servedir.Default)
+			expires := time.Now().Add(valid)
+			token, err := join.NewToken(dir, expires, nodeOnly)
+			if err != nil {
+				return err
+			}
+			if cli.IsLocal(token.Address) {
+				a.Progress("only this machine can reach the shop; for others, start it again with --advertise ADDRESS")
+			}
+			a.Progress("within %v, run this on the next machine, and enter the token:\n"+
+				"  holdfast serve --advertise ITS-ADDRESS --join-token-file -", valid)
+			return a.Print(tokenOutput{token.Reveal(), expires.UTC()})
+		},
+	}
+	c.Flags().DurationVar(&valid, "valid", 15*time.Minute, "how long the token can be used")
+	c.Flags().
+		BoolVar(&nodeOnly, "node-only", false, "the machine runs no frontend, and gets none of the shop's secrets")
+	return c
+}

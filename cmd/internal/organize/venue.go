@@ -1,0 +1,144 @@
+package organize
+
+import (
+	"errors"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/venue"
+)
+
+// venueCommand returns the "venue" command.
+func venueCommand(a *console.Console) *cobra.Command {
+	c := &cobra.Command{Use: "venue", Short: "Convert seating plans from and to the formats of other programs"}
+	c.AddCommand(venueImport(a), venueExport(a))
+	return c
+}
+
+const venueFormatHelp = "format of the other program: pretix (JSON of its seating plan editor), or csv (one line for each seat)"
+
+func venueImport(a *console.Console) *cobra.Command {
+	var format string
+	var wheelchair, companion []string
+	c := &cobra.Command{
+		Use:   "import --format pretix|csv FILE",
+		Short: "Write a seating plan of another program as a plan for event files",
+		Long: `Write a seating plan of another program as a plan for event files, which name it as venue.plan. The file - is standard
+input.
+
+The columns of a CSV file are section, row and seat, and optionally tier, x and y (neighbouring seats are 25 apart),
+aisle (yes: before this seat) and access (wheelchair or companion), in any order. Other columns are ignored. The lines
+are sorted by section and row, and list each row from one end to the other. Places without numbers have neither row nor
+seat. The file is in UTF-8 or UTF-16.
+
+Without a column aisle, seats are not sold as neighbours if their positions are far apart or their numbers jump.`,
+		Example: `  holdfast venue import --format pretix theatre.json > theatre.yaml
+  holdfast venue import --format csv arena.csv > arena.yaml`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			in, err := openInput(args[0], cmd.InOrStdin())
+			if err != nil {
+				return invalidPlan(err)
+			}
+			defer in.Close()
+			// Write to a temporary file first, so that nothing is printed if the input turns out to be invalid.
+			scratch, err := os.CreateTemp("", "holdfast-plan-")
+			if err != nil {
+				return err
+			}
+			defer os.Remove(scratch.Name())
+			defer scratch.Close()
+			out := eventfile.NewPlanWriter(scratch)
+			switch format {
+			case "pretix":
+				access := map[string]eventspec.SeatAccess{}
+				for _, name := range wheelchair {
+					access[name] = eventspec.WheelchairSpace
+				}
+				for _, name := range companion {
+					access[name] = eventspec.CompanionSeat
+				}
+				err = venue.ImportPretix(in, access, out)
+			case "csv":
+				err = venue.ImportCSV(in, out)
+			default:
+				return console.Usage(cmd, "--format is pretix or csv, not %q", format)
+			}
+			if err != nil {
+				return invalidPlan(err)
+			}
+			for _, surprise := range out.Surprises() {
+				a.Progress("! %s", surprise)
+			}
+			if _, err = scratch.Seek(0, io.SeekStart); err == nil {
+				_, err = io.Copy(a.Out, scratch)
+			}
+			return err
+		},
+	}
+	c.Flags().StringVar(&format, "format", "", venueFormatHelp)
+	c.Flags().
+		StringArrayVar(&wheelchair, "wheelchair", nil, "with pretix: category of the wheelchair spaces; can be repeated")
+	c.Flags().
+		StringArrayVar(&companion, "companion", nil, "with pretix: category of the seats for companions; can be repeated")
+	return c
+}
+
+func venueExport(a *console.Console) *cobra.Command {
+	var format string
+	c := &cobra.Command{
+		Use:     "export --format pretix|csv FILE",
+		Short:   "Write a plan for event files in the format of another program",
+		Example: `  holdfast venue export --format pretix theatre.yaml > theatre.json`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if format != "pretix" && format != "csv" {
+				return console.Usage(cmd, "--format is pretix or csv, not %q", format)
+			}
+			in, err := openInput(args[0], cmd.InOrStdin())
+			if err != nil {
+				return invalidPlan(err)
+			}
+			defer in.Close()
+			text, err := io.ReadAll(io.LimitReader(in, eventfile.PlanBytesMax+1))
+			if err == nil && len(text) > eventfile.PlanBytesMax {
+				err = errors.New("the plan is too large")
+			}
+			if err != nil {
+				return invalidPlan(err)
+			}
+			plan, err := eventfile.ParsePlan(args[0], text)
+			if err != nil {
+				return err
+			}
+			if format == "csv" {
+				return venue.ExportCSV(plan, a.Out)
+			}
+			general, err := venue.ExportPretix(plan, a.Out)
+			for _, name := range general {
+				a.Progress("! section %q has no numbered seats: sell it in pretix as a product without seats", name)
+			}
+			return err
+		},
+	}
+	c.Flags().StringVar(&format, "format", "", venueFormatHelp)
+	return c
+}
+
+func invalidPlan(err error) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Op: "seating plan", Message: "nothing was written", Err: err}
+}
+
+// openInput opens the named file, or returns stdin if name is "-".
+func openInput(name string, stdin io.Reader) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(stdin), nil
+	}
+	return os.Open(name)
+}

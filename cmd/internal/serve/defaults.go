@@ -1,0 +1,242 @@
+package serve
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/cmd/internal/settings"
+	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+)
+
+// This file has the defaults in which serve differs from a node and a frontend.
+
+// describeServeDefaults adapts the help of the flags whose defaults serve chooses.
+func describeServeDefaults(flags *pflag.FlagSet) {
+	for name, usage := range map[string]string{
+		"name":             "name of this machine in the cluster; default: as at the last start, at first n1",
+		"listen":           "address for browsers; default: :443 with --domain, else 127.0.0.1 and the last port, at first 8080",
+		"listen-raft":      "address for other nodes; default: see --advertise, else as at the last start, at first a free local port",
+		"listen-client":    "address for frontends and commands; default: like --listen-raft",
+		"payments":         "payment provider: stripe, none (only free tickets) or sandbox; default: sandbox",
+		"sandbox":          "address of a payment sandbox to use instead of the built-in one",
+		"mail":             "how to send mails: smtp, log or none; default: smtp if a mail server is set, else in test mode the dashboard shows them",
+		"secret-file":      "file with the secrets that all frontends share; default: one that serve creates",
+		"master-keys-file": "file with the keys that encrypt names and addresses; default: one that serve creates",
+		settingsFlag:       "settings file; default: " + servedir.Settings + " in the data folder",
+	} {
+		f := flags.Lookup(name)
+		f.Usage, f.DefValue = usage, ""
+		_ = f.Value.Set("") // all are strings
+	}
+	level := flags.Lookup("log-level") // so that the link is not lost among the messages of a normal start
+	level.DefValue = "WARN"
+	_ = level.Value.Set(level.DefValue)
+}
+
+// loadServeSettings reads the settings and fills in the defaults. It changes nothing on disk.
+func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Settings, error) {
+	front := &f.frontend
+	s, err := a.loadSettings(cmd, &front.sections, func() string {
+		if dir := servedir.Dir(f.dataDir); dir.Has(servedir.Settings) {
+			return dir.Path(servedir.Settings)
+		}
+		return ""
+	})
+	if err != nil {
+		return nil, err
+	}
+	f.dir = servedir.Dir(cmp.Or(f.dataDir, string(servedir.Default)))
+	if f.last, err = f.dir.State(); err != nil {
+		return nil, err
+	}
+	if f.membership, err = f.dir.Membership(); err != nil {
+		return nil, err
+	}
+	if f.joined() {
+		const byJoining = "from joining"
+		s.Default("name", f.membership.Name, byJoining)
+		s.Default("peers", strings.Join(f.membership.Peers, ","), byJoining)
+		s.Default("authority", f.membership.Authority, byJoining)
+		s.Default("backup-to", settings.None, byJoining)
+	}
+	const byServe, byLastStart = "default of serve", "as at the last start"
+	if f.advertise != "" {
+		s.Default("listen-raft", net.JoinHostPort(f.advertise, "7300"), "from advertise")
+		s.Default("listen-client", net.JoinHostPort(f.advertise, "7400"), "from advertise")
+	}
+	if f.domain.name != "" {
+		s.Default("listen", ":443", "from domain")
+		_, port, _ := net.SplitHostPort(front.listen)
+		s.Default(
+			"public-url",
+			"https://"+strings.TrimSuffix(net.JoinHostPort(f.domain.name, port), ":443"),
+			"from domain",
+		)
+	}
+	if f.last.Port != "" {
+		s.Default("listen", net.JoinHostPort("127.0.0.1", f.last.Port), byLastStart)
+	}
+	s.Default("name", f.last.Name, byLastStart)
+	s.Default("listen-raft", f.last.RaftAddress, byLastStart)
+	s.Default("listen-client", f.last.ClientAddress, byLastStart)
+	s.Default("shards", f.last.Shards, byLastStart)
+	s.Default("name", "n1", byServe)
+	s.Default("payments", payments.ProviderSandbox, byServe)
+	if os.Getenv(clustersecret.Env) == "" {
+		s.Default("secret-file", f.dir.Path(servedir.ClusterSecret), byServe)
+	}
+	s.Default("master-keys-file", f.dir.Path(servedir.MasterKeys), byServe)
+	s.Default("backup-to", f.dir.Path(servedir.Backups), byServe)
+	f.builtInSandbox = front.provider.Name == payments.ProviderSandbox && front.provider.SandboxURL == ""
+	front.plainHTTP, front.PublicURL = f.inTestMode(), strings.TrimSuffix(front.PublicURL, "/")
+	return s, front.readSectionFiles()
+}
+
+// inTestMode reports whether no money moves. The frontend refuses a publishable key of another mode than the secret key.
+func (f *serveFlags) inTestMode() bool {
+	name := f.frontend.provider.Name
+	return name == payments.ProviderSandbox ||
+		name == payments.ProviderStripe && checkout.IsTestKey(f.frontend.publishableKey)
+}
+
+// keepsMail reports whether mails are shown in the dashboard instead of being sent.
+func (f *serveFlags) keepsMail() bool {
+	return f.inTestMode() && f.frontend.sections.SMTP == nil && f.frontend.mailMode == ""
+}
+
+// checkCombinations refuses settings with which the shop would start, but not do what its operator expects.
+func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
+	switch front := &f.frontend; {
+	case f.builtInSandbox && (front.publishableKey != "" || cmd.Flag("payments-key-file").Value.String() != ""):
+		return console.Usage(cmd, `the settings have keys of a payment provider, but not the line "payments: stripe"`)
+	case front.provider.Name == payments.ProviderStripe && front.publishableKey == "":
+		return console.Usage(
+			cmd,
+			"publishable_key is missing, so buyers could not pay; Stripe shows it beside the secret key",
+		)
+	case !f.inTestMode() && front.sections.SMTP == nil && front.mailMode == "":
+		return console.Usage(
+			cmd,
+			`buyers would get no mail with their tickets: add the section smtp to %s, or "mail: none"`,
+			f.dir.Path(servedir.Settings),
+		)
+	case f.domain.name != "" && front.tlsCert != "":
+		return console.Usage(cmd, "--domain gets its own certificate: remove it, or --tls-cert")
+	case f.last.Name != "" && f.last.Name != front.Name && f.dir.Has(servedir.Node):
+		return console.Usage(cmd, "--name: the node in %s is called %s, and cannot be renamed", f.dir, f.last.Name)
+	}
+	return f.domain.check(cmd)
+}
+
+// chooseAddresses listens for browsers, and picks the addresses that no setting and no earlier start has fixed.
+func (f *serveFlags) chooseAddresses(s *settings.Settings) error {
+	front := &f.frontend
+	if f.node.RaftAddress == "" || f.node.listenClient == "" {
+		free, err := loopback.Reserve(2)
+		if err != nil {
+			return err
+		}
+		s.Default("listen-raft", free[0], "")
+		s.Default("listen-client", free[1], "")
+	}
+	if f.join.listen == "" && (f.dir.Has(servedir.Authority) || !f.joined()) {
+		if err := f.chooseJoinAddress(); err != nil {
+			return err
+		}
+	}
+	if f.membership.NodeOnly {
+		return nil
+	}
+	if front.listen == "" {
+		if front.listen = "127.0.0.1:8080"; front.openListener() != nil {
+			front.listen = "127.0.0.1:0"
+		}
+	}
+	host, port, _ := net.SplitHostPort(front.listen) // loadSettings has checked it
+	if port == "0" && f.last.Port != "" {
+		front.listen = net.JoinHostPort(host, f.last.Port)
+	}
+	if err := front.openListener(); err != nil {
+		return fmt.Errorf("%w; if this shop is not running already, choose another port with --listen", err)
+	}
+	_, port, _ = net.SplitHostPort(front.Listener.Addr().String())
+	front.listen = net.JoinHostPort(host, port)
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = cmp.Or(f.advertise, addressInNetwork())
+	}
+	scheme := "http://"
+	if front.tlsCert != "" {
+		scheme = "https://"
+	}
+	front.PublicURL = cmp.Or(front.PublicURL, scheme+net.JoinHostPort(host, port))
+	return nil
+}
+
+func (f *serveFlags) chooseJoinAddress() error {
+	host, _, _ := net.SplitHostPort(f.node.RaftAddress)
+	last, _, _ := net.SplitHostPort(f.last.JoinAddress)
+	switch {
+	case last == host || cli.IsLocal(last) && cli.IsLocal(host):
+		f.join.listen = f.last.JoinAddress
+	case cli.IsLocal(host):
+		free, err := loopback.Reserve(1)
+		if err != nil {
+			return err
+		}
+		f.join.listen = free[0]
+	default:
+		f.join.listen = net.JoinHostPort(host, "7500")
+	}
+	return nil
+}
+
+// addressInNetwork returns the IPv4 address at which other machines most likely reach this one.
+func addressInNetwork() string {
+	// Connecting a UDP socket sends nothing, but picks the address of the default route. 192.0.2.1 is an example address.
+	if c, err := net.Dial("udp4", "192.0.2.1:9"); err == nil {
+		defer c.Close()
+		return c.LocalAddr().(*net.UDPAddr).IP.String()
+	}
+	addresses, _ := net.InterfaceAddrs()
+	for _, address := range addresses {
+		if network, ok := address.(*net.IPNet); ok && network.IP.To4() != nil && network.IP.IsGlobalUnicast() {
+			return network.IP.String()
+		}
+	}
+	return "127.0.0.1"
+}
+
+// state returns what the next start and other commands need to know of this one.
+func (f *serveFlags) state(cmd *cobra.Command) servedir.State {
+	front := &f.frontend
+	s := servedir.State{Name: front.Name, Port: f.last.Port, PublicURL: front.PublicURL,
+		RaftAddress: f.node.RaftAddress, ClientAddress: f.node.listenClient, JoinAddress: f.join.listen,
+		Shards: cmd.Flag("shards").Value.String(), Flags: map[string]string{}}
+	for _, name := range []string{"secret-file", "master-keys-file", "payments", "payments-key-file", "sandbox"} {
+		value := cmd.Flag(name).Value.String()
+		if value == "" || f.membership.NodeOnly {
+			continue
+		}
+		if absolute, err := filepath.Abs(value); err == nil && strings.HasSuffix(name, "-file") {
+			value = absolute
+		}
+		s.Flags[name] = value
+	}
+	if f.domain.name == "" {
+		_, s.Port, _ = net.SplitHostPort(front.listen)
+	}
+	return s
+}

@@ -1,0 +1,303 @@
+package serve
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/cmd/internal/resources"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+)
+
+// frontendFlags exposes frontend.Config as flags. Secrets come from files.
+type frontendFlags struct {
+	frontend.Config
+	provider       payments.ProviderFlags
+	openedProvider payment.Provider // set by openPayments
+
+	endpoints      []string // addresses of the cluster's nodes
+	listen         string
+	secretFile     string
+	masterKeysFile string // file with the keys that protect buyers' personal data
+	trustedProxies []string
+	tlsCert        string
+	tlsKey         string
+	publishableKey string
+	mailMode       string
+	settlementURLs []string
+	mailConfig     string
+	notifyConfig   string
+	sections       sections // of the settings file
+	reconcileEvery time.Duration
+	drainDelay     time.Duration
+	drainTimeout   time.Duration
+	monitoring     monitoring
+
+	// "serve" sets these.
+	plainHTTP bool                         // allows HTTP beyond loopback, for a rehearsal
+	opened    func(*frontend.Server) error // called when the frontend serves
+}
+
+// paymentsNone is the --payments value of a frontend that sells only free events.
+const paymentsNone = "none"
+
+func (a *app) frontendRun(f *frontendFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "run --listen ADDRESS --secret-file FILE --payments stripe|sandbox|none",
+		Short: "Run a frontend until SIGTERM or SIGINT",
+		Long: `Run a frontend until SIGTERM or SIGINT. A frontend has no state: run any number of them with the same secret file, and
+restart them at any time. When it stops, /readyz fails first, so that load balancers send no new requests, and requests in
+progress are finished.
+
+Create the secret once and copy it to all frontends: openssl rand -hex 32 > FILE; chmod 600 FILE. To replace it, add a new one as
+the last line and keep the others. Changed secrets and certificates are used without a restart; see docs/operating/frontend.md.
+The file of --settings takes every flag, and also configures mail, sign-in, limits and theme; see docs/reference/settings.md.`,
+		Example: `  holdfast frontend run --listen 127.0.0.1:8080 --secret-file /etc/holdfast/secret --payments sandbox --payments-key-file sk \
+      --payments-webhook-file whsec --publishable-key pk_test_1 --endpoints 127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := a.loadSettings(cmd, &f.sections, nil); err != nil {
+				return err
+			}
+			if err := f.monitoring.open(cmd, a.Err, a.build.Version, "frontend", f.Name); err != nil {
+				return err
+			}
+			defer f.monitoring.close()
+			f.Logger, f.Tracer, a.Tracer = f.monitoring.log, f.monitoring.tracer, f.monitoring.tracer
+			return a.runFrontend(cmd, f)
+		},
+	}
+	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
+	flags := c.Flags()
+	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
+	flags.StringVar(
+		&f.listen,
+		"listen",
+		"127.0.0.1:8080",
+		"address to listen on; without --tls-cert use loopback or a proxy that encrypts",
+	)
+	flags.StringVar(
+		&f.PublicURL,
+		"public-url",
+		"",
+		"URL by which browsers reach the site, such as https://tickets.example.org",
+	)
+	flags.StringVar(
+		&f.secretFile,
+		"secret-file",
+		"",
+		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+clustersecret.Env,
+	)
+	flags.StringVar(
+		&f.masterKeysFile,
+		"master-keys-file",
+		"",
+		"file with the keys that encrypt names and addresses; default: the secrets of --secret-file",
+	)
+	flags.StringSliceVar(
+		&f.trustedProxies,
+		"trusted-proxies",
+		nil,
+		"networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8",
+	)
+	flags.StringSliceVar(
+		&f.Origins,
+		"origins",
+		nil,
+		"sites that may use the API from a browser and show the pages in a frame",
+	)
+	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
+	flags.StringVar(&f.tlsCert, "tls-cert", "", "certificate file")
+	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
+	f.provider.Add(c)
+	f.provider.AddMethods(c)
+	flags.StringVar(&f.publishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
+	flags.StringSliceVar(
+		&f.settlementURLs,
+		"settlement",
+		nil,
+		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443",
+	)
+	flags.StringVar(
+		&f.mailMode,
+		"mail",
+		"",
+		"how to send mails: smtp, log (only a log message) or none; default: smtp if a mail server is set, else none",
+	)
+	flags.StringVar(
+		&f.mailConfig,
+		"mail-config",
+		"",
+		"file with the mail server, instead of the section smtp of the settings",
+	)
+	flags.StringVar(
+		&f.notifyConfig,
+		"notify-config",
+		"",
+		"file with the organizers' webhooks, instead of the section notify of the settings",
+	)
+	addSettingsFlag(c)
+	flags.DurationVar(
+		&f.reconcileEvery,
+		"reconcile-every",
+		settlement.ReconcileEveryDefault,
+		"how often payments are compared with the provider's; negative: never",
+	)
+	flags.DurationVar(
+		&f.drainTimeout,
+		"drain",
+		20*time.Second,
+		"how long requests in progress may take when the frontend stops",
+	)
+	flags.DurationVar(&f.drainDelay, "drain-delay", 5*time.Second,
+		"how long /readyz fails before the port closes, if a load balancer checks it")
+	f.monitoring.addFlags(c)
+	flags.Float64Var(
+		&f.monitoring.traceRatio,
+		"trace-ratio",
+		0.01,
+		"share of requests that are traced, with --otlp-endpoint",
+	)
+	return c
+}
+
+func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
+	if err := f.readFiles(cmd); err != nil {
+		return err
+	}
+	// Limit incoming connections to what this machine's file descriptors and memory allow. The Files and MemoryBytes
+	// fields are what the frontend needs apart from those connections, for example to connect to the cluster and the
+	// payment provider.
+	need := resources.Need{
+		Files:        768,
+		MemoryBytes:  128 << 20,
+		Conns:        f.Limits.ConnsMax,
+		ConnsDefault: frontend.ConnsMaxDefault,
+		ConnBytes:    32 << 10,
+	}
+	if f.Limits.ConnsMax, err = f.monitoring.limits.Fit(need, f.Logger); err != nil {
+		return err
+	}
+	c, err := a.Connect(client.WithBatchDelay(frontend.BatchDelayMax))
+	if err != nil {
+		return err
+	}
+	f.Client, f.endpoints, f.CPUBusy = c, a.Endpoints, new(resources.CPUMeter).Busy
+	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
+		return err
+	}
+	stop, err := f.openPayments(cmd, c)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := f.openListener(); err != nil {
+		return err
+	}
+	s, err := frontend.New(f.Config)
+	if err != nil {
+		return errors.Join(err, f.Listener.Close())
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if err := s.Open(cmd.Context()); err != nil {
+		return err
+	}
+	if err := f.monitoring.serve(
+		adminserver.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready},
+	); err != nil {
+		return err
+	}
+	if f.opened != nil {
+		if err := f.opened(s); err != nil {
+			return err
+		}
+	}
+	select {
+	case err := <-s.Failed():
+		return err
+	case <-cmd.Context().Done():
+	}
+	f.Logger.Info("stopping")
+	s.AnnounceStop(f.drainDelay)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cmd.Context()), f.drainTimeout)
+	defer cancel()
+	if err := s.Drain(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return nil
+}
+
+// openListener listens for browsers, unless the frontend does already.
+func (f *frontendFlags) openListener() (err error) {
+	if f.Listener == nil {
+		if f.Listener, err = net.Listen("tcp", f.listen); err != nil {
+			return fmt.Errorf("cannot listen for browsers: %w", err)
+		}
+	}
+	return nil
+}
+
+// readFiles reads the files that the flags name: secrets, certificates and settings.
+func (f *frontendFlags) readFiles(cmd *cobra.Command) (err error) {
+	if f.secretFile == "" && os.Getenv(clustersecret.Env) == "" {
+		return console.Usage(
+			cmd,
+			"--secret-file or %s is required; create the secret with: openssl rand -hex 32 > FILE; chmod 600 FILE",
+			clustersecret.Env,
+		)
+	}
+	if f.Secret, err = clustersecret.Read(f.secretFile, f.Logger); err != nil {
+		return err
+	}
+	for _, text := range f.trustedProxies {
+		p, err := netip.ParsePrefix(text)
+		if err != nil {
+			return console.Usage(cmd, "--trusted-proxies: %q is not a network like 10.0.0.0/8", text)
+		}
+		f.TrustedProxies = append(f.TrustedProxies, p.Masked())
+	}
+	if err := f.setUpTLS(cmd); err != nil {
+		return err
+	}
+	if err := f.readSectionFiles(); err != nil {
+		return err
+	}
+	if f.sections.Notify != nil {
+		f.Webhooks = *f.sections.Notify
+	}
+	return f.ApplySettings(&f.sections.Settings)
+}
+
+// readSectionFiles replaces the sections of the settings for which a flag names a file.
+func (f *frontendFlags) readSectionFiles() error {
+	if f.mailConfig != "" {
+		smtp, err := mail.ReadConfig(f.mailConfig)
+		if err != nil {
+			return err
+		}
+		f.sections.SMTP = &smtp
+	}
+	if f.notifyConfig != "" {
+		hooks, err := webhook.ReadConfig(f.notifyConfig)
+		if err != nil {
+			return err
+		}
+		f.sections.Notify = &hooks
+	}
+	return nil
+}

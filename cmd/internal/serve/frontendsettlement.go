@@ -1,0 +1,284 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/payments"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/brand"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
+	"github.com/holdfast-db/holdfast/internal/office/webhook"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file connects a frontend to the payment provider or to its settlement frontends, and starts its background
+// work: settling payments, sending emails and notifications, and erasing the personal data of visitors who did not buy.
+
+// openPayments connects to the payment provider and starts the background worker for captures and refunds. The returned
+// function stops the worker.
+func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop func(), err error) {
+	masterKeys := f.Secret.Set
+	if f.masterKeysFile != "" {
+		if masterKeys, err = secretfile.Open(f.masterKeysFile, "", "master-keys-file", f.Logger); err != nil {
+			return nil, err
+		}
+	}
+	f.Persons = person.NewVault(person.NewMasterKeys(masterKeys), person.StoreOf(c))
+	sender, err := f.openMailSender(cmd)
+	if err != nil {
+		return nil, err
+	}
+	if len(f.settlementURLs) > 0 {
+		return func() {}, f.useSettlementFrontends(cmd)
+	}
+	// Without payments, the worker is needed only to send mail and webhooks.
+	if f.provider.Name == paymentsNone {
+		if f.Mail == nil && f.sections.Notify == nil {
+			return func() {}, nil
+		}
+		return f.startWorker(cmd, c, nil, sender)
+	}
+	if err := f.provider.ParseMethods(cmd); err != nil {
+		return nil, err
+	}
+	p, err := f.openProvider(cmd, f.Logger)
+	if err != nil {
+		return nil, err
+	}
+	f.openedProvider = p
+	return f.startWorker(cmd, c, p, sender)
+}
+
+// paymentAccount asks the provider for the shop's account. It returns "" if this frontend has no provider.
+func (f *frontendFlags) paymentAccount(ctx context.Context) (string, error) {
+	if f.openedProvider == nil {
+		return "", nil
+	}
+	return f.openedProvider.Account(ctx)
+}
+
+// openProvider reads the keys of the payment provider, and checks that they fit together. It sends no request.
+func (f *frontendFlags) openProvider(cmd *cobra.Command, log *slog.Logger) (payment.Provider, error) {
+	p, err := f.provider.Open(cmd, true, log)
+	if err != nil {
+		return nil, err
+	}
+	if keys, ok := p.(interface{ CheckPublishable(key string) error }); ok && f.publishableKey != "" {
+		if err := keys.CheckPublishable(f.publishableKey); err != nil {
+			return nil, console.Usage(cmd, "--publishable-key: %v", err)
+		}
+	}
+	return p, nil
+}
+
+// startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
+// payments; the worker then only sends mail and webhooks.
+func (f *frontendFlags) startWorker(
+	cmd *cobra.Command,
+	c *client.Client,
+	p payment.Provider,
+	sender mail.Sender,
+) (stop func(), err error) {
+	handlers, closeHandlers, err := f.effectHandlers(cmd.Context(), c, sender)
+	if err != nil {
+		return nil, err
+	}
+	worker, err := settlement.New(
+		cmd.Context(),
+		settlement.Config{
+			Client:         c,
+			Provider:       p,
+			Name:           f.Name,
+			RateLimits:     f.provider.Limits(p),
+			Handlers:       handlers,
+			Logger:         f.Logger,
+			ReconcileEvery: f.reconcileEvery,
+		},
+	)
+	if err != nil {
+		closeHandlers()
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(cmd.Context()))
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := worker.Run(ctx); err != nil && ctx.Err() == nil {
+			f.Logger.Error("the settlement worker has ended", "err", err)
+		}
+	})
+	sweeper := person.Sweeper{Client: c, Logger: f.Logger}
+	running.Go(func() { sweeper.Run(ctx) })
+	if p != nil {
+		f.Payments = checkout.NewDirectPayments(c, p, worker, f.browserSettings())
+	}
+	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger,
+		Brands: brand.NewCache(c, f.Theme), PublicURL: f.PublicURL}
+	running.Go(func() { watcher.Run(ctx) })
+	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
+}
+
+// useSettlementFrontends makes this frontend forward payment requests to other frontends, so that it does not need the
+// payment provider's secret key itself.
+func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
+	if err := f.provider.CheckNoSecretKey(cmd); err != nil {
+		return err
+	}
+	if err := f.provider.ParseMethods(cmd); err != nil {
+		return err
+	}
+	public := f.browserSettings()
+	public.TestMode = checkout.IsTestKey(f.publishableKey)
+	settlementClient, err := checkout.NewForwardedPayments(f.Secret.SettlementKeys, f.settlementURLs, public)
+	if err != nil {
+		return console.Usage(cmd, "--settlement: %v", err)
+	}
+	if f.Settlement = settlementClient; f.provider.Name != paymentsNone {
+		f.Payments = settlementClient
+	}
+	return nil
+}
+
+// openMailSender returns the mail sender that the flags select. It sets f.Mail, which sends sign-in codes and order
+// links, only if people can read the mails: with SMTP, or in the mailbox of test mode.
+func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) {
+	if f.Mailbox != nil {
+		f.Mail = f.Mailbox
+		return f.Mailbox, nil
+	}
+	mode := mail.ModeNone
+	if f.sections.SMTP != nil {
+		mode = mail.ModeSMTP
+	}
+	mode = cmp.Or(f.mailMode, mode)
+	if mode == mail.ModeSMTP && f.sections.SMTP == nil {
+		return nil, console.Usage(
+			cmd,
+			"--mail %s needs the section smtp of the settings, or --mail-config",
+			mail.ModeSMTP,
+		)
+	}
+	sender, err := mail.Open(mode, f.sections.SMTP, f.Logger)
+	switch {
+	case errors.Is(err, holdfast.Invalid) && mode != mail.ModeSMTP:
+		return nil, console.Usage(
+			cmd,
+			"--mail is %s, %s or %s, not %q",
+			mail.ModeSMTP,
+			mail.ModeLog,
+			mail.ModeNone,
+			mode,
+		)
+	case err != nil:
+		return nil, err
+	case mode == mail.ModeSMTP:
+		f.Mail = sender
+	case f.provider.Name != paymentsNone || f.sections.Notify != nil:
+		f.Logger.Warn(
+			"no mails are sent: receipts are marked as done without a mail, also for orders of the other frontends",
+			"mail",
+			mode,
+		)
+	}
+	return sender, nil
+}
+
+// effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
+// no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
+func (f *frontendFlags) effectHandlers(
+	ctx context.Context,
+	c *client.Client,
+	sender mail.Sender,
+) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
+	signer, err := f.Secret.TicketSigner(ctx, c)
+	if err != nil {
+		return nil, nil, err
+	}
+	f.Printer = &ticket.Printer{Log: f.Logger}
+	orders := ordersummary.NewOrderReader(c)
+	receipts, err := mail.NewReceipts(
+		mail.ReceiptsConfig{
+			Orders:       orders,
+			PersonalData: person.StoreOf(c),
+			Vault:        f.Persons,
+			Sender:       sender,
+			Signer:       signer,
+			Printer:      f.Printer,
+			Brands:       brand.NewCache(c, f.Theme),
+			Locale:       f.Locale,
+			Logger:       f.Logger,
+			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
+				return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
+			},
+			FriendLinks: f.Secret,
+			PublicURL:   f.PublicURL,
+			OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
+				return f.PublicURL + f.Secret.OfferPath(event, offer)
+			},
+		},
+	)
+	if err != nil {
+		return nil, nil, err
+	}
+	hooks, err := webhook.New(
+		webhook.Options{
+			Config:       f.Webhooks,
+			Client:       c,
+			Orders:       orders,
+			PersonalData: person.StoreOf(c),
+			Vault:        f.Persons,
+			Logger:       f.Logger,
+		},
+	)
+	if err != nil {
+		return nil, nil, err
+	}
+	return map[holdfast.EffectKind]settlement.EffectHandler{
+		holdfast.EffectReceipt: receipts.Handle,
+		holdfast.EffectNotify:  hooks.Handle,
+	}, hooks.Close, nil
+}
+
+// browserSettings returns the payment provider's settings that are sent to browsers, such as the publishable key.
+func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
+	public := checkout.ProviderInfo{
+		Name:           f.provider.Name,
+		PublishableKey: f.publishableKey,
+		Methods:        f.provider.Methods,
+	}
+	if f.provider.Name == payments.ProviderSandbox {
+		public.SandboxURL = strings.TrimSuffix(cmp.Or(f.provider.SandboxURL, payments.SandboxURLDefault), "/")
+		if f.Sandbox != nil {
+			public.SandboxURL = "" // browsers find it on this site, by whichever name they reach that
+		}
+		for _, m := range sandbox.Methods() {
+			if f.Sandbox != nil && m.Type == "card" && !slices.Contains(rehearsalCards, m.ID) {
+				continue
+			}
+			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
+				public.TestCards = append(
+					public.TestCards,
+					checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
+				)
+			}
+		}
+	}
+	return public
+}

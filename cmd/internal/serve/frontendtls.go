@@ -1,0 +1,59 @@
+package serve
+
+import (
+	"cmp"
+	"crypto/tls"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/internal/process/reload"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+)
+
+// setUpTLS sets up TLS with the certificate given by the flags, and reloads its files when they change. Without a
+// certificate, the frontend must listen on loopback or have trusted proxies.
+func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
+	if (f.tlsCert == "") != (f.tlsKey == "") {
+		return console.Usage(cmd, "--tls-cert and --tls-key must be given together")
+	}
+	scheme := "http"
+	if f.tlsCert != "" {
+		pair, err := reload.New(f.Logger, func(*tls.Certificate) (*tls.Certificate, error) {
+			pair, err := tls.LoadX509KeyPair(f.tlsCert, f.tlsKey)
+			return &pair, err
+		}, f.tlsCert, f.tlsKey)
+		if err != nil {
+			return console.Usage(cmd, "--tls-cert: %v", err)
+		}
+		scheme, f.monitoring.publicCertificate = "https", pair.Get
+		f.TLS = &tls.Config{
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
+			MinVersion:     tls.VersionTLS12,
+			NextProtos:     []string{"h2", "http/1.1"},
+		}
+	}
+	if f.TLS == nil && !cli.IsLocal(f.listen) && len(f.TrustedProxies) == 0 && !f.plainHTTP {
+		return console.Usage(
+			cmd,
+			"--listen %s: others could read cookies, names and tickets on their way; give --tls-cert and --tls-key, "+
+				"or --trusted-proxies if a proxy encrypts",
+			f.listen,
+		)
+	}
+	f.PublicURL = cmp.Or(strings.TrimSuffix(f.PublicURL, "/"), scheme+"://"+f.listen)
+	if !frontend.IsOrigin(f.PublicURL) { // checked here too, because the worker mails links before the server exists
+		return console.Usage(cmd, "--public-url is a host name without a path, such as https://tickets.example.org")
+	}
+	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !cli.IsLocal(u.Host) {
+		f.Logger.Warn(
+			"browsers reach the site without TLS: others can read cookies, names and tickets on their way",
+			"public-url",
+			f.PublicURL,
+		)
+	}
+	return nil
+}

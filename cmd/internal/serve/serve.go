@@ -1,0 +1,400 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"golang.org/x/term"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/cmd/internal/adminserver"
+	"github.com/holdfast-db/holdfast/cmd/internal/cli"
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/join"
+	"github.com/holdfast-db/holdfast/cmd/internal/operate"
+	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/cmd/internal/settings"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/dashboard"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// This file runs a whole shop in one process. The node and the frontend are those of "node run" and "frontend run", and
+// talk to each other over mutual TLS as in a cluster, so that more machines can join. defaults.go chooses the
+// defaults. sandbox.go, domain.go, backup.go and join.go have the parts that only serve has.
+
+// serveFlags are the flags of a node and of a frontend, and serve's own.
+type serveFlags struct {
+	node     nodeFlags
+	frontend frontendFlags
+	domain   domainFlags
+	backups  backupFlags
+	join     joinFlags
+
+	dataDir   string
+	advertise string
+
+	// loadServeSettings sets these.
+	dir            servedir.Dir
+	last           servedir.State // of the previous start
+	membership     servedir.Membership
+	builtInSandbox bool
+}
+
+func (a *app) serveCommand(f *serveFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "serve",
+		Short: "Run a whole ticket shop in one process and one folder",
+		Long: `Run a whole ticket shop in one process and one folder, until SIGTERM or SIGINT: a node, a frontend and the workers. It
+creates its secrets and certificates, makes backups, and prints a link at which the first owner names the organization.
+
+Without settings the shop runs in test mode: buyers pay with test cards, and mails are shown in the dashboard. The
+settings are in holdfast.yaml in the folder; docs/start.md leads from here to real tickets.
+More machines join with a token from "holdfast cluster token": see docs/operating/growing.md.
+
+Other commands find the shop by its folder: run them in the same place, or give them the same --data-dir.`,
+		Example: `  holdfast serve
+  holdfast serve --listen 0.0.0.0:8080
+  holdfast serve --data-dir /var/lib/holdfast --domain tickets.example.org
+  holdfast serve --advertise 10.0.0.2 --join-token-file -`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.joinShop(cmd, f); err != nil {
+				return err
+			}
+			s, err := a.loadServeSettings(cmd, f)
+			if err != nil {
+				return err
+			}
+			return a.serve(cmd, f, s)
+		},
+	}
+	flags := c.Flags()
+	flags.StringVar(
+		&f.dataDir,
+		"data-dir",
+		string(servedir.Default),
+		"folder for everything: data, settings, secrets, backups",
+	)
+	flags.StringVar(
+		&f.advertise,
+		"advertise",
+		"",
+		"name or IP address by which other machines reach this one, on ports 7300, 7400 and 7500; needed to grow into a cluster",
+	)
+	f.domain.addFlags(flags)
+	f.backups.addFlags(flags)
+	f.join.addFlags(flags)
+	// Where both have a flag, the frontend's is used: its name and its monitoring are those of the process.
+	for _, part := range []*cobra.Command{a.frontendRun(&f.frontend), a.nodeRun(&f.node)} {
+		part.Flags().VisitAll(func(flag *pflag.Flag) {
+			if flags.Lookup(flag.Name) == nil && flag.Name != "bootstrap-expect" && flag.Name != "settlement" {
+				flags.AddFlag(flag)
+			}
+		})
+	}
+	describeServeDefaults(flags)
+	return c
+}
+
+// serve starts the parts in the order node, backups, sandbox, frontend, and stops them in the opposite order.
+func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (err error) {
+	front, m := &f.frontend, &f.frontend.monitoring
+	if err := m.open(cmd, a.Err, a.build.Version, "serve", front.Name); err != nil {
+		return err
+	}
+	defer m.close()
+	log := m.log
+	if err := f.checkCombinations(cmd); err != nil {
+		return err
+	}
+	if !f.dir.Has(servedir.Node) && len(f.node.Peers) == 0 {
+		if err := f.backups.checkUnused(cmd); err != nil {
+			return err
+		}
+	}
+	if err := f.chooseAddresses(s); err != nil {
+		return err
+	}
+	if front.Listener != nil {
+		defer front.Listener.Close()
+	}
+	if err := f.dir.Prepare(); err != nil {
+		return err
+	}
+	if err := f.dir.RenewCertificates(front.Name); err != nil {
+		return err
+	}
+	if f.last.Name == "" {
+		// The node's folder will have the name, so the next start needs it even if this one fails.
+		if err := f.dir.Save(f.state(cmd)); err != nil {
+			return err
+		}
+	}
+	ctx, stop := context.WithCancel(cmd.Context())
+	defer stop()
+	cmd.SetContext(ctx)
+
+	if f.domain.name != "" {
+		m.publicCertificate = f.domain.current.Load
+	}
+	admin := f.shareMonitoring()
+	stopNode, err := a.startNode(ctx, f, stop)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(ignoreCancelled(err), stopNode()) }()
+	operator, settlement := a.as(f, identity.Operator), a.as(f, identity.Settlement)
+	defer operator.close()
+	defer settlement.close()
+	c, err := operator.Connect()
+	if err != nil {
+		return err
+	}
+
+	var background sync.WaitGroup
+	untilNodeStops, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
+	defer background.Wait()
+	defer stopBackground()
+	background.Go(func() { f.renewCertificates(untilNodeStops, operator.Identity) })
+	users, err := awaitUsers(ctx, c)
+	if err != nil {
+		return err
+	}
+	if f.joined() {
+		background.Go(func() { f.keepMembership(untilNodeStops, c) })
+	}
+	var joining join.Server
+	if joining.Files, err = f.sharedFiles(s); err != nil {
+		return err
+	}
+	if err := f.backups.start(untilNodeStops, cmd, &background, f.dir, c, log); err != nil {
+		return err
+	}
+	if f.membership.NodeOnly {
+		joining.Files = onlyNodes(joining.Files)
+		if err := f.admitMachines(untilNodeStops, &background, &joining, c); err != nil {
+			return err
+		}
+		if err := f.dir.Save(f.state(cmd)); err != nil {
+			return err
+		}
+		return a.serveNodeOnly(ctx, f, admin)
+	}
+	if err := f.domain.start(untilNodeStops, cmd, &background, f.dir, front); err != nil {
+		return err
+	}
+	var webhooks frontendHandler
+	if f.builtInSandbox {
+		if err := f.startSandbox(untilNodeStops, &background, s, &webhooks, operator.Identity); err != nil {
+			return err
+		}
+	}
+	joining.Sandbox = front.Sandbox
+	if err := f.admitMachines(untilNodeStops, &background, &joining, c); err != nil {
+		return err
+	}
+
+	if err := f.dir.Save(f.state(cmd)); err != nil {
+		return err
+	}
+	if front.Logger, front.Tracer, settlement.Tracer = log, m.tracer, m.tracer; f.keepsMail() {
+		front.Mailbox = &mail.Mailbox{}
+	}
+	if len(users) == 0 && !f.joined() {
+		front.Setup = staff.NewSetup(c, front.paymentAccount)
+	}
+	front.opened = func(server *frontend.Server) error {
+		webhooks.Store(server)
+		return a.announce(f, operator.Identity, users)
+	}
+	m.join = admin.add
+	return settlement.runFrontend(cmd, front)
+}
+
+// ignoreCancelled drops the error with which a start ends when it is interrupted, or when the node has failed.
+func ignoreCancelled(err error) error {
+	if errors.Is(err, context.Canceled) {
+		return nil
+	}
+	return err
+}
+
+// as returns an app that talks to this process's node with one of the folder's certificates. Call close on it.
+func (a *app) as(f *serveFlags, role identity.Role) *app {
+	return &app{App: &cli.App{Console: a.Console, ConnectDirectly: true, Timeout: a.Timeout,
+		Endpoints: []string{f.node.listenClient}, IdentityDir: f.dir.Identity(role)}, build: a.build}
+}
+
+func (a *app) close() {
+	if a.Client != nil {
+		a.Client.Close()
+	}
+	if a.Identity != nil {
+		a.Identity.Close()
+	}
+}
+
+// startNode returns when the node has opened its folder and its ports. The node calls failed if it ends by itself. stop
+// ends it, and returns its error.
+func (a *app) startNode(ctx context.Context, f *serveFlags, failed func()) (stop func() error, err error) {
+	n := &f.node
+	n.Name, n.Dir, n.Logger, n.Version = f.frontend.Name, f.dir.Path(servedir.Node), n.monitoring.log, a.build.Version
+	if len(n.Peers) == 0 {
+		n.BootstrapExpect = 1
+	}
+	self, err := identity.Load(f.dir.Identity(identity.Member), n.Logger)
+	if err != nil && f.joined() {
+		return nil, fmt.Errorf("%w; remove this member, and let the machine join again with an empty folder", err)
+	} else if err != nil {
+		return nil, err
+	}
+	opened, ended := make(chan struct{}), make(chan error, 1)
+	n.opened = func() { close(opened) }
+	// The node outlives ctx, because the frontend needs it to finish its requests.
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		defer self.Close()
+		ended <- a.runNode(running, n, self)
+		failed()
+	}()
+	stop = func() error { cancel(); return <-ended }
+	select {
+	case <-opened:
+		return stop, nil
+	case <-ctx.Done():
+		return nil, cmp.Or(stop(), ctx.Err()) // with ctx.Err() in it, the node's error would read "interrupted"
+	}
+}
+
+// awaitUsers waits until the node answers, which after a restart takes as long as it needs to read its log.
+func awaitUsers(ctx context.Context, c *client.Client) ([]holdfast.User, error) {
+	notYet := []holdfast.Kind{holdfast.NotLeader, holdfast.Unavailable, holdfast.Overloaded, holdfast.Unknown,
+		holdfast.Halted}
+	for {
+		users, err := conn.AskDirectory(ctx, c, query.Users, query.UsersRequest{})
+		if !slices.ContainsFunc(notYet, func(k holdfast.Kind) bool { return errors.Is(err, k) }) {
+			return users, err
+		}
+		if !timing.Sleep(ctx, 100*time.Millisecond) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// sharedMonitoring is the one monitoring port of the node and the frontend. The node starts first, and opens it.
+type sharedMonitoring struct {
+	metrics *prometheus.Registry
+
+	mu            sync.Mutex
+	frontendReady func() error // nil until the frontend serves
+}
+
+// shareMonitoring makes the node log like the frontend, and open the port for both.
+func (f *serveFlags) shareMonitoring() *sharedMonitoring {
+	shared, process := &sharedMonitoring{}, &f.frontend.monitoring
+	f.node.monitoring = *process
+	f.node.monitoring.join = func(cfg adminserver.Config) error {
+		shared.metrics = cfg.Metrics
+		nodeReady := cfg.Ready
+		cfg.Ready = func() error { return errors.Join(nodeReady(), shared.ready()) }
+		return process.serve(cfg)
+	}
+	return shared
+}
+
+func (s *sharedMonitoring) add(cfg adminserver.Config) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.frontendReady = cfg.Ready
+	return s.metrics.Register(cfg.Metrics)
+}
+
+func (s *sharedMonitoring) ready() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.frontendReady == nil {
+		return errors.New("the frontend is starting")
+	}
+	return s.frontendReady()
+}
+
+// servingOutput is what serve prints when the shop is open.
+type servingOutput struct {
+	Shop      string `json:"shop"`
+	Dashboard string `json:"dashboard"`
+	Setup     string `json:"setup,omitempty"` // secret; only while the shop has no owner
+	TestMode  bool   `json:"test_mode"`
+	DataDir   string `json:"data_dir"`
+	Backups   string `json:"backups"`
+
+	keepsMail, local bool
+	signIn           string // secret; only on a terminal
+}
+
+// announce prints where the shop is, and how its owner gets in.
+func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdfast.User) (err error) {
+	front := &f.frontend
+	out := servingOutput{Shop: front.PublicURL + "/", Dashboard: front.PublicURL + dashboard.Path + "/",
+		TestMode: f.inTestMode(), DataDir: f.dataDir, Backups: f.backups.describe(f.dir),
+		keepsMail: f.keepsMail(), local: cli.IsLocal(front.listen) && len(front.trustedProxies) == 0}
+	if f.joined() && f.backups.to == settings.None {
+		out.Backups = "not on this machine, which has joined as " + front.Name
+	}
+	file, isFile := a.Out.(*os.File)
+	if owner := operate.OnlyOwner(users); front.Setup != nil {
+		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
+	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
+		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.
+		if out.signIn, err = officehttp.DashboardLink(front.Secret, operator, front.PublicURL, owner, time.Hour); err != nil {
+			return err
+		}
+	}
+	if a.Format == console.FormatJSON {
+		return console.PrintLine(a.Out, out)
+	}
+	return a.Print(out)
+}
+
+func (o servingOutput) Table(w io.Writer) {
+	mode := "holdfast is running."
+	if o.TestMode && o.keepsMail {
+		mode = "holdfast is running in TEST MODE: no money moves, and no mail is sent."
+	} else if o.TestMode {
+		mode = "holdfast is running in TEST MODE: no money moves."
+	}
+	fmt.Fprintf(w, "\n%s\n\n", mode)
+	console.Row(w, "  Shop", o.Shop)
+	console.Row(w, "  Dashboard", o.Dashboard)
+	console.Row(w, "  Settings", servedir.Dir(o.DataDir).Path(servedir.Settings))
+	console.Row(w, "  Backups", o.Backups)
+	if o.TestMode && o.local {
+		console.Row(w, "  Phones", "cannot reach it; to rehearse in your network, add --listen 0.0.0.0:8080")
+	}
+	switch {
+	case o.Setup != "":
+		fmt.Fprintf(w, "\nOpen this link to name your organization and become its owner:\n\n  %s\n", o.Setup)
+	case o.signIn != "":
+		fmt.Fprintf(w, "\nThis link signs you in for the next hour:\n\n  %s\n", o.signIn)
+	case o.keepsMail:
+		fmt.Fprintf(w, "\nFor a link that signs you in, run: holdfast user link --data-dir %s\n", o.DataDir)
+	}
+	fmt.Fprintln(w)
+}

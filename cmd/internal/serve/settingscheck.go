@@ -1,0 +1,163 @@
+package serve
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/console"
+	"github.com/holdfast-db/holdfast/cmd/internal/settings"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/payment"
+	"github.com/holdfast-db/holdfast/internal/store/backup"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+func (a *app) settingsCheck() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "check [serve|frontend] [FLAGS]",
+		Short: "Try the settings against Stripe, the mail server and the place of backups",
+		Long: `Try the settings of "serve" or "frontend run" against the real services: ask Stripe for the account and its payments,
+sign in to the mail server, and list the backups. It moves no money, and the shop need not run. FLAGS are those of that
+command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
+		Example: `  holdfast settings check --send-to me@example.org
+  holdfast settings check frontend --settings /etc/holdfast/holdfast.yaml`,
+		DisableFlagParsing: true,
+	}
+	sendTo := c.Flags().String("send-to", "", "also send a test mail to this address")
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		s, err := a.loadServer(cmd, args)
+		if s == nil || err != nil {
+			return err
+		}
+		if s.name == "node" {
+			return console.Usage(
+				cmd,
+				"the file has no mistakes, and a node uses no outside service: check serve or frontend",
+			)
+		}
+		if err := s.frontend.readSectionFiles(); err != nil {
+			return err
+		}
+		var out settingsChecks
+		failed := 0
+		try := func(name string, check func(context.Context) (string, error)) {
+			ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Second)
+			defer cancel()
+			result, err := check(ctx)
+			if err != nil {
+				result, failed = err.Error(), failed+1
+			}
+			out.Checks = append(out.Checks, settingsCheck{Check: name, OK: err == nil, Result: result})
+		}
+		try("settings", s.checkFiles)
+		try("payments", s.checkPayments)
+		try("mail", func(ctx context.Context) (string, error) { return s.checkMail(ctx, *sendTo) })
+		if s.name == "serve" {
+			try("backups", s.checkBackups)
+		}
+		return a.PrintCheck(out, failed == 0, "%d of %d checks failed", failed, len(out.Checks))
+	}
+	return c
+}
+
+type settingsChecks struct {
+	Checks []settingsCheck `json:"checks"`
+}
+
+type settingsCheck struct {
+	Check  string `json:"check"`
+	OK     bool   `json:"ok"`
+	Result string `json:"result"`
+}
+
+func (o settingsChecks) Table(w io.Writer) {
+	console.Row(w, "CHECK", "OK", "RESULT")
+	for _, c := range o.Checks {
+		console.Row(w, c.Check, console.YesNo(c.OK), c.Result)
+	}
+}
+
+func (s *server) checkFiles(context.Context) (string, error) {
+	err := s.frontend.ApplySettings(&s.frontend.sections.Settings)
+	if err == nil && s.name == "serve" {
+		err = s.checkCombinations(s.cmd)
+	}
+	return "no mistakes", err
+}
+
+func (s *server) checkPayments(ctx context.Context) (string, error) {
+	f := &s.frontend
+	switch {
+	case s.builtInSandbox:
+		return "test mode with the built-in sandbox; events need: checkout: {mode: test, account: acct_sandbox}", nil
+	case f.provider.Name == paymentsNone:
+		return "none: only free tickets", nil
+	case len(f.settlementURLs) > 0:
+		return "not checked: the settlement frontends have the keys", f.provider.CheckNoSecretKey(s.cmd)
+	}
+	if err := f.provider.ParseMethods(s.cmd); err != nil {
+		return "", err
+	}
+	p, err := f.openProvider(s.cmd, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return "", err
+	}
+	account, err := p.Account(ctx)
+	if err != nil {
+		return "", fmt.Errorf("the secret key was not accepted: %w", err)
+	}
+	if _, err := p.List(ctx, payment.TimeRange{From: time.Now().Add(-time.Hour), To: time.Now()}, ""); err != nil {
+		return "", fmt.Errorf("the secret key may not read payments: %w", err)
+	}
+	return fmt.Sprintf("events need: checkout: {mode: %s, account: %s}; webhooks must go to %s/webhooks/stripe",
+		p.Mode(), account, cmp.Or(f.PublicURL, "PUBLIC_URL")), nil
+}
+
+func (s *server) checkMail(ctx context.Context, sendTo string) (string, error) {
+	f := &s.frontend
+	if f.sections.SMTP == nil || cmp.Or(f.mailMode, mail.ModeSMTP) != mail.ModeSMTP {
+		if sendTo != "" || f.mailMode == mail.ModeSMTP {
+			return "", errors.New("no mail server is set: add the section smtp")
+		}
+		return "no mail server is set, so no mail is sent", nil
+	}
+	smtp, err := mail.NewSMTP(*f.sections.SMTP)
+	if err != nil {
+		return "", err
+	}
+	result := f.sections.SMTP.Host + " accepts the connection; --send-to also sends a mail"
+	if sendTo == "" {
+		err = smtp.Probe(ctx)
+	} else {
+		result = f.sections.SMTP.Host + " has accepted a mail; look for it, also among the spam"
+		err = smtp.Deliver(ctx, mail.Message{To: person.Person{Mail: sendTo}, Subject: "Your ticket shop can send mail",
+			Text: "This is a test by \"holdfast settings check\". Buyers get their tickets from the same sender.\n"})
+	}
+	if failure, ok := errors.AsType[*payment.Error](err); ok {
+		err = fmt.Errorf("%s (%s)", failure.Message, failure.Code)
+	}
+	return result, err
+}
+
+func (s *server) checkBackups(ctx context.Context) (string, error) {
+	if s.backups.to == settings.None {
+		return "none are made", nil
+	}
+	to, err := backup.Open(s.backups.to)
+	if err != nil {
+		return "", err
+	}
+	all, err := backup.List(ctx, to)
+	if errors.Is(err, holdfast.NotFound) {
+		err = nil
+	}
+	return fmt.Sprintf("%d in %s", len(all.Backups), s.backups.describe(s.dir)), err
+}
