@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/seating"
 )
@@ -194,7 +194,7 @@ func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64]
 
 // Takings adds up what each cashier has sold and paid out for an event, which must exist, from fromMs until before
 // untilMs on the wall clock.
-func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sales.Takings) {
+func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all view.Takings) {
 	s, e := &sv.state, sv.event(id)
 	counts := func(o *orderRecord, ms int64) bool {
 		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff() && s.holds.At(o.Hold).Event == e.index
@@ -204,7 +204,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sa
 			details := s.detailsOf(o)
 			for atMs, minor := range s.invoiceReductions(&details) {
 				if counts(o, atMs) {
-					all.Add(sales.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(),
+					all.Add(view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(),
 						Currency: e.spec.Currency, RefundedMinor: minor})
 				}
 			}
@@ -213,7 +213,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sa
 			continue
 		}
 		details := s.detailsOf(o)
-		sale := sales.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Currency: e.spec.Currency,
+		sale := view.CashierTotal{Cashier: e.cashier(details.Cashier), By: o.Kind.String(), Currency: e.spec.Currency,
 			Orders: 1, SoldMinor: details.Quote.TotalMinor}
 		for _, t := range s.ticketsOf(o) {
 			if !t.Extra {
@@ -224,7 +224,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all sa
 	}
 	for _, r := range s.manualRefunds {
 		if r.Order != 0 && counts(s.orders.At(r.Order), r.AtMs) {
-			all.Add(sales.CashierTotal{Cashier: r.Author, By: s.orders.At(r.Order).Kind.String(),
+			all.Add(view.CashierTotal{Cashier: r.Author, By: s.orders.At(r.Order).Kind.String(),
 				Currency: e.spec.Currency, RefundedMinor: r.AmountMinor})
 		}
 	}

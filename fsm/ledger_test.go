@@ -9,7 +9,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 )
@@ -82,7 +82,7 @@ func totalsOf(tickets []holdfast.Ticket) (totals []int64) {
 	return totals
 }
 
-func (s *shard) figures() sales.Figures {
+func (s *shard) figures() view.Figures {
 	e, _ := s.m.Event(theEvent)
 	layout, err := eventspec.NewLayout(&e.Spec, e.GrowthSteps)
 	if err != nil {
@@ -136,7 +136,7 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 	)
 	s.must(holdfast.OK, moveSeat(order, 0, 10))
 	s.mustRefund(6300, &command.Refund{Order: order, Seats: child.Seats, ReturnSeats: true})
-	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], sales.Group{Name: "gold", Sold: 1, Refunded: 1})
+	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], view.Group{Name: "gold", Sold: 1, Refunded: 1})
 	equal(t, "the child's ticket", s.orderOf(order).Tickets[1], o.Tickets[1])
 }
 
@@ -147,17 +147,17 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 	s.mustRefund(3600, ofSeats(order, 10))
 	f := s.figures()
 	equal(t, "total", f.Total,
-		sales.Group{Sold: 2, Refunded: 1, OffSale: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
+		view.Group{Sold: 2, Refunded: 1, OffSale: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
 	equalAll(
 		t,
 		"other rows",
 		f.Other,
-		sales.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
-		sales.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100},
+		view.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
+		view.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100},
 	)
 	equalAll(t, "days", f.Days,
-		sales.Group{Name: f.Days[0].Name, Sold: 2, RevenueMinor: 12600, FeesMinor: 2500, TaxMinor: 2100},
-		sales.Group{Name: f.Days[len(f.Days)-1].Name, Refunded: 1, RevenueMinor: -3600, TaxMinor: -600})
+		view.Group{Name: f.Days[0].Name, Sold: 2, RevenueMinor: 12600, FeesMinor: 2500, TaxMinor: 2100},
+		view.Group{Name: f.Days[len(f.Days)-1].Name, Refunded: 1, RevenueMinor: -3600, TaxMinor: -600})
 	equal(t, "kept", f.Balance.KeptMinor, 1200)
 
 	s.mustRefund(1200, goodwill(order, 1200))
@@ -322,7 +322,7 @@ func TestFailedCaptureIsReversedAndPaidAgain(t *testing.T) {
 	s.mustRefund(600, goodwill(order, 600))
 	s.mustRefund(3600, ofSeats(order, 10))
 	s.must(holdfast.OK, &command.FailPayment{Hold: order.Hold(), Attempt: 1, Payment: "pi"})
-	equal(t, "total while unpaid", s.figures().Total, sales.Group{Sold: 1, Refunded: 1, OffSale: 1, Unpaid: 2})
+	equal(t, "total while unpaid", s.figures().Total, view.Group{Sold: 1, Refunded: 1, OffSale: 1, Unpaid: 2})
 	equal(t, "status", s.orderOf(order).Tickets[0].Status, holdfast.TicketUnpaid)
 	s.must(holdfast.OrderNotPaid, goodwill(order, 1))
 	s.must(holdfast.OrderNotPaid, &command.Refund{Order: order, Reason: holdfast.RefundBuyer, ManualReference: "cash"})
@@ -384,8 +384,8 @@ func TestTicketStatusAndVersion(t *testing.T) {
 	want("after a move", "valid v1, valid v0")
 	f := s.figures()
 	equal(t, "the tier that was sold", f.Tiers[0],
-		sales.Group{Name: "gold", Sold: 1, RevenueMinor: 14400, FeesMinor: 2000, TaxMinor: 2400})
-	equal(t, "the new tier", f.Tiers[1], sales.Group{Name: "silver", Sold: 1})
+		view.Group{Name: "gold", Sold: 1, RevenueMinor: 14400, FeesMinor: 2000, TaxMinor: 2400})
+	equal(t, "the new tier", f.Tiers[1], view.Group{Name: "silver", Sold: 1})
 	s.must(holdfast.OK, &command.MailOrder{Order: order, MailHash: holdfast.MailHash{2}})
 	want("after a new address", "valid v2, valid v1")
 	s.must(holdfast.OK, ofSeats(order, 1))

@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // This file has the read-only queries about money: price quotes, payments, effects, and the ledger of an event.
@@ -304,7 +304,7 @@ func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
 
 // countProblems counts what the organizer's dashboard warns about: open disputes, the share of recent payments that did
 // not lead to an order, and effects that are stuck.
-func (s *state) countProblems(e *event, problems *sales.Problems) {
+func (s *state) countProblems(e *event, problems *view.Problems) {
 	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
 	for slot, p := range s.paymentsOf(e) {
 		switch age := s.wallMs - p.StartedMs; {

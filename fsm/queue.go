@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
 
@@ -216,7 +216,7 @@ func (m *Machine) publishQueueChanges() {
 	for _, e := range m.changedQueues {
 		e.queue.changed = false
 		q := e.queue
-		e.activity.Record(sales.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
+		e.activity.Record(view.Sample{AtMs: m.state.wallMs, Tail: uint32(q.tail), Called: uint32(q.calledUpTo),
 			Admitted: uint32(q.admission.totals.Arrived)})
 		m.publishEventChange(e)
 	}

@@ -3,7 +3,7 @@ package fsm
 import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // salesAddUp checks that the sales statistics agree with the seat counters and with atProvider, the net amount that the
@@ -14,9 +14,9 @@ func (s *shard) salesAddUp(atProvider int64) {
 	if err != nil {
 		s.Fatalf("%v", err)
 	}
-	view := s.m.StateView()
-	defer view.Release()
-	t := view.Sales(theEvent, layout, func(int64) string { return "today" })
+	frozen := s.m.StateView()
+	defer frozen.Release()
+	t := frozen.Sales(theEvent, layout, func(int64) string { return "today" })
 	revenue := int64(0)
 	for i, n := range e.Tiers {
 		if g := t.Tiers[i]; g.Taken() != n.Sold || g.Held != n.Held+n.Paying {
@@ -36,7 +36,7 @@ func (s *shard) salesAddUp(atProvider int64) {
 		s.Fatalf("entry %d: revenue %d and %+v do not lead to %d", s.index, revenue, b, atProvider)
 	}
 	for unit, heat := range t.Seats {
-		if heat == sales.Heat(holdfast.Sold) || heat >= sales.HeatLevels {
+		if heat == view.Heat(holdfast.Sold) || heat >= view.HeatLevels {
 			s.Fatalf("entry %d: unit %d has heat %d", s.index, unit, heat)
 		}
 	}

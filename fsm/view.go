@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
@@ -390,9 +389,9 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (holdfast
 
 // Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
 // time.
-func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf func(ms int64) string) *sales.Tally {
+func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf func(ms int64) string) *view.Tally {
 	s, e := &sv.state, sv.event(id)
-	tally := sales.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
+	tally := view.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
 	tally.DropOuts, tally.QueueHistory = e.activity.DropOuts, e.activity.Samples()
 	for h := range s.unsoldHoldsOf(e) {
 		tally.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
@@ -404,7 +403,7 @@ func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf 
 		tally.AddOrder(&o, dayOf)
 	}
 	ledger := s.eventLedger(e)
-	tally.Balance = sales.Balance{
+	tally.Balance = view.Balance{
 		KeptMinor:      tally.KeptMinor(),
 		PendingMinor:   ledger.Owed,
 		ByHandMinor:    ledger.ManuallyRefunded,

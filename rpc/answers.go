@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/cluster/admission"
 	"github.com/holdfast-db/holdfast/internal/cluster/outbox"
@@ -144,7 +143,7 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 }
 
 // takings adds up the cashiers' totals. The state machine cannot, because it knows no time zones.
-func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ sales.Takings, err error) {
+func (r *reading) takings(c *query.Call, q query.TakingsRequest) (_ view.Takings, err error) {
 	var state *fsm.StateView
 	var spec *eventspec.Spec
 	state, r.at, err = r.node.ReadWithView(r.ctx, c.Shard, c.Stale, func(m *fsm.Machine) { spec = m.Spec(c.Event) })

@@ -8,7 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
 	"github.com/holdfast-db/holdfast/internal/process/pace"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -21,7 +21,7 @@ const receiptsPerPage = 256
 // receiptsByMonth yields documents, each with its month.
 type receiptsByMonth = iter.Seq2[holdfast.Period, holdfast.Receipt]
 
-func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (ledger sales.Ledger, err error) {
+func (r *reading) ledger(c *query.Call, q query.PeriodRequest) (ledger view.Ledger, err error) {
 	pacer := pace.Pacer{Limit: 5 * time.Second} // as for the sales figures
 	err = r.withReceipts(c, q, pacer.Step, func(show string, wallMs int64, all receiptsByMonth) error {
 		ledger.WallMs = wallMs

@@ -2,7 +2,7 @@ package organizer
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // The operations of the box office: see docs/organizers/box-office.md.
@@ -79,6 +79,6 @@ type TakingsRequest struct {
 
 // Takings has one total for each cashier, currency and way of payment.
 type Takings struct {
-	Day    string               `json:"day"`
-	Totals []sales.CashierTotal `json:"totals"`
+	Day    string              `json:"day"`
+	Totals []view.CashierTotal `json:"totals"`
 }

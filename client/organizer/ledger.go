@@ -1,6 +1,6 @@
 package organizer
 
-import "github.com/holdfast-db/holdfast/fsm/sales"
+import "github.com/holdfast-db/holdfast/fsm/view"
 
 // The accountant's operations: see docs/organizers/accounting.md.
 var (
@@ -47,8 +47,8 @@ type Ledger struct {
 type LedgerMonth struct {
 	Month string `json:"month"`
 	// Closed is true from the second day of the next month, 00:00 UTC. The totals then never change.
-	Closed bool                `json:"closed"`
-	Totals []sales.LedgerTotal `json:"totals"`
+	Closed bool               `json:"closed"`
+	Totals []view.LedgerTotal `json:"totals"`
 }
 
 // ReceiptsPrintRequest names the documents to print.

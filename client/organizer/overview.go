@@ -2,7 +2,7 @@ package organizer
 
 import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
 // This file has the operations that follow a sale while it runs.
@@ -58,7 +58,7 @@ type Overview struct {
 	Orders   int               `json:"orders"`
 	Free     int               `json:"free"`
 	Blocked  int               `json:"blocked"`
-	sales.Figures
+	view.Figures
 
 	Breakdowns []Breakdown   `json:"breakdowns"`
 	Sections   []Counts      `json:"sections"` // in the order of the event file
@@ -77,7 +77,7 @@ type Breakdown struct {
 
 // BreakdownRow is one row of a Breakdown.
 type BreakdownRow struct {
-	sales.Group
+	view.Group
 	Free int `json:"free"`
 	// MoneyOnly marks revenue without seats of its own, such as kept fees. With these rows, the revenue adds up.
 	MoneyOnly bool `json:"money_only,omitempty"`

@@ -4,7 +4,7 @@ package activity
 import (
 	"slices"
 
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -12,11 +12,11 @@ import (
 // length over time. It also holds the organizer's message to waiting visitors. None of this affects the outcome of
 // commands. Changing an Activity does not affect earlier copies of it.
 type Activity struct {
-	DropOuts sales.DropOuts
+	DropOuts view.DropOuts
 	Message  string // the organizer's message to the waiting room
 
-	earlierSamples []sales.Sample // samples of the queue before latest, oldest first; replaced, never modified
-	latestSample   sales.Sample   // the newest sample; zero if there is none
+	earlierSamples []view.Sample // samples of the queue before latest, oldest first; replaced, never modified
+	latestSample   view.Sample   // the newest sample; zero if there is none
 }
 
 // At most samplesMax samples are kept, and at most one per second. When the limit is reached, Record deletes the sample
@@ -27,8 +27,8 @@ const (
 )
 
 // Record adds a sample of the queue's current state. It allocates memory at most once a second.
-func (a *Activity) Record(s sales.Sample) {
-	if a.latestSample != (sales.Sample{}) && s.AtMs/1000 != a.latestSample.AtMs/1000 {
+func (a *Activity) Record(s view.Sample) {
+	if a.latestSample != (view.Sample{}) && s.AtMs/1000 != a.latestSample.AtMs/1000 {
 		all := a.Samples()
 		if len(all) == samplesMax {
 			gap := func(i int) int64 { return all[i+1].AtMs - all[i-1].AtMs }
@@ -50,11 +50,11 @@ func (a *Activity) Record(s sales.Sample) {
 func (a *Activity) EndQueue() { *a = Activity{DropOuts: a.DropOuts} }
 
 // Samples returns the history of the queue, oldest first.
-func (a *Activity) Samples() []sales.Sample {
-	if a.latestSample == (sales.Sample{}) {
+func (a *Activity) Samples() []view.Sample {
+	if a.latestSample == (view.Sample{}) {
 		return nil
 	}
-	return slices.Concat(a.earlierSamples, []sales.Sample{a.latestSample})
+	return slices.Concat(a.earlierSamples, []view.Sample{a.latestSample})
 }
 
 // Write writes the queue's statistics to a snapshot.
@@ -78,12 +78,12 @@ func (a *Activity) Write(f *frame.Writer) {
 
 // Read decodes the snapshot data produced by Write.
 func (a *Activity) Read(f *frame.Reader) {
-	a.DropOuts = sales.DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
+	a.DropOuts = view.DropOuts{Released: f.U64(), Expired: f.U64(), Cancelled: f.U64(), NotPaid: f.U64()}
 	for i := range f.Count("samples of the queue", samplesMax) {
 		if i > 0 {
 			a.earlierSamples = append(a.earlierSamples, a.latestSample)
 		}
-		a.latestSample = sales.Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
+		a.latestSample = view.Sample{AtMs: int64(f.U64()), Tail: f.U32(), Called: f.U32(), Admitted: f.U32()}
 	}
 	a.Message = string(f.Long(int(f.U8())))
 }

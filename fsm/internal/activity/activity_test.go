@@ -7,16 +7,16 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
 func TestHistoryIsBoundedAndEven(t *testing.T) {
 	const minuteMs, hourMs = 60_000, 3_600_000
 	var a, copied Activity
-	var before []sales.Sample
+	var before []view.Sample
 	for ms := int64(250); ms <= hourMs; ms += 250 {
-		if a.Record(sales.Sample{AtMs: ms, Tail: uint32(ms)}); ms == hourMs/2 {
+		if a.Record(view.Sample{AtMs: ms, Tail: uint32(ms)}); ms == hourMs/2 {
 			copied, before = a, a.Samples()
 		}
 	}
@@ -36,11 +36,11 @@ func TestHistoryIsBoundedAndEven(t *testing.T) {
 
 func TestActivitySurvivesASnapshot(t *testing.T) {
 	a, read := Activity{
-		DropOuts: sales.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4},
+		DropOuts: view.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4},
 		Message:  "Türen auf",
 	}, Activity{}
-	a.Record(sales.Sample{AtMs: 1000, Tail: 9, Called: 5, Admitted: 3})
-	a.Record(sales.Sample{AtMs: 2000, Tail: 19, Called: 15, Admitted: 13})
+	a.Record(view.Sample{AtMs: 1000, Tail: 9, Called: 5, Admitted: 3})
+	a.Record(view.Sample{AtMs: 2000, Tail: 19, Called: 15, Admitted: 13})
 	var snapshot bytes.Buffer
 	w := frame.NewWriter(&snapshot)
 	w.Begin(1)

@@ -1,5 +1,5 @@
 // Package tally keeps the statistics of one shard on one node, such as commit latencies and command outcomes. Package
-// cmd/internal/nodemetrics exports them to Prometheus.
+// cmd/internal/serve/nodemetrics.go exports them to Prometheus.
 //
 // The counters are plain integers behind a mutex that is taken once per log entry. Updating a Prometheus counter for
 // every command would be too slow.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -64,7 +63,7 @@ func salesCharts(s *view.Sales) (all []chart) {
 	return all
 }
 
-func barChart(s sales.Series, zone string) chart {
+func barChart(s view.Series, zone string) chart {
 	// Reserve room for this many bars, so that the first few bars of a sale are not stretched across the chart.
 	const barsAtLeast = 20
 	bars, per := max(len(s.Sold), barsAtLeast), strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")

@@ -6,7 +6,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -17,7 +16,7 @@ import (
 // legendEntry explains one colour. Class is heat0 to heat9, which style.css gives distinct colours inside .kinds.
 type legendEntry struct{ Class, Text string }
 
-func colourOf(kind int) sales.Heat { return sales.Heat(1 + kind%int(sales.HeatLevels-1)) }
+func colourOf(kind int) view.Heat { return view.Heat(1 + kind%int(view.HeatLevels-1)) }
 
 func classOf(kind int) string { return fmt.Sprint("heat", colourOf(kind)) }
 
@@ -30,7 +29,7 @@ type hallPreview struct {
 // previewHall draws the hall of an event as it is written, with a colour for each tier.
 func previewHall(spec *eventspec.Spec) *hallPreview {
 	s := view.Sales{Event: view.Event{Spec: *spec, Layout: spec.FreshLayout()}}
-	s.Seats = make([]sales.Heat, spec.Units())
+	s.Seats = make([]view.Heat, spec.Units())
 	places := make([]int, len(spec.Tiers))
 	for seat := range s.Seats {
 		at, _ := s.Event.Layout.SeatLocation(holdfast.SeatIndex(seat))

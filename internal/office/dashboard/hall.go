@@ -5,7 +5,6 @@ import (
 	"image"
 	"math"
 
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/input/floorplan"
 )
@@ -17,8 +16,8 @@ type drawing struct {
 	Labels   []label
 	DotSize  int
 
-	dots [sales.HeatLevels][]byte      // SVG path of each colour
-	last [sales.HeatLevels]image.Point // the last dot of each colour
+	dots [view.HeatLevels][]byte      // SVG path of each colour
+	last [view.HeatLevels]image.Point // the last dot of each colour
 }
 
 type outline struct{ Path, Title string }
@@ -39,7 +38,7 @@ const (
 
 // add draws one seat as a dot. In SVG, the dot is a zero-length line with round caps. Its position is written relative
 // to the previous dot of the same colour, because such small, repeating numbers compress well.
-func (d *drawing) add(at image.Point, heat sales.Heat) {
+func (d *drawing) add(at image.Point, heat view.Heat) {
 	move := at.Sub(d.last[heat])
 	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
 }
@@ -57,7 +56,7 @@ func seatBox(p image.Point) image.Rectangle {
 }
 
 // renderHall draws a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold
-// (sales.Heat). Sections say how much of them is sold, if s has their counts.
+// (view.Heat). Sections say how much of them is sold, if s has their counts.
 func renderHall(s *view.Sales) *drawing {
 	plan, seats := floorplan.New(&s.Event.Spec, s.Event.Layout), 0
 	for _, row := range hallRows(plan) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/office/operation"
@@ -32,9 +32,9 @@ type ledgerMonth struct {
 
 // ledgerTable has a month's totals in one currency, and either in test mode or not.
 type ledgerTable struct {
-	Rows   []sales.LedgerTotal // by way of payment and rate
-	ByRate sales.LedgerTotals  // all ways of payment together; empty if that would repeat other rows
-	Sum    sales.LedgerTotal
+	Rows   []view.LedgerTotal // by way of payment and rate
+	ByRate view.LedgerTotals  // all ways of payment together; empty if that would repeat other rows
+	Sum    view.LedgerTotal
 }
 
 // ledgerRow is a row of a ledgerTable, in words.
@@ -44,7 +44,7 @@ type ledgerRow struct {
 }
 
 // LedgerRow returns the cells of a total. Only the sum of a table has no rate.
-func (req *request) LedgerRow(by string, t sales.LedgerTotal, withRate bool) ledgerRow {
+func (req *request) LedgerRow(by string, t view.LedgerTotal, withRate bool) ledgerRow {
 	row := ledgerRow{By: req.PaidBy(by)}
 	if withRate {
 		row.Rate = locale.English.Percent(t.TaxBps)
@@ -105,10 +105,10 @@ func (d *Dashboard) ledgerPage(req *request) error {
 	return req.render("ledger", page)
 }
 
-func ledgerTables(totals []sales.LedgerTotal) (tables []ledgerTable) {
+func ledgerTables(totals []view.LedgerTotal) (tables []ledgerTable) {
 	for i, t := range totals {
 		if i == 0 || t.Currency != totals[i-1].Currency || t.Test != totals[i-1].Test {
-			tables = append(tables, ledgerTable{Sum: sales.LedgerTotal{Currency: t.Currency, Test: t.Test}})
+			tables = append(tables, ledgerTable{Sum: view.LedgerTotal{Currency: t.Currency, Test: t.Test}})
 		}
 		table := &tables[len(tables)-1]
 		table.Rows = append(table.Rows, t)

@@ -13,7 +13,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
@@ -211,7 +210,7 @@ func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err 
 	if err != nil {
 		return out, &holdfast.Error{Kind: holdfast.Invalid, Field: "day", Message: "give a date such as 2027-03-12"}
 	}
-	out = organizer.Takings{Day: in.Day, Totals: []sales.CashierTotal{}}
+	out = organizer.Takings{Day: in.Day, Totals: []view.CashierTotal{}}
 	var events []holdfast.EventRef                             // none means all that the client sees
 	if c.Client == c.DataClient && c.User.Organization != "" { // that client sees other organizations too
 		all, err := c.Client.Events(c)

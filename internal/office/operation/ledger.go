@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
@@ -46,7 +46,7 @@ func getLedger(c *Call, in *organizer.LedgerRequest) (out organizer.Ledger, err 
 		month := organizer.LedgerMonth{
 			Month:  string(name),
 			Closed: name.IsClosedAt(ledger.WallMs),
-			Totals: []sales.LedgerTotal{},
+			Totals: []view.LedgerTotal{},
 		}
 		for _, t := range ledger.Totals {
 			if t.Month == name {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
@@ -110,7 +109,7 @@ var (
 func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) []any {
 	ms, phase := o.SoldAt.UnixMilli(), ""
 	if len(e.Spec.Phases) > 0 {
-		phase = e.Spec.Phases[sales.PhaseOf(&e.Spec, ms)].Name
+		phase = e.Spec.Phases[view.PhaseOf(&e.Spec, ms)].Name
 	}
 	row := append(make([]any, 0, 32), o.ID.String(), o.Code.String(), timezone.In(ms, e.Spec.TimeZone.Name),
 		o.Person.Name, o.Person.Mail)

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 )
@@ -189,7 +188,7 @@ func alerts(s *view.Sales) []organizer.Alert {
 			},
 		)
 	}
-	add := func(p sales.Problem, title, text string) {
+	add := func(p view.Problem, title, text string) {
 		if p.Count > 0 {
 			all = append(all, organizer.Alert{Title: fmt.Sprintf("%s: %d", title, p.Count), Text: text, Orders: p.Orders})
 		}

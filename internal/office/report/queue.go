@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 )
 
@@ -44,18 +43,18 @@ func newQueue(s *view.Sales) *organizer.QueueFigures {
 	probes := min(int64(now.Called), 100)
 	for i := range probes {
 		position := uint32((i + 1) * int64(now.Called) / probes)
-		joined := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Tail }), state.DrawnAt.UnixMilli())
-		wait := max(h.timeReached(position, func(s sales.Sample) uint32 { return s.Called })-joined, 1)
+		joined := max(h.timeReached(position, func(s view.Sample) uint32 { return s.Tail }), state.DrawnAt.UnixMilli())
+		wait := max(h.timeReached(position, func(s view.Sample) uint32 { return s.Called })-joined, 1)
 		q.WaitMeanMs, q.WaitLongestMs = q.WaitMeanMs+wait, max(q.WaitLongestMs, wait)
 	}
 	q.WaitMeanMs /= max(probes, 1)
 	return q
 }
 
-type history []sales.Sample
+type history []view.Sample
 
 // at returns the last sample taken at or before ms.
-func (h history) at(ms int64) (last sales.Sample) {
+func (h history) at(ms int64) (last view.Sample) {
 	for _, s := range h {
 		if s.AtMs <= ms {
 			last = s
@@ -65,7 +64,7 @@ func (h history) at(ms int64) (last sales.Sample) {
 }
 
 // timeReached returns the time at which the given counter reached n, interpolating between samples.
-func (h history) timeReached(n uint32, counter func(sales.Sample) uint32) (ms int64) {
+func (h history) timeReached(n uint32, counter func(view.Sample) uint32) (ms int64) {
 	for i, s := range h {
 		if ms = s.AtMs; counter(s) < n {
 			continue

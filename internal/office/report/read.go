@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
@@ -19,7 +18,7 @@ import (
 
 // Ledger adds up the receipts and credit notes of a period by month, currency, way of payment and tax rate. It makes
 // one linearizable read for each event, which scans the orders of its shard, and fails if any of them fails.
-func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum sales.Ledger, _ error) {
+func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum view.Ledger, _ error) {
 	events, err := eventsOfPeriod(ctx, c, r)
 	if err != nil {
 		return sum, err
@@ -30,7 +29,7 @@ func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum s
 		if isUnborn(e, err) {
 			continue
 		} else if err != nil {
-			return sales.Ledger{}, err
+			return view.Ledger{}, err
 		}
 		for _, total := range one.Totals {
 			sum.Totals.Add(total)
@@ -93,7 +92,7 @@ func eventsOfPeriod(ctx context.Context, c *client.Client, r query.PeriodRequest
 // Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
 // each event's own time zone decides when that day begins and ends. Without events, it adds up all that the client may
 // see: for a user, those of the organization. It makes one read for each event, which scans the orders of its shard.
-func Takings(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (sales.Takings, error) {
+func Takings(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (view.Takings, error) {
 	day = time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC)
 	if len(events) == 0 {
 		all, err := c.Events(ctx)
@@ -106,7 +105,7 @@ func Takings(ctx context.Context, c *client.Client, day time.Time, events ...hol
 			}
 		}
 	}
-	var sum sales.Takings
+	var sum view.Takings
 	for _, event := range events {
 		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}
 		totals, err := conn.Ask(ctx, c, event, query.Takings, request)

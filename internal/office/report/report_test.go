@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
@@ -318,11 +317,11 @@ func TestWaitingTimes(t *testing.T) {
 			QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000},
 		},
 	}
-	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []sales.Sample{{AtMs: 1, Tail: 3000}}
+	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []view.Sample{{AtMs: 1, Tail: 3000}}
 	for second := uint32(0); second <= 100; second += 20 {
 		s.QueueHistory = append(
 			s.QueueHistory,
-			sales.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
+			view.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
 		)
 	}
 	want := organizer.QueueFigures{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,

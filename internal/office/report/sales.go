@@ -7,7 +7,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/web/person"
@@ -51,7 +50,7 @@ func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Ev
 func salesTable(s *view.Sales) sheet.Table {
 	var rows [][]any
 	currency := string(s.Event.Spec.Currency)
-	add := func(by string, groups ...sales.Group) {
+	add := func(by string, groups ...view.Group) {
 		for i, g := range groups {
 			row := []any{by, g.Name, g.NetSold(), currency}
 			if by == "tier" && s.Event.Spec.Tiers[i].Extra {
@@ -78,7 +77,7 @@ func salesTable(s *view.Sales) sheet.Table {
 }
 
 // otherGroups returns the revenue that belongs to no ticket, with names for people.
-func otherGroups(s *view.Sales) []sales.Group {
+func otherGroups(s *view.Sales) []view.Group {
 	groups := slices.Clone(s.Other)
 	for i := range groups {
 		groups[i].Name = strings.ReplaceAll(groups[i].Name, "_", " ")
@@ -95,7 +94,7 @@ type Adjustment struct {
 
 // Adjustments returns the non-zero amounts that explain the difference between the revenue and the balance at the
 // payment provider.
-func Adjustments(f *sales.Figures) (all []Adjustment) {
+func Adjustments(f *view.Figures) (all []Adjustment) {
 	b, atCounter := f.Balance, map[string]int64{}
 	for _, g := range f.SaleKinds {
 		atCounter[g.Name] = g.RevenueMinor

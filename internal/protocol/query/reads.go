@@ -3,7 +3,6 @@ package query
 import (
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/role"
@@ -28,7 +27,7 @@ var (
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
-	Takings = define[TakingsRequest, sales.Takings]("takings", role.Operator|role.Owner|role.BoxOffice|role.Auditor,
+	Takings = define[TakingsRequest, view.Takings]("takings", role.Operator|role.Owner|role.BoxOffice|role.Auditor,
 		FromView)
 	Sales = define[None, view.Sales]("sales", trusted|office, FromView)
 )
@@ -58,7 +57,7 @@ var (
 
 // The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
 var (
-	Ledger        = define[PeriodRequest, sales.Ledger]("ledger", accountants, FromView|NeverStale)
+	Ledger        = define[PeriodRequest, view.Ledger]("ledger", accountants, FromView|NeverStale)
 	Receipts      = define[PeriodRequest, []holdfast.Receipt]("receipts", accountants, FromView|Paged|Paced|NeverStale)
 	OrderReceipts = define[OrderRequest, []holdfast.Receipt]("order_receipts", programs|office, 0)
 )

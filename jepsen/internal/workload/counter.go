@@ -7,7 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/fsm/sales"
+	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 )
@@ -53,7 +53,7 @@ func playCounter(s *script) {
 	sell(holdfast.SoldByCard, 1, 3)
 	sell(holdfast.SoldComplimentary, 4)
 
-	var sum sales.Takings
+	var sum view.Takings
 	s.retry("read the takings", func(ctx context.Context) error {
 		sum = nil
 		days := map[time.Time]bool{} // the script may pass midnight, and faults move the clocks

@@ -1,9 +1,4 @@
-// Package sales computes sales statistics for dashboards and reports. Like the state machine, it is deterministic and
-// does no I/O.
-//
-// A Tally adds up holds and the ledgers of orders into Figures, on request. All amounts are in the currency's minor
-// unit, such as cents.
-package sales
+package view
 
 import (
 	"cmp"
@@ -12,6 +7,12 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
+
+// This file computes sales statistics for dashboards and reports. Like the state machine, it is deterministic and
+// does no I/O.
+//
+// A Tally adds up holds and the ledgers of orders into Figures, on request. All amounts are in the currency's minor
+// unit, such as cents.
 
 // Figures holds an event's sales statistics at one moment. It contains no personal data.
 type Figures struct {
