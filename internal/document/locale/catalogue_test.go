@@ -10,7 +10,6 @@ import (
 	"go/types"
 	"io/fs"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,8 +17,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 var update = flag.Bool(
@@ -62,112 +59,33 @@ func sources(t *testing.T) map[message][]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for o := range holdfast.Outcome(math.MaxUint8) {
-		if text := o.Error(); !strings.HasPrefix(text, "unknown outcome") && !slices.Contains(staffOutcomes, o) {
-			found[message{text, ""}] = []string{"outcome.go"}
-		}
-	}
 	return found
 }
 
-// errorPackages lists the packages whose error messages buyers see, and which therefore need translations. Messages
-// that contain formatted values are exempt, because they are meant for API clients.
-var errorPackages = []string{
-	"../../web/frontend", "../../web/server", "../../web/signin", "../../web/queuehttp", "../../web/shop",
-	"../../web/orders", "../../web/checkouthttp", "../../web/officehttp", "../../web/clustersecret",
-	"../../web/codecheck", "../../web/mailer", "../../web/present", "../../web/seatwish",
-	"../../web/queue", "../../web/checkout", "../../web/eventcache",
-	"../../document/ticket", "../../document/wallet",
-}
-
-// staffOutcomes lists the command outcomes that need no translation, because their text is shown only to staff and API
-// clients. Buyers see a generic message instead.
-var staffOutcomes = []holdfast.Outcome{
-	holdfast.OK,
-	holdfast.CommandExpired,
-	holdfast.CommandIDInFuture,
-	holdfast.CommandReused,
-	holdfast.EventChanged,
-	holdfast.UpgradePending,
-	holdfast.EventMoved,
-	holdfast.EventNotMovable,
-	holdfast.EventOffloaded,
-	holdfast.EventNotFinished,
-	holdfast.EventConflict,
-	holdfast.EventsFull,
-	holdfast.PicturesFull,
-	holdfast.UsersFull,
-	holdfast.NotAnOwner,
-	holdfast.ProfileChanged,
-	holdfast.InvitationUnknown,
-	holdfast.WebhookUnknown,
-	holdfast.NameTaken,
-	holdfast.OrganizationFull,
-	holdfast.KeysFull,
-	holdfast.CodesFull,
-	holdfast.AmountMismatch,
-	holdfast.PaymentReused,
-	holdfast.QueueConflict,
-	holdfast.BeaconPending,
-	holdfast.BeaconInvalid,
-	holdfast.PaymentAccountMismatch,
-	holdfast.PaymentUnknown,
-	holdfast.PaymentInUse,
-	holdfast.InvoiceRefused,
-	holdfast.InvoiceNotOpen,
-	holdfast.RefundPending,
-	holdfast.RefundTooLarge,
-	holdfast.LedgerFull,
-	holdfast.OrderNotPaid,
-	holdfast.OrderDisputed,
-	holdfast.SeatNotInOrder,
-	holdfast.EffectNotFound,
-	holdfast.RestoreEpochStale,
-	holdfast.ScanNotFound,
-	holdfast.ScanIDReused,
-	holdfast.ScansFull,
-	holdfast.SeatTaken,
-}
-
-// goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural, and error
-// messages.
+// goMessages extracts the translatable strings from a Go file: the arguments of Text, Message and Plural.
 func goMessages(t *testing.T, file string, add func(text, plural string)) {
 	f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	errors := slices.Contains(errorPackages, filepath.ToSlash(filepath.Dir(file)))
 	ast.Inspect(f, func(n ast.Node) bool {
-		switch n := n.(type) {
-		case *ast.KeyValueExpr:
-			if text := constant(n.Value); errors && text != "" && source(n.Key) == "Message" {
-				add(text, "")
+		call, ok := n.(*ast.CallExpr)
+		if !ok {
+			return true
+		}
+		var texts []string
+		for _, arg := range call.Args {
+			if text := constant(arg); text != "" {
+				texts = append(texts, text)
 			}
-		case *ast.AssignStmt:
-			for i, to := range n.Lhs {
-				if errors && strings.HasSuffix(source(to), ".Message") && len(n.Rhs) == len(n.Lhs) &&
-					constant(n.Rhs[i]) != "" {
-					add(constant(n.Rhs[i]), "")
-				}
-			}
-		case *ast.CallExpr:
-			var texts []string
-			for _, arg := range n.Args {
-				if text := constant(arg); text != "" {
-					texts = append(texts, text)
-				}
-			}
-			name := source(n.Fun)
-			switch name = name[strings.LastIndex(name, ".")+1:]; {
-			case (name == "Text" || name == "Message") && len(texts) > 0 && constant(n.Args[0]) != "":
-				add(texts[0], "")
-			case name == "Plural" && len(texts) == 2:
-				add(texts[0], texts[1])
-			case name == "LimitExceeded" && len(texts) == 0:
-				t.Errorf("%s: pass a string literal to LimitExceeded, so that the message gets a translation", file)
-			case errors && (source(n.Fun) == "apierror.New" || name == "LimitExceeded") && len(texts) > 0:
-				add(texts[len(texts)-1], "")
-			}
+		}
+		name := source(call.Fun)
+		name = name[strings.LastIndex(name, ".")+1:]
+		switch {
+		case (name == "Text" || name == "Message") && len(texts) > 0 && constant(call.Args[0]) != "":
+			add(texts[0], "")
+		case name == "Plural" && len(texts) == 2:
+			add(texts[0], texts[1])
 		}
 		return true
 	})

@@ -126,7 +126,8 @@ func (k *Keys) Expiry() (first time.Time) {
 }
 
 // ErrNotOffered is the error for a wallet without keys.
-var ErrNotOffered = apierror.New(http.StatusNotFound, "not_found", "this event has no passes for that wallet")
+var ErrNotOffered = apierror.New(http.StatusNotFound, "not_found", "this event has no passes for that wallet").
+	WithSubcode("wallet_not_offered")
 
 // Pass returns a usable ticket of the set for a wallet: for Apple a file of type AppleType, and for Google the URL that
 // saves it.

@@ -11,8 +11,10 @@ import (
 
 // Error is an error response of the HTTP API.
 type Error struct {
-	Status     int
-	Code       string // machine-readable, such as token_expired
+	Status int
+	Code   string // machine-readable, such as token_expired
+	// Subcode tells apart errors that have the same Code but different texts for buyers: see package errortext.
+	Subcode    string
 	Message    string // what happened, what it means for the seats and the money, what to do next
 	Field      string // the invalid field of the request; may be empty
 	RetryAfter time.Duration
@@ -23,11 +25,23 @@ func New(status int, code, message string) *Error {
 	return &Error{Status: status, Code: code, Message: message}
 }
 
+// WithSubcode returns a copy of e with the given Subcode.
+func (e *Error) WithSubcode(subcode string) *Error {
+	specific := *e
+	specific.Subcode = subcode
+	return &specific
+}
+
 func (e *Error) Error() string { return e.Code + ": " + e.Message }
 
 // Invalid returns the error for an invalid field of a request.
 func Invalid(field, format string, args ...any) error {
 	return &holdfast.Error{Kind: holdfast.Invalid, Field: field, Message: fmt.Sprintf(format, args...)}
+}
+
+// InvalidInput is Invalid for a mistake that a buyer can make in a form. The subcode selects the text for the buyer.
+func InvalidInput(field, subcode, message string) error {
+	return &holdfast.Error{Kind: holdfast.Invalid, Subcode: subcode, Field: field, Message: message}
 }
 
 // NotFound returns the error for something that does not exist. The argument names the resource, such as "event".

@@ -238,6 +238,7 @@ func buyerError(err error) error {
 	e := &apierror.Error{
 		Status:     http.StatusServiceUnavailable,
 		Code:       "payment_" + failure.Kind.String(),
+		Subcode:    "provider_silent",
 		RetryAfter: 2 * time.Second,
 		Message:    "the payment provider does not answer; if anything was charged it is refunded, and your seats stay held: try again",
 	}
@@ -249,6 +250,7 @@ func buyerError(err error) error {
 			"the payment was declined; nothing was charged: try another card",
 		)
 	case payment.RateLimited, payment.Busy:
+		e.Subcode = "provider_busy"
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
 		e.RetryAfter = max(failure.RetryAfter, time.Second)
 	case payment.WrongAccount:
@@ -261,7 +263,7 @@ func buyerError(err error) error {
 			e.Code,
 			"the payment provider does not accept this order, and another try will not change that; "+
 				"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer",
-		)
+		).WithSubcode("provider_refuses")
 	case payment.Forged:
 		e = apierror.New(http.StatusBadRequest, "payment_forged", "the signature is wrong")
 	}

@@ -258,8 +258,8 @@ func (c *ForwardedPayments) callOne(
 	}
 	var errorBody struct {
 		Error struct {
-			Code, Message, Field string
-			RetryAfterMs         int64 `json:"retry_after_ms"`
+			Code, Subcode, Message, Field string
+			RetryAfterMs                  int64 `json:"retry_after_ms"`
 		}
 	}
 	if json.Unmarshal(text, &errorBody) != nil || errorBody.Error.Code == "" {
@@ -278,6 +278,7 @@ func (c *ForwardedPayments) callOne(
 	return answered, &apierror.Error{
 		Status:     res.StatusCode,
 		Code:       e.Code,
+		Subcode:    e.Subcode,
 		Message:    e.Message,
 		Field:      e.Field,
 		RetryAfter: time.Duration(e.RetryAfterMs) * time.Millisecond,

@@ -30,6 +30,7 @@ func LimitConcurrency(p Payments, max int64) *LimitedPayments {
 	busy := &apierror.Error{
 		Status:     http.StatusServiceUnavailable,
 		Code:       "payment_busy",
+		Subcode:    "provider_slow",
 		RetryAfter: 3 * time.Second,
 		Message:    "the payment provider is slow, and many people are waiting for it; nothing was charged, and your seats stay held: try again",
 	}

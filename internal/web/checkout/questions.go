@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -53,41 +52,42 @@ func CheckAnswers(event *view.Event, seats []holdfast.SeatIndex, values map[stri
 		if given {
 			recognized++
 		}
-		value, problem := checkAnswer(&q, value)
-		if problem != "" {
-			return person.Answers{}, apierror.Invalid(AnswerFieldPrefix+AnswerKey(q.Name, seat), "%s", problem)
+		value, err := checkAnswer(&q, AnswerFieldPrefix+AnswerKey(q.Name, seat), value)
+		if err != nil {
+			return person.Answers{}, err
 		}
 		if value != "" {
 			list = append(list, person.Answer{Question: q.Name, Seat: seat, Value: value})
 		}
 	}
 	if recognized < len(values) {
-		return person.Answers{}, apierror.Invalid("answers", "%s",
-			locale.Message("an answer belongs to no question or ticket of this order; reload the page"))
+		return person.Answers{}, apierror.InvalidInput("answers", "answer_unknown",
+			"an answer belongs to no question or ticket of this order; reload the page")
 	}
 	answers, ok := person.NewAnswers(list)
 	if !ok {
-		return answers, apierror.Invalid("answers", "%s", locale.Message("the answers together are too long"))
+		return answers, apierror.InvalidInput("answers", "answers_too_long", "the answers together are too long")
 	}
 	return answers, nil
 }
 
-// checkAnswer returns the cleaned answer, and a message for the buyer if the answer is not acceptable.
-func checkAnswer(q *eventspec.Question, value string) (clean, problem string) {
+// checkAnswer returns the cleaned answer, and an error about the form's field if it is not acceptable.
+func checkAnswer(q *eventspec.Question, field, value string) (clean string, err error) {
 	ok := true
 	if q.Kind == eventspec.AskText {
 		value, ok = person.CleanAnswer(value)
 	}
 	switch {
 	case !ok:
-		problem = locale.Message("this answer is too long, or has characters that cannot be printed")
+		err = apierror.InvalidInput(field, "answer_invalid",
+			"this answer is too long, or has characters that cannot be printed")
 	case value == "" && !q.Required:
 	case q.Kind == eventspec.AskConsent && value != person.Yes:
-		problem = locale.Message("please tick this box to continue")
+		err = apierror.InvalidInput(field, "consent_missing", "please tick this box to continue")
 	case value == "":
-		problem = locale.Message("please answer this question")
+		err = apierror.InvalidInput(field, "answer_missing", "please answer this question")
 	case q.Kind == eventspec.AskChoice && !slices.Contains(q.Choices, value):
-		problem = locale.Message("please choose one of the answers")
+		err = apierror.InvalidInput(field, "answer_not_a_choice", "please choose one of the answers")
 	}
-	return value, problem
+	return value, err
 }

@@ -59,11 +59,12 @@ func (body *CheckoutRequest) buyer(l *locale.Locale) (checkout.BuyerDetails, err
 	case err != nil:
 		return checkout.BuyerDetails{}, err
 	case strings.TrimSpace(body.Name) == "" || len(body.Name) > 200:
-		return checkout.BuyerDetails{}, apierror.Invalid("name", "%s", locale.Message("a name of 1 to 200 bytes"))
+		return checkout.BuyerDetails{}, apierror.InvalidInput("name", "name_invalid", "a name of 1 to 200 bytes")
 	case body.Method != "" && body.Method != "card":
 		return checkout.BuyerDetails{}, apierror.Invalid("method", "only card is supported")
 	case len(body.Promo) > 64:
-		return checkout.BuyerDetails{}, apierror.Invalid("promo", "%s", locale.Message("a code of at most 64 bytes"))
+		return checkout.BuyerDetails{}, apierror.InvalidInput("promo", "promo_too_long",
+			"a code of at most 64 bytes")
 	}
 	return checkout.BuyerDetails{
 		Mail:      address,

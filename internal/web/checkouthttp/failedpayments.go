@@ -21,10 +21,8 @@ const overdueInterval = 5 * time.Second
 // stolen cards.
 func (s *Service) limitPayments(r *server.Request) error {
 	if wait, ok := s.cfg.Holds.MayPay(r.Address); !ok {
-		return r.LimitExceeded(
-			wait,
-			"too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires",
-		)
+		return r.LimitExceeded(wait, "too_many_failed_payments",
+			"too many payments from your network failed; nothing was charged, and your seats stay held until the hold expires")
 	}
 	return nil
 }

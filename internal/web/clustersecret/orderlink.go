@@ -37,7 +37,8 @@ func IsTemporaryToken(token string) bool { return len(token) == b64.EncodedLen(8
 // The reasons why a request does not open an order.
 var (
 	ErrLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
-		"this order opens only with the complete link from your email, or in the browser in which you bought it")
+		"this order opens only with the complete link from your email, or in the browser in which you bought it").
+		WithSubcode("order_link_missing")
 	ErrLinkExpired = apierror.New(http.StatusGone, "link_expired",
 		"this link worked for one hour; use the link in your receipt, or ask for a new one")
 	ErrLinkRevoked = apierror.New(

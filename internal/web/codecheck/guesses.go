@@ -42,10 +42,8 @@ func (c *Checker) TryCode(r *server.Request, code string) (done func(wrong bool)
 		admit = c.WrongCodes.Take
 	}
 	if wait, ok := admit(r.Address); !ok {
-		return nil, r.LimitExceeded(
-			wait,
-			"too many wrong codes were entered; nothing was changed, and your seats stay held",
-		)
+		return nil, r.LimitExceeded(wait, "too_many_wrong_codes",
+			"too many wrong codes were entered; nothing was changed, and your seats stay held")
 	}
 	var once sync.Once
 	return func(wrong bool) {

@@ -204,11 +204,9 @@ func TestLanguageOfPages(t *testing.T) {
 	a := b.form(s, "/e/evening/seats?lang=de", "/e/evening/hold", url.Values{"count": {"2"}})
 	reads(a.header.Get("Location"), "de", "Für diese Veranstaltung gibt es eine Warteschlange")
 	var refused server.ErrorResponse
-	if b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
-		into(&refused); !strings.HasPrefix(
-		refused.Error.Message,
-		"Sie sind noch nicht",
-	) {
+	b.api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).into(&refused)
+	if !strings.HasPrefix(refused.Error.Text, "Sie sind noch nicht") ||
+		!strings.HasPrefix(refused.Error.Message, "you are not in") {
 		t.Errorf("the API's error is %+v", refused)
 	}
 	if newBrowser(

@@ -4,7 +4,6 @@ import (
 	"net/mail"
 	"strings"
 
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -15,7 +14,7 @@ const AddressBytesMax = 254
 func ParseAddress(text string) (string, error) {
 	parsed, err := mail.ParseAddress(text)
 	if err != nil || len(parsed.Address) > AddressBytesMax || strings.ContainsAny(parsed.Address, "\r\n") {
-		return "", apierror.Invalid("mail", "%s", locale.Message("this is not a mail address"))
+		return "", apierror.InvalidInput("mail", "mail_invalid", "this is not a mail address")
 	}
 	return parsed.Address, nil
 }

@@ -71,10 +71,8 @@ func (m *Mailer) AllowOffer(from netip.Addr, address string, order holdfast.Orde
 // the mailbox alone would let anybody lock its owner out.
 func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address string) error {
 	if wait, ok := m.UnusedLinks.Take(r.Address); !ok {
-		return r.LimitExceeded(
-			wait,
-			"many links were sent for people on your network who did not open them; try again later",
-		)
+		return r.LimitExceeded(wait, "too_many_links",
+			"many links were sent for people on your network who did not open them; try again later")
 	}
 	ofNetwork := mailKey{topic: topic, to: m.cfg.Secret.ContactHash(address), network: overload.Widest(r.Address)}
 	ofBrowser := ofNetwork
@@ -84,7 +82,7 @@ func (m *Mailer) LimitLinks(r *server.Request, topic Topic, address string) erro
 		wait, ok = m.linksPerNetwork.Take(ofNetwork)
 	}
 	if !ok {
-		return r.LimitExceeded(wait, "a link was just sent to this address; check your inbox")
+		return r.LimitExceeded(wait, "link_just_sent", "a link was just sent to this address; check your inbox")
 	}
 	return nil
 }

@@ -47,7 +47,8 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 		}
 		if !row.Unlimited {
 			if wait, ok := s.perStaff.Take([2]string{roles[0].Organization, roles[0].Mail}); !ok {
-				return r.LimitExceeded(wait, "too many requests with this key or account; nothing was changed")
+				return r.LimitExceeded(wait, "too_many_calls",
+					"too many requests with this key or account; nothing was changed")
 			}
 		}
 		if !slices.ContainsFunc(roles, func(u holdfast.User) bool { return slices.Contains(row.Roles, u.Role) }) {
@@ -98,7 +99,8 @@ func (s *Service) staffRoles(r *server.Request) ([]holdfast.User, error) {
 	hash := sha256.Sum256([]byte(token))
 	if _, isNew := s.workingKeys.Check([16]byte(hash[:])); isKey && isNew {
 		if wait, ok := s.wrongKeys.Check(r.Address); !ok {
-			return nil, r.LimitExceeded(wait, "too many wrong API keys came from your network; nothing was changed")
+			return nil, r.LimitExceeded(wait, "too_many_wrong_keys",
+				"too many wrong API keys came from your network; nothing was changed")
 		}
 	}
 	roles, err := s.staff.RolesOfToken(r.Context(), token)

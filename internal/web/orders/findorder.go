@@ -30,6 +30,7 @@ func (s *Service) requestOrderLinks(address string, l *locale.Locale) error {
 	if wait, ok := s.cfg.Mailer.AllowTo(mailer.FoundOrders, address); !ok {
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
+			Subcode:    "mail_just_sent_to_address",
 			RetryAfter: wait,
 			Message:    "a mail was just sent to this address; check your inbox",
 		}
@@ -40,6 +41,7 @@ func (s *Service) requestOrderLinks(address string, l *locale.Locale) error {
 	default:
 		return &holdfast.Error{
 			Kind:       holdfast.Overloaded,
+			Subcode:    "too_many_searches",
 			RetryAfter: time.Minute,
 			Message:    "many people are looking for their orders right now; try again in a minute",
 		}

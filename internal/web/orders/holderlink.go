@@ -14,9 +14,10 @@ import (
 
 var (
 	errHolderLinkMissing = apierror.New(http.StatusUnauthorized, "identity_required",
-		"this ticket opens only with the complete link from your email")
+		"this ticket opens only with the complete link from your email").WithSubcode("ticket_link_missing")
 	errNoLongerHolder = apierror.New(http.StatusGone, "link_revoked",
-		"this ticket was passed on, or went back to its buyer; your code is no longer valid")
+		"this ticket was passed on, or went back to its buyer; your code is no longer valid").
+		WithSubcode("no_longer_holder")
 )
 
 // holdersLink opens a ticket for the friend who holds it.
@@ -52,7 +53,7 @@ type offerLink struct {
 func (l offerLink) ticket() holdfast.Ticket { return l.order.Tickets[l.transfer.Ticket-1] }
 
 var errOfferEnded = apierror.New(http.StatusGone, holdfast.TransferEnded.String(),
-	"this offer was withdrawn or has expired; ask the sender for a new one")
+	"this offer was withdrawn or has expired; ask the sender for a new one").WithSubcode("offer_ended")
 
 // withOffer wraps a handler of the link that AcceptPath makes. The offer is open, or was accepted.
 func (s *Service) withOffer(next func(*server.Request, offerLink) error) server.Handler {

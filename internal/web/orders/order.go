@@ -33,7 +33,8 @@ type OrderResponse struct {
 }
 
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
-	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined")
+	"a queue token opens no order; use the link in the receipt, or the secret or account with which you joined").
+	WithSubcode("order_by_token")
 
 // WithOrder wraps a handler that needs an order. It looks up the event and the order that the URL path names, and
 // passes the order to next.

@@ -52,7 +52,8 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 		wait, ok = s.cfg.Mailer.AllowTo(mailer.AddressChange, address)
 	}
 	if !ok {
-		return r.LimitExceeded(wait, "a mail was just sent; check your inbox, and try again later")
+		return r.LimitExceeded(wait, "mail_just_sent",
+			"a mail was just sent; check your inbox, and try again later")
 	}
 	var contact holdfast.MailHash
 	if address != "" {

@@ -193,6 +193,7 @@ func (s *Service) personOf(r *server.Request, id holdfast.HoldID) (p person.Pers
 var errNoTicketCodes = &apierror.Error{
 	Status:     http.StatusServiceUnavailable,
 	Code:       "unavailable",
+	Subcode:    "tickets_unavailable",
 	RetryAfter: server.RetryAfterDefault,
 	Message:    "the tickets cannot be shown right now; your order is safe: try again",
 }

@@ -55,11 +55,11 @@ func (s *Service) offerTicket(r *server.Request, t heldTicket, address string) e
 	}
 	friend, err := person.Clean(person.Person{Mail: address, Language: r.Language().Tag})
 	if err != nil {
-		return apierror.Invalid("mail", "this is not a mail address")
+		return apierror.InvalidInput("mail", "mail_invalid", "this is not a mail address")
 	}
 	// The shard limits the offers of a ticket. These limits also cover many tickets, and the keys of refused offers.
 	if wait, ok := s.cfg.Mailer.AllowOffer(r.Address, friend.Mail, t.link.order.ID, t.Ticket); !ok {
-		return r.LimitExceeded(wait, "many offers were just sent; try again later")
+		return r.LimitExceeded(wait, "too_many_offers", "many offers were just sent; try again later")
 	}
 	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
 		MailHash: s.cfg.Persons.MailHash(r.Event.Ref.ID, friend.Mail)}

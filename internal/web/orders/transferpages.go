@@ -113,7 +113,7 @@ func isInvalid(err error, field string) bool {
 }
 
 var errSeatResold = apierror.New(http.StatusConflict, holdfast.SeatTaken.String(),
-	"someone is buying this seat; if they do not, you can take it back later")
+	"someone is buying this seat; if they do not, you can take it back later").WithSubcode("seat_being_bought")
 
 func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	err := r.CheckCSRF()

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/draw"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -138,11 +137,7 @@ func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code hold
 	if pending == nil || idempotent {
 		if len(j.backlog) >= backlogMax {
 			j.mu.Unlock()
-			return Entry{}, &holdfast.Error{
-				Kind:       holdfast.Overloaded,
-				RetryAfter: JoinRetryAfter,
-				Message:    TooManyJoinsMessage,
-			}
+			return Entry{}, TooManyJoins(JoinRetryAfter)
 		}
 		pending = &pendingJoin{key: key, code: code, idempotent: idempotent, done: make(chan struct{})}
 		if !idempotent {
@@ -170,10 +165,15 @@ func (j *JoinBatcher) join(ctx context.Context, key holdfast.QueueKey, code hold
 	}
 }
 
-// TooManyJoinsMessage is shown to a visitor who cannot join the queue because of overload.
-var TooManyJoinsMessage = locale.Message(
-	"too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage",
-)
+// TooManyJoins returns the error for a visitor who cannot join the queue because of overload.
+func TooManyJoins(retryAfter time.Duration) error {
+	return &holdfast.Error{
+		Kind:       holdfast.Overloaded,
+		Subcode:    "too_many_joins",
+		RetryAfter: retryAfter,
+		Message:    "too many people are joining right now; you are not in the queue yet. Before the draw, joining earlier gives no advantage",
+	}
+}
 
 // SetBatchCount tells j how many batches of joins the queue has received from all frontends. A high count slows j down.
 func (j *JoinBatcher) SetBatchCount(n uint32) { j.batchCount.Store(n) }

@@ -82,7 +82,7 @@ var ErrSignerUnknown = apierror.New(
 	http.StatusUnauthorized,
 	"token_invalid",
 	"the key that signed this token is not in the directory",
-)
+).WithSubcode("token_signer_unknown")
 
 // NewSigner generates a new key for signing queue tokens.
 func NewSigner(now time.Time) (*Signer, error) {

@@ -12,7 +12,7 @@ func (s *Service) IdentifyBuyer(r *server.Request) (holdfast.BuyerID, error) {
 		return holdfast.BuyerID{}, err
 	}
 	if wait, ok := s.perBuyer.Take(key.Buyer()); !ok {
-		return holdfast.BuyerID{}, r.LimitExceeded(wait,
+		return holdfast.BuyerID{}, r.LimitExceeded(wait, "too_fast",
 			"too many requests in a short time; nothing was changed, and your seats stay held")
 	}
 	return key.Buyer(), nil

@@ -98,7 +98,8 @@ func DrawFacts(p *server.PageRequest) *page.Draw {
 var errOtherDraw = &apierror.Error{
 	Status:  http.StatusNotFound,
 	Code:    holdfast.NotFound.String(),
-	Message: locale.Message("the queue has another draw now; load the page again"),
+	Subcode: "other_draw",
+	Message: "the queue has another draw now; load the page again",
 }
 
 // getDraw serves the public record of the lottery that ordered the waiting room. Each phase of a sale has its own draw,

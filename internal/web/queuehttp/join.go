@@ -167,17 +167,11 @@ func (s *Service) mayJoin(r *server.Request, entry *Entry, body *JoinQueueReques
 		rules.WorkBits--
 	}
 	if wait, ok := s.joinsPerAddress.Take(address); !ok {
-		return r.LimitExceeded(
-			wait,
-			"too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage",
-		)
+		return r.LimitExceeded(wait, "too_many_joins_from_network",
+			"too many people are joining from your address; you are not in the queue yet. Before the draw, joining earlier gives no advantage")
 	}
 	if wait, ok := s.allJoins.Take(struct{}{}); !ok {
-		return &holdfast.Error{
-			Kind:       holdfast.Overloaded,
-			RetryAfter: max(wait, queue.JoinRetryAfter),
-			Message:    queue.TooManyJoinsMessage,
-		}
+		return queue.TooManyJoins(max(wait, queue.JoinRetryAfter))
 	}
 	check := func(ctx context.Context) error {
 		return r.Event.Challenger.Check(ctx, &rules, entry.Token.Key, &body.ChallengeAnswer, address.String(), s.cfg.Now())
@@ -190,10 +184,8 @@ func (s *Service) mayJoin(r *server.Request, entry *Entry, body *JoinQueueReques
 	}
 	if r.Event.Spec().Queue.Challenge != eventspec.ChallengeNone && body.WaitToken != "" {
 		if wait, ok := s.delayedJoins.Take(address); !ok {
-			return r.LimitExceeded(
-				wait,
-				"many people on your network join without the check that they are not bots; you are not in the queue yet: try again",
-			)
+			return r.LimitExceeded(wait, "too_many_unchecked_joins",
+				"many people on your network join without the check that they are not bots; you are not in the queue yet: try again")
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ var errEntryNotYours = apierror.New(
 	http.StatusForbidden,
 	"token_invalid",
 	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself",
-)
+).WithSubcode("token_of_another")
 
 // recoverEntry stores the queue token from an emailed link in a cookie. It then redirects to the queue page, to remove
 // the token from the URL. If the browser already has a different queue entry, that entry is replaced only if confirmed

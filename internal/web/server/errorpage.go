@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/errortext"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 )
 
@@ -30,7 +31,7 @@ func (r *Request) errorPage(status int, body errorBody) error {
 		Frame:        p.Frame,
 		Status:       status,
 		Title:        p.Locale.Text(title),
-		Message:      errorSentence(p.Locale, status, body.Message),
+		Message:      errortext.Of(p.Locale, status, body.Code, body.Subcode),
 		Code:         body.Code,
 		RetryAfterMs: body.RetryAfterMs,
 	}
@@ -55,22 +56,5 @@ func (r *Request) errorPage(status int, body errorBody) error {
 // ErrorText returns err's message in the visitor's language.
 func ErrorText(l *locale.Locale, err error) string {
 	status, body := HTTPError(err)
-	return errorSentence(l, status, body.Message)
-}
-
-// errorSentence translates an error message. A message without a translation is replaced with a general one.
-func errorSentence(l *locale.Locale, status int, message string) string {
-	switch {
-	case message == "":
-		return ""
-	case locale.IsKnown(message):
-		return l.Sentences(message)
-	case status == http.StatusNotFound:
-		return l.Text("The address may be mistyped, or the event is no longer offered.")
-	case status == http.StatusTooManyRequests:
-		return l.Text("The shop is very busy. Please try again in a moment.")
-	case status < http.StatusInternalServerError:
-		return l.Text("That did not work. Please check what you entered, and try again.")
-	}
-	return l.Text("Something went wrong. Please try again.")
+	return errortext.Of(l, status, body.Code, body.Subcode)
 }

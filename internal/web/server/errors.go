@@ -11,9 +11,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/process/tracing"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/errortext"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/seatwish"
 )
@@ -69,9 +69,11 @@ type ErrorResponse struct {
 type errorBody struct {
 	// The name of the outcome or the failure.
 	Code string `json:"code"`
-	// What happened to the seats and the money and what to do next.
+	// Tells apart some errors that have the same code, such as the limits behind overloaded.
+	Subcode string `json:"subcode,omitempty"`
+	// What happened to the seats and the money and what to do next, in English.
 	Message string `json:"message"`
-	// The same in whole sentences without technical terms, to show to a buyer.
+	// The same in whole sentences without technical terms, in the buyer's language.
 	Text         string `json:"text,omitempty"`
 	Field        string `json:"field,omitempty"`
 	RetryAfterMs int64  `json:"retry_after_ms,omitempty" jsonschema:"minimum=1"`
@@ -87,9 +89,7 @@ type errorBody struct {
 	Errors     []organizer.FieldError        `json:"errors,omitempty"`      // for organizers: all mistakes in an event file or a form
 }
 
-var internalMessage = locale.Message(
-	"an internal error occurred and was logged; it is not known whether anything was changed",
-)
+const internalMessage = "an internal error occurred and was logged; it is not known whether anything was changed"
 
 // HTTPError translates an error to an HTTP status and a body. It omits the underlying cause, which may contain internal
 // addresses.
@@ -103,6 +103,7 @@ func HTTPError(err error) (status int, body errorBody) {
 	case errors.As(err, &apiErr):
 		return apiErr.Status, errorBody{
 			Code:         apiErr.Code,
+			Subcode:      apiErr.Subcode,
 			Message:      apiErr.Message,
 			Field:        apiErr.Field,
 			RetryAfterMs: apiErr.RetryAfter.Milliseconds(),
@@ -139,6 +140,8 @@ func HTTPError(err error) (status int, body errorBody) {
 		}
 		status = kindStatus[failed.Kind]
 		switch failed.Kind {
+		case holdfast.Invalid, holdfast.Overloaded:
+			body.Subcode = failed.Subcode
 		case holdfast.Unavailable, holdfast.NotLeader:
 			body.Code, body.Message = holdfast.Unavailable.String(), "we are recovering from a fault; nothing was changed, and your seats stay held: try again"
 		case holdfast.Unknown:
@@ -189,9 +192,8 @@ func (r *Request) fail(err error) {
 		err = r.errorPage(status, body)
 	} else {
 		if !strings.HasPrefix(r.URL.Path, organizer.Path) {
-			body.Text = errorSentence(r.Language(), status, body.Message)
+			body.Text = errortext.Of(r.Language(), status, body.Code, body.Subcode)
 		}
-		body.Message = r.Language().Text(body.Message)
 		err = r.JSON(status, ErrorResponse{body})
 	}
 	if err != nil {

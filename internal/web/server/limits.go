@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/errortext"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -43,7 +44,8 @@ func (s *Server) guard(c overload.Class, next Handler) http.HandlerFunc {
 		defer s.cfg.Gate.Leave(c, r.Address)
 		if c != overload.Internal {
 			if wait, ok := s.cfg.PerAddress.Take(r.Address); !ok {
-				r.fail(r.LimitExceeded(wait, "too many requests from your address; nothing was changed"))
+				r.fail(r.LimitExceeded(wait, "too_many_requests",
+					"too many requests from your address; nothing was changed"))
 				return
 			}
 		}
@@ -69,7 +71,7 @@ func (s *Server) shed(r *Request, c overload.Class, refusal error) error {
 			Title: l.Text(
 				errorTitles[status],
 			),
-			Message:      errorSentence(l, status, body.Message),
+			Message:      errortext.Of(l, status, body.Code, body.Subcode),
 			Code:         body.Code,
 			RetryAfterMs: body.RetryAfterMs,
 		})
@@ -91,7 +93,7 @@ var errBodyIncomplete = apierror.New(
 	http.StatusRequestTimeout,
 	"invalid",
 	"the request did not arrive completely in time; nothing was changed: send it again",
-)
+).WithSubcode("body_too_slow")
 
 // bufferedBody is a request body that has already been read into memory. After the last byte, Read returns io.EOF, or
 // the error that interrupted the upload.
@@ -111,7 +113,7 @@ func (b *bufferedBody) Read(p []byte) (int, error) {
 func (b *bufferedBody) Close() error { return nil }
 
 // LimitExceeded counts a request that exceeded a limit, and returns the error for it.
-func (r *Request) LimitExceeded(wait time.Duration, message string) error {
+func (r *Request) LimitExceeded(wait time.Duration, subcode, message string) error {
 	r.server.overLimit.Add(1)
-	return &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Message: message}
+	return &holdfast.Error{Kind: holdfast.Overloaded, Subcode: subcode, RetryAfter: wait, Message: message}
 }

@@ -26,6 +26,7 @@ func (r *Request) ReadJSON(v any) error {
 			return &apierror.Error{
 				Status:  http.StatusUnsupportedMediaType,
 				Code:    "invalid",
+				Subcode: "not_json",
 				Message: "the body must be application/json",
 				Field:   "content-type",
 			}

@@ -30,10 +30,8 @@ func (s *Service) limitSeats(r *server.Request, id holdfast.HoldID,
 	count = min(count, perHold) // the shard refuses larger requests anyway
 	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, id, count, free, max(seatsPerNetworkMin, perHold), now)
 	if !ok {
-		return nil, r.LimitExceeded(
-			holdsRetry,
-			"people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds",
-		)
+		return nil, r.LimitExceeded(holdsRetry, "too_many_holds_from_network",
+			"people on your network are choosing many seats at the moment; no seats were held: try again in a few seconds")
 	}
 	return func(hold holdfast.Hold, err error) {
 		if err != nil {

@@ -163,10 +163,8 @@ func (s *Service) submitWish(r *server.Request, entry *queuehttp.Entry, wish wai
 		Count: wish.Count, Tier: wish.Tier, Section: wish.Section}
 	if wish.Mail != "" {
 		if wait, ok := s.waitlistJoins.Take(r.Address); !ok {
-			return r.LimitExceeded(
-				wait,
-				"too many requests to join the waitlist; nothing was changed: try again in a minute",
-			)
+			return r.LimitExceeded(wait, "too_many_waitlist_joins",
+				"too many requests to join the waitlist; nothing was changed: try again in a minute")
 		}
 		var random [6]byte
 		_, _ = rand.Read(random[:]) // crypto/rand does not fail

@@ -37,7 +37,7 @@ const (
 )
 
 var errWaitlistLink = apierror.New(http.StatusGone, "link_expired",
-	"this link is incomplete or older than one hour; join the waitlist again")
+	"this link is incomplete or older than one hour; join the waitlist again").WithSubcode("waitlist_link")
 
 func waitlistLinkPurpose(r *server.Request) []byte {
 	return []byte("waitlist " + r.Event.Ref.ID.String())

@@ -94,7 +94,7 @@ var errLink = apierror.New(
 	http.StatusForbidden,
 	"sign_in_failed",
 	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here",
-)
+).WithSubcode("sign_in_link")
 
 // readSignInLink reads the account from a mailed sign-in link. ok is false if the link is not valid, or if another
 // browser requested it.

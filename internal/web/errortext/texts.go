@@ -1,0 +1,241 @@
+package errortext
+
+import "github.com/holdfast-db/holdfast/internal/document/locale"
+
+// texts has what buyers read for each code or subcode of an error: whole sentences without technical terms.
+var texts = map[string]string{
+	// Failures of any request.
+	"unavailable": locale.Message(
+		"We have a short interruption. Your seats stay reserved. Please try again in a few seconds."),
+	"outcome_unknown": locale.Message("We don't know yet whether that worked. Please reload the page and check."),
+	"internal": locale.Message(
+		"Sorry, something went wrong on our side. Please reload the page and check whether it worked."),
+	"halted": locale.Message(
+		"Sorry, something went wrong on our side. Please reload the page and check whether it worked."),
+	"draining": locale.Message("That did not work. Please try again."),
+	"too_many_requests": locale.Message(
+		"The shop is very busy with visitors from your network. Please try again in a moment."),
+	"too_fast":           locale.Message("That was a little fast. Please try again in a moment. Your seats stay reserved."),
+	"body_too_slow":      locale.Message("The connection was too slow. Please try again."),
+	"not_json":           locale.Message("The request is not in a format that the shop can read."),
+	"method_not_allowed": locale.Message("This page cannot be opened this way."),
+	"cross_origin": locale.Message(
+		"This came from another website, so we did not act on it. Please open the shop and try again."),
+	"csrf": locale.Message(
+		"This page is out of date. Please load it again, and check that your browser allows cookies."),
+	"tab_expired": locale.Message(
+		"This tab cannot continue your purchase. Nothing was charged. Close it, and load the other page again."),
+
+	// Signing in.
+	"assertion_invalid": locale.Message("We could not sign you in. Please go back to the shop and try again."),
+	"sign_in_failed": locale.Message(
+		"The sign-in failed, or was begun in another browser or too long ago. Begin it again."),
+	"sign_in_link": locale.Message(
+		"This link works once, within 30 minutes, in the browser in which you asked for it. " +
+			"Open it there, or ask for a new one here."),
+	"sign_in_unavailable": locale.Message("The sign-in provider does not answer. Try again."),
+	"mail_invalid":        locale.Message("Please enter an email address like name@example.org."),
+	"mail_unavailable":    locale.Message("We could not send the email. Please try again."),
+	"link_just_sent":      locale.Message("A link was just sent to this address. Check your inbox."),
+	"too_many_links": locale.Message(
+		"Many links were sent for people on your network who did not open them. Try again later."),
+
+	// The waiting room.
+	"token_missing":        locale.Message("You are not in this event's queue yet. Join it first."),
+	"token_invalid":        locale.Message("This link is not for this event's queue. Please join the queue."),
+	"token_signer_unknown": locale.Message("We can't find your place in the queue at the moment. Please try again."),
+	"token_of_another": locale.Message(
+		"This link belongs to someone else's place in the queue. " +
+			"Open it where that person is signed in, or join the queue yourself."),
+	"token_expired":    locale.Message("You were away for a while, but you keep your place. Please reload the page."),
+	"queue_entry_left": locale.Message("You have left this queue, and each person can join only once."),
+	"too_many_joins": locale.Message(
+		"Too many people are joining right now. You are not in the queue yet. " +
+			"Before the draw, joining earlier gives no advantage."),
+	"too_many_joins_from_network": locale.Message(
+		"Many people on your network are joining at the moment. Please try again. " +
+			"Before the draw, joining earlier gives no advantage."),
+	"too_many_unchecked_joins": locale.Message(
+		"Many people on your network are joining at the moment. You are not in the queue yet. Please try again."),
+	"challenge_required": locale.Message(
+		"We first need to confirm that you are not a bot. You are not in the queue yet. Please try again."),
+	"challenge_failed": locale.Message(
+		"We could not confirm that you are not a bot. You are not in the queue yet. Please try again."),
+	"challenge_wait": locale.Message("Please wait a little longer. You are not in the queue yet."),
+	"challenge_unavailable": locale.Message(
+		"We can't confirm that you are not a bot at the moment. You are not in the queue yet. Please try again."),
+	"other_draw": locale.Message("The queue has another draw now. Load the page again."),
+
+	// Choosing seats, and the waitlist.
+	"more_tickets_later": locale.Message("No matching seats are on sale now. More tickets go on sale later."),
+	"too_many_holds_from_network": locale.Message(
+		"People on your network are choosing many seats at the moment. Try again in a few seconds."),
+	"too_many_wrong_codes":    locale.Message("Too many wrong codes were entered. Your seats stay reserved."),
+	"too_many_waitlist_joins": locale.Message("Many people are joining the waitlist. Please try again in a minute."),
+	"waitlist_link":           locale.Message("This link is incomplete or older than one hour. Join the waitlist again."),
+
+	// The checkout form.
+	"name_invalid":        locale.Message("Please enter your name, with at most 200 characters."),
+	"promo_too_long":      locale.Message("This code is too long."),
+	"answer_missing":      locale.Message("Please answer this question."),
+	"consent_missing":     locale.Message("Please tick this box to continue."),
+	"answer_not_a_choice": locale.Message("Please choose one of the answers."),
+	"answer_invalid":      locale.Message("This answer is too long, or has characters that cannot be printed."),
+	"answers_too_long":    locale.Message("The answers together are too long."),
+	"answer_unknown":      locale.Message("Your order has changed in the meantime. Please reload the page."),
+
+	// Paying.
+	"payment_not_begun": locale.Message("You have not paid for these seats yet. Please go to the checkout."),
+	"payment_declined":  locale.Message("The payment was declined. Nothing was charged. Try another card."),
+	"payment_over":      locale.Message("The payment did not go through. Nothing was charged. Please try again."),
+	"payments_unavailable": locale.Message(
+		"We can't take payments at the moment. " +
+			"Nothing was charged, and your seats stay reserved until your time runs out."),
+	"signature_invalid": locale.Message(
+		"We can't take payments at the moment. " +
+			"Nothing was charged, and your seats stay reserved until your time runs out."),
+	"provider_silent": locale.Message(
+		"The payment provider does not answer. " +
+			"If anything was charged it is refunded, and your seats stay reserved. Try again."),
+	"provider_busy": locale.Message(
+		"Many people are paying right now. Nothing was charged, and your seats stay reserved. Try again."),
+	"provider_slow": locale.Message(
+		"The payment provider is slow, and many people are waiting for it. " +
+			"Nothing was charged, and your seats stay reserved. Try again."),
+	"provider_refuses": locale.Message(
+		"We can't take a payment for this order. Please contact the organizer. " +
+			"If anything was charged, we refund it."),
+	"too_many_failed_payments": locale.Message(
+		"Too many payments from your network have failed. Nothing was charged. Please try again in a few minutes."),
+
+	// Orders and tickets.
+	"order_link_missing": locale.Message(
+		"This order opens only with the complete link from your email, or in the browser in which you bought it."),
+	"order_by_token": locale.Message("Please use the link in your confirmation email to open your order."),
+	"link_expired": locale.Message(
+		"This link worked for one hour. Use the link in your receipt, or ask for a new one."),
+	"link_revoked": locale.Message(
+		"The address of this order was changed, and only the link sent to the new address opens it. " +
+			"If you did not ask for that, contact the organizer."),
+	"order_lost": locale.Message(
+		"This order was lost in an outage, and its tickets are not valid. What you paid online is refunded in full."),
+	"order_restoring": locale.Message(
+		"The shop is being restored after an outage, and this order is not back yet. Open this link again later."),
+	"not_the_buyer": locale.Message(
+		"The address can be changed only in the browser in which the tickets were bought. " +
+			"Otherwise ask the organizer."),
+	"mail_just_sent": locale.Message("We have just sent you an email. Please check your inbox, or try again later."),
+	"mail_just_sent_to_address": locale.Message(
+		"We have just sent an email to this address. Please check your inbox."),
+	"too_many_searches":   locale.Message("Many people are looking for their orders right now. Try again in a minute."),
+	"tickets_unavailable": locale.Message("The tickets cannot be shown right now. Your order is safe. Try again."),
+	"no_valid_ticket":     locale.Message("There is no valid ticket to print or save. The order's page says why."),
+	"wallet_not_offered":  locale.Message("This event has no passes for that wallet."),
+
+	// Tickets that are passed on or resold.
+	"passed_on":           locale.Message("This ticket was passed on, and only its new holder can change it."),
+	"ticket_link_missing": locale.Message("This ticket opens only with the complete link from your email."),
+	"no_longer_holder": locale.Message(
+		"This ticket was passed on, or went back to its buyer. Your code is no longer valid."),
+	"offer_ended":       locale.Message("This offer was withdrawn or has expired. Ask the sender for a new one."),
+	"too_many_offers":   locale.Message("Many offers were just sent. Try again later."),
+	"seat_being_bought": locale.Message("Someone is buying this seat. If they do not, you can take it back later."),
+
+	// Outcomes of refused commands. Those that only staff can meet have no text.
+	"dedup_table_full": locale.Message("The shop is very busy. Nothing was changed. Please try again in a moment."),
+	"event_unknown":    locale.Message("We can't find this event."),
+	"event_not_open":   locale.Message("The event is not on sale yet."),
+	"event_paused":     locale.Message("The sale is paused. Try again when it continues."),
+	"event_closed":     locale.Message("The sale has ended."),
+	"event_invalid": locale.Message(
+		"Something that you entered does not fit this event. Please check it, and try again."),
+	"confirmation_required": locale.Message(
+		"The change affects people who have tickets. Repeat it with a confirmation."),
+	"selection_invalid": locale.Message("These seats are not on offer. Please choose again."),
+	"hold_too_large":    locale.Message("That is more tickets than one order may have. Please choose fewer."),
+	"hold_unknown":      locale.Message("We can't find your reservation. Please choose your seats again."),
+	"hold_expired": locale.Message(
+		"Your reservation has expired, and the seats are on sale again. You were not charged."),
+	"hold_released":       locale.Message("Your reservation was cancelled, and the seats are on sale again."),
+	"hold_not_yours":      locale.Message("These seats are reserved for someone else."),
+	"hold_in_payment":     locale.Message("Your payment has already begun, so this can't be changed now."),
+	"hold_already_sold":   locale.Message("You have already bought these seats."),
+	"hold_not_extendable": locale.Message("We can't extend this reservation any further."),
+	"buyer_has_hold": locale.Message(
+		"You have already reserved seats for this event. " +
+			"You can pay for them, change them, or cancel the reservation."),
+	"buyer_cooling_down": locale.Message(
+		"Your last reservation has only just ended. Please wait a moment before you reserve seats again."),
+	"buyer_over_limit": locale.Message("That is more tickets than one person may buy for this event."),
+	"seat_restricted":  locale.Message("One of these seats is not on sale for you. Please choose another."),
+	"seat_sold":        locale.Message("One of these seats has just been sold. Please choose another."),
+	"seat_in_payment":  locale.Message("Someone else is paying for one of these seats. Please choose another."),
+	"seat_held":        locale.Message("Someone else has just reserved one of these seats. Please choose another."),
+	"not_enough": locale.Message(
+		"No such seats are free at the moment. Try another price or section, or look again in a few minutes."),
+	"sold_out":   locale.Message("No such seats are left."),
+	"wish_unmet": locale.Message("No free seats fit the wish. Choose other seats."),
+	"seat_orphaned": locale.Message(
+		"This would leave a single empty seat. Please move along by one, or choose other seats."),
+	"extra_unavailable": locale.Message(
+		"We don't have that many left. Choose fewer, or continue without this extra."),
+	"price_type_limit": locale.Message(
+		"An order cannot have that many tickets at this price. Your prices have not changed."),
+	"wheelchair_limit": locale.Message(
+		"An order cannot have that many wheelchair spaces. Please choose fewer, or ask the organizer."),
+	"companion_alone": locale.Message(
+		"Companion seats are sold only with a wheelchair space, at most three for each."),
+	"attempt_stale":    locale.Message("You have started another payment since. Please reload the page."),
+	"payment_required": locale.Message("You have not paid for these seats yet."),
+	"queue_not_open":   locale.Message("The waiting room is not open at the moment."),
+	"queue_ended":      locale.Message("The queue has closed."),
+	"queue_not_drawn": locale.Message(
+		"The order of the queue is not drawn yet. You keep your place. Come back after the draw."),
+	"queue_paused":        locale.Message("The queue is paused. You keep your position. Come back when it continues."),
+	"queue_full":          locale.Message("The queue is full. Please try again later."),
+	"queue_proof_invalid": locale.Message("We can't find your place in the queue. Please join again."),
+	"queue_entry_used":    locale.Message("You have already bought tickets, or left the queue."),
+	"turn_pending":        locale.Message("It is not your turn yet. You keep your position."),
+	"turn_missed": locale.Message(
+		"You missed your turn. You have a new position a little further back and will be called again."),
+	"sessions_full": locale.Message(
+		"The shop is full at the moment. It's still your turn: please try again in a few seconds."),
+	"session_required": locale.Message("You can choose seats when it's your turn in the queue."),
+	"code_required": locale.Message(
+		"Only invited buyers can buy at the moment. " +
+			"Enter your access code, or come back when the general sale opens."),
+	"code_invalid":        locale.Message("This access code is not valid here now."),
+	"code_used_up":        locale.Message("This access code was used already."),
+	"waitlist_not_needed": locale.Message("Matching seats are free. Wait for your turn in the queue."),
+	"waitlist_full":       locale.Message("The waitlist is full. You were not added."),
+	"payments_paused": locale.Message(
+		"We can't take payments at the moment. Nothing was charged. Please try again later."),
+	"attempt_over": locale.Message("This payment did not buy any tickets. If anything was charged, we refund it."),
+	"attempts_exhausted": locale.Message(
+		"Too many payments for these seats have failed. Nothing was charged. " +
+			"Please cancel the reservation and start again."),
+	"amount_too_small": locale.Message(
+		"This total is too small to pay online. Add a ticket, or leave out the promo code."),
+	"promo_unknown": locale.Message("We don't know this promo code. Please check the spelling."),
+	"promo_used_up": locale.Message("This promo code has been used up."),
+	"order_unknown": locale.Message("We can't find this order."),
+	"dispute_already_won": locale.Message(
+		"The payment's dispute was won. Ask the provider again whether a new one is open."),
+	"order_without_mail": locale.Message("We have no email address for this order. Please enter one."),
+	"return_not_allowed": locale.Message(
+		"These tickets cannot be returned here. They stay valid. Ask the organizer."),
+	"transfer_ended": locale.Message("This offer of a ticket is no longer open."),
+	"ticket_changed": locale.Message("The ticket was changed in the meantime. Open it again."),
+	"transfer_not_allowed": locale.Message(
+		"Tickets of this event cannot be passed on, or the deadline has passed. The ticket stays with its holder."),
+	"ticket_not_valid": locale.Message("The ticket is not valid."),
+	"ticket_used":      locale.Message("The ticket was already used at the door."),
+	"transfer_pending": locale.Message(
+		"The ticket is offered to someone already. Nothing was sent. Withdraw that offer first."),
+	"transfer_limit": locale.Message("The ticket was offered too often. Nothing was sent. Ask the organizer."),
+	"move_not_allowed": locale.Message(
+		"A friend holds one of the tickets, the new seats are not as many as the tickets, " +
+			"or the date cannot take them. Recall the ticket, or choose one seat for each."),
+	"return_too_early": locale.Message(
+		"The payment is not complete yet. The ticket stays valid. Try again in a few minutes."),
+}
