@@ -9,7 +9,6 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/eventcheck"
 	"github.com/holdfast-db/holdfast/internal/office/eventform"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -52,12 +51,12 @@ func (d *Dashboard) publishPage(req *request) error {
 		if r.Skipped && r.Problem == "" {
 			continue // the operator's checks
 		}
-		if r.Check == "description" {
+		if r.Check == "description" && r.Problem != "" {
 			var labels []string
 			for _, field := range req.Event.Spec.MissingFields() {
 				labels = append(labels, "“"+eventform.Label(field)+"”")
 			}
-			r.Problem = eventcheck.Incomplete(labels)
+			r.Problem = "buyers need to know " + strings.Join(labels, ", ")
 		}
 		page.Checks = append(page.Checks, check{r.Check, r.Problem, r.Advice, checkSteps[r.Check]})
 	}

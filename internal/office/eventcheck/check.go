@@ -43,7 +43,7 @@ func Run(
 	now time.Time,
 ) []Result {
 	return []Result{
-		{Check: "description", Problem: Incomplete(e.Spec.MissingFields())},
+		{Check: "description", Problem: checkDescription(&e.Spec)},
 		checkPrices(e),
 		{Check: "payment account", Problem: errorText(Payable(&e.Spec, e.PaymentAccounts, true))},
 		{Check: "access codes", Problem: checkAccessCodes(ctx, c, e, now)},
@@ -71,9 +71,8 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// Incomplete returns the problem of a description that lacks the named things, or "" if there are none.
-func Incomplete(missing []string) string {
-	if len(missing) > 0 {
+func checkDescription(s *eventspec.Spec) string {
+	if missing := s.MissingFields(); len(missing) > 0 {
 		return "buyers need to know " + strings.Join(missing, ", ")
 	}
 	return ""

@@ -155,6 +155,7 @@ func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
 		return nil, err
 	}
 	units, err := c.findSeats(
+		"seats",
 		names,
 		func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free },
 	)

@@ -57,7 +57,7 @@ func (c *Call) refundOf(in *organizer.RefundRequest) (*command.Refund, error) {
 	case len(in.Tickets) > 0:
 		cmd.Seats, err = seatsOfTickets(&o.Order, in.Tickets)
 	case named:
-		cmd.Seats, err = c.seatsNamed(&o.Order, in.Seats)
+		cmd.Seats, err = c.seatsNamed(&o.Order, "seats", in.Seats)
 	}
 	if err != nil {
 		return nil, err

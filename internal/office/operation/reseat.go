@@ -26,7 +26,7 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 	case len(in.Tickets) > 0:
 		cmd.From, err = seatsOfTickets(&o.Order, in.Tickets)
 	default:
-		cmd.From, err = c.seatsNamed(&o.Order, in.From)
+		cmd.From, err = c.seatsNamed(&o.Order, "from", in.From)
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 		return err
 	}
 	isFree := func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free }
-	if cmd.To, err = c.findSeats(in.To, isFree); err != nil {
+	if cmd.To, err = c.findSeats("to", in.To, isFree); err != nil {
 		return err
 	}
 	for _, unit := range cmd.To {

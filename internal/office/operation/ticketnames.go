@@ -14,10 +14,10 @@ import (
 // seatsNamed converts seat names to the indexes of unrefunded seats in order o. A seat is named in any form that holdfast
 // prints. Standing places and add-ons such as parking have no numbers. For those, the name of the section or add-on
 // selects any such unit in the order, but is refused if that would choose between price types.
-func (c *Call) seatsNamed(o *holdfast.Order, names []string) ([]holdfast.SeatIndex, error) {
+func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]holdfast.SeatIndex, error) {
 	layout := c.Event.Layout
 	var untyped []holdfast.Ticket // chosen by a name without a price type
-	seats, err := c.findSeats(names, func(unit holdfast.SeatIndex, priceType string) bool {
+	seats, err := c.findSeats(field, names, func(unit holdfast.SeatIndex, priceType string) bool {
 		i := slices.IndexFunc(
 			o.Tickets,
 			func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved },
@@ -35,7 +35,7 @@ func (c *Call) seatsNamed(o *holdfast.Order, names []string) ([]holdfast.SeatInd
 		for _, t := range o.Tickets {
 			if !t.Refunded && t.Type != chosen.Type && !slices.Contains(seats, t.Seat) &&
 				layout.Label(t.Seat) == place {
-				return nil, invalidOrder("seat", "%q fits both %q and %q; give one of these names", place,
+				return nil, invalidOrder(field, "%q fits both %q and %q; give one of these names", place,
 					place+" ("+layout.PriceType(chosen.Type)+")", place+" ("+layout.PriceType(t.Type)+")")
 			}
 		}
@@ -76,14 +76,16 @@ func ticketNamed(o *holdfast.Order, name string) (holdfast.Ticket, error) {
 		invalidOrder("ticket", "order %s has the tickets 1 to %d, and no ticket %q", o.Code, len(o.Tickets), name)
 }
 
-// findSeats is Layout.PickSeats for the seats of one order.
-func (c *Call) findSeats(names []string, fits func(holdfast.SeatIndex, string) bool) ([]holdfast.SeatIndex, error) {
+// findSeats is Layout.PickSeats for the seats of one order. field is where the request has the names.
+func (c *Call) findSeats(
+	field string, names []string, fits func(holdfast.SeatIndex, string) bool,
+) ([]holdfast.SeatIndex, error) {
 	if len(names) > holdfast.UnitsPerHoldMax {
-		return nil, invalidOrder("seat", "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
+		return nil, invalidOrder(field, "%d seats, at most %d", len(names), holdfast.UnitsPerHoldMax)
 	}
 	units, err := c.Event.Layout.PickSeats(names, fits)
 	if err != nil {
-		return nil, invalidOrder("seat", "%v", err)
+		return nil, invalidOrder(field, "%v", err)
 	}
 	return units, nil
 }

@@ -29,7 +29,7 @@ func TestStandingTicketsAreToldApartByPriceType(t *testing.T) {
 		"2 × Floor":         "[5 6]",
 		"2 × Floor (adult)": "not enough such places",
 	} {
-		if got := fmt.Sprint((&Call{Event: &e}).seatsNamed(&o, []string{name})); !strings.Contains(got, want) {
+		if got := fmt.Sprint((&Call{Event: &e}).seatsNamed(&o, "seats", []string{name})); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %s", name, got, want)
 		}
 	}

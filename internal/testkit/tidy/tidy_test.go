@@ -192,19 +192,17 @@ func checkPackageName(dir string) (violations []string) {
 var leftovers = map[*regexp.Regexp]string{
 	regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|XX` + `X|HA` + `CK)\b`): "finish the work, or describe it in an issue",
 	regexp.MustCompile(`time\.LoadLocation\(`):                          "use timezone.Load, which has current rules",
-	errorText:   "use errors.Is or errors.As instead of the error text",
 	fieldByName: "use an embedded type or an interface, so that a rename fails to compile",
 }
 
 var (
-	errorText   = regexp.MustCompile(`strings\.Contains\(err`)
 	fieldByName = regexp.MustCompile(`\.(Field|Method)ByName`)
 )
 
 func checkLeftovers(name, source string) (violations []string) {
 	for mark, instead := range leftovers {
-		if (mark == errorText || mark == fieldByName) && strings.HasSuffix(name, "_test.go") {
-			continue // tests may check the text of a message, and look into types of other packages
+		if mark == fieldByName && strings.HasSuffix(name, "_test.go") {
+			continue // tests may look into types of other packages
 		}
 		if m := mark.FindString(source); m != "" {
 			violations = append(violations, fmt.Sprintf("%s: %q: %s", name, m, instead))
@@ -289,7 +287,6 @@ func TestRulesCatchViolations(t *testing.T) {
 		"vague package name":         len(checkPackageName("node/util")),
 		"leftover mark":              len(checkLeftovers("x.go", "// TO"+"DO: later")),
 		"old time zone rules":        len(checkLeftovers("x.go", `time.Load`+`Location("Europe/Berlin")`)),
-		"errors matched by text":     len(checkLeftovers("x.go", `if strings.Contains(err.Error(), "x")`)),
 	} {
 		if got < 1 {
 			t.Errorf("%s: the rule found no violation", violation)

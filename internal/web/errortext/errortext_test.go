@@ -17,6 +17,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
 func TestTheMostSpecificTextIsChosen(t *testing.T) {
@@ -217,13 +218,17 @@ func fieldsOf(composite *ast.CompositeLit) map[string]ast.Expr {
 	return fields
 }
 
-// literal returns the value of a string literal, the first part of a concatenation, or "" for any other expression.
+// literal returns the value of a constant string, the first part of a concatenation, or "" for any other expression.
 func literal(e ast.Expr) (value string) {
 	switch e := e.(type) {
 	case *ast.BasicLit:
 		value, _ = strconv.Unquote(e.Value)
 	case *ast.BinaryExpr:
 		value = literal(e.X)
+	case *ast.SelectorExpr:
+		if types.ExprString(e) == "apierror.Draining" {
+			value = apierror.Draining
+		}
 	}
 	return value
 }

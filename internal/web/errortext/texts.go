@@ -199,7 +199,7 @@ var texts = map[string]string{
 	"turn_missed": locale.Message(
 		"You missed your turn. You have a new position a little further back and will be called again."),
 	"sessions_full": locale.Message(
-		"The shop is full at the moment. It's still your turn: please try again in a few seconds."),
+		"The shop is full at the moment. It's still your turn. Please try again in a few seconds."),
 	"session_required": locale.Message("You can choose seats when it's your turn in the queue."),
 	"code_required": locale.Message(
 		"Only invited buyers can buy at the moment. " +

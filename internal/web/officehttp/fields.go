@@ -2,8 +2,6 @@ package officehttp
 
 import (
 	"reflect"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
@@ -20,7 +18,7 @@ var requestFields = map[string][]string{
 	"count":         {"best", "general", "wheelchair"},
 	"price_type":    {"price_types"},
 	"reference":     {"manual_reference"},
-	"seat":          {"seats", "to", "from"},
+	"seat":          {"seats"},
 	"seats":         {"to"},
 	"ticket":        {"tickets"},
 	"venue.address": {"address"},
@@ -42,17 +40,14 @@ func withRequestField(err error, row *organizer.Row, in reflect.Value) error {
 	if values[e.Field].IsValid() {
 		return err
 	}
-	// A field whose value the message quotes is more likely than one that is only set, and that more than an empty one.
+	// A field that is set is more likely than an empty one.
 	renamed, best := *e, 0
 	for _, name := range requestFields[e.Field] {
 		value, score := values[name], 1
 		if !value.IsValid() {
 			continue
 		}
-		list, _ := value.Interface().([]string)
-		if slices.ContainsFunc(list, func(s string) bool { return strings.Contains(e.Message, strconv.Quote(s)) }) {
-			score = 3
-		} else if !value.IsZero() {
+		if !value.IsZero() {
 			score = 2
 		}
 		if score > best {
