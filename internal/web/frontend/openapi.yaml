@@ -432,8 +432,9 @@ components:
         error:
           properties:
             code: {type: string, description: The name of the outcome or the failure.}
-            message: {type: string, description: What happened to the seats and the money and what to do next.}
-            text: {type: string, description: 'The same in whole sentences without technical terms, to show to a buyer.'}
+            subcode: {type: string, description: 'Tells apart some errors that have the same code, such as the limits behind overloaded.'}
+            message: {type: string, description: 'What happened to the seats and the money and what to do next, in English.'}
+            text: {type: string, description: 'The same in whole sentences without technical terms, in the buyer''s language.'}
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
             hold: {type: string, description: The buyer's hold that prevents another one.}

@@ -173,6 +173,19 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/box-office-holds:
+    post:
+      operationId: holdAtBoxOffice
+      summary: "Hold seats for a customer of the box office, or change such a hold"
+      description: "It holds seats past the waiting room, the phases of the sale and the limits for buyers. Sell takes the hold. Each call gives the hold its full time again. Roles: owner, box-office. Command: holdfast hold box-office."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BoxOfficeHoldRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/cancel:
     post:
       operationId: cancelEvent
@@ -350,6 +363,19 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/GuestSearch"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Guests"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/holds/{hold}/release:
+    post:
+      operationId: releaseHold
+      summary: "Release a hold, so that its seats are on sale again"
+      description: "It ends a hold, so that its seats are on sale again. Roles: owner, box-office. Command: holdfast hold release."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: hold, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedHold"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/open:
@@ -1321,6 +1347,23 @@ components:
       type: object
       required: [kept_minor, pending_minor, by_hand_minor, outside_minor, capturing_minor, overdrawn_minor, provider_minor]
       description: Balance explains the difference between an event's revenue and the money at the payment provider, before the provider's own fees.
+    BoxOfficeHoldRequest:
+      properties:
+        hold: {type: string, description: 'The selected tickets replace those of this hold. Its extras stay, unless they are selected.'}
+        places: {items: {type: integer}, type: array, description: 'seats and standing places by their numbers, as a hold lists them. They come before the selection.'}
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
+        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        price_types: {items: {type: string}, type: array, description: 'those of the tickets, in their order'}
+      additionalProperties: false
+      type: object
+      description: BoxOfficeHoldRequest asks for seats for a customer of the box office.
     Breakdown:
       properties:
         by: {type: string}
@@ -1665,8 +1708,9 @@ components:
         error:
           properties:
             code: {type: string, description: The name of the outcome or the failure.}
-            message: {type: string, description: What happened to the seats and the money and what to do next.}
-            text: {type: string, description: 'The same in whole sentences without technical terms, to show to a buyer.'}
+            subcode: {type: string, description: 'Tells apart some errors that have the same code, such as the limits behind overloaded.'}
+            message: {type: string, description: 'What happened to the seats and the money and what to do next, in English.'}
+            text: {type: string, description: 'The same in whole sentences without technical terms, in the buyer''s language.'}
             field: {type: string}
             retry_after_ms: {type: integer, minimum: 1}
             hold: {type: string, description: The buyer's hold that prevents another one.}
@@ -1851,6 +1895,17 @@ components:
       type: object
       required: [at, kind, text]
       description: HistoryEntry is one thing that has happened to an order.
+    Hold:
+      properties:
+        hold: {type: string}
+        event: {type: string}
+        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
+        amount: {$ref: '#/components/schemas/Money'}
+        remaining_ms: {type: integer}
+      additionalProperties: false
+      type: object
+      required: [hold, event, seats, amount, remaining_ms]
+      description: Hold is seats that are reserved for a time.
     Impact:
       properties:
         field: {type: string}
@@ -2276,6 +2331,7 @@ components:
         called: {type: integer}
         ceiling: {type: integer}
         rate: {type: integer}
+        message: {type: string, description: for the visitors who wait}
         waitlisted: {type: integer}
         units: {$ref: '#/components/schemas/Counts'}
         opened_ms: {type: integer}
@@ -2423,6 +2479,14 @@ components:
       additionalProperties: false
       type: object
       description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+    ReleasedHold:
+      properties:
+        hold: {type: string}
+        state: {type: string}
+      additionalProperties: false
+      type: object
+      required: [hold, state]
+      description: ReleasedHold is a hold that has ended.
     ReseatRequest:
       properties:
         from: {items: {type: string}, type: array, description: 'the old seats, each as SECTION/ROW/NUMBER, or the name of a standing section'}
