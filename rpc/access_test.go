@@ -310,6 +310,12 @@ func TestUserTokens(t *testing.T) {
 			g.identity(stranger, identity.Settlement),
 			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
 		)
+		unsigned, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+			client.WithUserToken(func(context.Context) (string, error) {
+				return identity.UnsignedUserToken(holdfast.User{Organization: "acme", Mail: "anna@example.org"}), nil
+			}))
+		must(t, err)
+		defer unsigned.Close()
 		refused := map[string]func() error{
 			"a viewer opens a sale": func() error {
 				return conn.Of(viewer).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
@@ -321,6 +327,7 @@ func TestUserTokens(t *testing.T) {
 				return conn.Of(other).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
 			},
 			"an event for another organization":     func() error { _, err := eventplan.Put(ctx, other, hall("acme")); return err },
+			"an unsigned token":                     func() error { _, err := unsigned.Event(ctx, event.EventRef); return err },
 			"a token signed with another authority": func() error { _, err := forged.Event(ctx, event.EventRef); return err },
 		}
 		for what, try := range refused {

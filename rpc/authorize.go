@@ -22,8 +22,8 @@ import (
 // callerKey is the context key under which authorize stores the permission.Caller.
 type callerKey struct{}
 
-// callerOf returns the authenticated caller. It returns false if the cluster has no certificates, in which case the
-// caller is local and has full access.
+// callerOf returns the authenticated caller. It returns false if the cluster has no certificates and the call has no
+// user token, in which case the caller is local and has full access.
 func callerOf(ctx context.Context) (permission.Caller, bool) {
 	c, ok := ctx.Value(callerKey{}).(permission.Caller)
 	return c, ok
@@ -31,12 +31,13 @@ func callerOf(ctx context.Context) (permission.Caller, bool) {
 
 // authorize checks that the caller may use the method. The returned context carries the caller, for callerOf.
 func (s *Server) authorize(ctx context.Context, method string) (_ context.Context, err error) {
-	program, ok := identity.PeerOf(ctx)
-	if !ok {
+	program, hasCertificate := identity.PeerOf(ctx)
+	hasToken := len(metadata.ValueFromIncomingContext(ctx, "authorization")) > 0
+	if !hasCertificate && !hasToken {
 		return ctx, nil
 	}
 	caller := permission.Caller{Program: program}
-	if given := metadata.ValueFromIncomingContext(ctx, "authorization"); len(given) > 0 {
+	if hasToken {
 		if caller.User, err = s.currentUser(ctx); err != nil {
 			return ctx, err
 		}
@@ -63,7 +64,11 @@ func (s *Server) currentUser(ctx context.Context) (holdfast.User, error) {
 		return holdfast.User{}, &holdfast.Error{Kind: kind, Op: "authorize", Message: message, Err: cause}
 	}
 	text := strings.TrimPrefix(metadata.ValueFromIncomingContext(ctx, "authorization")[0], "Bearer ")
-	token, err := s.identity.VerifyUser(text)
+	read := identity.ReadUnsignedUserToken
+	if s.identity != nil {
+		read = s.identity.VerifyUser
+	}
+	token, err := read(text)
 	if err != nil {
 		return fail(
 			holdfast.Denied,

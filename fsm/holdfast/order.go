@@ -101,7 +101,7 @@ type FailedRefund struct {
 type ManualRefund struct {
 	At          time.Time // when the refund was recorded, by the shard's wall clock
 	AmountMinor int64
-	Author      string // who recorded it; empty in a cluster without certificates
+	Author      string // who recorded it; as in the audit log
 	Reference   string
 }
 

@@ -88,11 +88,39 @@ func (i *Identity) VerifyUser(token string) (UserToken, error) {
 	if err != nil {
 		return UserToken{}, err
 	}
-	if claims.Issuer != signer.String() || claims.IssuedAt == nil || claims.Organization == "" ||
-		claims.Subject == "" {
-		return UserToken{}, errors.New("the token is incomplete")
+	if claims.Issuer != signer.String() {
+		return UserToken{}, errIncomplete
 	}
-	return UserToken{Organization: claims.Organization, Mail: claims.Subject, IssuedAt: claims.IssuedAt.Time}, nil
+	return claims.user()
+}
+
+// UnsignedUserToken returns a token for a cluster without certificates, whose nodes trust every local program. A program
+// that sends it gives up all rights but those of the user. Nodes with certificates refuse it.
+func UnsignedUserToken(u holdfast.User) string {
+	claims := userClaims{Organization: u.Organization}
+	claims.Subject = u.Mail
+	claims.IssuedAt = jwt.NewNumericDate(time.Now())
+	token, _ := jwt.NewWithClaims(jwt.SigningMethodNone, claims).SignedString(jwt.UnsafeAllowNoneSignatureType) // cannot fail
+	return token
+}
+
+// ReadUnsignedUserToken returns the user of a token from UnsignedUserToken. It proves nothing about the sender.
+func ReadUnsignedUserToken(token string) (UserToken, error) {
+	var claims userClaims
+	noKey := func(*jwt.Token) (any, error) { return jwt.UnsafeAllowNoneSignatureType, nil }
+	if _, err := jwt.ParseWithClaims(token, &claims, noKey, jwt.WithValidMethods([]string{"none"})); err != nil {
+		return UserToken{}, err
+	}
+	return claims.user()
+}
+
+var errIncomplete = errors.New("the token is incomplete")
+
+func (c *userClaims) user() (UserToken, error) {
+	if c.IssuedAt == nil || c.Organization == "" || c.Subject == "" {
+		return UserToken{}, errIncomplete
+	}
+	return UserToken{Organization: c.Organization, Mail: c.Subject, IssuedAt: c.IssuedAt.Time}, nil
 }
 
 // signingMethodOf returns the JWT signing method for a certificate's key type.

@@ -153,12 +153,21 @@ func (f *File) Decode(n *yaml.Node, key string, v any) {
 	}
 }
 
+// isUnmarshaler reports whether a type has one of the two forms of UnmarshalYAML that package yaml calls.
+func isUnmarshaler(t reflect.Type) bool {
+	switch reflect.New(t).Interface().(type) {
+	case yaml.Unmarshaler, interface{ UnmarshalYAML(func(any) error) error }:
+		return true
+	}
+	return false
+}
+
 func (f *File) check(n *yaml.Node, key string, t reflect.Type) {
 	n = cmp.Or(n.Alias, n)
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	decodesItself := reflect.PointerTo(t).Implements(reflect.TypeFor[yaml.Unmarshaler]())
+	decodesItself := isUnmarshaler(t)
 	switch f.values++; {
 	case f.values > valuesMax:
 		if f.values == valuesMax+1 {

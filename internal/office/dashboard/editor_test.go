@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
-	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/eventfile"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -29,9 +28,6 @@ const hamlet = "/dashboard/events/hamlet"
 func newHamlet(t *testing.T) *browser {
 	t.Parallel()
 	s := newSite(t)
-	s.must(
-		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test"}}),
-	)
 	b := s.as(holdfast.RoleOwner)
 	b.form("/dashboard/new").send("title", "Hamlet", "starts", "2041-03-14T19:30", "venue.name", "City Theatre",
 		"venue.time_zone", "Europe/London").saved()

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
@@ -87,6 +88,8 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
+	s.must(admin.Of(s.client).PutOrganization(t.Context(),
+		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test", "acct_sandbox"}}))
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)

@@ -26,24 +26,17 @@ import (
 
 func init() {
 	handle(organizer.ListEventAudit, func(c *Call, in *organizer.EventListRequest) (organizer.AuditList, error) {
-		return c.auditPage(c.Event.EventRef, in.Cursor, in.Limit)
+		return c.auditPage(in.Cursor, in.Limit)
 	})
 	handle(organizer.ListAudit, func(c *Call, in *organizer.ListRequest) (organizer.AuditList, error) {
-		return c.auditPage(holdfast.EventRef{}, in.Cursor, in.Limit)
+		return c.auditPage(in.Cursor, in.Limit)
 	})
 }
 
 // auditPage has cursors of a time and a count of the records at that time. Log indexes change when an event moves.
-func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (organizer.AuditList, error) {
-	own := func(yield func(AuditRecord, error) bool) {
-		for r, err := range ReadAudit(c, c.Client, event) {
-			if (err != nil || c.Event != nil || c.owns(command.OrganizationOf(r.Command))) && !yield(r, err) {
-				return
-			}
-		}
-	}
+func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) {
 	var lastMs, count int64
-	records, paging, err := pageOf(own, cursor, limit, timeCursor, func(r AuditRecord) string {
+	records, paging, err := pageOf(c.auditRecords(), cursor, limit, timeCursor, func(r AuditRecord) string {
 		if count++; r.Time.UnixMilli() != lastMs {
 			lastMs, count = r.Time.UnixMilli(), 0
 		}
@@ -59,12 +52,6 @@ func (c *Call) auditPage(event holdfast.EventRef, cursor string, limit int) (org
 		list.Items[i].Change = summarizeChange(&list.Items[i], layout)
 	}
 	return list, err
-}
-
-// owns reports whether the caller may see what belongs to an organization. The nodes check that too, unless the cluster
-// has no certificates.
-func (c *Call) owns(organization string) bool {
-	return c.User.Organization == "" || c.User.Organization == organization
 }
 
 // NewAuditRecord returns the JSON form of an audit record.
@@ -120,7 +107,7 @@ func describeChange(c command.Command) (map[string]any, error) {
 // AuditRecord describes one change made by an organizer or operator.
 type AuditRecord struct {
 	Time time.Time // when the change was made, by the shard's wall clock
-	// Author is who made the change, such as operator/anna. In a cluster without certificates it is "local".
+	// Author is who made the change, such as operator/anna. An operator without a certificate is "local".
 	Author  string
 	Outcome holdfast.Outcome
 	// Command is the change that the author made. Before holds the values that the change replaced, in the form of a

@@ -211,21 +211,14 @@ func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err 
 		return out, &holdfast.Error{Kind: holdfast.Invalid, Field: "day", Message: "give a date such as 2027-03-12"}
 	}
 	out = organizer.Takings{Day: in.Day, Totals: []view.CashierTotal{}}
-	var events []holdfast.EventRef                             // none means all that the client sees
-	if c.Client == c.DataClient && c.User.Organization != "" { // that client sees other organizations too
-		all, err := c.Client.Events(c)
-		if err != nil {
-			return out, err
-		}
-		for _, summary := range all {
-			if e, err := c.Client.Event(c, summary.EventRef); err != nil {
-				return out, err
-			} else if e.Spec.Organization == c.User.Organization {
-				events = append(events, e.EventRef)
-			}
-		}
-		if len(events) == 0 {
-			return out, nil
+	all, err := c.events()
+	if err != nil {
+		return out, err
+	}
+	var events []holdfast.EventRef
+	for _, e := range all { // an event has had no sale or refund since it was offloaded
+		if e.OffloadedAt.IsZero() || e.OffloadedAt.After(day.AddDate(0, 0, -1)) {
+			events = append(events, e.EventRef)
 		}
 	}
 	totals, err := report.Takings(c, c.Client, day, events...)

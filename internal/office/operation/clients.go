@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 const (
@@ -38,10 +39,6 @@ func (c *userClient) release() {
 // clientOf returns a client that acts as a user, for up to 10 minutes. The caller must call release once, and must not
 // close the client.
 func (s *Service) clientOf(user holdfast.User) (_ *client.Client, release func(), err error) {
-	if s.Identity == nil {
-		// A cluster without certificates cannot verify user tokens, so use the frontend's own client.
-		return s.DataClient, func() {}, nil
-	}
 	p, now := &s.clients, time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,11 +50,7 @@ func (s *Service) clientOf(user holdfast.User) (_ *client.Client, release func()
 	}
 	c := p.byUser[user]
 	if c == nil {
-		token, _, err := s.Identity.SignUser(user)
-		if err != nil {
-			return nil, nil, err
-		}
-		asUser, err := conn.Of(s.DataClient).As(token)
+		asUser, err := s.connectAs(user)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -73,6 +66,18 @@ func (s *Service) clientOf(user holdfast.User) (_ *client.Client, release func()
 		defer p.mu.Unlock()
 		c.release()
 	}, nil
+}
+
+// connectAs opens a connection that sends the user's token with every request.
+func (s *Service) connectAs(user holdfast.User) (*conn.Conn, error) {
+	if s.Identity == nil {
+		return conn.Of(s.DataClient).AsWithoutTLS(identity.UnsignedUserToken(user))
+	}
+	token, _, err := s.Identity.SignUser(user)
+	if err != nil {
+		return nil, err
+	}
+	return conn.Of(s.DataClient).As(token)
 }
 
 // Close closes the clients of users. Call it after the last operation has ended.

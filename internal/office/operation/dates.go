@@ -52,11 +52,6 @@ func (a *caller) noSuchEvent(ctx context.Context, row *organizer.Row, name strin
 		Message: date.Spec.ShowName() + " is a show: name one of its dates, such as " + date.Name}
 }
 
-func (a *caller) worksFor(organization string) bool {
-	return a.operator ||
-		slices.ContainsFunc(a.roles, func(u holdfast.User) bool { return u.Organization == organization })
-}
-
 // newDateMove returns the JSON form of a link. earlier is the code of the order that the tickets came from.
 func newDateMove(move *holdfast.DateMove, earlier holdfast.OrderCode) organizer.DateMove {
 	out := organizer.DateMove{Event: move.Event.String(), Order: move.Order.String(), Code: move.Code.String(),

@@ -150,7 +150,7 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	}
 	spec := &p.file.Spec
 	switch spec.Organization = cmp.Or(spec.Organization, c.User.Organization); {
-	case !c.owns(spec.Organization):
+	case !c.isAbout(spec.Organization):
 		return p, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
 	case c.Event != nil && len(p.file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():
 		return p, apierror.Invalid("name", "it must stay %s; nothing was changed", c.Event.Spec.ShowName())
@@ -173,7 +173,7 @@ func (c *Call) checkNameIsOurs(step *eventplan.Step) (err error) {
 			return nil
 		}
 	}
-	if err == nil && !c.owns(e.Spec.Organization) {
+	if err == nil && !c.isAbout(e.Spec.Organization) {
 		return &holdfast.Refusal{Op: "event", Outcome: holdfast.EventConflict, Field: "name",
 			Reason: "another organization's event is called " + step.Next.Name + ": choose another name"}
 	}

@@ -24,8 +24,7 @@ func init() {
 	handle(organizer.PrintReceipts, printReceipts)
 }
 
-// ledgerRequest names the caller's organization, because an operator's client sees all, and so does a user's in a
-// cluster without certificates.
+// ledgerRequest names the caller's organization, because an operator's client sees all.
 func (c *Call) ledgerRequest(in *organizer.LedgerRequest) query.PeriodRequest {
 	return query.PeriodRequest{Period: holdfast.Period(in.Period), Organization: c.User.Organization, Show: in.Show}
 }

@@ -13,8 +13,11 @@ import (
 	"testing"
 
 	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -50,8 +53,13 @@ func newShop(t *testing.T) *shop {
 
 // frontend returns an owner at a new frontend.
 func (s *shop) frontend(organization string) organizer.Caller {
-	return New(Config{DataClient: s.cluster.Client(), Vault: s.vault}).
-		As([]holdfast.User{{Organization: organization, Mail: "ann@example.org", Role: holdfast.RoleOwner}}, "")
+	owner := holdfast.User{Organization: organization, Mail: "ann@example.org", Role: holdfast.RoleOwner}
+	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: owner}))
+	s.must(admin.Of(s.client).PutOrganization(s.Context(),
+		holdfast.Organization{Name: organization, PaymentAccounts: []string{"acct_acme"}}))
+	service := New(Config{DataClient: s.cluster.Client(), Vault: s.vault})
+	s.Cleanup(service.Close)
+	return service.As([]holdfast.User{owner}, "")
 }
 
 func (s *shop) must(err error) {

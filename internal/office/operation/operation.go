@@ -35,7 +35,7 @@ import (
 type Config struct {
 	// DataClient has the program's own certificate, with which it may read and write personal data.
 	DataClient *client.Client
-	// Identity signs the tokens of users. If it is nil, the cluster has no certificates, or the caller is an operator.
+	// Identity signs the tokens of users. It is nil if the cluster has no certificates: the tokens are then unsigned.
 	Identity  *identity.Identity
 	Vault     *person.Vault
 	PublicURL string
@@ -129,11 +129,8 @@ type caller struct {
 	organization string
 }
 
-var (
-	// ErrRole refuses a caller whose role is not among those of an operation.
-	ErrRole  = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
-	errEvent = apierror.NotFound("event in your organization")
-)
+// ErrRole refuses a caller whose role is not among those of an operation.
+var ErrRole = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
 
 func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
@@ -186,31 +183,6 @@ func (s *Service) event(ctx context.Context, row *organizer.Row, name string) (v
 		return conn.Ask(ctx, s.DataClient, ParseEventRef(name), query.Event, query.None{})
 	}
 	return read()
-}
-
-// userFor returns the caller's role in the organization that the call is about. e may be nil.
-func (a *caller) userFor(e *view.Event) (holdfast.User, error) {
-	organization := a.organization
-	if e != nil {
-		organization = e.Spec.Organization
-	} else if organization == "" && len(a.roles) == 1 {
-		organization = a.roles[0].Organization
-	}
-	at := slices.IndexFunc(a.roles, func(u holdfast.User) bool {
-		return u.Organization == organization && u.Role != holdfast.NoRole
-	})
-	switch {
-	case a.operator:
-		return holdfast.User{Organization: organization}, nil
-	case at >= 0:
-		return a.roles[at], nil
-	case e != nil:
-		return holdfast.User{}, errEvent
-	case organization == "":
-		return holdfast.User{}, apierror.Invalid(strings.ToLower(organizer.OrganizationHeader),
-			"you work for several organizations: name one")
-	}
-	return holdfast.User{}, ErrRole
 }
 
 // ParseEventRef parses an event's name, or its id in the form evt_7, in any letter case.

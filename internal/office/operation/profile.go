@@ -205,10 +205,7 @@ func listTranslations(c *Call, in *organizer.TranslationsRequest) (list organize
 		}
 	}
 	if in.Event != "" {
-		e, err := c.DataClient.Event(c, ParseEventRef(in.Event))
-		if errors.Is(err, holdfast.NotFound) || err == nil && e.Spec.Organization != c.User.Organization {
-			err = errEvent
-		}
+		e, err := c.eventNamed(in.Event)
 		if err != nil {
 			return list, err
 		}

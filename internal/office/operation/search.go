@@ -44,7 +44,7 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 		return out, err
 	}
 	defer free()
-	events, err := s.events()
+	events, err := s.eventsToSearch()
 	if err != nil {
 		return out, err
 	}
@@ -65,21 +65,17 @@ type orderSearch struct {
 	limit int
 }
 
-// events returns the events after the cursor, the newest first. Nodes without certificates list those of all
-// organizations, so run checks each.
-func (s *orderSearch) events() ([]holdfast.EventSummary, error) {
+// eventsToSearch returns the events after the cursor, the newest first.
+func (s *orderSearch) eventsToSearch() ([]holdfast.EventSummary, error) {
 	if s.in.Event != "" {
-		e, err := s.DataClient.Event(s, ParseEventRef(s.in.Event))
-		if errors.Is(err, holdfast.NotFound) || err == nil && !s.owns(e.Spec.Organization) {
-			return nil, errEvent
-		}
+		e, err := s.eventNamed(s.in.Event)
 		return []holdfast.EventSummary{{EventRef: e.EventRef}}, err
 	}
 	after, err := holdfast.ParseEventID(s.in.Cursor)
 	if err != nil && s.in.Cursor != "" {
 		return nil, errCursor
 	}
-	all, err := s.Client.Events(s)
+	all, err := s.events()
 	all = slices.DeleteFunc(all, func(e holdfast.EventSummary) bool {
 		return after != 0 && e.ID >= after || s.in.Show != "" && e.Show != s.in.Show
 	})
@@ -101,18 +97,14 @@ func (s *orderSearch) run(ctx context.Context, events []holdfast.EventSummary,
 			cost += offloadedCost
 		}
 		e, err := s.DataClient.Event(ctx, events[i].EventRef)
-		isOwn := s.in.Event != "" || s.Client != s.DataClient || s.User.Organization == ""
-		if err == nil {
-			isOwn = s.owns(e.Spec.Organization)
-		}
-		if err == nil && isOwn && e.Orders > 0 {
+		if err == nil && e.Orders > 0 {
 			if err = s.searchEvent(ctx, &e, lookUp, &found); !lookUp {
 				cost += e.Orders
 			}
 		}
 		switch {
 		case err == nil, errors.Is(err, holdfast.NotFound): // a draft was deleted meanwhile
-		case isOwn && (!time.Now().Before(deadline) || errors.Is(err, holdfast.Unavailable)):
+		case !time.Now().Before(deadline), errors.Is(err, holdfast.Unavailable):
 			out.Unfinished = append(out.Unfinished, events[i].Name)
 		default:
 			return out, err

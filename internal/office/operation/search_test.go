@@ -19,7 +19,7 @@ func (s *shop) sellTo(event string, names ...string) (orders []organizer.Order) 
 	for _, name := range names {
 		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{
 			EventAction: organizer.EventAction{Event: event},
-			By:          "complimentary",
+			By:          "cash",
 			Selection:   organizer.Selection{Best: 1},
 			Name:        name,
 			Mail:        strings.ToLower(name) + "@example.org",

@@ -90,21 +90,9 @@ func eventsOfPeriod(ctx context.Context, c *client.Client, r query.PeriodRequest
 }
 
 // Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
-// each event's own time zone decides when that day begins and ends. Without events, it adds up all that the client may
-// see: for a user, those of the organization. It makes one read for each event, which scans the orders of its shard.
+// each event's own time zone decides when that day begins and ends. It makes one read for each event.
 func Takings(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (view.Takings, error) {
 	day = time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC)
-	if len(events) == 0 {
-		all, err := c.Events(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, e := range all { // an event has had no sale or refund since it was offloaded
-			if e.OffloadedAt.IsZero() || e.OffloadedAt.After(day.AddDate(0, 0, -1)) {
-				events = append(events, e.EventRef)
-			}
-		}
-	}
 	var sum view.Takings
 	for _, event := range events {
 		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}

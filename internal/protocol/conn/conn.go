@@ -169,9 +169,18 @@ func (c *Conn) startGoroutine(f func()) bool {
 
 // As returns a new connection like c that also sends a user's token. The caller must close it.
 func (c *Conn) As(token string) (*Conn, error) {
+	return c.with(WithUserToken(func(context.Context) (string, error) { return token, nil }))
+}
+
+// AsWithoutTLS is As for an unsigned token, which is no secret. Only nodes without certificates accept one.
+func (c *Conn) AsWithoutTLS(token string) (*Conn, error) {
+	return c.with(withCredentials(unsignedToken{func(context.Context) (string, error) { return token, nil }}))
+}
+
+// with returns a new connection like c, with one more option.
+func (c *Conn) with(option Option) (*Conn, error) {
 	c.routes.mu.Lock()
 	members := slices.Clone(c.routes.members)
 	c.routes.mu.Unlock()
-	return New(members, WithTimeout(c.timeout), func(user *Conn) { user.dialOptions = slices.Clone(c.dialOptions) },
-		WithUserToken(func(context.Context) (string, error) { return token, nil }))
+	return New(members, WithTimeout(c.timeout), WithDialOptions(c.dialOptions...), option)
 }

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
@@ -35,8 +36,13 @@ func WithDialOptions(opts ...grpc.DialOption) Option {
 
 // WithUserToken sends the token that source returns with each request.
 func WithUserToken(source func(context.Context) (string, error)) Option {
+	return withCredentials(userToken(source))
+}
+
+func withCredentials(token credentials.PerRPCCredentials) Option {
 	return func(c *Conn) {
-		c.asUser, c.dialOptions = true, append(c.dialOptions, grpc.WithPerRPCCredentials(userToken(source)))
+		c.asUser = true
+		c.dialOptions = append(c.dialOptions, grpc.WithPerRPCCredentials(token))
 	}
 }
 
@@ -55,6 +61,10 @@ func (t userToken) GetRequestMetadata(ctx context.Context, _ ...string) (map[str
 }
 
 func (userToken) RequireTransportSecurity() bool { return true }
+
+type unsignedToken struct{ userToken }
+
+func (unsignedToken) RequireTransportSecurity() bool { return false }
 
 // Tracer adds a span for each client call to the trace in the call's context. Package tracing implements it with
 // OpenTelemetry. It is an interface so that programs without tracing do not depend on OpenTelemetry.

@@ -1,6 +1,6 @@
 // Package permission holds the permission table, which says which roles may call each RPC and send each kind of command.
-// Nodes enforce it on every TLS connection. A node without TLS accepts only local connections, and does not check
-// permissions.
+// Nodes enforce it on every TLS connection. A node without TLS accepts only local connections, and checks only the calls
+// that act for a user.
 //
 // A caller is a program, whose role is in its certificate (see identity.Role). A program can also act for a user, who
 // belongs to an organizer's staff. Then only the user's role counts.
@@ -207,8 +207,8 @@ func IsBuyerCommand(cmd []byte) bool {
 // IsStaff reports whether the caller is a user or an operator, and not a frontend that acts for buyers.
 func (c Caller) IsStaff() bool { return c.Role()&(role.AnyUser|role.Operator) != 0 }
 
-// LocalAuthor is recorded in the audit log as the author of a change when the cluster runs without certificates. Such a
-// cluster accepts only local callers and cannot identify them.
+// LocalAuthor is recorded in the audit log as the author of a change that no user has made, when the cluster runs without
+// certificates. Such a cluster accepts only local programs and cannot identify them.
 const LocalAuthor = "local"
 
 func denied(caller Caller, what string) error {

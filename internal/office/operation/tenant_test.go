@@ -1,0 +1,69 @@
+package operation
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+)
+
+// The cluster of these tests has no certificates. Package isolation tries every operation in one that has.
+
+func TestTheNodesCheckStaff(t *testing.T) {
+	s := newShop(t)
+	s.sellTo("gala", "Meier")
+	log := do(s, organizer.ListEventAudit, organizer.EventListRequest{EventRef: organizer.EventRef{Event: "gala"}})
+	if author := log.Items[0].Author; author != "acme/ann@example.org" {
+		t.Errorf("the audit log names %q", author)
+	}
+	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{
+		User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleViewer}}))
+	_, err := organizer.PauseSale.Call(t.Context(), s.owner, organizer.EventAction{Event: "gala"})
+	if !errors.Is(err, holdfast.Denied) {
+		t.Errorf("a frontend that takes a viewer for an owner pauses the sale: %v", err)
+	}
+}
+
+func TestListsHaveOneOrganization(t *testing.T) {
+	s := newShop(t)
+	s.sellTo("gala", "Meier")
+	s.owner = s.frontend("rival")
+	s.sellTo("rave", "Meier", "Meier")
+	berlin := timezone.In(time.Now().UnixMilli(), "Europe/Berlin")
+	operator := New(Config{DataClient: s.client, Vault: s.vault}).AsOperator("acme")
+	for name, caller := range map[string]organizer.Caller{"an owner": s.frontend("acme"), "an operator": operator} {
+		s.owner = caller
+		tickets := 0
+		for _, total := range do(s, organizer.GetTakings, organizer.TakingsRequest{Day: berlin.Format(time.DateOnly)}).Totals {
+			tickets += total.Tickets
+		}
+		for what, n := range map[string]int{
+			"events":       len(do(s, organizer.ListEvents, organizer.ListRequest{}).Items),
+			"shows":        len(do(s, pagedata.Shows, pagedata.ShowsRequest{})),
+			"users":        len(do(s, organizer.ListUsers, organizer.ListRequest{}).Items),
+			"orders":       len(do(s, organizer.FindOrders, organizer.FindRequest{Query: "meier"}).Items),
+			"sold tickets": tickets,
+		} {
+			if n != 1 {
+				t.Errorf("%s of acme sees %d %s, want 1", name, n, what)
+			}
+		}
+		log := do(s, organizer.ListAudit, organizer.ListRequest{}).Items
+		if text := fmt.Sprint(log); len(log) == 0 || strings.Contains(text, "rival") {
+			t.Errorf("%s of acme reads the audit log %s", name, text)
+		}
+		_, err := organizer.ListTranslations.Call(t.Context(), caller,
+			organizer.TranslationsRequest{Language: "de", Event: "rave"})
+		if !errors.Is(err, holdfast.NotFound) {
+			t.Errorf("%s of acme lists the texts of another organization's event: %v", name, err)
+		}
+	}
+}
