@@ -351,7 +351,7 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	if !slices.Contains(req.Owned(), spec.Organization) {
 		return apierror.Invalid("organization", "you are not an owner of %q", spec.Organization)
 	}
-	caller := d.As(req.users, spec.Organization)
+	caller := req.callerFor(spec.Organization)
 	// CreateEvent would also accept an event that exists and equals the file.
 	taken, err := pagedata.NameTaken.Call(ctx, caller,
 		pagedata.NameRequest{Name: spec.Name, NamesShow: spec.Details.Show == ""})

@@ -27,7 +27,7 @@ func (d *Dashboard) eventsPage(req *request) error {
 	}
 	var all []ownShow
 	for _, user := range req.users {
-		shows, err := pagedata.Shows.Call(req.Context(), d.As(req.users, user.Organization),
+		shows, err := pagedata.Shows.Call(req.Context(), req.callerFor(user.Organization),
 			pagedata.ShowsRequest{Before: holdfast.EventID(before), Limit: eventsPerPage + 1, AllowStale: true})
 		if err != nil {
 			return err

@@ -81,7 +81,7 @@ func (d *Dashboard) ledgerPage(req *request) error {
 		),
 		Organizations: req.LedgerOrganizations(),
 	}
-	ledger, err := organizer.GetLedger.Call(req.Context(), d.As(req.users, page.Organization),
+	ledger, err := organizer.GetLedger.Call(req.Context(), req.callerFor(page.Organization),
 		organizer.LedgerRequest{Period: page.Year, Show: page.Show})
 	if err != nil {
 		return err
@@ -127,7 +127,7 @@ func ledgerTables(totals []view.LedgerTotal) (tables []ledgerTable) {
 func (d *Dashboard) downloadLedger(req *request) error {
 	report, format, _ := strings.Cut(req.PathValue("file"), ".")
 	file, err := organizer.ExportLedger.Call(req.Context(),
-		d.As(req.users, cmp.Or(req.FormValue("organization"), req.User.Organization)),
+		req.callerFor(cmp.Or(req.FormValue("organization"), req.User.Organization)),
 		organizer.LedgerExport{Report: report, Format: format,
 			LedgerRequest: organizer.LedgerRequest{Period: req.FormValue("period"), Show: req.FormValue("show")}})
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 )
 
 // This file has the page of an organization's colleagues, and those on which an invited person answers.
@@ -48,7 +49,7 @@ func (d *Dashboard) peoplePage(req *request) (err error) {
 		return err
 	}
 	for _, u := range users {
-		if !linkAddress.MatchString(u.Mail) {
+		if staff.ParseReadOnlyLink(u.Mail).Event == 0 {
 			page.People = append(page.People, colleague{u, roleOptions(u.Role)})
 		}
 	}

@@ -29,10 +29,11 @@ type request struct {
 	InSettings bool
 	Dates      []*request // one for each date of the event's show, after loadDates
 
-	d       *Dashboard
-	w       http.ResponseWriter
-	session string          // session token, from the cookie
-	users   []holdfast.User // one record for each organization that the person works for
+	d        *Dashboard
+	w        http.ResponseWriter
+	session  string          // session token, from the cookie
+	users    []holdfast.User // one record for each organization that the person works for
+	admitted bool            // an operation of this request has passed the rate limit
 }
 
 // notice is a flash message that shows a form's result on the next page.
@@ -84,23 +85,6 @@ func (req *request) serve(route route) error {
 	}
 	return route.handler(req)
 }
-
-// caller executes operations as the signed-in person.
-func (req *request) caller() organizer.Caller {
-	return req.d.As(req.users, req.User.Organization)
-}
-
-// listLimit is the most items that an operation lists at once.
-const listLimit = 200
-
-// call executes an operation whose response the page does not need.
-func call[In, Out any](req *request, op organizer.Operation[In, Out], in In) error {
-	_, err := op.Call(req.Context(), req.caller(), in)
-	return err
-}
-
-// eventRef names the request's event for an operation.
-func (req *request) eventRef() organizer.EventRef { return organizer.EventRef{Event: req.Event.Name} }
 
 // authorize looks up the signed-in user and the event named in the URL, and checks that the user has an allowed role.
 func (req *request) authorize(allowed roles) (err error) {

@@ -75,8 +75,20 @@ func invite(c *Call, in *organizer.InvitationRequest) (out organizer.Invitation,
 		return out, err
 	}
 	out = c.invitationOf(invitation)
-	if out.NotMailed = "there is no mail server here"; c.MailInvitation != nil {
-		out.NotMailed = c.MailInvitation(c, user.Organization, out)
-	}
+	out.NotMailed = c.mailInvitation(out)
 	return out, nil
+}
+
+// invitationsPerHour limits the invitations that one organization mails through one frontend.
+const invitationsPerHour = 100
+
+// mailInvitation returns why it could not mail an invitation, or "".
+func (c *Call) mailInvitation(i organizer.Invitation) string {
+	if c.MailInvitation == nil {
+		return "there is no mail server here"
+	}
+	if _, ok := c.invitations.Take(c.User.Organization); !ok {
+		return "too many invitations were just sent"
+	}
+	return c.MailInvitation(c, c.User.Organization, i)
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
@@ -55,6 +56,9 @@ type Config struct {
 type Service struct {
 	Config
 	Reports, Searches Semaphore
+	largeRequests     Semaphore
+	perStaff          *overload.Buckets[[2]string] // operations of one user or API key
+	invitations       *overload.Buckets[string]    // mailed invitations of one organization
 	clients           userClients
 	doorLists         cache.Cache[holdfast.EventID, []byte] // compressed
 	scannedEvents     Recent[view.Event]
@@ -62,7 +66,14 @@ type Service struct {
 
 // New returns a Service, which the caller must close.
 func New(c Config) *Service {
-	return &Service{Config: c, Reports: Semaphore{Max: 4}, Searches: Semaphore{Max: 8}}
+	return &Service{
+		Config:        c,
+		Reports:       Semaphore{Max: 4},
+		Searches:      Semaphore{Max: 8},
+		largeRequests: Semaphore{Max: largeRequestsMax},
+		perStaff:      overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
+		invitations:   overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
+	}
 }
 
 // Call is one execution of an operation. It is also the context of that execution.
@@ -125,6 +136,7 @@ func (s *Service) AsOperator(organization string) organizer.Caller {
 type caller struct {
 	*Service
 	operator     bool
+	admitted     bool // Admit has applied the limits
 	roles        []holdfast.User
 	organization string
 }
@@ -132,7 +144,12 @@ type caller struct {
 // ErrRole refuses a caller whose role is not among those of an operation.
 var ErrRole = &holdfast.Error{Kind: holdfast.Denied, Message: "your role does not allow this; ask an owner"}
 
-func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) (err error) {
+func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error {
+	done, err := a.limit(row, in)
+	if err != nil {
+		return err
+	}
+	defer done()
 	c := &Call{Context: ctx, Service: a.Service, Client: a.DataClient}
 	if request, ok := in.(organizer.EventRequest); ok {
 		name := request.EventName()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/staff"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -30,6 +31,9 @@ func init() {
 			return u, apierror.Invalid("role", "it is missing; nothing was changed")
 		}
 		if err := c.keepAnOwner(u); err != nil {
+			return u, err
+		}
+		if err := c.limitLinks(u.Mail); err != nil {
 			return u, err
 		}
 		return u, conn.Of(c.Client).SubmitToDirectory(c, &command.PutUser{User: u})
@@ -68,6 +72,25 @@ func (c *Call) keepAnOwner(changed holdfast.User) error {
 	owners := slices.DeleteFunc(users, func(u holdfast.User) bool { return u.Role != holdfast.RoleOwner })
 	if len(owners) == 1 && owners[0].Mail == changed.Mail {
 		return apierror.Invalid("mail", "this is the last owner; nothing was changed: make someone else an owner first")
+	}
+	return err
+}
+
+// linksMax limits the read-only links of one event.
+const linksMax = 20
+
+// limitLinks refuses the user of a read-only link whose event has enough of them.
+func (c *Call) limitLinks(address string) error {
+	event := staff.ParseReadOnlyLink(address).Event
+	if event == 0 {
+		return nil
+	}
+	users, err := c.users(false)
+	others := slices.DeleteFunc(users, func(u holdfast.User) bool {
+		return u.Mail == address || staff.ParseReadOnlyLink(u.Mail).Event != event
+	})
+	if len(others) >= linksMax {
+		return apierror.Invalid("links", "an event has at most %d; revoke one first", linksMax)
 	}
 	return err
 }

@@ -14,8 +14,9 @@ import (
 )
 
 var (
-	// Event reads an event, and the caller's role in its organization.
-	Event = define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff)
+	// Event reads an event, and the caller's role in its organization. It does not count against the rate limit, because
+	// every open live page repeats it to check its access.
+	Event = unlimited(define[organizer.EventRef, OwnEvent]("event", organizer.AllStaff))
 	// Dates reads all dates of an event's show, ordered by their start.
 	Dates = define[organizer.EventRef, []view.Event]("dates", organizer.AllStaff)
 	// Shows reads the organization's shows, the one with the newest date first.
@@ -79,6 +80,11 @@ func define[In, Out any](name string, roles organizer.Roles) organizer.Operation
 	row := &organizer.Row{Name: name, Roles: roles, Request: reflect.TypeFor[In](), Response: reflect.TypeFor[Out]()}
 	table = append(table, row)
 	return organizer.Operation[In, Out]{Row: row}
+}
+
+func unlimited[In, Out any](op organizer.Operation[In, Out]) organizer.Operation[In, Out] {
+	op.Unlimited = true
+	return op
 }
 
 // All returns the rows of this package. The caller must not modify them.

@@ -12,19 +12,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
 )
 
-// invitationsPerHour limits the invitations that one organization mails through one frontend.
-const invitationsPerHour = 100
-
-// mailer.Invitation tells a person of an invitation. It returns why it could not, or "".
+// mailInvitation tells a person of an invitation. It returns why it could not, or "".
 func (s *Service) mailInvitation(ctx context.Context, organization string, i organizer.Invitation) string {
 	if !s.cfg.Mailer.CanSend() {
 		return "this shop has no mail server"
 	}
-	_, ok := s.invitations.Take(organization)
-	if ok {
-		_, ok = s.cfg.Mailer.AllowTo(mailer.Invitation, organization+"/"+i.Mail)
-	}
-	if !ok {
+	if _, ok := s.cfg.Mailer.AllowTo(mailer.Invitation, organization+"/"+i.Mail); !ok {
 		return "too many invitations were just sent"
 	}
 	b, _ := s.cfg.Brands.Of(ctx, organization) // the mail does not fail without it

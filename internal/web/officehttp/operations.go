@@ -1,12 +1,10 @@
 package officehttp
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"errors"
 	"net/http"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,15 +19,8 @@ import (
 
 // This file serves the organizers' operations over HTTP.
 
-const (
-	// staffPerSecond and staffBurst limit the operations of one user or API key, at each frontend.
-	staffPerSecond = 50
-	staffBurst     = 200
-	// wrongKeysPerMinute is how many invalid API keys one IP network may try.
-	wrongKeysPerMinute = 60
-	// operationBytesMax limits the body of an operation whose row has no limit.
-	operationBytesMax = 64 << 10
-)
+// wrongKeysPerMinute is how many invalid API keys one IP network may try.
+const wrongKeysPerMinute = 60
 
 func (s *Service) newOperations() *operation.Service {
 	return operation.New(operation.Config{DataClient: s.cfg.Client, Identity: s.cfg.Identity, Vault: s.cfg.Persons,
@@ -45,20 +36,17 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 		if err != nil {
 			return err
 		}
-		if !row.Unlimited {
-			if wait, ok := s.perStaff.Take([2]string{roles[0].Organization, roles[0].Mail}); !ok {
-				return r.LimitExceeded(wait, "too_many_calls",
-					"too many requests with this key or account; nothing was changed")
-			}
+		caller, done, err := s.operations.Admit(roles, r.Header.Get(organizer.OrganizationHeader), row, r.ContentLength)
+		if refused, ok := errors.AsType[*holdfast.Error](err); ok && errors.Is(err, operation.ErrRate) {
+			return r.LimitExceeded(refused.RetryAfter, "too_many_calls", refused.Message) // counts it
+		} else if err != nil {
+			return err
 		}
-		if !slices.ContainsFunc(roles, func(u holdfast.User) bool { return slices.Contains(row.Roles, u.Role) }) {
-			return operation.ErrRole // before a large body is read
-		}
+		defer done()
 		in, out := reflect.New(row.Request), reflect.New(row.Response)
 		if err := readOperation(r, row, in); err != nil {
 			return err
 		}
-		caller := s.operations.As(roles, r.Header.Get(organizer.OrganizationHeader))
 		if err := caller.Do(r.Context(), row, in.Interface(), out.Interface()); err != nil {
 			return withRequestField(err, row, in.Elem())
 		}
@@ -121,10 +109,7 @@ func (s *Service) staffRoles(r *server.Request) ([]holdfast.User, error) {
 
 // readOperation fills in the request of an operation, to which in points.
 func readOperation(r *server.Request, row *organizer.Row, in reflect.Value) error {
-	if err := r.CheckIdempotencyKey(); err != nil {
-		return err
-	}
-	r.Body = http.MaxBytesReader(r.Writer, r.Body, cmp.Or(row.BodyBytesMax, operationBytesMax))
+	r.Body = http.MaxBytesReader(r.Writer, r.Body, operation.BodyBytesMax(row))
 	if err := r.ReadJSON(in.Interface()); err != nil {
 		return err
 	}

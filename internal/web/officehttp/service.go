@@ -68,18 +68,14 @@ type Service struct {
 	dashboard    *dashboard.Dashboard // nil on edge frontends
 	scannerRoles operation.Recent[[]holdfast.User]
 
-	perStaff    *overload.Buckets[[2]string] // operations of one user or API key
-	invitations *overload.Buckets[string]    // mailed invitations of one organization
-	wrongKeys   *overload.NetworkBuckets     // invalid API keys from each client network
-	workingKeys *overload.Buckets[[16]byte]  // empty for an API key that has worked within the last hour
+	wrongKeys   *overload.NetworkBuckets    // invalid API keys from each client network
+	workingKeys *overload.Buckets[[16]byte] // empty for an API key that has worked within the last hour
 }
 
 // New returns a Service. The caller must Close it.
 func New(cfg Config) *Service {
 	s := &Service{
 		cfg:         cfg,
-		perStaff:    overload.NewBuckets[[2]string](staffPerSecond, staffBurst),
-		invitations: overload.NewBuckets[string](invitationsPerHour/3600.0, invitationsPerHour),
 		wrongKeys:   overload.NewNetworkShare(wrongKeysPerMinute/60.0, wrongKeysPerMinute, cfg.Frontends),
 		workingKeys: overload.NewBuckets[[16]byte](1/time.Hour.Seconds(), 1),
 	}
