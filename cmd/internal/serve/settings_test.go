@@ -25,7 +25,7 @@ func must(t *testing.T, err error) {
 
 // In test mode, phones in the same network may reach the shop without TLS, and its links must lead them there.
 func TestServeLetsPhonesRehearse(t *testing.T) {
-	a := &app{App: &cli.App{Console: &console.Console{}}}
+	a := &app{App: &cli.App{Console: &console.Console{Format: console.FormatTable}}}
 	cmd, _, err := spareRoot().Find([]string{"settings", "show"})
 	must(t, err)
 	s, err := a.loadServer(
