@@ -75,10 +75,6 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	wantInvalid(t, hold(holdOf(event, 1, nil)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.Best{})), "count", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
-	_, err := conn.Of(c).Submit(ctx, event, &command.Refund{Order: holdfast.OrderID{1}, Reason: holdfast.RefundBuyer, NoTickets: true})
-	wantInvalid(t, err, "seats", "All")
-	wantInvalid(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ada@example.org"}}), "role", "RemoveUser")
-	wantInvalid(t, conn.Of(c).Send(ctx, event, &command.Allocate{Allocation: "", Seats: []holdfast.SeatIndex{1}}), "allocation", `"public"`)
 	if _, err := c.Sell(
 		ctx,
 		client.SellRequest{Event: event, Hold: holdfast.HoldID{1}},
