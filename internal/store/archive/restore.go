@@ -48,7 +48,7 @@ func (v *verifier) checkTime(entry command.Entry) error {
 	case v.until.IsZero() || !at.After(v.until):
 		v.atCheckpoint = false
 		return nil
-	case v.atCheckpoint:
+	case v.atCheckpoint, v.report.Shard == holdfast.Directory && v.machine.Index() == 0: // or before the cluster began
 		return &holdfast.Error{
 			Kind:  holdfast.NotFound,
 			Op:    "replay",

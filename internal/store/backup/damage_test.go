@@ -212,5 +212,9 @@ func TestRestoreChecksItsInputFirst(t *testing.T) {
 	if err := restore(t, to, m, backup.RestoreOptions{Key: newKey(t)}, cfg); !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("with the wrong key: %v", err)
 	}
+	lastYear := backup.RestoreOptions{Key: key, At: m.Time.AddDate(-1, 0, 0)}
+	if err := restore(t, to, m, lastYear, cfg); !errors.Is(err, holdfast.NotFound) {
+		t.Fatalf("to a moment before the cluster began: %v", err)
+	}
 	must(t, restore(t, to, m, backup.RestoreOptions{Key: key}, cfg))
 }

@@ -166,6 +166,11 @@ func replay(
 		state, err := archive.Replay(shardDir(dir, f.Shard), until)
 		// A shard that did not exist yet at the restore time starts empty.
 		addedLater := len(states) > 0 && int(f.Shard) > states[0].Shards && errors.Is(err, holdfast.NotFound)
+		if errors.Is(err, holdfast.NotFound) && !addedLater && !opts.At.IsZero() {
+			return nil, reached, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Field: "at", Err: err,
+				Message: fmt.Sprintf("nothing was restored, because the backup %s, which reaches until %s, begins later",
+					m.Name, m.Until.Format(time.RFC3339))}
+		}
 		if err != nil && !addedLater {
 			return nil, reached, err
 		}
