@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -61,11 +62,21 @@ func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSu
 				events[i].Title, events[i].Published = cmp.Or(title, events[i].Title), published
 				if cold := m.Cold(events[i].ID); cold != nil {
 					events[i].OffloadedAt = holdfast.WallTime(cold.OffloadedMs)
+				} else if spec := m.Spec(events[i].ID); spec != nil {
+					addProgrammeFacts(&events[i], spec)
 				}
 			}
 		})
 	}
 	return events, err
+}
+
+func addProgrammeFacts(e *holdfast.EventSummary, spec *eventspec.Spec) {
+	e.StartsMs = spec.Details.Starts.UnixMs
+	e.EndsMs = spec.EndMs()
+	e.TimeZone = spec.TimeZone.Name
+	e.Venue = spec.Details.Venue.Name
+	e.Performers = strings.Join(spec.Details.Performers, ", ")
 }
 
 func (r *reading) event(c *query.Call, _ query.None) (e view.Event, err error) {

@@ -21,4 +21,9 @@ type EventSummary struct {
 	// OffloadedAt is when the finished event left the nodes' memory, or zero while it is in memory. Every read and
 	// command still works, but costs a node more: programs that go through all events regularly should skip it.
 	OffloadedAt time.Time `cbor:",omitzero"`
+
+	// The remaining fields are what a programme sorts and searches by. They are zero for an offloaded event.
+	StartsMs, EndsMs int64  `cbor:",omitzero"` // Unix milliseconds; 0 without a date
+	TimeZone, Venue  string `cbor:",omitzero"` // the IANA name of the venue's zone, and the venue's name
+	Performers       string `cbor:",omitzero"` // their names, with commas between them
 }

@@ -5,8 +5,6 @@ package eventinfo
 import (
 	"cmp"
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -73,25 +71,6 @@ func TimeOfDay(t eventspec.LocalTime, spec *eventspec.Spec, l *locale.Locale) st
 func Where(spec *eventspec.Spec) string {
 	v := spec.Details.Venue
 	return strings.Trim(v.Name+", "+v.Address, ", ")
-}
-
-// GroupByShow groups the events that belong to the same show of one organization, such as the performances of a play.
-// Each group is sorted by date, and the groups by their first date. Events without a date come last.
-func GroupByShow[E any](events []E, specOf func(E) *eventspec.Spec) (shows [][]E) {
-	events = slices.Clone(events)
-	starts := func(e E) int64 { return cmp.Or(specOf(e).Details.Starts.UnixMs, math.MaxInt64) }
-	slices.SortStableFunc(events, func(a, b E) int { return cmp.Compare(starts(a), starts(b)) })
-	at := map[eventspec.ShowKey]int{}
-	for _, e := range events {
-		key := specOf(e).ShowKey()
-		if i, ok := at[key]; ok {
-			shows[i] = append(shows[i], e)
-			continue
-		}
-		at[key] = len(shows)
-		shows = append(shows, []E{e})
-	}
-	return shows
 }
 
 // Date formats a Unix time in milliseconds in the venue's local time, such as "Friday, 12 March 2027, 19:30". It

@@ -150,32 +150,6 @@ func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
 	}
 }
 
-func TestGroupPutsTheDatesOfAShowTogether(t *testing.T) {
-	event := func(name, show string, starts int64) *eventspec.Spec {
-		return &eventspec.Spec{
-			Name:    name,
-			Details: eventspec.Details{Show: show, Starts: eventspec.LocalTime{UnixMs: starts}},
-		}
-	}
-	events := []*eventspec.Spec{
-		event("undated", "", 0),
-		event("hamlet-2", "hamlet", 30),
-		event("gala", "", 20),
-		event("hamlet-1", "hamlet", 10),
-		event("party", "", 25),
-	}
-	var got []string
-	for _, dates := range GroupByShow(events, func(e *eventspec.Spec) *eventspec.Spec { return e }) {
-		for _, e := range dates {
-			got = append(got, e.Name)
-		}
-		got = append(got, "|")
-	}
-	if want := "hamlet-1 hamlet-2 | gala | party | undated |"; strings.Join(got, " ") != want {
-		t.Errorf("got  %s\nwant %s", strings.Join(got, " "), want)
-	}
-}
-
 func TestEventsThatAreOver(t *testing.T) {
 	spec := hamlet()
 	starts := time.UnixMilli(spec.Details.Starts.UnixMs)

@@ -98,6 +98,11 @@ func (l *Locale) Date(t time.Time) string {
 	)
 }
 
+// Month formats the month of a time, in its own time zone: March 2027.
+func (l *Locale) Month(t time.Time) string {
+	return l.Text("{month} {year}", "month", l.Text(t.Month().String()), "year", strconv.Itoa(t.Year()))
+}
+
 // TimeOnDay formats a time of day with its day, for sentences that otherwise have only the time: 19:30 on Friday, 12
 // March.
 func (l *Locale) TimeOnDay(t time.Time) string {

@@ -225,8 +225,9 @@ var accessTable = map[string]access{
 	"GET /dashboard/":  everybody(refused(401)),
 	"POST /dashboard/": everybody(refused(405)),
 
-	"GET /{$}":       everybody(public(200)),
-	"GET /e/{event}": everybody(own(200)),
+	"GET /{$}":                       everybody(public(200)),
+	"GET /organizers/{organization}": everybody(refused(404)), // it has no published event
+	"GET /e/{event}":                 everybody(own(200)),
 
 	// The next two routes return 404 because the test event has no date and no picture.
 	"GET /e/{event}/calendar.ics": everybody(refused(404)),

@@ -159,7 +159,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	o := &seatOwner{
 		what:    what,
 		browser: newBrowser(a),
-		paths:   map[string]string{"{event}": a.s.g.event.Name, "{organization}/{file}": "acme/logo"},
+		paths:   map[string]string{"{event}": a.s.g.event.Name, "{organization}": "acme", "{file}": "logo"},
 		secrets: map[string]string{},
 	}
 	address := fmt.Sprintf("owner%d@example.org", len(a.owners))

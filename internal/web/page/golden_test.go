@@ -108,7 +108,8 @@ func accessibleAndSafe(t *testing.T, l *locale.Locale) {
 			t.Errorf("%s has %d headings of the first level", state.Name, n)
 		}
 		for _, form := range regexp.MustCompile(`(?s)<form.*?</form>`).FindAllString(html, -1) {
-			ours := strings.Contains(form, `action="/`)
+			// A form with the method GET changes nothing, and would put its token into the address.
+			ours := strings.Contains(form, `action="/`) && !strings.HasPrefix(form, `<form method="get"`)
 			if token := strings.Contains(form, `name="csrf" value="`+sample.CSRF+`"`); token != ours {
 				t.Errorf("%s: form to this server: %t, with a CSRF token: %t: %.80s", state.Name, ours, token, form)
 			}

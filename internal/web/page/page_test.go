@@ -65,7 +65,8 @@ func TestUserInputIsEscaped(t *testing.T) {
 	}
 	draw := Draw{Commit: evil, Root: evil, Seed: evil, Beacon: evil}
 	for name, html := range map[string]string{
-		"list":  rendered(t, p.List, ListView{frame, []ListedShow{{head, []ListedEvent{{EventHead: head}}}}}),
+		"list": rendered(t, p.List, ListView{Frame: frame, Shows: []ListedShow{{EventHead: head, Dates: []ListedEvent{{EventHead: head}}}},
+			Searchable: true, Search: evil, Month: evil, Organizers: []Link{{Text: evil, URL: "/organizers/acme"}}}),
 		"event": rendered(t, p.Event, EventView{Frame: frame, Event: head, ContactName: evil, ContactMail: evil, Performers: []string{evil}, Structured: map[string]any{"name": evil}, Tiers: tiers, HasQueue: true, Join: join, Draw: &draw, Sale: Sale{State: 2}}),
 		"room":  rendered(t, p.WaitingRoom, WaitingRoomView{Frame: frame, Event: head, Screen: ScreenWaiting, Paused: true, Message: evil, Entry: QueueEntry{DelayReason: evil}, Draw: &draw}),
 		"seats": rendered(t, p.Seats, SeatsView{Frame: frame, Event: head, Tiers: tiers, Sections: sections, Hold: &hold, AcceptsCode: true, Request: SeatRequest{Code: evil}}),

@@ -41,17 +41,31 @@ type JoinForm struct {
 	Challenge Challenge
 }
 
-// ListView is the event list on the home page.
+// ListView is one page of a programme: / for the site, and /organizers/ORGANIZATION.
 type ListView struct {
 	Frame
 	Shows []ListedShow
+	// Searchable is true if the page has a search form, which goes to Path, and links to months. Search and Month, such
+	// as 2027-03, are what the visitor has chosen; both may be empty.
+	Searchable          bool
+	Path, Search, Month string
+	Months              []MonthLink
+	Earlier, Later      string // URLs of the pages before and after this one; empty if there is none
+	Organizers          []Link // to the programme of each organization, if there are several
+}
+
+// MonthLink leads to the part of a programme that is in one month.
+type MonthLink struct {
+	Link
+	Current bool
 }
 
 // ListedShow groups the events that are performances of the same show, sorted by date. EventHead describes the first
 // performance; its Where field is empty if the venues differ.
 type ListedShow struct {
 	EventHead
-	Dates []ListedEvent
+	Dates     []ListedEvent
+	MoreDates int // number of later dates that Dates leaves out
 }
 
 // ListedEvent is one event in the list on the home page.

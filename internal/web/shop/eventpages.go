@@ -12,7 +12,6 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/codecheck"
-	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/httpcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/present"
@@ -21,88 +20,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// This file serves the list of events, and an event's page.
-
-// listedEventsMax is the maximum number of events on the page that lists them. The limit exists because the frontend
-// must subscribe to the changes of every listed event.
-const listedEventsMax = 50
-
-// listedDatesMax limits the dates of one show on that page. The page of each date has them all.
-const listedDatesMax = 8
-
-func (s *Service) listPage(p *server.PageRequest) error {
-	shows, err := s.shows(p, listedEventsMax, listedDatesMax, func(holdfast.EventSummary) bool { return true })
-	if err != nil {
-		return err
-	}
-	return p.Render(
-		http.StatusOK,
-		func(w io.Writer) error { return s.cfg.Pages.List(w, page.ListView{Frame: p.Frame, Shows: shows}) },
-	)
-}
-
-// The shows method returns the wanted events that are published and not over, up to limits for all and for each show.
-// Events that are different dates of the same show are grouped together.
-func (s *Service) shows(
-	p *server.PageRequest,
-	eventsMax, datesMax int,
-	wanted func(holdfast.EventSummary) bool,
-) ([]page.ListedShow, error) {
-	list, err := s.cfg.Events.List(p.Context())
-	if err != nil {
-		return nil, err
-	}
-	var events []*eventcache.View
-	counts := map[eventspec.ShowKey]int{}
-	for _, e := range list {
-		show := eventspec.ShowKey{Organization: e.Organization, Name: e.Show}
-		if !e.Published || !e.OffloadedAt.IsZero() || !wanted(e) || len(events) == eventsMax ||
-			counts[show] == datesMax {
-			continue
-		}
-		event, err := s.cfg.Events.Get(p.Context(), e.Name)
-		if err != nil {
-			continue // skip events that are being created or do not fit in the cache
-		}
-		if view := event.Summary(s.cfg.Now()); !view.Event.Spec.IsOver(s.cfg.Now().UnixMilli()) {
-			events = append(events, &view)
-			counts[show]++
-		}
-	}
-	var shows []page.ListedShow
-	for _, dates := range eventinfo.GroupByShow(events, func(v *eventcache.View) *eventspec.Spec { return &v.Event.Spec }) {
-		listed := page.ListedShow{EventHead: present.EventHeadOf(p, &dates[0].Event.Spec)}
-		for _, v := range dates {
-			date := page.ListedEvent{EventHead: present.EventHeadOf(p, &v.Event.Spec), Sale: present.SaleOf(v, s.cfg.Now())}
-			for i, tier := range v.Event.Spec.Tiers {
-				price, first := v.Event.FullPrice(holdfast.TierIndex(i), 0), date.From.Currency == ""
-				if !tier.Extra && !tier.Removed && (first || price.AmountMinor < date.From.AmountMinor) {
-					date.From = price
-				}
-			}
-			if listed.Dates = append(listed.Dates, date); date.Where != listed.Where {
-				listed.Where = ""
-			}
-		}
-		shows = append(shows, listed)
-	}
-	return shows, nil
-}
-
-// otherDates returns the other events that are performances of the same show as this event.
-func (s *Service) otherDates(p *server.PageRequest) []page.ListedEvent {
-	spec := &p.View.Event.Spec
-	if spec.Details.Show == "" && len(p.View.Event.Dates) == 0 {
-		return nil
-	}
-	shows, _ := s.shows(p, eventspec.DatesMax, eventspec.DatesMax, func(e holdfast.EventSummary) bool {
-		return e.Show == spec.ShowName() && e.Organization == spec.Organization && e.ID != p.Event.Ref.ID
-	})
-	if len(shows) == 0 { // also after an error: the page then lacks the other dates
-		return nil
-	}
-	return shows[0].Dates
-}
+// This file serves an event's page.
 
 // redirectToNextDate answers a request for the page of a show, which no event is named after. It reports whether a show
 // of this name has a date to come. If several organizations have one, the oldest counts.

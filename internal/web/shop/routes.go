@@ -22,7 +22,8 @@ func (s *Service) Routes() (routes server.Routes) {
 	routes.Add("POST /api/v1/holds/{hold}/extend", overload.Buyer, s.WithHold(s.extendHold))
 	routes.Add("POST /api/v1/holds/{hold}/price-types", overload.Buyer, s.WithHold(s.setPriceTypes))
 
-	routes.Add("GET /{$}", overload.Arrival, server.Page(s.listPage))
+	routes.Add("GET /{$}", overload.Arrival, server.Page(s.programmePage))
+	routes.Add("GET /organizers/{organization}", overload.Arrival, server.Page(s.programmePage))
 	routes = append(routes, server.Route{
 		Pattern:        "GET /e/{event}",
 		Class:          overload.Arrival,

@@ -235,6 +235,21 @@ func shop() []State {
 	h := hold()
 	return []State{
 		state("list-full", (*page.Pages).List, page.ListView{Frame: frame(), Shows: shows}),
+		state("list-searched", (*page.Pages).List, page.ListView{
+			Frame:      frame(),
+			Shows:      []page.ListedShow{shows[0], {EventHead: Head(), Dates: shows[1].Dates, MoreDates: 12}},
+			Searchable: true,
+			Path:       "/",
+			Search:     "hall",
+			Month:      "2027-03",
+			Months: []page.MonthLink{
+				{Link: page.Link{Text: "All dates", URL: "/?q=hall"}},
+				{Link: page.Link{Text: "March 2027", URL: "/?month=2027-03&q=hall"}, Current: true},
+			},
+			Earlier:    "/?month=2027-03&q=hall",
+			Later:      "/?month=2027-03&page=3&q=hall",
+			Organizers: []page.Link{{Text: "City Arena", URL: "/organizers/arena"}, {Text: "Opera House", URL: "/organizers/opera"}},
+		}),
 		state("list-empty", (*page.Pages).List, page.ListView{Frame: frame()}),
 		event("without-queue", func(*page.EventView) {}),
 		event("soon", func(v *page.EventView) { v.Sale = soon() }),
