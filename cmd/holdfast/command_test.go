@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"image"
+	"image/png"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -349,4 +351,31 @@ func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	s.prints(exitConflict, "row A, seat 2", "event", "block", "club", "Stalls/A")
 	s.prints(exitUsage, "Stalls/Z", "event", "block", "club", "Stalls/Z")
+}
+
+// These commands have no code but their rows and handlers.
+func TestHoldsAndPicturesComeFromTheirRows(t *testing.T) {
+	s := newShell(t)
+	s.applies(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1), exitOK, "")
+	var picture bytes.Buffer
+	must(t, png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	s.must("event", "set-picture", "gala", "--file", tempFile(t, picture.String()))
+	saved := filepath.Join(t.TempDir(), "picture")
+	s.must("event", "picture", "gala", "--file", saved)
+	if readFile(t, saved) != picture.String() {
+		t.Error("the downloaded picture differs")
+	}
+
+	s.must("event", "open", "gala")
+	create := []string{"hold", "create", "gala", "--seat", "Hall/A/1", "--key", "first", "-o", "json"}
+	hold := field(t, s.must(create...), "hold")
+	if again := field(t, s.must(create...), "hold"); again != hold {
+		t.Errorf("a repeat with the key has made %s after %s", again, hold)
+	}
+	s.prints(exitUsage, "buyer", "hold", "release", "gala", hold)
+
+	basket := field(t, s.must("hold", "box-office", "gala", "--seat", "Hall/B/1", "-o", "json"), "hold")
+	s.must("hold", "release", "gala", basket)
+	basket = field(t, s.must("hold", "box-office", "gala", "--seat", "Hall/B/1", "-o", "json"), "hold")
+	s.prints(exitOK, "row B, seat 1", "order", "sell", "gala", "--hold", basket, "--by", "cash")
 }

@@ -239,6 +239,12 @@ func (s *site) changeOnce(owner *organizer.Client) {
 	refused(s, owner, organizer.BlockSeats, seats, holdfast.Invalid, "seats")
 	seats.Seats = []string{"Stalls/B"}
 	s.equal("blocked", do(s, owner, organizer.BlockSeats, seats).Total.Blocked, 8)
+
+	blocked := organizer.HoldRequest{EventAction: open, Selection: organizer.Selection{Seats: []string{"Stalls/B/1"}}}
+	_, err := organizer.CreateHold.Call(s.Context(), owner, blocked)
+	if named, ok := errors.AsType[*organizer.SeatsError](err); !ok || named.Labels[8] != "Stalls, row B, seat 1" {
+		s.Errorf("the refusal of a blocked seat does not name it: %#v", err)
+	}
 }
 
 func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
