@@ -365,6 +365,45 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Guests"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/holds:
+    post:
+      operationId: createHold
+      summary: "Hold seats for a buyer: all of them or none"
+      description: "It holds seats as a buyer would: all of them or none, while the sale is open, and within the buyer's limits. Roles: owner, box-office. Command: holdfast hold create."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/HoldRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/holds/{hold}:
+    get:
+      operationId: getHold
+      summary: "Show a hold"
+      description: "It reads a hold. One that has expired or was released is refused. Roles: owner, box-office, support, auditor, viewer. Command: holdfast hold show."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: hold, in: path, required: true, schema: {type: string}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
+  /api/v1/organizer/events/{event}/holds/{hold}/price-type:
+    post:
+      operationId: setHoldPriceType
+      summary: "Choose the price type of held seats, such as child"
+      description: "It chooses the price type of seats of an open hold. New seats have the event's first price type. Roles: owner, box-office. Command: holdfast hold price."
+      parameters:
+        - {name: event, in: path, required: true, schema: {type: string}}
+        - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
+        - {name: hold, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PriceTypeRequest"}}}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Hold"}}}}
+        "4XX": {$ref: "#/components/responses/Failure"}
+        default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/holds/{hold}/release:
     post:
       operationId: releaseHold
@@ -374,6 +413,7 @@ paths:
         - {name: event, in: path, required: true, schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
         - {name: hold, in: path, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReleaseRequest"}}}}
       responses:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ReleasedHold"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
@@ -1332,7 +1372,7 @@ components:
         log_index: {type: integer}
       additionalProperties: false
       type: object
-      required: [time, author, action, outcome, change, log_index]
+      required: [time, author, action, outcome, log_index]
       description: AuditRecord is one record of the audit log.
     Balance:
       properties:
@@ -1666,6 +1706,7 @@ components:
     EventSummary:
       properties:
         event: {type: string}
+        organization: {type: string}
         name: {type: string}
         title: {type: string}
         show: {type: string, description: events with the same show are its dates}
@@ -1899,13 +1940,37 @@ components:
       properties:
         hold: {type: string}
         event: {type: string}
+        buyer: {type: string}
+        state: {type: string}
         seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
         amount: {$ref: '#/components/schemas/Money'}
         remaining_ms: {type: integer}
+        attempt: {type: integer}
+        extended: {type: boolean}
+        remaining_limit: {type: integer, description: how many more tickets the buyer may take}
+        repeated: {type: boolean, description: the request had been executed before}
+        shard: {type: integer}
+        index: {type: integer}
       additionalProperties: false
       type: object
-      required: [hold, event, seats, amount, remaining_ms]
+      required: [hold, event, buyer, state, seats, amount, remaining_ms, shard, index]
       description: Hold is seats that are reserved for a time.
+    HoldRequest:
+      properties:
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER}
+        best: {type: integer, description: 'this many of the best free seats, side by side'}
+        wheelchair: {type: integer, description: 'a wheelchair space and seats beside it, this many in all'}
+        general: {type: integer, description: this many general-admission tickets}
+        section: {type: string, description: 'for best, wheelchair and general: only this section'}
+        tier: {type: string, description: 'for best and wheelchair: only this price tier'}
+        allow_apart: {type: boolean, description: the best seats need not be side by side}
+        allocation: {type: string, description: for best and general; named seats can be in any}
+        extras: {additionalProperties: {type: integer}, type: object, description: 'the count of each extra, by its name'}
+        buyer: {type: string, description: 'buyer_… or any text, which is hashed; by default a new buyer'}
+        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+      additionalProperties: false
+      type: object
+      description: HoldRequest asks for seats for a buyer.
     Impact:
       properties:
         field: {type: string}
@@ -2013,7 +2078,7 @@ components:
       description: ManualRefund is a refund that the organizer paid outside the provider, for example by bank transfer.
     ManualRefundRequest:
       properties:
-        reference: {type: string, description: 'of your transfer, for the buyer''s questions; no account numbers'}
+        reference: {type: string, description: the reference of your transfer; no account numbers}
       additionalProperties: false
       type: object
       required: [reference]
@@ -2258,6 +2323,16 @@ components:
       type: object
       required: [starts]
       description: Postponement has times of the venue, such as 2027-09-18 20:00.
+    PriceTypeRequest:
+      properties:
+        buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
+        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        price_type: {type: string}
+        seats: {items: {type: string}, type: array, description: each as SECTION/ROW/NUMBER; by default all of the hold}
+      additionalProperties: false
+      type: object
+      required: [price_type]
+      description: PriceTypeRequest gives seats of a hold a price type.
     Problem:
       properties:
         count: {type: integer}
@@ -2313,7 +2388,7 @@ components:
         privacy_url: {type: string, description: the address of the privacy policy}
         terms_url: {type: string, description: the address of the terms}
         logo: {type: string, contentEncoding: base64, description: 'A PNG, JPEG, WebP, GIF, BMP or TIFF file, which is trimmed and scaled; or an SVG file, which mails do not show.'}
-        remove_logo: {type: boolean, description: remove the logo}
+        remove_logo: {type: boolean}
       additionalProperties: false
       type: object
       description: ProfileUpdate has the fields to change.
@@ -2479,6 +2554,14 @@ components:
       additionalProperties: false
       type: object
       description: RefundRequest has one of all, tickets and seats, or only an amount, or owed.
+    ReleaseRequest:
+      properties:
+        buyer: {type: string, description: as given when the hold was made; none for a hold of the box office}
+        command_id: {type: string, description: 'repeats the command of an unknown outcome, if it had no key'}
+        cancel_payment: {type: boolean, description: also if the buyer is paying}
+      additionalProperties: false
+      type: object
+      description: ReleaseRequest names the hold to release.
     ReleasedHold:
       properties:
         hold: {type: string}
