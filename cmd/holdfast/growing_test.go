@@ -79,7 +79,7 @@ func purchase(ctx context.Context, shop, bank string, n int64) error {
 	)
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{Best: &visitor.Best{Count: 1}},
-		Buyer:    visitor.NumberedBuyer(int(n)),
+		Buyer:    visitor.Buyer{Mail: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
 		Provider: bank,
 	})
 	return err
