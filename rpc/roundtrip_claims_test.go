@@ -246,16 +246,24 @@ func testPayments(t *testing.T, w *wire) {
 		t.Errorf("a code cut within a character was sent as %v", err)
 	}
 	type refund struct {
-		Event  holdfast.EventRef
-		Refund command.Refund
+		ID                     holdfast.CommandID
+		Event                  holdfast.EventRef
+		Key                    holdfast.IdempotencyKey
+		Order                  holdfast.OrderID
+		Reason                 holdfast.RefundReason
+		Seats                  []holdfast.SeatIndex
+		Reference              string
+		Amount                 holdfast.Money
+		ReturnSeats, NoTickets bool
 	}
 	refundOf := func(q refund) *command.Refund {
-		q.Refund.Event = q.Event.ID
-		if q.Refund.NoTickets { // it excludes these
-			q.Refund.Seats = nil
-			q.Refund.ReturnSeats = false
+		cmd := &command.Refund{Header: command.Header{ID: q.ID, Event: q.Event.ID, IdempotencyKey: q.Key},
+			Order: q.Order, Reason: q.Reason, ManualReference: q.Reference, Amount: q.Amount, NoTickets: q.NoTickets}
+		if !q.NoTickets { // it excludes these
+			cmd.Seats = q.Seats
+			cmd.ReturnSeats = q.ReturnSeats
 		}
-		return &q.Refund
+		return cmd
 	}
 	type refunded struct {
 		State       holdfast.OrderState

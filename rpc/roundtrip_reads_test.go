@@ -35,8 +35,12 @@ func testReads(t *testing.T, w *wire) {
 			request, answer := reflect.New(read.Request), reflect.New(read.Answer)
 			f.fill(request.Elem())
 			f.fill(answer.Elem())
-			if q, ok := request.Interface().(*command.Refund); ok && q.NoTickets {
-				q.Seats, q.ReturnSeats = nil, false // they exclude each other
+			if q, ok := request.Interface().(*command.Refund); ok {
+				q.Header = command.Header{} // a read has its event in the envelope, and needs no id
+				if q.NoTickets {            // it excludes these
+					q.Seats = nil
+					q.ReturnSeats = false
+				}
 			}
 			if q, ok := request.Interface().(*query.PeriodRequest); ok {
 				q.Period = "2027-03"
