@@ -6,50 +6,68 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-// This file has the JSON form of an order. Amounts are in minor units of the order's currency.
+// This file has the one JSON form of an order and of a ticket. The API and webhooks have all of it. The API for buyers has
+// OrderBasics and Ticket. Amounts are in minor units of the order's currency.
+
+// OrderBasics is the part of an order that its buyer sees too.
+type OrderBasics struct {
+	Order      string `json:"order"` // its id
+	Code       string `json:"code"`  // a short name to read aloud, such as K7M3QXA; it opens no order
+	Event      string `json:"event"` // its id
+	EventName  string `json:"event_name"`
+	EventTitle string `json:"event_title"`
+	SoldAt     string `json:"sold_at"` // RFC 3339, in UTC
+	// The page with the tickets. Only the buyer, and roles that may change the order, get it.
+	URL string `json:"url,omitempty"`
+
+	State        string       `json:"state" jsonschema_extras:"enumOf=OrderState"`
+	Disputed     bool         `json:"disputed"`
+	TicketsValid bool         `json:"tickets_valid"` // at least one ticket has the status valid
+	Seats        []TicketSeat `json:"seats"`         // those of the tickets, except seats that are on sale again
+
+	Amount        holdfast.Money `json:"amount"`              // as sold; refunds do not change it
+	OrderFee      *Amounts       `json:"order_fee,omitempty"` // it and the tickets add up to the amount
+	OwedMinor     int64          `json:"owed_minor"`          // refunds that have not reached the buyer yet
+	RefundedMinor int64          `json:"refunded_minor"`      // refunds that have
+	// The part of OwedMinor whose refund has failed. The organizer must try again, or repay it some other way.
+	FailedRefundMinor int64 `json:"failed_refund_minor,omitempty"`
+}
 
 // Order is an order with its buyer, its tickets and its ledger.
 type Order struct {
-	Order           string           `json:"order"`
-	Code            string           `json:"code"`
-	Event           string           `json:"event"`
-	Buyer           string           `json:"buyer"`
-	Name            string           `json:"name,omitempty"`
-	Mail            string           `json:"mail,omitempty"`
-	Page            string           `json:"page,omitempty"` // opens the tickets; only for roles that may change the order
-	Answers         []Answer         `json:"answers,omitempty"`
-	Seats           []Seat           `json:"seats"`
-	Amount          holdfast.Money   `json:"amount"`
+	OrderBasics
+	// The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.
+	Status string `json:"status"`
+
+	Buyer   string   `json:"buyer"`
+	Name    string   `json:"name,omitempty"`
+	Mail    string   `json:"mail,omitempty"`
+	Contact string   `json:"contact,omitempty"`
+	Answers []Answer `json:"answers,omitempty"`
+
 	Kind            string           `json:"kind"`
 	Cashier         string           `json:"cashier,omitempty"`           // who sold it at the box office
 	InvoiceDueMinor int64            `json:"invoice_due_minor,omitempty"` // what is still to be paid of an open invoice
 	Payment         string           `json:"payment,omitempty"`
 	Attempt         holdfast.Attempt `json:"attempt,omitempty"`
-	SoldAt          string           `json:"sold_at"` // RFC 3339, in UTC
-	Shard           holdfast.ShardID `json:"shard"`
-	Index           uint64           `json:"index"`
+	Promo           string           `json:"promo,omitempty"`
 
-	State string `json:"state"`
-	// Status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.
-	Status           string     `json:"status"`
-	LineItems        []LineItem `json:"lines,omitempty"`
+	LineItems        []LineItem `json:"line_items,omitempty"`
 	CapturedMinor    int64      `json:"captured_minor"`
-	OwedMinor        int64      `json:"owed_minor"`
-	RefundedMinor    int64      `json:"refunded_minor"`
 	ChargedBackMinor int64      `json:"charged_back_minor"`
-	Disputed         bool       `json:"disputed"`
-	Contact          string     `json:"contact,omitempty"`
 
-	FailedRefunds []FailedRefund `json:"failed_refunds,omitempty"` // their amounts count towards OwedMinor
-	ManualRefunds []ManualRefund `json:"manual_refunds,omitempty"` // their amounts count towards RefundedMinor
-
-	Promo string `json:"promo,omitempty"`
+	FailedRefunds []FailedRefund `json:"failed_refunds,omitempty"` // their amounts count towards owed_minor
+	ManualRefunds []ManualRefund `json:"manual_refunds,omitempty"` // their amounts count towards refunded_minor
 
 	// If the tickets came from another date: the order that has paid for them, and from which their refunds come.
 	PaidBy  *DateMove  `json:"paid_by,omitempty"`
 	MovedTo []DateMove `json:"moved_to,omitempty"` // the orders that replace tickets of this one, oldest first
 
-	Records
+	Tickets []OrderTicket `json:"tickets"`
+	Ledger  []LedgerEntry `json:"ledger"`
+
+	Shard holdfast.ShardID `json:"shard"`
+	Index uint64           `json:"index"` // the log position at which it was read: the larger one is newer
 }
 
 // LineItem is one part of an order's amount.
@@ -82,15 +100,15 @@ type ManualRefund struct {
 
 // Seat is a seat's number and its name, such as "101, row A, seat 12".
 type Seat struct {
-	Seat      holdfast.SeatIndex `json:"seat"`
-	Label     string             `json:"label,omitempty"`
-	PriceType string             `json:"price_type,omitempty"`
+	Index     holdfast.SeatIndex `json:"index"`
+	Label     string             `json:"label"`
+	PriceType string             `json:"price_type,omitempty"` // such as child, if the event has price types
 }
 
 func (s Seat) String() string {
 	text := s.Label
 	if text == "" {
-		text = fmt.Sprintf("unit %d", s.Seat)
+		text = fmt.Sprintf("unit %d", s.Index)
 	}
 	if s.PriceType != "" {
 		text += " (" + s.PriceType + ")"
@@ -108,40 +126,48 @@ type Amounts struct {
 	TotalMinor       int64 `json:"total_minor"` // the sum of the others, except for tax_included_minor
 }
 
+// TicketSeat is the seat of a ticket, with what that costs.
+type TicketSeat struct {
+	Seat
+	Section string `json:"section"`
+	Row     string `json:"row,omitempty"`
+	Number  string `json:"number,omitempty"`
+	Tier    string `json:"tier"`
+	Extra   bool   `json:"extra,omitempty"` // an extra, such as parking, and no ticket
+	// What the ticket costs, with its discount, fees and tax. In an order it never changes.
+	PriceMinor int64 `json:"price_minor"`
+}
+
+// Ticket is the part of a ticket that its holder sees too. A refunded ticket stays in its order, even if its seat was sold
+// again.
+type Ticket struct {
+	ID      string     `json:"id"`
+	Name    string     `json:"name"` // the order's code and the ticket's number, such as K7M3QXA-2
+	Status  string     `json:"status" jsonschema_extras:"enumOf=TicketStatus"`
+	Version uint32     `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
+	Seat    TicketSeat `json:"seat"`
+}
+
 // OrderTicket is a ticket as it was sold, with its current seat and status.
 type OrderTicket struct {
-	ID        string             `json:"id"`
-	Name      string             `json:"name"`
-	Status    string             `json:"status"`
-	Version   uint32             `json:"version"`
-	Seat      holdfast.SeatIndex `json:"seat"`
-	Label     string             `json:"label"`
-	PriceType string             `json:"price_type,omitempty"`
-	Refunded  bool               `json:"refunded,omitempty"`
-	PassedOn  bool               `json:"passed_on,omitempty"` // a friend of the buyer holds it
+	Ticket
+	Refunded bool `json:"refunded,omitempty"`
+	PassedOn bool `json:"passed_on,omitempty"` // a friend of the buyer holds it
 	// HolderName and HolderMail are those of that friend. Webhooks, searches and paged lists lack them.
-	HolderName string `json:"holder_name,omitempty"`
-	HolderMail string `json:"holder_mail,omitempty"`
-	Extra      bool   `json:"extra,omitempty"`
-	TaxBps     uint16 `json:"tax_bps"` // the tax rate of its price; fees may have another
-	Amounts
+	HolderName string  `json:"holder_name,omitempty"`
+	HolderMail string  `json:"holder_mail,omitempty"`
+	TaxBps     uint16  `json:"tax_bps"` // the tax rate of its price; fees may have another
+	Amounts    Amounts `json:"amounts"`
 }
 
 // LedgerEntry is a ledger entry. AmountMinor is the sum that it is about, and the other amounts say how it changes the
 // organizer's revenue.
 type LedgerEntry struct {
 	Kind        string     `json:"kind"`
-	AtMs        int64      `json:"at_ms"`
+	At          string     `json:"at"` // RFC 3339, in UTC
 	AmountMinor int64      `json:"amount_minor"`
 	Tickets     []string   `json:"tickets,omitempty"` // names
 	Receipt     string     `json:"receipt,omitempty"` // the number of its receipt or credit note
 	Taxes       []TaxTotal `json:"taxes,omitempty"`   // the change of the revenue, by tax rate
 	Amounts
-}
-
-// Records has the tickets and the ledger of an order. The tickets and the order fee add up to the order's amount.
-type Records struct {
-	Tickets  []OrderTicket `json:"tickets"`
-	OrderFee *Amounts      `json:"order_fee,omitempty"`
-	Ledger   []LedgerEntry `json:"ledger"`
 }

@@ -43,9 +43,7 @@ type FoundOrders struct {
 // FoundOrder is an order with its event.
 type FoundOrder struct {
 	Order
-	Similar    bool       `json:"similar,omitempty"` // the name or address is spelt differently
-	EventName  string     `json:"event_name"`
-	EventTitle string     `json:"event_title"`
-	StartsAt   *time.Time `json:"starts_at,omitempty"`
-	TimeZone   string     `json:"time_zone,omitempty"`
+	Similar  bool       `json:"similar,omitempty"` // the name or address is spelt differently
+	StartsAt *time.Time `json:"starts_at,omitempty"`
+	TimeZone string     `json:"time_zone,omitempty"`
 }

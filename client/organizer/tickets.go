@@ -25,13 +25,12 @@ type PrintRequest struct {
 // Tickets gives access to an event. Treat it like a password.
 type Tickets struct {
 	Order   string       `json:"order"`
-	Page    string       `json:"page"` // the buyer's link
+	URL     string       `json:"url"` // the buyer's link
 	Tickets []TicketCode `json:"tickets"`
 }
 
 // TicketCode is a valid ticket.
 type TicketCode struct {
-	Name string `json:"name"` // the order's code and the ticket's number, such as K7M3QXA-2
-	Seat string `json:"seat"` // such as "Stalls, row C, seat 12"
+	Ticket
 	Code string `json:"code"` // the text of the QR code
 }

@@ -27,14 +27,13 @@ import (
 // TestDocumentedEnumsAreComplete checks that the values that openapi.yaml allows for a field are the values that the
 // program defines.
 func TestDocumentedEnumsAreComplete(t *testing.T) {
-	order := append(namesOf[holdfast.OrderState](), "disputed")
 	program := map[string][][]string{
 		"sale": {namesOf[holdfast.SaleState]()},
 		"state": {
 			namesOf[holdfast.QueueState](),
 			namesOf[holdfast.QueueEntryState](),
 			namesOf[holdfast.HoldState](),
-			order,
+			namesOf[holdfast.OrderState](),
 		},
 		"page": {namesOf[page.Screen]()},
 		"role": {namesOf[holdfast.UserRole]()},

@@ -81,7 +81,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	}
 	// The edge frontend shows the code that the operator's command signs.
 	var printed struct {
-		Page    string
+		URL     string
 		Tickets []struct{ Code string }
 	}
 	await(t, "the tickets are valid", time.Minute, func() bool {
@@ -89,7 +89,7 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 			"--secret-file", s.cluster.SecretFile(), "--public-url", "http://"+edge).Output()
 		return err == nil && json.Unmarshal(out, &printed) == nil
 	})
-	if page, err := localcluster.Download(ctx, printed.Page); !strings.Contains(string(page), printed.Tickets[1].Code) {
+	if page, err := localcluster.Download(ctx, printed.URL); !strings.Contains(string(page), printed.Tickets[1].Code) {
 		t.Errorf("the order's page lacks the code: %v\n%s", err, page)
 	}
 

@@ -184,7 +184,7 @@ func labelled(seats []holdfast.SeatIndex, err error) (all []organizer.Seat) {
 		labels = named.Labels
 	}
 	for _, seat := range seats {
-		all = append(all, organizer.Seat{Seat: seat, Label: labels[seat]})
+		all = append(all, organizer.Seat{Index: seat, Label: labels[seat]})
 	}
 	return all
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
@@ -127,7 +126,7 @@ func Minor(amount int64, c holdfast.Currency) string {
 }
 
 // SeatList joins the names of the seats with semicolons.
-func SeatList(seats []organizer.Seat) string {
+func SeatList[Seat fmt.Stringer](seats []Seat) string {
 	labels := make([]string, len(seats))
 	for i, s := range seats {
 		labels[i] = s.String()

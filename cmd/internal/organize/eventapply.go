@@ -244,8 +244,8 @@ func refusalOf(plan *organizer.Plan) error {
 		refusal := &holdfast.Refusal{Op: op, Outcome: outcome, Field: plan.Field, Reason: plan.Refusal}
 		labels := map[holdfast.SeatIndex]string{}
 		for _, seat := range plan.Seats {
-			refusal.Unavailable = append(refusal.Unavailable, seat.Seat)
-			labels[seat.Seat] = seat.Label
+			refusal.Unavailable = append(refusal.Unavailable, seat.Index)
+			labels[seat.Index] = seat.Label
 		}
 		return &organizer.SeatsError{Err: refusal, Labels: labels}
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
@@ -50,7 +49,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	console.Row(w, "code", o.Code)
 	console.Row(w, "event", o.Event)
 	console.Row(w, "buyer", o.Buyer)
-	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.Page}, {"cashier", o.Cashier}} {
+	for _, row := range [][2]string{{"name", o.Name}, {"mail", o.Mail}, {"page", o.URL}, {"cashier", o.Cashier}} {
 		if row[1] != "" {
 			console.Row(w, row[0], row[1])
 		}
@@ -119,7 +118,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 		console.Row(
 			w,
 			"ticket "+t.Name,
-			fmt.Sprintf("%s, %s, %s", t.Label, console.Minor(t.TotalMinor, o.Amount.Currency),
+			fmt.Sprintf("%s, %s, %s", t.Seat, console.Minor(t.Amounts.TotalMinor, o.Amount.Currency),
 				strings.ReplaceAll(t.Status, "_", " ")),
 		)
 		if t.PassedOn {
@@ -134,7 +133,7 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	}
 	for _, e := range o.Ledger {
 		console.Row(w, "ledger", strings.TrimSpace(fmt.Sprintf("%s %s %s %s",
-			time.UnixMilli(e.AtMs).UTC().Format(console.TimeLayout), strings.ReplaceAll(e.Kind, "_", " "),
+			e.At, strings.ReplaceAll(e.Kind, "_", " "),
 			console.Minor(cmp.Or(e.TotalMinor, e.AmountMinor), o.Amount.Currency), strings.Join(e.Tickets, " "))))
 	}
 }

@@ -72,9 +72,9 @@ func savePDF[In any](c *command, path string, op organizer.Operation[In, organiz
 }
 
 func drawTickets(w io.Writer, o organizer.Tickets) {
-	console.Row(w, "page", o.Page)
+	console.Row(w, "page", o.URL)
 	for _, t := range o.Tickets {
-		console.Row(w, t.Name+" "+t.Seat, t.Code)
+		console.Row(w, t.Name+" "+t.Seat.String(), t.Code)
 	}
 }
 

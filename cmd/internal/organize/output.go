@@ -216,6 +216,8 @@ func cell(value reflect.Value) string {
 		return console.YesNo(v)
 	case []string:
 		return strings.Join(v, " ")
+	case []organizer.TicketSeat:
+		return console.SeatList(v)
 	case []organizer.Seat:
 		return console.SeatList(v)
 	case string:

@@ -63,6 +63,9 @@ func (s Summary) WithTexts(spec *eventspec.Spec) Summary {
 	return other
 }
 
+// Source returns the order that the summary was built from, and the layout of its event.
+func (s Summary) Source() (holdfast.Order, *eventspec.Layout) { return s.order, s.layout }
+
 // TicketsValid reports whether at least one ticket of the order is valid.
 func (s Summary) TicketsValid() bool { return slices.ContainsFunc(s.Tickets, Ticket.Valid) }
 

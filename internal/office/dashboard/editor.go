@@ -277,7 +277,7 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 	message := plan.Refusal + "; nothing was changed"
 	var seats []holdfast.SeatIndex
 	for _, seat := range plan.Seats {
-		seats = append(seats, seat.Seat)
+		seats = append(seats, seat.Index)
 	}
 	if seats != nil {
 		message += ". In the way: " + req.Event.Layout.Labels(seats)

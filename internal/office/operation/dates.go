@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 )
 
 func init() {
@@ -50,14 +49,4 @@ func (a *caller) noSuchEvent(ctx context.Context, row *organizer.Row, name strin
 	}
 	return &holdfast.Error{Kind: holdfast.NotFound,
 		Message: date.Spec.ShowName() + " is a show: name one of its dates, such as " + date.Name}
-}
-
-// newDateMove returns the JSON form of a link. earlier is the code of the order that the tickets came from.
-func newDateMove(move *holdfast.DateMove, earlier holdfast.OrderCode) organizer.DateMove {
-	out := organizer.DateMove{Event: move.Event.String(), Order: move.Order.String(), Code: move.Code.String(),
-		At: move.At.UTC().Format(timeLayout)}
-	for _, number := range move.Tickets {
-		out.Tickets = append(out.Tickets, ordersummary.TicketName(earlier, number))
-	}
-	return out
 }

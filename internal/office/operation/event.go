@@ -217,7 +217,7 @@ func appendNew[T comparable](list, items []T) []T {
 
 func seatsOf(layout *eventspec.Layout, seats []holdfast.SeatIndex) (all []organizer.Seat) {
 	for _, seat := range seats {
-		all = append(all, organizer.Seat{Seat: seat, Label: layout.Label(seat)})
+		all = append(all, organizer.Seat{Index: seat, Label: layout.Label(seat)})
 	}
 	return all
 }

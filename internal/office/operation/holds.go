@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
@@ -157,7 +158,10 @@ func (c *Call) showHold(h holdfast.Hold, err error) (organizer.Hold, error) {
 	}
 	seats := seatsOf(c.Event.Layout, h.Seats)
 	if len(h.Tickets) > 0 { // only a read knows the price types
-		seats = TicketSeats(c.Event.Layout, h.Tickets)
+		seats = nil
+		for _, t := range h.Tickets {
+			seats = append(seats, orderjson.Seat(t, &c.Event.Spec, c.Event.Layout).Seat)
+		}
 	}
 	return organizer.Hold{
 		Hold:           h.ID.String(),

@@ -9,9 +9,9 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
-	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/receipt"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
@@ -105,11 +105,11 @@ func getReceipts(c *Call, in *organizer.OrderRef) (organizer.Receipts, error) {
 			Title:         r.Title,
 			By:            r.SaleKind.String(),
 			Currency:      string(r.Currency),
-			Taxes:         ordersummary.TaxesJSON(r.Taxes()),
+			Taxes:         orderjson.Taxes(r.Taxes()),
 		}
 		for _, line := range r.Lines {
 			one.Lines = append(one.Lines, organizer.ReceiptLine{Text: receipt.LineText(line, locale.English),
-				Count: line.Count, TaxTotal: ordersummary.TaxedJSON(line.Taxed)})
+				Count: line.Count, TaxTotal: orderjson.Taxed(line.Taxed)})
 		}
 		out.Receipts = append(out.Receipts, one)
 	}

@@ -53,7 +53,7 @@ func (a *caller) admit(row *organizer.Row, bodyBytes int64) (done func(), err er
 	first := a.roles[0]
 	if !row.Unlimited {
 		if wait, ok := a.perStaff.Take([2]string{first.Organization, first.Mail}); !ok {
-			return nil, &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: wait, Err: ErrRate,
+			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Subcode: "too_many_calls", RetryAfter: wait, Err: ErrRate,
 				Message: "too many requests with this key or account; nothing was changed"}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -156,7 +157,7 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 			lines.SetEscapeHTML(false)
 			for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
 				if err == nil {
-					err = lines.Encode(NewOrder(o, c.Event))
+					err = lines.Encode(orderjson.Order(o, &c.Event.Spec, c.Event.Layout))
 				}
 				if err != nil {
 					return err

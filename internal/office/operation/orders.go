@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -65,8 +66,8 @@ func (c *Call) orderAt(finder ordersearch.Finder, name string) (report.Order, er
 
 // ShowOrder returns an order as the caller may see it.
 func (c *Call) ShowOrder(o report.Order) organizer.Order {
-	out := NewOrder(o, c.Event)
-	out.Page = c.pageOfOrder(&o.Order)
+	out := orderjson.Order(o, &c.Event.Spec, c.Event.Layout)
+	out.URL = c.pageOfOrder(&o.Order)
 	return out
 }
 

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
-	"github.com/holdfast-db/holdfast/internal/document/eventinfo"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -137,8 +136,7 @@ func (s *orderSearch) searchEvent(ctx context.Context, e *view.Event, lookUp boo
 		}
 		if len(*list) <= s.limit && ordersearch.IsInState(&match.Order, s.in.State) {
 			*list = append(*list, organizer.FoundOrder{Order: c.ShowOrder(match.Order), Similar: match.Similar,
-				EventName: e.Name, EventTitle: eventinfo.Title(&e.Spec), StartsAt: utc(e.Spec.Details.Starts),
-				TimeZone: e.Spec.TimeZone.Name})
+				StartsAt: utc(e.Spec.Details.Starts), TimeZone: e.Spec.TimeZone.Name})
 		}
 		if len(found.exact) > s.limit {
 			break

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/locale"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
@@ -45,9 +46,10 @@ func getTickets(c *Call, in *organizer.OrderRef) (organizer.Tickets, error) {
 	if err != nil {
 		return organizer.Tickets{}, err
 	}
-	out := organizer.Tickets{Order: o.ID.String(), Page: c.ShowOrder(o).Page, Tickets: []organizer.TicketCode{}}
+	out := organizer.Tickets{Order: o.ID.String(), URL: c.pageOfOrder(&o.Order), Tickets: []organizer.TicketCode{}}
 	for _, t := range set.Usable() {
-		out.Tickets = append(out.Tickets, organizer.TicketCode{Name: t.Name, Seat: t.Label, Code: t.Code})
+		shown := orderjson.Ticket(&o.Order, t.Ticket.Ticket, &c.Event.Spec, c.Event.Layout)
+		out.Tickets = append(out.Tickets, organizer.TicketCode{Ticket: shown, Code: t.Code})
 	}
 	return out, nil
 }

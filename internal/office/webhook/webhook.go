@@ -147,22 +147,19 @@ func (w *Webhooks) sendToAll(ctx context.Context, n ordersummary.Notification, i
 
 // send posts a notification to one endpoint, and returns the HTTP status with which that accepted it.
 func (w *Webhooks) send(ctx context.Context, e endpoint, id string, n ordersummary.Notification,
-	summary ordersummary.Summary) (status string, _ error) {
-	p := newPayload(id, n, summary)
+	summary ordersummary.Summary) (status string, err error) {
+	var buyer person.Person
 	if e.IncludePersonalData {
 		if w.cfg.Vault == nil {
 			return "", &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "master-keys-file",
 				Message: "this webhook gets personal data, which needs the master keys, or holdfast login"}
 		}
-		buyer, found, err := w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, n.Event, n.Order.Hold())
+		buyer, _, err = w.cfg.Vault.Lookup(ctx, w.cfg.PersonalData, n.Event, n.Order.Hold())
 		if err != nil {
 			return "", err
 		}
-		if found {
-			p.Data.Buyer = newBuyerPayload(buyer, summary.Tickets)
-		}
 	}
-	body, err := json.Marshal(p)
+	body, err := json.Marshal(newPayload(id, n, summary, buyer))
 	if err != nil {
 		return "", err
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client"
+	organizerapi "github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
@@ -189,18 +190,18 @@ func TestNotificationIsSigned(t *testing.T) {
 			first.header.Get(headerID),
 		)
 	}
-	var p payload
+	var p organizerapi.WebhookMessage
 	must(t, json.Unmarshal(n.body, &p))
-	if p.Version != 2 || p.Type != "order.paid" || p.Data.Event.Name != "concert" ||
-		p.Data.Event.Title != "Spring Concert" ||
-		p.Data.Order.ID != s.cause.Order.String() ||
-		p.Data.Order.Currency != "eur" ||
-		p.Data.Index == 0 ||
+	if p.Version != 3 || p.Type != "order.paid" || p.Data.Order.EventName != "concert" ||
+		p.Data.Order.EventTitle != "Spring Concert" ||
+		p.Data.Order.Order != s.cause.Order.String() ||
+		p.Data.Order.Amount.Currency != "eur" ||
+		p.Data.Order.Index == 0 ||
 		len(p.Data.Order.Tickets) != 2 ||
-		p.Data.Order.Tickets[0].Label != "Stalls, row A, seat 3" {
+		p.Data.Order.Tickets[0].Seat.Label != "Stalls, row A, seat 3" {
 		t.Errorf("the notification is %s", n.body)
 	}
-	if bytes.Contains(n.body, []byte("anna")) || bytes.Contains(n.body, []byte("Anna")) || p.Data.Buyer != nil {
+	if bytes.Contains(n.body, []byte("anna")) || bytes.Contains(n.body, []byte("Anna")) {
 		t.Errorf("the notification contains personal data: %s", n.body)
 	}
 }
@@ -252,14 +253,14 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
 	must(t, w.Send(t.Context(), s.cause))
-	if n := o.last(t); !bytes.Contains(n.body, []byte(`"buyer":{"mail":"anna@example.org","name":"Anna"}`)) {
+	if n := o.last(t); !bytes.Contains(n.body, []byte(`"name":"Anna","mail":"anna@example.org"`)) {
 		t.Errorf("the notification is %s", n.body)
 	}
 	if strings.Contains(log.String(), "anna") || !strings.Contains(log.String(), "notification sent") {
 		t.Errorf("the log contains %s", log.String())
 	}
 	delete(s.people, s.cause.Order.Hold())
-	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte("buyer")) {
+	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"mail"`)) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
 	if _, err := New(

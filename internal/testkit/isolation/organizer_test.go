@@ -323,7 +323,7 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		EventRef: organizer.EventRef{Event: "gala"},
 	}).Write(&export))
 	seen := do(s, viewer, organizer.GetOrder, organizer.OrderRef{Event: "gala", Order: ben})
-	if seen.Name+seen.Page != "" || strings.Contains(export.String(), "Böhm") ||
+	if seen.Name+seen.URL != "" || strings.Contains(export.String(), "Böhm") ||
 		!strings.Contains(export.String(), ben) {
 		s.Errorf("a viewer sees %+v and %s", seen, &export)
 	}

@@ -236,7 +236,7 @@ func (l testLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// description is the parsed openapi.yaml.
+// description is a parsed OpenAPI document.
 type description struct {
 	doc      map[string]any
 	compiler *jsonschema.Compiler
@@ -244,8 +244,10 @@ type description struct {
 	schemas  map[string]*jsonschema.Schema
 }
 
-var described = sync.OnceValue(func() *description {
-	raw, err := yamlToJSON(openAPIYAML)
+var described = sync.OnceValue(func() *description { return parseDescription(openAPIYAML) })
+
+func parseDescription(text []byte) *description {
+	raw, err := yamlToJSON(text)
 	if err != nil {
 		panic(err)
 	}
@@ -262,7 +264,7 @@ var described = sync.OnceValue(func() *description {
 		panic(err)
 	}
 	return d
-})
+}
 
 func (d *description) schema(pointer string) (*jsonschema.Schema, error) {
 	d.mu.Lock()

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/mail"
@@ -113,12 +114,15 @@ type priceWebhook struct {
 	RefundMinor int64 `json:"refund_minor"`
 	Tickets     []string
 	Order       struct {
-		ID, Code     string
-		TicketsValid bool  `json:"tickets_valid"`
-		AmountMinor  int64 `json:"amount_minor"`
+		ID           string `json:"order"`
+		Code         string
+		TicketsValid bool `json:"tickets_valid"`
+		Amount       holdfast.Money
 		Tickets      []struct {
-			Status     string
-			TotalMinor int64 `json:"total_minor"`
+			Status  string
+			Amounts struct {
+				TotalMinor int64 `json:"total_minor"`
+			}
 		}
 	}
 }
@@ -417,7 +421,11 @@ func (w *priceWorld) cancel(e *pricedEvent) {
 func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) {
 	var order orders.OrderResponse
 	o.browser.api(w.site, "GET", "/api/v1/orders/"+o.name, nil).want(200).into(&order)
-	w.checkSeats("the order", o.wantedOrder, order.Seats, order.OrderFeeMinor, order.Amount)
+	var seats []present.SeatResponse
+	for _, t := range order.Tickets {
+		seats = append(seats, present.SeatResponse{TicketSeat: t.Seat})
+	}
+	w.checkSeats("the order", o.wantedOrder, seats, cmp.Or(order.OrderFee, &organizer.Amounts{}).TotalMinor, order.Amount)
 	w.same("refunded", order.RefundedMinor, sumOf(o.refunds))
 
 	var tickets orders.TicketsResponse
@@ -426,7 +434,7 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 	for i, t := range tickets.Tickets {
 		l := o.tickets[i]
 		parsed, hasCode := ticketcode.Parse(t.Code)
-		w.same("ticket", []any{t.Name, t.Seat.PriceMinor, t.Seat.Status, t.Valid, hasCode},
+		w.same("ticket", []any{t.Name, t.Seat.PriceMinor, t.Status, t.Valid, hasCode},
 			[]any{fmt.Sprint(order.Code, "-", i+1), l.total, l.status, l.status == "valid", l.status == "valid"})
 		if hasCode {
 			w.same("the name in a ticket's code", parsed.Ticket.String(), t.Name)
@@ -496,9 +504,9 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	}
 	var want []any
 	for _, l := range o.tickets {
-		want = append(want, fmt.Sprintf("{%s %d}", l.status, l.total))
+		want = append(want, fmt.Sprintf("{%s {%d}}", l.status, l.total))
 	}
-	w.same("the webhook", []any{hook.Order.Code, hook.Order.AmountMinor, hook.Order.TicketsValid, hook.Order.Tickets},
+	w.same("the webhook", []any{hook.Order.Code, hook.Order.Amount.AmountMinor, hook.Order.TicketsValid, hook.Order.Tickets},
 		[]any{code, o.total, len(o.validTickets()) > 0, want})
 }
 

@@ -882,13 +882,13 @@ components:
       properties:
         index: {type: integer}
         label: {type: string}
+        price_type: {type: string, description: 'such as child, if the event has price types'}
         section: {type: string}
         row: {type: string}
         number: {type: string}
         tier: {type: string}
-        price_type: {type: string, description: 'such as child, if the event has price types'}
         extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
-        price_minor: {type: integer, description: 'What this ticket costs, with its discount, fees and tax. In an order it never changes.'}
+        price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
         price_types:
           items:
             properties:
@@ -899,11 +899,48 @@ components:
             type: object
             required: [index, name, price_minor]
           type: array
-          description: 'Only in a hold: the full price of this ticket with each price type. If absent, the tier''s price types apply.'
-        status: {type: string, description: 'Only in an order. A refunded ticket stays in its order, even if its seat was sold again.', enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+          description: The full price of this ticket with each price type. If absent, the tier's price types apply.
       additionalProperties: false
       type: object
       required: [index, label, section, tier, price_minor]
+    TicketSeat:
+      properties:
+        index: {type: integer}
+        label: {type: string}
+        price_type: {type: string, description: 'such as child, if the event has price types'}
+        section: {type: string}
+        row: {type: string}
+        number: {type: string}
+        tier: {type: string}
+        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
+      additionalProperties: false
+      type: object
+      required: [index, label, section, tier, price_minor]
+      description: TicketSeat is the seat of a ticket, with what that costs.
+    Ticket:
+      properties:
+        id: {type: string}
+        name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        seat: {$ref: '#/components/schemas/TicketSeat'}
+      additionalProperties: false
+      type: object
+      required: [id, name, status, version, seat]
+      description: Ticket is the part of a ticket that its holder sees too.
+    Amounts:
+      properties:
+        price_minor: {type: integer}
+        discount_minor: {type: integer}
+        fees_minor: {type: integer}
+        tax_minor: {type: integer}
+        tax_included_minor: {type: integer}
+        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+      additionalProperties: false
+      type: object
+      required: [price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      description: Amounts is holdfast.Amounts with its total.
     Hold:
       properties:
         id: {type: string}
@@ -980,34 +1017,42 @@ components:
       required: [state]
     Order:
       properties:
-        id: {type: string}
+        id: {type: string, description: 'the same as order: events and holds of this API have an id too'}
+        order: {type: string, description: its id}
         code: {type: string, description: 'a short name to read aloud, such as K7M3QXA; it opens no order'}
-        event: {type: string}
-        title: {type: string}
-        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled, disputed]}
-        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
-        order_fee_minor: {type: integer, description: 'The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.'}
+        event: {type: string, description: its id}
+        event_name: {type: string}
+        event_title: {type: string}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        disputed: {type: boolean}
+        tickets_valid: {type: boolean, description: at least one ticket has the status valid}
+        seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
         amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
-        refunded_minor: {type: integer}
-        failed_refund_minor: {type: integer, description: failed_refund_minor is the amount whose refund failed. The organizer must repay it some other way.}
-        sold_at_ms: {type: integer}
-        url: {type: string}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
+        refunded_minor: {type: integer, description: refunds that have}
+        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
+        tickets: {items: {$ref: '#/components/schemas/Ticket'}, type: array}
       additionalProperties: false
       type: object
-      required: [id, code, event, title, state, seats, amount, sold_at_ms, url]
+      required: [id, order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, tickets]
       description: Order is an order as its buyer sees it.
     Tickets:
       properties:
         order: {type: string}
-        state: {type: string}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        disputed: {type: boolean}
         tickets:
           items:
             properties:
               id: {type: string}
               name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+              status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
               version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
-              seat: {$ref: '#/components/schemas/Seat'}
-              valid: {type: boolean}
+              seat: {$ref: '#/components/schemas/TicketSeat'}
+              valid: {type: boolean, description: this link has its code}
               reason: {type: string, description: why it is not valid}
               code: {type: string}
               qr: {type: string, description: an SVG document}
@@ -1018,11 +1063,11 @@ components:
               google_pass: {type: string}
             additionalProperties: false
             type: object
-            required: [id, name, version, seat, valid]
+            required: [id, name, status, version, seat, valid]
           type: array
       additionalProperties: false
       type: object
-      required: [order, state, tickets]
+      required: [order, state, disputed, tickets]
     Offer:
       properties:
         mail: {type: string, description: gets the link that accepts the ticket}

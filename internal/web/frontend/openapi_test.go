@@ -22,6 +22,7 @@ import (
 	"github.com/invopop/jsonschema"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/office/staff"
@@ -64,7 +65,8 @@ var bodies = []namedBody{
 	{"WaitlistEntry", shop.WaitlistResponse{}},
 
 	{"PriceTypes", shop.PriceTypesRequest{}}, {"SeatSelection", shop.CreateHoldRequest{}}, {"Wish", seatwish.Wish{}},
-	{"Seat", present.SeatResponse{}},
+	{"Seat", present.SeatResponse{}}, {"TicketSeat", organizer.TicketSeat{}}, {"Ticket", organizer.Ticket{}},
+	{"Amounts", organizer.Amounts{}},
 	{"Hold", shop.HoldResponse{}}, {"Buyer", checkouthttp.CheckoutRequest{}}, {"Checkout", checkouthttp.CheckoutResponse{}},
 	{"Confirmation", checkouthttp.PaymentStatusResponse{}}, {"Order", orders.OrderResponse{}}, {"Tickets", orders.TicketsResponse{}},
 	{"Offer", orders.OfferRequest{}}, {"Accept", orders.AcceptRequest{}}, {"Accepted", orders.AcceptResponse{}},
@@ -81,7 +83,7 @@ func enums(t *testing.T) map[string][]string {
 		"QueueState":      namesOf[holdfast.QueueState](),
 		"QueueEntryState": namesOf[holdfast.QueueEntryState](),
 		"HoldState":       namesOf[holdfast.HoldState](),
-		"OrderState":      append(namesOf[holdfast.OrderState](), orders.OrderDisputed),
+		"OrderState":      namesOf[holdfast.OrderState](),
 		"TicketStatus":    namesOf[holdfast.TicketStatus](),
 		"UserRole":        namesOf[holdfast.UserRole](),
 		"QuestionKind":    namesOf[eventspec.QuestionKind](),

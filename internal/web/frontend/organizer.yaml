@@ -513,7 +513,7 @@ paths:
       description: "It corrects the buyer and mails the order. A new address makes earlier links and codes invalid. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/BuyerChange"}}}}
       responses:
@@ -527,7 +527,7 @@ paths:
       description: "It replaces tickets by tickets for another date of the show, all of them or none, and returns their new order. The buyer gets it by mail. Nothing is charged or refunded, whatever the new seats cost. A later refund of the new order pays back what the old tickets cost, from the payment that bought them. Roles: owner, box-office, support. Command: holdfast order change-date."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/MoveRequest"}}}}
       responses:
@@ -592,7 +592,7 @@ paths:
       description: "It gives a ticket that was passed on back to the order's buyer, with a new code, and mails both. It changes nothing if the buyer has the ticket. Roles: owner, box-office, support. Command: holdfast order recall."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecallRequest"}}}}
       responses:
@@ -618,8 +618,8 @@ paths:
       description: "It returns the documents of GetReceipts as a PDF. It fails with not_found if there is none. Roles: owner, box-office, support, auditor. Command: holdfast order receipts."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
-        - {name: language, in: query, required: false, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
+        - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
         - {name: number, in: query, required: false, description: "only this one, such as E7-000012", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -632,7 +632,7 @@ paths:
       description: "It records a refund, which a frontend then makes at the payment provider. Roles: owner, box-office, support. Command: holdfast order refund."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
       responses:
@@ -646,7 +646,7 @@ paths:
       description: "It returns what Refund would do now, and changes nothing. Roles: owner, box-office, support. Command: holdfast order refund."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RefundRequest"}}}}
       responses:
@@ -660,7 +660,7 @@ paths:
       description: "It moves tickets to free seats, all of them or none, and mails the buyer. Tickets keep their prices. Roles: owner, box-office, support. Command: holdfast order change."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/ReseatRequest"}}}}
       responses:
@@ -686,7 +686,7 @@ paths:
       description: "It returns the tickets of GetTickets as a PDF. Without any it fails with the code no_valid_ticket. Roles: owner, box-office, support. Command: holdfast order tickets."
       parameters:
         - {name: event, in: path, required: true, schema: {type: string}}
-        - {name: order, in: path, required: true, schema: {type: string}}
+        - {name: order, in: path, required: true, description: "its id, or its short code such as K7M3QXA", schema: {type: string}}
         - {name: language, in: query, required: false, description: "such as de; by default the buyer's, or else the shop's", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -1061,8 +1061,8 @@ paths:
       description: "It downloads the totals of GetLedger, or the documents that they add up. Roles: owner, auditor. Command: holdfast report receipts."
       parameters:
         - {name: report, in: path, required: true, description: "totals; or receipts, with a line for each document and tax rate", schema: {type: string}}
-        - {name: period, in: query, required: true, schema: {type: string}}
-        - {name: show, in: query, required: false, schema: {type: string}}
+        - {name: period, in: query, required: true, description: "a month such as 2027-03, or a year; in the time zone of each venue", schema: {type: string}}
+        - {name: show, in: query, required: false, description: "only the dates of this show", schema: {type: string}}
         - {name: format, in: query, required: false, description: "csv, xlsx, table, or json with one object a line, which is the default", schema: {type: string}}
       responses:
         "200": {description: Success, content: {"*/*": {schema: {type: string, format: binary}}}}
@@ -1239,6 +1239,21 @@ paths:
         "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Delivery"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
+webhooks:
+  order:
+    post:
+      summary: An order has changed
+      description: >-
+        Each of your webhooks gets this request, signed as Standard Webhooks specifies. It is repeated until you answer
+        with 2xx or 410.
+      security: []
+      parameters:
+        - {name: webhook-id, in: header, required: true, schema: {type: string}}
+        - {name: webhook-timestamp, in: header, required: true, schema: {type: string}}
+        - {name: webhook-signature, in: header, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookMessage"}}}}
+      responses:
+        "2XX": {description: The message has arrived}
 components:
   securitySchemes:
     key: {type: http, scheme: bearer, description: An API key or the session of a person}
@@ -1810,49 +1825,51 @@ components:
       description: FindRequest needs a query, a state, an event or a show.
     FoundOrder:
       properties:
-        order: {type: string}
-        code: {type: string}
-        event: {type: string}
+        order: {type: string, description: its id}
+        code: {type: string, description: 'a short name to read aloud, such as K7M3QXA; it opens no order'}
+        event: {type: string, description: its id}
+        event_name: {type: string}
+        event_title: {type: string}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        disputed: {type: boolean}
+        tickets_valid: {type: boolean, description: at least one ticket has the status valid}
+        seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
+        amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
+        refunded_minor: {type: integer, description: refunds that have}
+        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
+        status: {type: string, description: 'The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.'}
         buyer: {type: string}
         name: {type: string}
         mail: {type: string}
-        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
-        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
-        amount: {$ref: '#/components/schemas/Money'}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
         payment: {type: string}
         attempt: {type: integer}
-        sold_at: {type: string, description: 'RFC 3339, in UTC'}
-        shard: {type: integer}
-        index: {type: integer}
-        state: {type: string}
-        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
-        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        promo: {type: string}
+        line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
-        owed_minor: {type: integer}
-        refunded_minor: {type: integer}
         charged_back_minor: {type: integer}
-        disputed: {type: boolean}
-        contact: {type: string}
         failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
-        promo: {type: string}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
-        order_fee: {$ref: '#/components/schemas/Amounts'}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        shard: {type: integer}
+        index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
         similar: {type: boolean, description: the name or address is spelt differently}
-        event_name: {type: string}
-        event_title: {type: string}
         starts_at: {type: string, format: date-time}
         time_zone: {type: string}
       additionalProperties: false
       type: object
-      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger, event_name, event_title]
+      required: [order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, status, buyer, kind, captured_minor, charged_back_minor, tickets, ledger, shard, index]
       description: FoundOrder is an order with its event.
     FoundOrders:
       properties:
@@ -2018,7 +2035,7 @@ components:
     LedgerEntry:
       properties:
         kind: {type: string}
-        at_ms: {type: integer}
+        at: {type: string, description: 'RFC 3339, in UTC'}
         amount_minor: {type: integer}
         tickets: {items: {type: string}, type: array, description: names}
         receipt: {type: string, description: the number of its receipt or credit note}
@@ -2031,7 +2048,7 @@ components:
         total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
       additionalProperties: false
       type: object
-      required: [kind, at_ms, amount_minor, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      required: [kind, at, amount_minor, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
       description: LedgerEntry is a ledger entry.
     LedgerMonth:
       properties:
@@ -2116,45 +2133,58 @@ components:
       description: None is the request or the response of an operation that has none.
     Order:
       properties:
-        order: {type: string}
-        code: {type: string}
-        event: {type: string}
+        order: {type: string, description: its id}
+        code: {type: string, description: 'a short name to read aloud, such as K7M3QXA; it opens no order'}
+        event: {type: string, description: its id}
+        event_name: {type: string}
+        event_title: {type: string}
+        sold_at: {type: string, description: 'RFC 3339, in UTC'}
+        url: {type: string, description: 'The page with the tickets. Only the buyer, and roles that may change the order, get it.'}
+        state: {type: string, enum: [capturing, paid, unpaid, refunded, cancelled]}
+        disputed: {type: boolean}
+        tickets_valid: {type: boolean, description: at least one ticket has the status valid}
+        seats: {items: {$ref: '#/components/schemas/TicketSeat'}, type: array, description: 'those of the tickets, except seats that are on sale again'}
+        amount: {$ref: '#/components/schemas/Money', description: as sold; refunds do not change it}
+        order_fee: {$ref: '#/components/schemas/Amounts', description: it and the tickets add up to the amount}
+        owed_minor: {type: integer, description: refunds that have not reached the buyer yet}
+        refunded_minor: {type: integer, description: refunds that have}
+        failed_refund_minor: {type: integer, description: 'The part of owed_minor whose refund has failed. The organizer must try again, or repay it some other way.'}
+        status: {type: string, description: 'The state, unless refund_failed, disputed, refund_pending, invoice_open or moved applies.'}
         buyer: {type: string}
         name: {type: string}
         mail: {type: string}
-        page: {type: string, description: opens the tickets; only for roles that may change the order}
+        contact: {type: string}
         answers: {items: {$ref: '#/components/schemas/Answer'}, type: array}
-        seats: {items: {$ref: '#/components/schemas/Seat'}, type: array}
-        amount: {$ref: '#/components/schemas/Money'}
         kind: {type: string}
         cashier: {type: string, description: who sold it at the box office}
         invoice_due_minor: {type: integer, description: what is still to be paid of an open invoice}
         payment: {type: string}
         attempt: {type: integer}
-        sold_at: {type: string, description: 'RFC 3339, in UTC'}
-        shard: {type: integer}
-        index: {type: integer}
-        state: {type: string}
-        status: {type: string, description: 'status is the state, unless refund_failed, disputed, refund_pending or invoice_open applies.'}
-        lines: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
+        promo: {type: string}
+        line_items: {items: {$ref: '#/components/schemas/LineItem'}, type: array}
         captured_minor: {type: integer}
-        owed_minor: {type: integer}
-        refunded_minor: {type: integer}
         charged_back_minor: {type: integer}
-        disputed: {type: boolean}
-        contact: {type: string}
         failed_refunds: {items: {$ref: '#/components/schemas/FailedRefund'}, type: array, description: their amounts count towards owed_minor}
         manual_refunds: {items: {$ref: '#/components/schemas/ManualRefund'}, type: array, description: their amounts count towards refunded_minor}
-        promo: {type: string}
         paid_by: {$ref: '#/components/schemas/DateMove', description: 'If the tickets came from another date: the order that has paid for them, and from which their refunds come.'}
         moved_to: {items: {$ref: '#/components/schemas/DateMove'}, type: array, description: 'the orders that replace tickets of this one, oldest first'}
         tickets: {items: {$ref: '#/components/schemas/OrderTicket'}, type: array}
-        order_fee: {$ref: '#/components/schemas/Amounts'}
         ledger: {items: {$ref: '#/components/schemas/LedgerEntry'}, type: array}
+        shard: {type: integer}
+        index: {type: integer, description: 'the log position at which it was read: the larger one is newer'}
       additionalProperties: false
       type: object
-      required: [order, code, event, buyer, seats, amount, kind, sold_at, shard, index, state, status, captured_minor, owed_minor, refunded_minor, charged_back_minor, disputed, tickets, ledger]
+      required: [order, code, event, event_name, event_title, sold_at, state, disputed, tickets_valid, seats, amount, owed_minor, refunded_minor, status, buyer, kind, captured_minor, charged_back_minor, tickets, ledger, shard, index]
       description: Order is an order with its buyer, its tickets and its ledger.
+    OrderChange:
+      properties:
+        order: {$ref: '#/components/schemas/Order', description: 'As it was when the message was sent, and without its url. It has the buyer''s name, address and answers only if the webhook gets personal data.'}
+        tickets: {items: {type: string}, type: array, description: 'the names of those that were refunded, moved, passed on or returned'}
+        refund_minor: {type: integer, description: what the buyer got back this time}
+      additionalProperties: false
+      type: object
+      required: [order]
+      description: OrderChange is what a webhook is told about.
     OrderExport:
       properties:
         query: {type: string}
@@ -2182,27 +2212,19 @@ components:
     OrderTicket:
       properties:
         id: {type: string}
-        name: {type: string}
-        status: {type: string}
-        version: {type: integer}
-        seat: {type: integer}
-        label: {type: string}
-        price_type: {type: string}
+        name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        seat: {$ref: '#/components/schemas/TicketSeat'}
         refunded: {type: boolean}
         passed_on: {type: boolean, description: a friend of the buyer holds it}
         holder_name: {type: string, description: 'holder_name and holder_mail are those of that friend. Webhooks, searches and paged lists lack them.'}
         holder_mail: {type: string}
-        extra: {type: boolean}
         tax_bps: {type: integer, description: the tax rate of its price; fees may have another}
-        price_minor: {type: integer}
-        discount_minor: {type: integer}
-        fees_minor: {type: integer}
-        tax_minor: {type: integer}
-        tax_included_minor: {type: integer}
-        total_minor: {type: integer, description: 'the sum of the others, except for tax_included_minor'}
+        amounts: {$ref: '#/components/schemas/Amounts'}
       additionalProperties: false
       type: object
-      required: [id, name, status, version, seat, label, tax_bps, price_minor, discount_minor, fees_minor, tax_minor, tax_included_minor, total_minor]
+      required: [id, name, status, version, seat, tax_bps, amounts]
       description: OrderTicket is a ticket as it was sold, with its current seat and status.
     Organization:
       properties:
@@ -2643,12 +2665,12 @@ components:
       description: Scans is one page of scans.
     Seat:
       properties:
-        seat: {type: integer}
+        index: {type: integer}
         label: {type: string}
-        price_type: {type: string}
+        price_type: {type: string, description: 'such as child, if the event has price types'}
       additionalProperties: false
       type: object
-      required: [seat]
+      required: [index, label]
       description: Seat is a seat's number and its name, such as "101, row A, seat 12".
     SeatChangeList:
       properties:
@@ -2753,21 +2775,39 @@ components:
       description: TaxTotal is a sum of money at one tax rate.
     TicketCode:
       properties:
+        id: {type: string}
         name: {type: string, description: 'the order''s code and the ticket''s number, such as K7M3QXA-2'}
-        seat: {type: string, description: 'such as "Stalls, row C, seat 12"'}
+        status: {type: string, enum: [valid, unpaid, disputed, refunded, event_cancelled, returned, moved]}
+        version: {type: integer, description: rises when the ticket moves or is reissued; the code of a lower one is not valid}
+        seat: {$ref: '#/components/schemas/TicketSeat'}
         code: {type: string, description: the text of the QR code}
       additionalProperties: false
       type: object
-      required: [name, seat, code]
+      required: [id, name, status, version, seat, code]
       description: TicketCode is a valid ticket.
+    TicketSeat:
+      properties:
+        index: {type: integer}
+        label: {type: string}
+        price_type: {type: string, description: 'such as child, if the event has price types'}
+        section: {type: string}
+        row: {type: string}
+        number: {type: string}
+        tier: {type: string}
+        extra: {type: boolean, description: 'an extra, such as parking, and no ticket'}
+        price_minor: {type: integer, description: 'What the ticket costs, with its discount, fees and tax. In an order it never changes.'}
+      additionalProperties: false
+      type: object
+      required: [index, label, section, tier, price_minor]
+      description: TicketSeat is the seat of a ticket, with what that costs.
     Tickets:
       properties:
         order: {type: string}
-        page: {type: string, description: the buyer's link}
+        url: {type: string, description: the buyer's link}
         tickets: {items: {$ref: '#/components/schemas/TicketCode'}, type: array}
       additionalProperties: false
       type: object
-      required: [order, page, tickets]
+      required: [order, url, tickets]
       description: Tickets gives access to an event.
     TierCounts:
       properties:
@@ -2859,6 +2899,16 @@ components:
       type: object
       required: [items]
       description: WebhookList has all webhooks, at most 5, oldest first.
+    WebhookMessage:
+      properties:
+        version: {type: integer, description: 'rises when a field is removed or changes its meaning, but not when one is added'}
+        id: {type: string, description: the header webhook-id}
+        type: {type: string, description: '"order." and the topic, such as order.paid'}
+        data: {$ref: '#/components/schemas/OrderChange'}
+      additionalProperties: false
+      type: object
+      required: [version, id, type, data]
+      description: WebhookMessage is the body that a webhook gets.
     WebhookSettings:
       properties:
         url: {type: string, description: 'https, in the public internet'}

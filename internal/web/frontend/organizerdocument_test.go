@@ -78,7 +78,22 @@ func generatedOrganizerAPI(t *testing.T) []byte {
         default: {$ref: "#/components/responses/Failure"}
 `, content)
 	}
-	out.WriteString(`components:
+	out.WriteString(`webhooks:
+  order:
+    post:
+      summary: An order has changed
+      description: >-
+        Each of your webhooks gets this request, signed as Standard Webhooks specifies. It is repeated until you answer
+        with 2xx or 410.
+      security: []
+      parameters:
+        - {name: webhook-id, in: header, required: true, schema: {type: string}}
+        - {name: webhook-timestamp, in: header, required: true, schema: {type: string}}
+        - {name: webhook-signature, in: header, required: true, schema: {type: string}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookMessage"}}}}
+      responses:
+        "2XX": {description: The message has arrived}
+components:
   securitySchemes:
     key: {type: http, scheme: bearer, description: An API key or the session of a person}
   responses:
@@ -105,7 +120,11 @@ func (g schemaGenerator) writeParameters(out *bytes.Buffer, row *organizer.Row) 
 		case reflect.Bool:
 			kind = "boolean"
 		}
-		if comment := g.comment(row.Request, "."+p.Field.Name); comment != "" {
+		declaredIn := row.Request
+		for _, embedded := range p.Field.Index[:len(p.Field.Index)-1] {
+			declaredIn = declaredIn.Field(embedded).Type
+		}
+		if comment := g.comment(declaredIn, "."+p.Field.Name); comment != "" {
 			description = fmt.Sprintf(", description: %q", comment)
 		}
 		fmt.Fprintf(out, "        - {name: %s, in: %s, required: %t%s, schema: {type: %s}}\n",
@@ -142,6 +161,7 @@ func organizerBodies() []namedBody {
 			add(row.Request)
 		}
 	}
+	add(reflect.TypeFor[organizer.WebhookMessage]())
 	var all []namedBody
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		all = append(all, namedBody{name, found[name]})

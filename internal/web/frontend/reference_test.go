@@ -113,11 +113,14 @@ func reference(t *testing.T, document []byte, head string) []byte {
 			b.WriteString("\n")
 		})
 	})
-	fmt.Fprintf(
-		&b,
-		"\nAny other status is a [Failure](#failure): %s\n\n## Bodies\n",
-		root.get("components", "responses", "Failure", "description").text(),
-	)
+	fmt.Fprintf(&b, "\nAny other status is a [Failure](#failure): %s\n",
+		root.get("components", "responses", "Failure", "description").text())
+	root.get("webhooks").each(func(name string, item node) {
+		op := item.get("post")
+		fmt.Fprintf(&b, "\n## Webhook: %s\n\n%s. %s\nBody: %s.\n", name, op.get("summary").text(),
+			op.get("description").text(), link(op.get("requestBody", "content", "application/json", "schema", "$ref").text()))
+	})
+	b.WriteString("\n## Bodies\n")
 	root.get("components", "schemas").each(func(name string, schema node) {
 		fmt.Fprintf(&b, "\n### %s\n\n", name)
 		if d := schema.get("description").text(); d != "" {

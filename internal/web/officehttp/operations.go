@@ -38,7 +38,7 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 		}
 		caller, done, err := s.operations.Admit(roles, r.Header.Get(organizer.OrganizationHeader), row, r.ContentLength)
 		if refused, ok := errors.AsType[*holdfast.Error](err); ok && errors.Is(err, operation.ErrRate) {
-			return r.LimitExceeded(refused.RetryAfter, "too_many_calls", refused.Message) // counts it
+			return r.LimitExceeded(refused.RetryAfter, refused.Subcode, refused.Message) // counts it
 		} else if err != nil {
 			return err
 		}

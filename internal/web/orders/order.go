@@ -6,30 +6,19 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
-	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
-// OrderResponse is an order as its buyer sees it.
+// OrderResponse is an order as its buyer sees it. Apart from ID, it is a part of the organizers' order.
 type OrderResponse struct {
-	ID    string                 `json:"id"`
-	Code  string                 `json:"code"` // a short name to read aloud, such as K7M3QXA; it opens no order
-	Event string                 `json:"event"`
-	Title string                 `json:"title"`
-	State string                 `json:"state" jsonschema_extras:"enumOf=OrderState"`
-	Seats []present.SeatResponse `json:"seats"`
-	// The fee for the whole order, with its tax. It and the prices of the seats add up to the amount.
-	OrderFeeMinor int64          `json:"order_fee_minor,omitempty"`
-	Amount        holdfast.Money `json:"amount"` // as sold; refunds do not change it
-	RefundedMinor int64          `json:"refunded_minor,omitempty"`
-	// FailedRefundMinor is the amount whose refund failed. The organizer must repay it some other way.
-	FailedRefundMinor int64  `json:"failed_refund_minor,omitempty"`
-	SoldAtMs          int64  `json:"sold_at_ms"`
-	URL               string `json:"url"`
+	ID string `json:"id"` // the same as order: events and holds of this API have an id too
+	organizer.OrderBasics
+	Tickets []organizer.Ticket `json:"tickets"`
 }
 
 var errOrderByToken = apierror.New(http.StatusUnauthorized, "identity_required",
@@ -137,48 +126,10 @@ func (s *Service) isBuyerOf(r *server.Request, o *holdfast.Order) bool {
 
 func (s *Service) getOrder(r *server.Request, order holdfast.Order) error {
 	event := r.Event.Settings()
-	return r.JSON(
-		http.StatusOK,
-		OrderResponse{
-			ID:                order.ID.String(),
-			Event:             r.Event.Ref.Name,
-			Title:             event.Spec.Title,
-			State:             orderState(order),
-			Code:              order.Code.String(),
-			Seats:             present.SeatResponses(event, order.Tickets),
-			OrderFeeMinor:     order.OrderFee.Total(),
-			Amount:            order.Amount,
-			RefundedMinor:     promisedRefunds(order, &event.Spec),
-			FailedRefundMinor: failedRefunds(order),
-			SoldAtMs:          order.SoldAt.UnixMilli(),
-			URL:               s.URL(order.ID, s.LinkToken(r, order)),
-		},
-	)
-}
-
-// promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
-// that the organizer still has to return by hand.
-func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
-	if o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled() {
-		return o.Ledger.Refunded
+	out := OrderResponse{ID: order.ID.String(), OrderBasics: orderjson.Basics(&order, &event.Spec, event.Layout)}
+	out.URL = s.URL(order.ID, s.LinkToken(r, order))
+	for _, t := range order.Tickets {
+		out.Tickets = append(out.Tickets, orderjson.Ticket(&order, t, &event.Spec, event.Layout))
 	}
-	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)
-}
-
-// failedRefunds returns the amount that could not be refunded.
-func failedRefunds(o holdfast.Order) (minor int64) {
-	for _, r := range o.FailedRefunds {
-		minor += r.AmountMinor
-	}
-	return minor
-}
-
-// OrderDisputed is the state that the API shows, instead of the holdfast.OrderState, while an order is disputed.
-const OrderDisputed = "disputed"
-
-func orderState(o holdfast.Order) string {
-	if o.Disputed {
-		return OrderDisputed
-	}
-	return o.State.String()
+	return r.JSON(http.StatusOK, out)
 }

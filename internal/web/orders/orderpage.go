@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/web/page"
@@ -72,4 +73,21 @@ func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
 		return err
 	}
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Order(w, v) })
+}
+
+// promisedRefunds returns the amount that the buyer has received back or will receive automatically. It excludes money
+// that the organizer still has to return by hand.
+func promisedRefunds(o holdfast.Order, spec *eventspec.Spec) int64 {
+	if o.SaleKind.ByStaff() || !spec.PaymentRules.Enabled() {
+		return o.Ledger.Refunded
+	}
+	return o.Ledger.Refunded + o.Ledger.Owed - failedRefunds(o)
+}
+
+// failedRefunds returns the amount that could not be refunded.
+func failedRefunds(o holdfast.Order) (minor int64) {
+	for _, r := range o.FailedRefunds {
+		minor += r.AmountMinor
+	}
+	return minor
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
@@ -15,12 +16,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
 	"github.com/holdfast-db/holdfast/internal/document/ticket"
 	"github.com/holdfast-db/holdfast/internal/document/wallet"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/protocol/ticketcode"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/person"
-	"github.com/holdfast-db/holdfast/internal/web/present"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
@@ -73,21 +74,19 @@ func (l ticketLink) passPath(t ticket.Printable, wallet string) string {
 }
 
 type TicketsResponse struct {
-	Order   string           `json:"order"`
-	State   string           `json:"state"`
-	Tickets []TicketResponse `json:"tickets"`
+	Order    string           `json:"order"`
+	State    string           `json:"state" jsonschema_extras:"enumOf=OrderState"`
+	Disputed bool             `json:"disputed"`
+	Tickets  []TicketResponse `json:"tickets"`
 }
 
 // TicketResponse is one ticket. Code and QR are set while it is valid.
 type TicketResponse struct {
-	ID      string               `json:"id"`
-	Name    string               `json:"name"`    // the order's code and the ticket's number, such as K7M3QXA-2
-	Version uint32               `json:"version"` // rises when the ticket moves or is reissued; the code of a lower one is not valid
-	Seat    present.SeatResponse `json:"seat"`
-	Valid   bool                 `json:"valid"`
-	Reason  string               `json:"reason,omitempty"` // why it is not valid
-	Code    string               `json:"code,omitempty"`
-	QR      string               `json:"qr,omitempty"` // an SVG document
+	organizer.Ticket
+	Valid  bool   `json:"valid"`            // this link has its code
+	Reason string `json:"reason,omitempty"` // why it is not valid
+	Code   string `json:"code,omitempty"`
+	QR     string `json:"qr,omitempty"` // an SVG document
 	// An offer to a friend is open until this time. The ticket stays valid until they accept.
 	OfferedUntilMs int64 `json:"offered_until_ms,omitempty"`
 	CanPassOn      bool  `json:"can_pass_on,omitempty"` // the event allows it now, and the ticket is unused
@@ -102,17 +101,12 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 	if err != nil {
 		return err
 	}
-	out := TicketsResponse{Order: link.order.ID.String(), State: orderState(link.order)}
+	out := TicketsResponse{Order: link.order.ID.String(), State: link.order.State.String(), Disputed: link.order.Disputed}
+	event := r.Event.Settings()
 	slices.SortFunc(set.Tickets, func(a, b ticket.Printable) int { return cmp.Compare(a.Number, b.Number) })
 	for _, t := range set.Tickets {
 		shown := TicketResponse{
-			ID:      link.order.TicketID(t.Ticket.Ticket).String(),
-			Name:    t.Name,
-			Version: t.Version,
-			Seat: present.DescribeSeat(
-				r.Event.Settings(),
-				t.Ticket.Ticket,
-			),
+			Ticket: orderjson.Ticket(&link.order, t.Ticket.Ticket, &event.Spec, event.Layout),
 			Valid:  t.Code != "",
 			Reason: t.Reason,
 			Code:   t.Code,

@@ -1,29 +1,20 @@
 package present
 
 import (
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/web/eventcache"
 	"github.com/holdfast-db/holdfast/internal/web/page"
 	"github.com/holdfast-db/holdfast/internal/web/server"
 )
 
 type SeatResponse struct {
-	Index     holdfast.SeatIndex `json:"index"`
-	Label     string             `json:"label"`
-	Section   string             `json:"section"`
-	Row       string             `json:"row,omitempty"`
-	Number    string             `json:"number,omitempty"`
-	Tier      string             `json:"tier"`
-	PriceType string             `json:"price_type,omitempty"` // such as child, if the event has price types
-	Extra     bool               `json:"extra,omitempty"`      // an extra, such as parking, and no ticket
-	// What this ticket costs, with its discount, fees and tax. In an order it never changes.
-	PriceMinor int64 `json:"price_minor"`
-	// Only in a hold: the full price of this ticket with each price type. If absent, the tier's price types apply.
+	organizer.TicketSeat
+	// The full price of this ticket with each price type. If absent, the tier's price types apply.
 	PriceTypes []eventcache.PriceType `json:"price_types,omitempty"`
-	// Only in an order. A refunded ticket stays in its order, even if its seat was sold again.
-	Status string `json:"status,omitempty" jsonschema_extras:"enumOf=TicketStatus"`
 }
 
 // SeatResponses calls DescribeSeat for each ticket.
@@ -37,18 +28,7 @@ func SeatResponses(event *view.Event, tickets []holdfast.Ticket) []SeatResponse 
 
 // DescribeSeat returns a held or sold seat for the API.
 func DescribeSeat(event *view.Event, t holdfast.Ticket) SeatResponse {
-	out := SeatResponse{Index: t.Seat, Label: event.Layout.Label(t.Seat), Extra: t.Extra, PriceMinor: t.Amounts.Total()}
-	if t.Status != 0 {
-		out.Status = t.Status.String()
-	}
-	if !t.Extra {
-		out.PriceType = event.Layout.PriceType(t.Type)
-	}
-	// The seat or the tier may have been added so recently that this frontend has not heard of it.
-	if name, ok := event.Layout.SeatName(t.Seat); ok && int(t.Tier) < len(event.Spec.Tiers) {
-		out.Section, out.Row, out.Number, out.Tier = name.Section, name.Row, name.Number, event.Spec.Tiers[t.Tier].Name
-	}
-	return out
+	return SeatResponse{TicketSeat: orderjson.Seat(t, &event.Spec, event.Layout)}
 }
 
 // Seat returns a held or sold seat for a page.

@@ -1,0 +1,131 @@
+// Package orderjson builds the one JSON form of an order and of a ticket, whose types are in package organizer. The
+// organizers' operations and webhooks use Order, and the API for buyers the parts Basics, Ticket and Seat.
+//
+// Its functions only name what the shard has decided. spec and layout are those of the order's event. They may be older
+// than the order: a seat or a tier that they lack gets no names.
+package orderjson
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// formatTime returns RFC 3339 with milliseconds, in UTC.
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+
+var saleKindNames = map[holdfast.SaleKind]string{
+	holdfast.SoldByPayment:     "paid",
+	holdfast.SoldWithoutCharge: "free",
+	holdfast.SoldByInvoice:     "invoiced",
+	holdfast.SoldForCash:       "cash",
+	holdfast.SoldByCard:        "card",
+	holdfast.SoldComplimentary: "complimentary",
+	holdfast.SoldByMove:        "move",
+}
+
+// Basics returns the part of an order that its buyer sees too, without the URL.
+func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) organizer.OrderBasics {
+	out := organizer.OrderBasics{
+		Order:         o.ID.String(),
+		Code:          o.Code.String(),
+		Event:         o.Event.ID.String(),
+		EventName:     spec.Name,
+		EventTitle:    cmp.Or(spec.Title, spec.Name),
+		SoldAt:        formatTime(o.SoldAt),
+		State:         o.State.String(),
+		Disputed:      o.Disputed,
+		TicketsValid:  slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid),
+		Seats:         []organizer.TicketSeat{},
+		Amount:        o.Amount,
+		OwedMinor:     o.Ledger.Owed,
+		RefundedMinor: o.Ledger.Refunded,
+	}
+	for _, t := range o.Tickets {
+		if !t.SeatReturned {
+			out.Seats = append(out.Seats, Seat(t, spec, layout))
+		}
+	}
+	if o.OrderFee != (holdfast.Amounts{}) {
+		out.OrderFee = new(amounts(o.OrderFee))
+	}
+	for _, r := range o.FailedRefunds {
+		out.FailedRefundMinor += r.AmountMinor
+	}
+	return out
+}
+
+// Order returns an order without its URL. It has the personal data that o has.
+func Order(o report.Order, spec *eventspec.Spec, layout *eventspec.Layout) organizer.Order {
+	out := organizer.Order{
+		OrderBasics:      Basics(&o.Order, spec, layout),
+		Status:           o.DisplayState(),
+		Buyer:            o.Buyer.String(),
+		Name:             o.Person.Name,
+		Mail:             o.Person.Mail,
+		Kind:             saleKindNames[o.SaleKind],
+		Cashier:          apikey.AuthorLabel(o.Cashier),
+		InvoiceDueMinor:  o.InvoiceDueMinor(),
+		Payment:          o.Payment,
+		Attempt:          o.Attempt,
+		CapturedMinor:    o.Ledger.Captured,
+		ChargedBackMinor: o.Ledger.ChargedBack,
+		Tickets:          orderTickets(&o, spec, layout),
+		Ledger:           ledger(&o.Order),
+		Shard:            o.LogPosition.Shard,
+		Index:            o.LogPosition.Index,
+	}
+	if o.PaidBy != nil {
+		out.PaidBy = new(dateMove(o.PaidBy, o.PaidBy.Code))
+	}
+	for _, move := range o.MovedTo {
+		out.MovedTo = append(out.MovedTo, dateMove(&move, o.Code))
+	}
+	for _, l := range o.Amounts.LineItems() {
+		out.LineItems = append(out.LineItems, organizer.LineItem{Kind: l.Kind.String(), AmountMinor: l.AmountMinor})
+	}
+	for _, r := range o.FailedRefunds {
+		out.FailedRefunds = append(out.FailedRefunds,
+			organizer.FailedRefund{Effect: r.Effect.String(), AmountMinor: r.AmountMinor, Code: r.Code})
+	}
+	for _, r := range o.ManualRefunds {
+		out.ManualRefunds = append(out.ManualRefunds, organizer.ManualRefund{
+			At:          formatTime(r.At),
+			AmountMinor: r.AmountMinor,
+			Author:      apikey.AuthorLabel(r.Author),
+			Reference:   r.Reference,
+		})
+	}
+	for _, a := range o.Person.Answers.List(o.Seats) {
+		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
+		if a.Seat != person.WholeOrder {
+			answer.Seat = layout.Label(a.Seat)
+		}
+		out.Answers = append(out.Answers, answer)
+	}
+	if o.MailHash != (holdfast.MailHash{}) {
+		out.Contact = o.MailHash.String()
+	}
+	if o.Promo != (holdfast.PromoCode{}) {
+		out.Promo = o.Promo.String()
+	}
+	return out
+}
+
+// dateMove returns the JSON form of a link. earlier is the code of the order that the tickets came from.
+func dateMove(move *holdfast.DateMove, earlier holdfast.OrderCode) organizer.DateMove {
+	out := organizer.DateMove{Event: move.Event.String(), Order: move.Order.String(), Code: move.Code.String(),
+		At: formatTime(move.At)}
+	for _, number := range move.Tickets {
+		out.Tickets = append(out.Tickets, ordersummary.TicketName(earlier, number))
+	}
+	return out
+}

@@ -1,0 +1,56 @@
+package orderjson
+
+import (
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
+	"github.com/holdfast-db/holdfast/internal/office/report"
+)
+
+// Seat returns the seat of a ticket in a hold or an order.
+func Seat(t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) organizer.TicketSeat {
+	out := organizer.TicketSeat{
+		Seat:       organizer.Seat{Index: t.Seat, Label: layout.Label(t.Seat)},
+		Extra:      t.Extra,
+		PriceMinor: t.Amounts.Total(),
+	}
+	if !t.Extra {
+		out.PriceType = layout.PriceType(t.Type)
+	}
+	// The seat or the tier may have been added so recently that this frontend has not heard of it.
+	if name, ok := layout.SeatName(t.Seat); ok && int(t.Tier) < len(spec.Tiers) {
+		out.Section = name.Section
+		out.Row = name.Row
+		out.Number = name.Number
+		out.Tier = spec.Tiers[t.Tier].Name
+	}
+	return out
+}
+
+// Ticket returns the part of one of an order's tickets that its holder sees too.
+func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *eventspec.Layout) organizer.Ticket {
+	return organizer.Ticket{
+		ID:      o.TicketID(t).String(),
+		Name:    ordersummary.TicketName(o.Code, t.Number),
+		Status:  t.Status.String(),
+		Version: t.Version,
+		Seat:    Seat(t, spec, layout),
+	}
+}
+
+func orderTickets(o *report.Order, spec *eventspec.Spec, layout *eventspec.Layout) []organizer.OrderTicket {
+	all := make([]organizer.OrderTicket, len(o.Tickets))
+	for i, t := range o.Tickets {
+		all[i] = organizer.OrderTicket{
+			Ticket:     Ticket(&o.Order, t, spec, layout),
+			Refunded:   t.Refunded,
+			PassedOn:   !t.Holder.IsZero(),
+			HolderName: o.Holders[t.Holder].Name,
+			HolderMail: o.Holders[t.Holder].Mail,
+			TaxBps:     t.TaxBps,
+			Amounts:    amounts(t.Amounts),
+		}
+	}
+	return all
+}
