@@ -110,7 +110,7 @@ func (d *Dashboard) editStep(req *request) error {
 	case eventform.Hall:
 		page.Hall = previewHall(form.Spec())
 	case eventform.Prices:
-		form.Accounts, err = pagedata.PaymentAccounts.Call(req.Context(), req.caller(), organizer.None{})
+		form.Accounts, err = req.paymentAccounts(req.User.Organization)
 	case eventform.Allocations:
 		page.drawAllocations(req)
 	case eventform.Phases:
@@ -315,6 +315,15 @@ func (r *review) listChanges(all []organizer.Difference) {
 	}
 }
 
+// paymentAccounts returns the accounts that the events of one of the person's organizations may name.
+func (req *request) paymentAccounts(organization string) ([]string, error) {
+	found, err := organizer.ListQuotas.Call(req.Context(), req.callerFor(organization), organizer.None{})
+	if len(found.Items) == 0 {
+		return nil, err
+	}
+	return found.Items[0].PaymentAccounts, err
+}
+
 // newEvent shows and handles the form that creates a draft.
 func (d *Dashboard) newEvent(req *request) error {
 	form := eventform.Draft()
@@ -358,7 +367,7 @@ func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) 
 	if taken || err != nil {
 		return cmp.Or[error](err, errNameTaken)
 	}
-	accounts, err := pagedata.PaymentAccounts.Call(ctx, caller, organizer.None{})
+	accounts, err := req.paymentAccounts(spec.Organization)
 	if err != nil {
 		return err
 	}

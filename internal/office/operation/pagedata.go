@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/office/pagedata"
+	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
@@ -25,7 +26,7 @@ func init() {
 	})
 	handle(pagedata.Shows, readShows)
 	handle(pagedata.Sales, func(c *Call, _ *organizer.EventRef) (view.Sales, error) {
-		return conn.Ask(c, c.Client, c.Event.EventRef, query.Sales, query.None{}, conn.MemberTimeout(conn.TimeoutDefault))
+		return report.Sales(c, c.Client, c.Event.EventRef)
 	})
 	handle(pagedata.Seats, func(c *Call, _ *organizer.EventRef) ([]holdfast.SeatState, error) {
 		seats, err := conn.Ask(c, c.Client, c.Event.EventRef, query.Seats, query.None{})
@@ -39,14 +40,6 @@ func init() {
 	handle(pagedata.File, func(c *Call, _ *organizer.EventRef) (out pagedata.VersionedFile, err error) {
 		out.File, out.Version, err = eventplan.Export(c, c.DataClient, c.Event)
 		return out, err
-	})
-	handle(pagedata.PaymentAccounts, func(c *Call, _ *organizer.None) ([]string, error) {
-		request := query.OrganizationsRequest{Name: c.User.Organization}
-		found, err := conn.AskDirectory(c, c.Client, query.Organizations, request)
-		if len(found) == 0 {
-			return nil, err
-		}
-		return found[0].Organization.PaymentAccounts, err
 	})
 	handle(pagedata.NameTaken, isNameTaken)
 }

@@ -31,8 +31,6 @@ var (
 	Basket = define[organizer.HoldRef, holdfast.Hold]("basket", organizer.SeatManagers)
 	// File reads the file of an event, or of its show, as organizer.ExportEvent would write it.
 	File = define[organizer.EventRef, VersionedFile]("file", organizer.Owners)
-	// PaymentAccounts lists the accounts that the organization's events may name.
-	PaymentAccounts = define[organizer.None, []string]("paymentAccounts", organizer.Owners)
 	// NameTaken reports whether a new event cannot have a name.
 	NameTaken = define[NameRequest, bool]("nameTaken", organizer.Owners)
 )
