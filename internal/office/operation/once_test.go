@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/overload"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -58,6 +59,7 @@ func (s *shop) frontend(organization string) organizer.Caller {
 	s.must(admin.Of(s.client).PutOrganization(s.Context(),
 		holdfast.Organization{Name: organization, PaymentAccounts: []string{"acct_acme"}}))
 	service := New(Config{DataClient: s.cluster.Client(), Vault: s.vault})
+	service.perStaff = overload.NewBuckets[[2]string](1e6, 1e6) // these tests read the whole state after each step
 	s.Cleanup(service.Close)
 	return service.As([]holdfast.User{owner}, "")
 }

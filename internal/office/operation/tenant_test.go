@@ -34,10 +34,11 @@ func TestTheNodesCheckStaff(t *testing.T) {
 
 func TestListsHaveOneOrganization(t *testing.T) {
 	s := newShop(t)
-	s.sellTo("gala", "Meier")
+	sold, err := time.Parse(time.RFC3339, s.sellTo("gala", "Meier")[0].SoldAt)
+	s.must(err)
 	s.owner = s.frontend("rival")
 	s.sellTo("rave", "Meier", "Meier")
-	berlin := timezone.In(time.Now().UnixMilli(), "Europe/Berlin")
+	berlin := timezone.In(sold.UnixMilli(), "Europe/Berlin")
 	operator := New(Config{DataClient: s.client, Vault: s.vault}).AsOperator("acme")
 	for name, caller := range map[string]organizer.Caller{"an owner": s.frontend("acme"), "an operator": operator} {
 		s.owner = caller
