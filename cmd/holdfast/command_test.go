@@ -319,13 +319,21 @@ var volatile = regexp.MustCompile(`(hold|ord|cmd)_[0-9a-f]{32}|127\.0\.0\.1:\d+`
 
 var orderCode = regexp.MustCompile(`\b[34679ACDEFHJKMNPQRTWXY]{7}\b`)
 
-// logIndex depends on timing, because a read writes a log entry only if the last one is old.
-var logIndex = regexp.MustCompile(`(index": ?)\d+`)
+// logIndex depends on timing, because a read writes a log entry only if the last one is old. An index that is followed
+// by a label is that of a seat.
+var logIndex = regexp.MustCompile(`(index": ?)\d+(,\s+"label")?`)
+
+func maskLogIndex(match string) string {
+	if strings.HasSuffix(match, `"label"`) {
+		return match
+	}
+	return logIndex.ReplaceAllString(match, "${1}…")
+}
 
 // compareGolden masks ids, order codes, log indexes and ports in got, and compares the result with testdata/NAME.golden.
 func compareGolden(t *testing.T, name, got string) {
 	t.Helper()
-	got = volatile.ReplaceAllStringFunc(logIndex.ReplaceAllString(got, "${1}…"), func(s string) string {
+	got = volatile.ReplaceAllStringFunc(logIndex.ReplaceAllStringFunc(got, maskLogIndex), func(s string) string {
 		if prefix, _, ok := strings.Cut(s, "_"); ok {
 			return prefix + "_…"
 		}

@@ -357,4 +357,4 @@ func stable(out string) string {
 	return unstable.ReplaceAllString(out, "…")
 }
 
-var unstable = regexp.MustCompile(`pi_[0-9A-Za-z]+|20[0-9]{2}-[0-9-]+T[0-9:.]+Z|"(index|at_ms)": [0-9]+`)
+var unstable = regexp.MustCompile(`pi_[0-9A-Za-z]+|20[0-9]{2}-[0-9-]+T[0-9:.]+Z`)
