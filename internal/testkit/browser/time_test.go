@@ -10,7 +10,7 @@ import (
 )
 
 // lastMinute gives buyers so little time that the warning is due at once. An extension ends it. These tests must be
-// done within that minute, so their names keep them out of `.ci/browser short`.
+// done within that minute.
 func lastMinute(s *eventspec.Spec) {
 	s.Queue.IdleMs, s.HoldRules.HoldTTLMs, s.HoldRules.ExtensionMs = 60_000, 60_000, 1_200_000
 }
