@@ -74,6 +74,24 @@ func (s Summary) EventCancelled() bool {
 	return s.Spec != nil && s.Spec.Status == eventspec.StatusCancelled
 }
 
+// Status returns an order's state as pages, reports and the API show it. If several states apply, it prefers one that
+// indicates a problem, such as a failed refund.
+func Status(o *holdfast.Order) string {
+	switch {
+	case len(o.FailedRefunds) > 0:
+		return "refund_failed"
+	case o.Disputed:
+		return "disputed"
+	case o.Ledger.Owed > 0:
+		return "refund_pending"
+	case o.InvoiceOpen:
+		return "invoice_open"
+	case len(o.MovedTo) > 0 && !slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Status != holdfast.TicketMoved }):
+		return "moved"
+	}
+	return o.State.String()
+}
+
 // OrderReader reads orders. It caches the events' seat names, so that reading an order is one small request. It is safe
 // for concurrent use.
 type OrderReader struct {

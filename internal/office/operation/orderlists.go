@@ -12,9 +12,9 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/sheet"
 	"github.com/holdfast-db/holdfast/internal/input/suggest"
-	"github.com/holdfast-db/holdfast/internal/office/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
@@ -157,7 +157,7 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 			lines.SetEscapeHTML(false)
 			for o, err := range ordersearch.InState(finder.Find(c, in.Query), in.State) {
 				if err == nil {
-					err = lines.Encode(orderjson.Order(o, &c.Event.Spec, c.Event.Layout))
+					err = lines.Encode(orderjson.Order(&o.Order, o.Person, o.Holders, &c.Event.Spec, c.Event.Layout))
 				}
 				if err != nil {
 					return err

@@ -6,7 +6,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/orderjson"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
 	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
@@ -66,7 +66,7 @@ func (c *Call) orderAt(finder ordersearch.Finder, name string) (report.Order, er
 
 // ShowOrder returns an order as the caller may see it.
 func (c *Call) ShowOrder(o report.Order) organizer.Order {
-	out := orderjson.Order(o, &c.Event.Spec, c.Event.Layout)
+	out := orderjson.Order(&o.Order, o.Person, o.Holders, &c.Event.Spec, c.Event.Layout)
 	out.URL = c.pageOfOrder(&o.Order)
 	return out
 }

@@ -80,23 +80,8 @@ func (o *Order) HolderOf(t holdfast.Ticket) person.Person {
 	return o.Holders[t.Holder]
 }
 
-// DisplayState returns the order's state as pages and reports show it. If several states apply, it prefers one that
-// indicates a problem, such as a failed refund.
-func (o *Order) DisplayState() string {
-	switch {
-	case len(o.FailedRefunds) > 0:
-		return "refund_failed"
-	case o.Disputed:
-		return "disputed"
-	case o.Ledger.Owed > 0:
-		return "refund_pending"
-	case o.InvoiceOpen:
-		return "invoice_open"
-	case len(o.MovedTo) > 0 && !slices.ContainsFunc(o.Tickets, func(t holdfast.Ticket) bool { return t.Status != holdfast.TicketMoved }):
-		return "moved"
-	}
-	return o.State.String()
-}
+// DisplayState returns the order's state as pages and reports show it: see ordersummary.Status.
+func (o *Order) DisplayState() string { return ordersummary.Status(&o.Order) }
 
 var (
 	buyerColumns  = []string{"order", "code", "sold_at", "name", "mail"}

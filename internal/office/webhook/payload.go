@@ -2,9 +2,8 @@ package webhook
 
 import (
 	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/internal/document/orderjson"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/orderjson"
-	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
@@ -16,7 +15,7 @@ func newPayload(id string, n ordersummary.Notification, s ordersummary.Summary,
 	buyer person.Person) organizer.WebhookMessage {
 	order, layout := s.Source()
 	change := organizer.OrderChange{
-		Order:       orderjson.Order(report.Order{Order: order, Person: buyer}, s.Spec, layout),
+		Order:       orderjson.Order(&order, buyer, nil, s.Spec, layout),
 		RefundMinor: n.Amount.AmountMinor,
 	}
 	for _, number := range n.Tickets {

@@ -5,7 +5,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/report"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // Seat returns the seat of a ticket in a hold or an order.
@@ -39,15 +39,16 @@ func Ticket(o *holdfast.Order, t holdfast.Ticket, spec *eventspec.Spec, layout *
 	}
 }
 
-func orderTickets(o *report.Order, spec *eventspec.Spec, layout *eventspec.Layout) []organizer.OrderTicket {
+func orderTickets(o *holdfast.Order, holders map[holdfast.TransferID]person.Person, spec *eventspec.Spec,
+	layout *eventspec.Layout) []organizer.OrderTicket {
 	all := make([]organizer.OrderTicket, len(o.Tickets))
 	for i, t := range o.Tickets {
 		all[i] = organizer.OrderTicket{
-			Ticket:     Ticket(&o.Order, t, spec, layout),
+			Ticket:     Ticket(o, t, spec, layout),
 			Refunded:   t.Refunded,
 			PassedOn:   !t.Holder.IsZero(),
-			HolderName: o.Holders[t.Holder].Name,
-			HolderMail: o.Holders[t.Holder].Mail,
+			HolderName: holders[t.Holder].Name,
+			HolderMail: holders[t.Holder].Mail,
 			TaxBps:     t.TaxBps,
 			Amounts:    amounts(t.Amounts),
 		}

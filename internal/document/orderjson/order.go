@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/eventspec"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/ordersummary"
-	"github.com/holdfast-db/holdfast/internal/office/report"
 	"github.com/holdfast-db/holdfast/internal/protocol/apikey"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -63,14 +62,15 @@ func Basics(o *holdfast.Order, spec *eventspec.Spec, layout *eventspec.Layout) o
 	return out
 }
 
-// Order returns an order without its URL. It has the personal data that o has.
-func Order(o report.Order, spec *eventspec.Spec, layout *eventspec.Layout) organizer.Order {
+// Order returns an order without its URL. buyer, and holders, the friends who hold its tickets, may be zero.
+func Order(o *holdfast.Order, buyer person.Person, holders map[holdfast.TransferID]person.Person, spec *eventspec.Spec,
+	layout *eventspec.Layout) organizer.Order {
 	out := organizer.Order{
-		OrderBasics:      Basics(&o.Order, spec, layout),
-		Status:           o.DisplayState(),
+		OrderBasics:      Basics(o, spec, layout),
+		Status:           ordersummary.Status(o),
 		Buyer:            o.Buyer.String(),
-		Name:             o.Person.Name,
-		Mail:             o.Person.Mail,
+		Name:             buyer.Name,
+		Mail:             buyer.Mail,
 		Kind:             saleKindNames[o.SaleKind],
 		Cashier:          apikey.AuthorLabel(o.Cashier),
 		InvoiceDueMinor:  o.InvoiceDueMinor(),
@@ -78,8 +78,8 @@ func Order(o report.Order, spec *eventspec.Spec, layout *eventspec.Layout) organ
 		Attempt:          o.Attempt,
 		CapturedMinor:    o.Ledger.Captured,
 		ChargedBackMinor: o.Ledger.ChargedBack,
-		Tickets:          orderTickets(&o, spec, layout),
-		Ledger:           ledger(&o.Order),
+		Tickets:          orderTickets(o, holders, spec, layout),
+		Ledger:           ledger(o),
 		Shard:            o.LogPosition.Shard,
 		Index:            o.LogPosition.Index,
 	}
@@ -104,7 +104,7 @@ func Order(o report.Order, spec *eventspec.Spec, layout *eventspec.Layout) organ
 			Reference:   r.Reference,
 		})
 	}
-	for _, a := range o.Person.Answers.List(o.Seats) {
+	for _, a := range buyer.Answers.List(o.Seats) {
 		answer := organizer.Answer{Question: a.Question, Answer: a.Value}
 		if a.Seat != person.WholeOrder {
 			answer.Seat = layout.Label(a.Seat)
