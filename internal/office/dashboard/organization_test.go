@@ -98,7 +98,8 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 	if !strings.HasSuffix(svg.Header.Get("Content-Security-Policy"), "sandbox") {
 		t.Errorf("an SVG logo is served with %v", svg.Header)
 	}
-	visitor.get("/").want(200).lacks("City Theatre", "Rival Hall")
+	// The programme names both organizations, and has the look of neither.
+	visitor.get("/").want(200, "City Theatre", "Rival Hall").lacks("/static/logos/", "acme.example", "Hello, town.")
 	owner.saveProfile(nil, "remove_logo", "on").want(200, "Saved")
 	visitor.get("/static/logos/acme/old").want(404)
 }
