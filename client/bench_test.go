@@ -39,7 +39,10 @@ func floor(b *testing.B) (*testcluster.Cluster, holdfast.EventRef) {
 			}
 		}
 	})
-	b.Cleanup(func() { close(stop); clock.Wait() })
+	b.Cleanup(func() {
+		close(stop)
+		clock.Wait()
+	})
 	return cluster, event
 }
 
@@ -96,8 +99,10 @@ func BenchmarkBatches(b *testing.B) {
 			b.ResetTimer()
 			for range 4 {
 				all.Go(func() {
-					holds, releases := make([]command.Hold, size), make([]command.Release, size)
-					takes, gives := make([]command.Command, size), make([]command.Command, size)
+					holds := make([]command.Hold, size)
+					releases := make([]command.Release, size)
+					takes := make([]command.Command, size)
+					gives := make([]command.Command, size)
 					var results []conn.Result
 					selections := []command.SeatSelection{{Kind: command.SelectGeneral, Section: 1, Count: 1}}
 					for next.Add(uint64(2*size)) <= uint64(b.N+2*size) {

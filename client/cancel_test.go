@@ -327,10 +327,11 @@ func (q *cancellingCaller) runWaitingRoom() {
 		}
 		return results[0].Hold, nil
 	})
-	if err := q.Release(
+	err := q.Release(
 		q.t.Context(),
 		client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)},
-	); err != nil {
+	)
+	if err != nil {
 		q.t.Error(err)
 	}
 	q.plain("leave waitlist", event, func(ctx context.Context) error {
@@ -356,10 +357,11 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
 			return err
 		}
-		if lease, _ := query.LeaseEffects.DecodeAnswer(
+		lease, _ := query.LeaseEffects.DecodeAnswer(
 			reply.(*api.ReadAnswer).GetAnswer(),
 			query.Origin{},
-		); len(
+		)
+		if len(
 			lease.Effects,
 		) > 0 {
 			cancel()
@@ -369,7 +371,8 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 	}
 	spec := hall("paid", 10, 10)
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1"}
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
 	ask := query.LeaseRequest{Shard: event.Shard, Worker: "w", Sequence: 1, Account: "acct_1", Mode: holdfast.ModeTest,
 		Kinds: []holdfast.EffectKind{holdfast.EffectCapture}, Max: 1, Wait: 8 * time.Second}
 	leased := make(chan error)
@@ -378,13 +381,14 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
-	if _, err := c.BeginPayment(
+	_, err := c.BeginPayment(
 		t.Context(),
 		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Sell(
+	_, err = c.Sell(
 		t.Context(),
 		client.SellRequest{
 			Event:    event,
@@ -396,14 +400,16 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 			Mode:     holdfast.ModeTest,
 			Account:  "acct_1",
 		},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if err := <-leased; !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("the worker whose answer was lost got %v", err)
 	}
 	other := ask
-	other.Worker, other.Wait = "other", 0
+	other.Worker = "other"
+	other.Wait = 0
 	if lease, err := settlement.Lease(t.Context(), c, other); err != nil || len(lease.Effects) != 0 {
 		t.Errorf("another worker got %+v, %v", lease.Effects, err)
 	}

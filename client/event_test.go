@@ -14,7 +14,8 @@ import (
 
 func TestSaleOpensPausesAndCloses(t *testing.T) {
 	_, event, c := evening(t)
-	ctx, try := t.Context(), func() error {
+	ctx := t.Context()
+	try := func() error {
 		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
 		return err
 	}

@@ -43,7 +43,8 @@ func (bank) capture(key, payment string, amount holdfast.Money) {
 func Example_paymentProvider() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	ctx, provider := context.Background(), bank{}
+	ctx := context.Background()
+	provider := bank{}
 
 	// The organizer describes the event, with its fees, and opens the sale.
 	file, err := eventfile.Parse("jazz-night.yaml", []byte(jazzNight))
@@ -53,7 +54,8 @@ func Example_paymentProvider() {
 	event := cluster.LoadEvent(file.Spec)
 
 	// The shop holds two seats and asks what they cost. To confirm payments, it needs the settlement role.
-	shop, buyer := cluster.Client(identity.Settlement), holdfast.BuyerOf("customer 17")
+	shop := cluster.Client(identity.Settlement)
+	buyer := holdfast.BuyerOf("customer 17")
 	hold, err := shop.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer,
 		Selections: []client.Selection{client.Seats{"104/A/1", "104/A/2"}}})
 	if err != nil {

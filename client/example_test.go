@@ -44,7 +44,8 @@ func Example() {
 	concert := cluster.LoadEvent(file.Spec)
 
 	// A buyer asks for the best two adjacent seats. The price is now fixed, and the seats are reserved for a while.
-	shop, buyer := cluster.Client(identity.Settlement), holdfast.BuyerOf("customer 17")
+	shop := cluster.Client(identity.Settlement)
+	buyer := holdfast.BuyerOf("customer 17")
 	hold, err := shop.Hold(ctx, client.HoldRequest{Event: concert, Buyer: buyer,
 		Selections: []client.Selection{client.Best{Count: 2}}})
 	if err != nil {
@@ -84,7 +85,8 @@ func Example() {
 func ExampleClient_Hold_refused() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(concert)
+	c := cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	selections := []client.Selection{client.Seats{"stalls/A/5", "stalls/A/6"}}
@@ -113,7 +115,8 @@ func ExampleClient_Hold_refused() {
 func ExampleClient_Hold_lostAnswer() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(concert)
+	c := cluster.Client(identity.Operator)
 	ctx := context.Background()
 
 	cluster.DropReply(1)
@@ -136,7 +139,8 @@ func ExampleClient_Hold_lostAnswer() {
 func ExampleClient_Hold_idempotencyKey() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, ctx := cluster.LoadEvent(concert), context.Background()
+	event := cluster.LoadEvent(concert)
+	ctx := context.Background()
 
 	request := client.HoldRequest{
 		IdempotencyKey: "order form 17", Event: event, Buyer: holdfast.BuyerOf("ada"),
@@ -162,10 +166,12 @@ func ExampleClient_Hold_idempotencyKey() {
 
 // This example holds a parking space together with the tickets. Extras such as parking have their own stock.
 func ExampleExtra() {
-	cluster, spec := clienttest.New(clienttest.Config{}), concert
+	cluster := clienttest.New(clienttest.Config{})
+	spec := concert
 	defer cluster.Close()
 	spec.AddExtra("parking", 8_00, 40, 1)
-	event, c := cluster.LoadEvent(spec), cluster.Client(identity.Edge)
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client(identity.Edge)
 	for _, name := range []string{"praking", "parking"} {
 		hold, err := c.Hold(context.Background(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
 			Selections: []client.Selection{client.General{Count: 2}, client.Extra{Name: name, Count: 1}}})
@@ -183,9 +189,12 @@ func ExampleExtra() {
 // To change seats during a payment, cancel the payment and then call Swap. Use one idempotency key for both calls, so
 // that a late retry cannot cancel a newer payment by the same buyer.
 func ExampleClient_CancelPaymentBefore() {
-	cluster, ctx, buyer := clienttest.New(clienttest.Config{}), context.Background(), holdfast.BuyerID{1}
+	cluster := clienttest.New(clienttest.Config{})
+	ctx := context.Background()
+	buyer := holdfast.BuyerID{1}
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(concert)
+	c := cluster.Client(identity.Operator)
 	places := func(n int) []client.Selection { return []client.Selection{client.General{Count: n}} }
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: buyer, Selections: places(1)})
 	if err != nil {
@@ -222,11 +231,13 @@ func ExampleClient_CancelPaymentBefore() {
 
 // This example shows a buyer what two seats at 25.00 cost with a fee of 2.00 each, and how long they stay reserved.
 func ExampleClient_GetHold() {
-	ctx, spec := context.Background(), concert
+	ctx := context.Background()
+	spec := concert
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", FeePerUnitMinor: 2_00}
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	ref, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
+	ref := cluster.LoadEvent(spec)
+	c := cluster.Client(identity.Operator)
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: ref, Buyer: holdfast.BuyerOf("ada"),
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	if err != nil {

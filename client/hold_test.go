@@ -57,7 +57,10 @@ func must(t testing.TB, err error) {
 	}
 }
 
-var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
+var (
+	anna = holdfast.BuyerID{1}
+	bert = holdfast.BuyerID{2}
+)
 
 func hold(
 	t *testing.T,
@@ -90,10 +93,11 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	if h, err = c.Extend(ctx, ref); err != nil || h.Remaining != 7*time.Minute {
 		t.Fatalf("Extend returned %+v, %v", h, err)
 	}
-	if h, err = c.BeginPayment(
+	h, err = c.BeginPayment(
 		ctx,
 		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	); err != nil ||
+	)
+	if err != nil ||
 		h.Attempt != 1 {
 		t.Fatalf("BeginPayment returned %+v, %v", h, err)
 	}
@@ -121,7 +125,8 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	}
 	n := 0
 	for o, err := range c.Orders(ctx, event) {
-		if n++; err != nil || o.ID != h.ID.Order() {
+		n++
+		if err != nil || o.ID != h.ID.Order() {
 			t.Errorf("an order in the list: %+v, %v", o, err)
 		}
 	}
@@ -322,10 +327,11 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 		"too many seats in all":     slices.Repeat(wantSeats(make([]holdfast.SeatIndex, 60)...), 2),
 		"too many seats":            wantSeats(make([]holdfast.SeatIndex, 300)...),
 	} {
-		if _, err := c.Hold(
+		_, err := c.Hold(
 			t.Context(),
 			client.HoldRequest{Event: event, Buyer: anna, Selections: selections},
-		); !errors.Is(
+		)
+		if !errors.Is(
 			err,
 			holdfast.Invalid,
 		) {
@@ -341,7 +347,8 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 // command, and no seat may be given to two buyers.
 func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Shards: 2, Members: 3})
-	event, c := cluster.LoadEvent(hall("evening", 200, 10)), cluster.Client()
+	event := cluster.LoadEvent(hall("evening", 200, 10))
+	c := cluster.Client()
 	other := cluster.LoadEvent(hall("matinee", 200, 10))
 	if event.Shard == other.Shard {
 		t.Fatalf("two events on two shards are both on %d", event.Shard)
@@ -351,7 +358,9 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 	var callers sync.WaitGroup
 	for i := range 800 {
 		callers.Go(func() {
-			ref, side, seat := event, i%2, holdfast.SeatIndex(i/4)
+			ref := event
+			side := i % 2
+			seat := holdfast.SeatIndex(i / 4)
 			if side == 1 {
 				ref = other
 			}
@@ -388,10 +397,11 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 
 func TestSubmitBatchReturnsOneOutcomePerCommand(t *testing.T) {
 	_, event, c := evening(t)
-	first, second := &command.Hold{
+	first := &command.Hold{
 		Buyer:      anna,
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
-	}, &command.Hold{
+	}
+	second := &command.Hold{
 		Buyer:      bert,
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{1}}},
 	}
@@ -429,10 +439,11 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 	if err := <-ended; !errors.Is(err, holdfast.Unknown) {
 		t.Errorf("a call during Close returned %v", err)
 	}
-	if _, err := c.Hold(
+	_, err := c.Hold(
 		t.Context(),
 		client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)},
-	); !errors.Is(
+	)
+	if !errors.Is(
 		err,
 		holdfast.Unavailable,
 	) {
@@ -452,10 +463,11 @@ func TestReleaseDeletesHold(t *testing.T) {
 			t.Errorf("%d holds are left", n)
 		}
 	})
-	if err := c.Release(
+	err := c.Release(
 		t.Context(),
 		client.HoldRef{Event: event, Buyer: anna, Hold: h.ID},
-	); !errors.Is(
+	)
+	if !errors.Is(
 		err,
 		holdfast.HoldReleased,
 	) {

@@ -35,7 +35,8 @@ func (s *script) Stream(req *api.ReadRequest, stream grpc.ServerStreamingServer[
 	s.froms = append(s.froms, uint64(q.(*query.WatchRequest).From))
 	var play []*api.ReadAnswer
 	if len(s.plays) > 0 {
-		play, s.plays = s.plays[0], s.plays[1:]
+		play = s.plays[0]
+		s.plays = s.plays[1:]
 	}
 	s.mu.Unlock()
 	for _, changes := range play {
@@ -74,7 +75,8 @@ func TestWatchRevisionsNeverDecrease(t *testing.T) {
 		// A member that no longer has the changes after revision 9 sends the full state.
 		{cut(12)},
 	}}
-	pipe, server := bufconn.Listen(1<<16), grpc.NewServer()
+	pipe := bufconn.Listen(1 << 16)
+	server := grpc.NewServer()
 	api.RegisterReadsServer(server, s)
 	api.RegisterClusterServer(server, s)
 	go func() { _ = server.Serve(pipe) }()

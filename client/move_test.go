@@ -63,7 +63,8 @@ func TestPutPictureFollowsAMovedEvent(t *testing.T) {
 		t.Cleanup(func() { c.Close() })
 		return c
 	}
-	ctx, picture := t.Context(), []byte("\xFF\xD8\xFF picture")
+	ctx := t.Context()
+	picture := []byte("\xFF\xD8\xFF picture")
 	spec := eventspec.Spec{Name: "final", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}}}
 	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 1600, Height: 900}

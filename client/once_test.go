@@ -12,7 +12,8 @@ import (
 func TestPaymentIsCancelledOnce(t *testing.T) {
 	cluster, event, _ := evening(t)
 	c := cluster.Client()
-	h, ctx := hold(t, c, event, holdfast.BuyerID{1}, 0), t.Context()
+	h := hold(t, c, event, holdfast.BuyerID{1}, 0)
+	ctx := t.Context()
 	ref := client.HoldRef{IdempotencyKey: "again", Event: event, Buyer: h.Buyer, Hold: h.ID}
 	pay := func(attempt holdfast.Attempt, key string) {
 		_, err := c.BeginPayment(

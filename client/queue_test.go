@@ -21,7 +21,8 @@ import (
 // joined adds one visitor per name to the queue, all in one batch, and returns their queue entries.
 func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...string) []queue.EntryRef {
 	t.Helper()
-	entries, leaves := make([]queue.EntryRef, len(names)), make([]draw.Hash, len(names))
+	entries := make([]queue.EntryRef, len(names))
+	leaves := make([]draw.Hash, len(names))
 	for i, name := range names {
 		entries[i] = queue.EntryRef{Event: event, Key: sha256.Sum256([]byte(name))}
 		leaves[i] = draw.Leaf(event.ID, entries[i].Key)
@@ -31,34 +32,40 @@ func joined(t *testing.T, c *client.Client, event holdfast.EventRef, names ...st
 		t.Fatalf("JoinBatch returned %+v, %v", first.LogPosition, err)
 	}
 	for i := range entries {
-		entries[i].Number, entries[i].Path = first.QueueNumber+holdfast.QueueNumber(i), draw.Path(leaves, i)
+		entries[i].Number = first.QueueNumber + holdfast.QueueNumber(i)
+		entries[i].Path = draw.Path(leaves, i)
 	}
 	return entries
 }
 
 // openQueue starts a test cluster with one event, whose queue has no schedule and is already open.
 func openQueue(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.Client) {
-	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10)
+	cluster := testcluster.New(t, testcluster.Config{})
+	spec := hall("evening", 10, 10)
 	spec.Queue = eventspec.QueueRules{Enabled: true}
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
 	must(t, queue.Open(t.Context(), c, event))
 	return cluster, event, c
 }
 
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *testcluster.Cluster) eventspec.Spec {
-	spec, at := hall(
+	spec := hall(
 		"evening",
 		10,
 		10,
-	), func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
+	)
+	at := func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
 }
 
 func TestQueueEntryLeadsToOrder(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx, start := cluster.Client(), t.Context(), cluster.Wall()
+	c := cluster.Client()
+	ctx := t.Context()
+	start := cluster.Wall()
 	applied, err := eventplan.Put(ctx, c, queuedSpec(cluster))
 	must(t, err)
 	event := applied.EventRef
@@ -105,13 +112,15 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		t.Errorf("starting a session before the call returned %v, %+v", err, refused.Entry)
 	}
 	cluster.AdvanceQueue(event, 3)
-	first, front := entries[0], holdfast.QueuePosition(3)
+	first := entries[0]
+	front := holdfast.QueuePosition(3)
 	for _, p := range entries {
 		at, err := draw.VerifyEntry(record, p.Number, p.Key, p.Path)
 		must(t, err)
 		// Find the entry with the lowest position. This need not be 0, because the draw can leave positions empty.
 		if at < front {
-			first, front = p, at
+			first = p
+			front = at
 		}
 	}
 	turn, err := queue.StartSession(ctx, c, first)
@@ -222,7 +231,8 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 		if err != nil || changes.Queue == nil {
 			t.Fatalf("%+v, %v", changes, err)
 		}
-		switch states = append(states, changes.Queue.State); {
+		states = append(states, changes.Queue.State)
+		switch {
 		case changes.Full:
 			joined(t, c, event, "ann", "bob")
 		case changes.Queue.State == holdfast.QueueOpen:
@@ -241,7 +251,9 @@ func TestWatchIncludesQueueSummary(t *testing.T) {
 
 func TestFrontendKeysArePublished(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx, now := cluster.Client(), t.Context(), cluster.Wall()
+	c := cluster.Client()
+	ctx := t.Context()
+	now := cluster.Wall()
 	key := holdfast.FrontendKey{
 		Frontend:    "front-1",
 		Public:      [32]byte{7},
@@ -257,12 +269,14 @@ func TestFrontendKeysArePublished(t *testing.T) {
 	}
 	cluster.SetWall(now.Add(2 * time.Hour))
 	next := key
-	next.Public, next.NotAfterMs = [32]byte{8}, now.Add(3*time.Hour).UnixMilli()
+	next.Public = [32]byte{8}
+	next.NotAfterMs = now.Add(3 * time.Hour).UnixMilli()
 	must(t, admin.Of(c).PutKey(ctx, next))
 	if keys, err := admin.Of(c).Keys(ctx, client.AllowStale()); err != nil || len(keys) != 1 || keys[0] != next {
 		t.Errorf("after the first key has expired: %+v, %v", keys, err)
 	}
-	if key.Frontend = ""; !errors.Is(admin.Of(c).PutKey(ctx, key), holdfast.Invalid) {
+	key.Frontend = ""
+	if !errors.Is(admin.Of(c).PutKey(ctx, key), holdfast.Invalid) {
 		t.Error("an empty key was published")
 	}
 }

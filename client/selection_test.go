@@ -32,10 +32,12 @@ func wantInvalid(t *testing.T, err error, field, text string) {
 }
 
 func TestBestWithoutSectionOrTierLooksEverywhere(t *testing.T) {
-	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 1, 10)
+	cluster := testcluster.New(t, testcluster.Config{})
+	spec := hall("evening", 1, 10)
 	spec.Sections[1] = eventspec.Section{Name: "balcony", Tier: eventspec.TierOf(1),
 		Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 19}}}
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
 	h, err := c.Hold(t.Context(), holdOf(event, 1, client.Best{Count: 2}))
 	if err != nil || len(h.Seats) != 2 || h.Seats[1] != h.Seats[0]+1 || h.Amount.AmountMinor != 2000 {
 		t.Errorf("got %v for %v, %v", h.Seats, h.Amount, err)
@@ -43,11 +45,13 @@ func TestBestWithoutSectionOrTierLooksEverywhere(t *testing.T) {
 }
 
 func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
-	cluster, spec := testcluster.New(t, testcluster.Config{}), hall("evening", 4, 10)
+	cluster := testcluster.New(t, testcluster.Config{})
+	spec := hall("evening", 4, 10)
 	spec.Sections[1] = eventspec.Section{Name: "balcony", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{
 		{Label: "A", First: 1, Seats: 1}, {Label: "B", First: 1, Seats: 1},
 		{Label: "C", First: 1, Seats: 1, Tier: eventspec.TierOf(1)}}}
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
 	for i, want := range []struct {
 		best  client.Best
 		seats []holdfast.SeatIndex // none if the request is refused
@@ -57,9 +61,10 @@ func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
 		{client.Best{Count: 2, Section: "balcony", AllowSplit: true}, []holdfast.SeatIndex{4, 5}},
 	} {
 		h, err := c.Hold(t.Context(), holdOf(event, byte(1+i), want.best))
-		if _, refused := errors.AsType[*holdfast.Refusal](
+		_, refused := errors.AsType[*holdfast.Refusal](
 			err,
-		); !slices.Equal(h.Seats, want.seats) ||
+		)
+		if !slices.Equal(h.Seats, want.seats) ||
 			refused != (want.seats == nil) {
 			t.Errorf("%+v got %v, %v", want.best, h.Seats, err)
 		}
@@ -69,16 +74,20 @@ func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
 func TestZeroValuesAreRefused(t *testing.T) {
 	_, event, c := evening(t)
 	ctx := t.Context()
-	hold := func(r client.HoldRequest) error { _, err := c.Hold(ctx, r); return err }
+	hold := func(r client.HoldRequest) error {
+		_, err := c.Hold(ctx, r)
+		return err
+	}
 	wantInvalid(t, hold(holdOf(event, 0, client.Best{Count: 1})), "buyer", "")
 	wantInvalid(t, hold(holdOf(event, 1)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, nil)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.Best{})), "count", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
-	if _, err := c.Sell(
+	_, err := c.Sell(
 		ctx,
 		client.SellRequest{Event: event, Hold: holdfast.HoldID{1}},
-	); !errors.Is(
+	)
+	if !errors.Is(
 		err,
 		holdfast.Invalid,
 	) {
@@ -88,7 +97,10 @@ func TestZeroValuesAreRefused(t *testing.T) {
 
 func TestUnknownNamesListTheValidOnes(t *testing.T) {
 	_, event, c := evening(t)
-	hold := func(s client.Selection) error { _, err := c.Hold(t.Context(), holdOf(event, 1, s)); return err }
+	hold := func(s client.Selection) error {
+		_, err := c.Hold(t.Context(), holdOf(event, 1, s))
+		return err
+	}
 	wantInvalid(t, hold(client.Best{Count: 1, Tier: "gold"}), "tier", `"seat", "floor"`)
 	wantInvalid(t, hold(client.Best{Count: 1, Section: "pit"}), "section", `"stalls", "floor"`)
 	wantInvalid(t, hold(client.General{Count: 1, Section: "stalls"}), "section", `"floor"`)
@@ -130,13 +142,17 @@ func TestNamesCostOneReadForEachVersionOfTheEvent(t *testing.T) {
 
 // Another client edits the event, so that the cached names stand for other seats.
 func TestNamesFollowEdits(t *testing.T) {
-	cluster, spec, ctx := testcluster.New(t, testcluster.Config{}), hall("evening", 10, 10), t.Context()
+	cluster := testcluster.New(t, testcluster.Config{})
+	spec := hall("evening", 10, 10)
+	ctx := t.Context()
 	seat := func(name string, position uint32) eventspec.Allocation {
 		return eventspec.Allocation{Name: name, Spans: []eventspec.Span{{First: position, Last: position}}}
 	}
 	spec.Allocations = []eventspec.Allocation{seat("press", 0), seat("sponsor", 9)}
 	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
-	event, c, organizer := cluster.LoadEvent(spec), cluster.Client(), cluster.Client()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
+	organizer := cluster.Client()
 	edit := func() {
 		t.Helper()
 		_, err := eventplan.Put(ctx, organizer, spec)
@@ -150,7 +166,8 @@ func TestNamesFollowEdits(t *testing.T) {
 	slices.Reverse(spec.Allocations)
 	edit()
 	press := holdOf(event, 2, client.Best{Count: 1})
-	press.Allocation, press.IdempotencyKey = "press", "a key that the outdated try must not use up"
+	press.Allocation = "press"
+	press.IdempotencyKey = "a key that the outdated try must not use up"
 	if h, err := c.Hold(ctx, press); err != nil || !slices.Equal(h.Seats, []holdfast.SeatIndex{0}) {
 		t.Errorf("the press got %v, %v", h.Seats, err)
 	}
@@ -188,7 +205,9 @@ func TestNamesFollowEdits(t *testing.T) {
 
 func TestOneTargetMatchesEverythingThatDoesNotExist(t *testing.T) {
 	_, event, c := evening(t)
-	ctx, id, noEvent := t.Context(), holdfast.HoldID{1}, holdfast.EventRef{ID: 99, Shard: event.Shard}
+	ctx := t.Context()
+	id := holdfast.HoldID{1}
+	noEvent := holdfast.EventRef{ID: 99, Shard: event.Shard}
 	errOf := func(_ any, err error) error { return err }
 	for call, err := range map[string]error{
 		"Event by name": errOf(c.Event(ctx, client.Named("none"))),

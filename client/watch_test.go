@@ -82,7 +82,8 @@ func TestWatchEndsWithContext(t *testing.T) {
 	defer cancel()
 	var last error
 	for changes, err := range c.Watch(ctx, event, 0) {
-		if last = err; changes.Full {
+		last = err
+		if changes.Full {
 			cancel()
 		}
 	}

@@ -13,13 +13,14 @@ import (
 
 func TestAWishIsHeldOrAnsweredWithChoices(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	event, c := cluster.LoadEvent(eventspec.Spec{Name: "evening", Currency: "eur",
+	event := cluster.LoadEvent(eventspec.Spec{Name: "evening", Currency: "eur",
 		Tiers:        []eventspec.Tier{{Name: "front", PriceMinor: 5000}, {Name: "back", PriceMinor: 3000}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeePerUnitMinor: 200},
 		Sections: []eventspec.Section{
 			{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2}}},
 			{Name: "circle", Tier: eventspec.TierOf(1), Rows: []eventspec.Row{{Label: "B", First: 1, Seats: 2}}}},
-	}), cluster.Client()
+	})
+	c := cluster.Client()
 
 	// The highest price includes the fee.
 	wish := client.Wish{Count: 2, Sections: []string{"Stalls", ""}, PriceMaxMinor: 5000}

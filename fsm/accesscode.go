@@ -112,7 +112,8 @@ func compareCodes(a, b holdfast.AccessCode) int { return slices.Compare(a[:], b[
 // chooseCodeSeats applies an access code that is valid only for certain seats: a request for any n seats gets the first
 // free ones among them. It returns false if there are too few.
 func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Request) bool {
-	allowed, toPick := m.state.accessCodes.At(codeSlot).Seats, 0
+	allowed := m.state.accessCodes.At(codeSlot).Seats
+	toPick := 0
 	if len(allowed) == 0 || seating.SelectedTickets(request.Selections) == 0 {
 		return true
 	}
@@ -132,7 +133,8 @@ func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Re
 		if free := e.units.State(u) == holdfast.Free ||
 			slices.Contains(request.CurrentUnits, u); toPick > 0 && free &&
 			!slices.Contains(seats, u) {
-			seats, toPick = append(seats, u), toPick-1
+			seats = append(seats, u)
+			toPick = toPick - 1
 		}
 	}
 	request.Selections = append(
@@ -196,7 +198,8 @@ func (m *Machine) accessCodeOf(holdSlot uint32) uint32 {
 // before, it no longer counts towards that code's usage limit.
 func (m *Machine) useAccessCode(codeSlot, holdSlot uint32) {
 	h := m.state.holds.Edit(holdSlot)
-	if h.UsesCode = codeSlot != 0; h.UsesCode {
+	h.UsesCode = codeSlot != 0
+	if h.UsesCode {
 		m.state.accessCodes.Use(codeSlot, h.ID)
 	} else {
 		m.state.accessCodes.Release(h.ID)

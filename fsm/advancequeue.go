@@ -190,10 +190,13 @@ func (m *Machine) advanceQueue(c *command.AdvanceQueue) holdfast.Outcome {
 		return holdfast.QueuePaused
 	}
 
-	q, rules := e.queue, e.queueRules()
+	q := e.queue
+	rules := e.queueRules()
 	q.admission.expireTurns(m.state.clock, rules.CallMs)
 	m.refillRateCredit(q, &rules)
-	q.admission.target, q.admission.holdP90Ms, q.admission.providerPerMinute = c.Target, c.HoldP90Ms, c.ProviderPerMinute
+	q.admission.target = c.Target
+	q.admission.holdP90Ms = c.HoldP90Ms
+	q.admission.providerPerMinute = c.ProviderPerMinute
 	n, limitedBy := m.countCallable(e, &rules, c)
 	if q.admission.limitedBy != limitedBy {
 		q.admission.limitedBy = limitedBy
@@ -236,14 +239,17 @@ func (m *Machine) countCallable(
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)
 	public := e.units.OnSale()
-	free, sessions := public[holdfast.Free], q.entriesByState[holdfast.EntryAdmitted]
+	free := public[holdfast.Free]
+	sessions := q.entriesByState[holdfast.EntryAdmitted]
 	showUpRate := max(q.admission.showUpRate, averageUnit/16) // call at most 16 visitors for each free place
 	expected := showUpRate.scale(q.recentlyCalled(m.state.clock, rules.CallMs))
 
-	n, limitedBy := c.Count, c.LimitedBy
+	n := c.Count
+	limitedBy := c.LimitedBy
 	limit := func(calls uint32, by holdfast.LimitedBy) {
 		if calls < n {
-			n, limitedBy = calls, by
+			n = calls
+			limitedBy = by
 		}
 	}
 	// callsToFill returns how many calls bring enough visitors to fill the places that are not taken.
@@ -294,6 +300,7 @@ func (m *Machine) updateTurnClock(e *event) {
 		for i := range calls {
 			calls[i].calledAt += m.state.clock - min(q.timersPausedAt, m.state.clock)
 		}
-		q.admission.calledGroups, q.timersPausedAt = calls, 0
+		q.admission.calledGroups = calls
+		q.timersPausedAt = 0
 	}
 }

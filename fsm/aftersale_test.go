@@ -35,7 +35,8 @@ func (s *shard) paidOrder(ref string, seats ...holdfast.SeatIndex) holdfast.Orde
 // finishEffects reports all due outbox work, such as refunds and mails, as done. It returns the amount refunded for
 // each payment, and the number of mails for each reason.
 func (s *shard) finishEffects() (refunds map[string]int64, mails map[holdfast.NotificationReason]int) {
-	refunds, mails = map[string]int64{}, map[holdfast.NotificationReason]int{}
+	refunds = map[string]int64{}
+	mails = map[holdfast.NotificationReason]int{}
 	for {
 		var acks []command.Command
 		s.m.DueEffects(1000, func(x holdfast.Effect) bool {
@@ -260,7 +261,8 @@ func TestCancellationWaitsForTheWorkers(t *testing.T) {
 func TestPostponementInformsAndLetsBuyersReturn(t *testing.T) {
 	s := newCheckout(t, dated)
 	s.compareWithRestored()
-	early, late := s.paidOrder("early", 0), s.paidOrder("late", 1)
+	early := s.paidOrder("early", 0)
+	late := s.paidOrder("late", 1)
 	s.must(holdfast.OK, postponeTo(2*day, s.m.WallMs()+10_000))
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = "No reason for a mail" })
 	s.must(holdfast.OK, &command.ReturnOrder{Order: early})
@@ -293,7 +295,8 @@ func twoSeatHall(spec *eventspec.Spec) {
 	spec.Sections = []eventspec.Section{
 		{Name: "box", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 2}}},
 	}
-	spec.Allocations, spec.WaitlistOfferMs = nil, 2000
+	spec.Allocations = nil
+	spec.WaitlistOfferMs = 2000
 }
 
 func TestWaitlistWithoutAQueue(t *testing.T) {
@@ -302,7 +305,9 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 	s.idsNameShard = true
 	s.must(holdfast.WaitlistNotNeeded, s.joinByMail(2, 2))
 	order := s.paidOrder("pi_1", 0, 1)
-	first, second, third := s.joinByMail(4, 2), s.joinByMail(3, 2), s.joinByMail(2, 2)
+	first := s.joinByMail(4, 2)
+	second := s.joinByMail(3, 2)
+	third := s.joinByMail(2, 2)
 	first.IdempotencyKey = holdfast.IdempotencyKey{1}
 	s.entry(0, first, second, third)
 	again := s.joinByMail(4, 2)
@@ -333,17 +338,20 @@ func TestWaitlistWithoutAQueue(t *testing.T) {
 // After any sequence of commands, cancelling the event must leave no money, holds or waitlist email addresses behind.
 func TestRandomSaleEndsInCancellation(t *testing.T) {
 	for seed := range uint64(10) {
-		r, s := rand.New(rand.NewPCG(seed, 1)), newCheckout(t, twoSeatHall)
+		r := rand.New(rand.NewPCG(seed, 1))
+		s := newCheckout(t, twoSeatHall)
 		s.compareWithRestored()
 		holds := []holdfast.HoldID{{1}}
 		for step := range 150 {
-			buyer, seat := byte(1+r.IntN(4)), holdfast.SeatIndex(r.IntN(2))
+			buyer := byte(1 + r.IntN(4))
+			seat := holdfast.SeatIndex(r.IntN(2))
 			id := holds[r.IntN(len(holds))]
 			if slot := s.m.event(theEvent).units.Owner(seat); slot != 0 && r.IntN(4) > 0 {
 				id = s.m.state.holds.At(slot).ID
 			}
 			h, _ := s.m.Hold(id)
-			amount, join := eur(h.Amount.AmountMinor), s.joinByMail(buyer, byte(1+r.IntN(2)))
+			amount := eur(h.Amount.AmountMinor)
+			join := s.joinByMail(buyer, byte(1+r.IntN(2)))
 			all := []command.Command{join, wantSeats(buyer, seat), moveSeat(id.Order(), seat, 1-seat),
 				&command.LeaveWaitlist{Buyer: buyerNo(buyer)}, &command.ClaimOffer{Hold: id, Buyer: buyerNo(buyer)},
 				&command.Release{Hold: id, Buyer: h.Buyer}, &command.ErasePerson{Hold: id},
@@ -351,7 +359,8 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 				paidBy(command.Result{Hold: id, Amount: amount}, 1, fmt.Sprint("pi_", step)),
 				&command.Refund{Order: id.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true}}
 			c := all[r.IntN(len(all))]
-			if s.entry(100, c); c == command.Command(join) {
+			s.entry(100, c)
+			if c == command.Command(join) {
 				holds = append(holds, join.Offer)
 			}
 		}
@@ -366,7 +375,8 @@ func TestRandomSaleEndsInCancellation(t *testing.T) {
 func TestWaitlistBesideAQueue(t *testing.T) {
 	s := newSale(t, twoSeatHall, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	s.compareWithRestored()
-	key, both := holdfast.QueueKey{0: 1, 15: 1}, []holdfast.SeatIndex{0, 1}
+	key := holdfast.QueueKey{0: 1, 15: 1}
+	both := []holdfast.SeatIndex{0, 1}
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.must(holdfast.OK, &command.JoinBatch{Count: 1, Root: draw.Root([]draw.Hash{draw.Leaf(theEvent, key)})})
 	s.must(holdfast.OK, &command.Draw{})
@@ -374,7 +384,8 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 	// waiting for those seats.
 	s.must(holdfast.SessionRequired, s.joinByMail(2, 2))
 	s.must(holdfast.OK, &command.Block{Seats: both})
-	late, queued := s.joinByMail(2, 2), s.joinByMail(1, 2)
+	late := s.joinByMail(2, 2)
+	queued := s.joinByMail(1, 2)
 	queued.WithoutEntry = false
 	s.entry(0, late, queued)
 
@@ -389,7 +400,8 @@ func TestWaitlistBesideAQueue(t *testing.T) {
 
 func TestWaitlistOutlivesItsPhase(t *testing.T) {
 	s := newShard(t)
-	spec, both := hall(), []holdfast.SeatIndex{0, 1}
+	spec := hall()
+	both := []holdfast.SeatIndex{0, 1}
 	twoSeatHall(&spec)
 	spec.Phases = []eventspec.Phase{
 		{Name: "first", Opens: eventspec.LocalTime{UnixMs: 1}, Closes: eventspec.LocalTime{UnixMs: 10_000}},

@@ -55,7 +55,8 @@ var machineAnswers = query.Table(
 		}
 		if h.State == holdfast.HoldHeld {
 			if quote := m.quoteFor(c, q.Hold, holdfast.PromoCode{}); quote.Mode != 0 {
-				h.Quote, h.HasPerson = &quote, m.findPerson(q.Hold) != 0
+				h.Quote = &quote
+				h.HasPerson = m.findPerson(q.Hold) != 0
 			}
 		} else if slot := m.findAttempt(q.Hold, h.Attempt); slot != 0 {
 			h.Payment = string(m.state.payments.At(slot).ref())
@@ -130,7 +131,8 @@ var machineAnswers = query.Table(
 		}),
 	query.Answer(query.Visitor, func(m *Machine, c *query.Call, q query.VisitorRequest) (holdfast.Visitor, error) {
 		v, ok := m.Visitor(c.Event, q.Buyer)
-		v.SessionRemaining, v.SessionLimitRemaining = c.Left(v.SessionRemaining), c.Left(v.SessionLimitRemaining)
+		v.SessionRemaining = c.Left(v.SessionRemaining)
+		v.SessionLimitRemaining = c.Left(v.SessionLimitRemaining)
 		return v, found(ok, "visitor", q.Buyer)
 	}),
 	query.Answer(query.Move, func(m *Machine, _ *query.Call, q query.MoveRequest) (query.MoveState, error) {
@@ -235,7 +237,8 @@ var viewAnswers = query.Table(
 			s := &sv.state
 			page := holdfast.EventPayments{WallClock: holdfast.WallTime(s.wallMs), Suspended: s.pausedAfterRestore,
 				Currency: sv.event(c.Event).spec.Currency, Ledger: s.eventLedger(sv.event(c.Event))}
-			page.Cluster, page.RestoreEpoch = c.Cluster, s.restoreEpoch
+			page.Cluster = c.Cluster
+			page.RestoreEpoch = s.restoreEpoch
 			return query.InPages(sv.Payments(c.Event), paymentsPerPage, nil, func(part []holdfast.Payment) error {
 				page.Payments = part
 				return send(page)
@@ -278,7 +281,8 @@ func (m *Machine) quoteFor(c *query.Call, hold holdfast.HoldID, promo holdfast.P
 	if outcome != holdfast.OK {
 		quote.Refused = outcome
 	}
-	quote.Cluster, quote.RestoreEpoch = c.Cluster, m.state.restoreEpoch
+	quote.Cluster = c.Cluster
+	quote.RestoreEpoch = m.state.restoreEpoch
 	return quote
 }
 

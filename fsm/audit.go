@@ -62,7 +62,8 @@ func (m *Machine) undoCommand(cmd []byte) []byte {
 // queueSetting returns a command that would undo the given change, by restoring the value that the queue has now. It
 // returns nil if the change cannot be undone.
 func (e *event) queueSetting(change holdfast.QueueChange) command.Command {
-	switch q := e.queue; change {
+	q := e.queue
+	switch change {
 	case holdfast.QueueMessage:
 		return &command.SetQueue{Change: change, Message: e.activity.Message}
 	case holdfast.QueuePause, holdfast.QueueResume:

@@ -18,7 +18,8 @@ func (s *shard) authored(authors []string, cmds ...command.Command) {
 	b := command.BeginEntry(nil)
 	var all []command.AuthorRange
 	for i, c := range cmds {
-		c.Head().ID, c.Head().Event = s.newID(30_000), theEvent
+		c.Head().ID = s.newID(30_000)
+		c.Head().Event = theEvent
 		b = command.Append(b, c)
 		all = append(all, command.AuthorRange{FirstCommand: uint32(i), Author: authors[i]})
 	}
@@ -47,7 +48,8 @@ func TestAuditLogHasAuthorAndStateBefore(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.Queue.Enabled = true })
 	equal(t, "records without authors", len(s.m.state.audit.Records()), 0)
 	renamed := hall()
-	renamed.Queue.Enabled, renamed.Title = true, "New"
+	renamed.Queue.Enabled = true
+	renamed.Title = "New"
 	other := renamed
 	other.Title = "Other"
 	secret := holdfast.QueueSecret{1, 2, 3}
@@ -150,9 +152,10 @@ func TestAuditLogIsBounded(t *testing.T) {
 	for range 20 {
 		l.Add(&auditlog.Record{Command: make([]byte, holdfast.SpecBytesMax)})
 	}
-	if n := len(
+	n := len(
 		view.Records(),
-	); n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax ||
+	)
+	if n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax ||
 		view.Records()[0].Index != first {
 		t.Errorf("%d records, the first %d", n, first)
 	}

@@ -66,7 +66,8 @@ func (c *crowd) add(cmd command.Command) {
 		c.packing = command.BeginEntry(nil)
 	}
 	c.packing = command.Append(c.packing, cmd)
-	if c.packed++; c.packed == benchEntry {
+	c.packed++
+	if c.packed == benchEntry {
 		c.finish()
 	}
 }
@@ -101,8 +102,10 @@ func arena() eventspec.Spec {
 // open creates a state machine with an event on sale, and advances its clock to the start time that newCrowd uses.
 func open(b *testing.B) *Machine {
 	m := New(Config{})
-	put, sale := &command.PutEvent{Spec: arena()}, &command.SetSale{State: holdfast.SaleOpen}
-	put.Event, sale.Event = theEvent, theEvent
+	put := &command.PutEvent{Spec: arena()}
+	sale := &command.SetSale{State: holdfast.SaleOpen}
+	put.Event = theEvent
+	sale.Event = theEvent
 	sale.ID = holdfast.CommandID{15: 1}
 	out := command.Output{WantResults: true}
 	m.Apply(1, command.FinishEntry(command.Append(command.Append(command.BeginEntry(nil), put), sale), 0, 0, 2), &out)
@@ -117,9 +120,11 @@ func (c *crowd) run(b *testing.B, from int, answer bool) {
 	c.finish()
 	out := command.Output{WantResults: answer}
 	var m *Machine
-	commands, at := 0, len(c.entries)
+	commands := 0
+	at := len(c.entries)
 	var before, after runtime.MemStats
-	mallocs, cpu := uint64(0), int64(0)
+	mallocs := uint64(0)
+	cpu := int64(0)
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	b.ResetTimer()
@@ -220,11 +225,13 @@ func BenchmarkApplyBest(b *testing.B) {
 func BenchmarkApplySell(b *testing.B) {
 	c := newCrowd()
 	const n = 250_000
-	holds, buyers := make([]holdfast.HoldID, n), make([]holdfast.BuyerID, n)
+	holds := make([]holdfast.HoldID, n)
+	buyers := make([]holdfast.BuyerID, n)
 	amount := func(i int) holdfast.Money { return eur([]int64{5000, 3000}[i/(benchSeats/256)%2]) }
 	for i := range n {
 		id := c.newID()
-		holds[i], buyers[i] = holdfast.HoldID(id), c.newBuyer()
+		holds[i] = holdfast.HoldID(id)
+		buyers[i] = c.newBuyer()
 		c.add(
 			&command.Hold{
 				Header: command.Header{ID: id},
@@ -312,7 +319,9 @@ func BenchmarkHeap(b *testing.B) {
 	for range b.N {
 		held := make([]command.Release, 0, holds)
 		empty := heap()
-		m, c, out := open(b), newCrowd(), command.Output{WantResults: true}
+		m := open(b)
+		c := newCrowd()
+		out := command.Output{WantResults: true}
 		c.step = 1_000_000 / (second / benchEntry)
 		c.validMs = uint32((holdfast.CommandValidityMax - holdfast.ClockDeltaMax).Milliseconds())
 		apply := func() {

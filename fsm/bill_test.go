@@ -16,7 +16,8 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	equal(t, "bytes of a ticket", unsafe.Sizeof(ticketRecord{}), 64)
 	equal(t, "bytes of a ledger entry", unsafe.Sizeof(entryRecord{}), 136)
 	s := newSale(t)
-	plain, refunded := s.order(0, "pi_plain"), s.order(1, "pi_refunded")
+	plain := s.order(0, "pi_plain")
+	refunded := s.order(1, "pi_refunded")
 	equal(t, "totals stored for orders that cost the sum of their seats", s.m.state.orderDetails.Len(), 0)
 
 	s.must(

@@ -8,7 +8,8 @@ import (
 // block takes free units off sale, or puts blocked ones back on sale. It changes all of them or none. Units that are
 // already in the target state are skipped without an error.
 func (m *Machine) block(c *command.Block) holdfast.Outcome {
-	from, to := holdfast.Free, holdfast.Blocked
+	from := holdfast.Free
+	to := holdfast.Blocked
 	if c.Unblock {
 		from, to = to, from
 	}
@@ -40,7 +41,8 @@ func (m *Machine) block(c *command.Block) holdfast.Outcome {
 }
 
 func (m *Machine) fillBlockResult(c *command.Block, o holdfast.Outcome) {
-	e, r := m.event(c.Event), &m.output.result
+	e := m.event(c.Event)
+	r := &m.output.result
 	if o != holdfast.SeatTaken || e == nil {
 		return
 	}

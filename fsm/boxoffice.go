@@ -18,7 +18,8 @@ import (
 
 // staffHold gives a new or an open staff hold the selected seats and price types, and the full time of a hold.
 func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
-	id, e := staffHoldID(c), m.event(c.Event)
+	id := staffHoldID(c)
+	e := m.event(c.Event)
 	if c.Hold.IsZero() && m.findHold(id) != 0 {
 		return holdfast.CommandExpired
 	}
@@ -36,7 +37,8 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 		slices.ContainsFunc(c.Types, unknownType) {
 		return holdfast.SelectionInvalid
 	}
-	slot, buyerSlot := uint32(0), m.findBuyer(e, id.StaffBuyer())
+	slot := uint32(0)
+	buyerSlot := m.findBuyer(e, id.StaffBuyer())
 	if !c.Hold.IsZero() {
 		var outcome holdfast.Outcome
 		if slot, outcome = m.findEventHold(e, id); outcome == holdfast.OK {
@@ -51,7 +53,9 @@ func (m *Machine) staffHold(c *command.StaffHold) holdfast.Outcome {
 	if outcome := m.picker.Pick(&e.units, &request); outcome != holdfast.OK {
 		return outcome
 	}
-	p.units, p.code, p.tickets = m.picker.Units, p.oldCode, uint32(tickets)
+	p.units = m.picker.Units
+	p.code = p.oldCode
+	p.tickets = uint32(tickets)
 	clear(p.types[copy(p.types[:], c.Types):])
 	m.pricePlan(e)
 
@@ -122,7 +126,8 @@ const cashiersMax = 1000
 func (e *event) cashierNumber(author string) uint16 {
 	i := slices.Index(e.life.Cashiers, author)
 	if i < 0 && author != "" && len(e.life.Cashiers) < cashiersMax {
-		i, e.life.Cashiers = len(e.life.Cashiers), append(slices.Clip(e.life.Cashiers), strings.Clone(author))
+		i = len(e.life.Cashiers)
+		e.life.Cashiers = append(slices.Clip(e.life.Cashiers), strings.Clone(author))
 	}
 	return uint16(i + 1)
 }
@@ -185,7 +190,8 @@ func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64]
 			if minor <= 0 || entry.Kind != holdfast.LedgerRefund && entry.Kind != holdfast.LedgerInvoiceCancelled {
 				continue
 			}
-			if left -= minor; !yield(entry.AtMs, minor) {
+			left -= minor
+			if !yield(entry.AtMs, minor) {
 				return
 			}
 		}
@@ -195,7 +201,8 @@ func (s *state) invoiceReductions(details *orderDetails) iter.Seq2[int64, int64]
 // Takings adds up what each cashier has sold and paid out for an event, which must exist, from fromMs until before
 // untilMs on the wall clock.
 func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all view.Takings) {
-	s, e := &sv.state, sv.event(id)
+	s := &sv.state
+	e := sv.event(id)
 	counts := func(o *orderRecord, ms int64) bool {
 		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff() && s.holds.At(o.Hold).Event == e.index
 	}

@@ -18,7 +18,9 @@ func staffSeats(seats ...holdfast.SeatIndex) *command.StaffHold {
 // newBoxOffice returns a sale with a fee of 1.00 for each seat, which the organizer keeps of a buyer's refund.
 func newBoxOffice(t *testing.T) *shard {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
-		spec.PaymentRules.AllowInvoices, spec.PaymentRules.FeePerUnitMinor, spec.PaymentRules.KeepFees = true, 100, true
+		spec.PaymentRules.AllowInvoices = true
+		spec.PaymentRules.FeePerUnitMinor = 100
+		spec.PaymentRules.KeepFees = true
 	})
 	s.compareWithRestored()
 	return s
@@ -48,7 +50,9 @@ func (s *shard) takings(fromMs, untilMs int64) string {
 func TestStaffPassTheRulesForBuyers(t *testing.T) {
 	q := newQueue(t, eventspec.QueueRules{}, 2)
 	q.respecify(holdfast.OK, func(spec *eventspec.Spec) {
-		spec.HoldRules.SeatsPerHold, spec.HoldRules.SeatsPerBuyer, spec.HoldRules.NoOrphans = 2, 2, true
+		spec.HoldRules.SeatsPerHold = 2
+		spec.HoldRules.SeatsPerBuyer = 2
+		spec.HoldRules.NoOrphans = true
 		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"},
 			{Name: "member", NeedsCode: true, PerOrderMax: 1, TierMinor: []int64{500, 300, 0}}}
 	})

@@ -54,13 +54,15 @@ func (m *Machine) notifyOrRefund(e *event, order uint32, reason holdfast.Notific
 
 // Affected counts the orders of an event, which must exist, that notifyOrRefund would reach now.
 func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
-	s, e := &sv.state, sv.event(id)
+	s := &sv.state
+	e := sv.event(id)
 	toRefund := map[holdfast.OrderID]ticketSet{} // by the order that has paid, which may be of another date
 	for _, o := range s.ordersOf(e) {
 		if s.ownTickets(o) == 0 {
 			continue
 		}
-		if a.Orders++; a.Mails == 0 {
+		a.Orders++
+		if a.Mails == 0 {
 			a.Example = s.holds.At(o.Hold).ID.Order()
 		}
 		if s.detailsOf(o).MailHash != (holdfast.MailHash{}) {
@@ -74,7 +76,8 @@ func (sv *StateView) Affected(id holdfast.EventID) (a holdfast.Affected) {
 		if tickets == 0 {
 			continue
 		}
-		switch owed := s.planRefund(slot, tickets, 0, false).owed; {
+		owed := s.planRefund(slot, tickets, 0, false).owed
+		switch {
 		case o.Payment != 0:
 			a.RefundMinor += owed
 		case !s.detailsOf(o).InvoiceOpen:

@@ -74,7 +74,9 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 func TestCancellingAfterTheDeadlineEndsTheHold(t *testing.T) {
 	for capture, ms := range map[holdfast.CaptureMethod]uint32{holdfast.CaptureManual: 2000, holdfast.CaptureAutomatic: 2000 + 15_000} {
 		s := newCheckout(t, func(spec *eventspec.Spec) {
-			spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 2000, 2000, 2000
+			spec.HoldRules.HoldTTLMs = 2000
+			spec.HoldRules.PayWindowMs = 2000
+			spec.PaymentRules.AutoCaptureWindowMs = 2000
 		})
 		r := s.hold(1, 1)
 		c := begin(r, 1)
@@ -121,7 +123,8 @@ func TestTotalsBelowTheProvidersMinimumAreRefused(t *testing.T) {
 		q, _ := s.m.Quote(theEvent, r.Hold, holdfast.PromoCode{1})
 		equal(t, "too small in the quote", q.Refused == holdfast.AmountTooSmall, c.want != holdfast.OK)
 		pay := begin(r, 1)
-		pay.Promo, pay.Amount = holdfast.PromoCode{1}, eur(5000-c.off)
+		pay.Promo = holdfast.PromoCode{1}
+		pay.Amount = eur(5000 - c.off)
 		s.must(c.want, pay)
 		if c.want != holdfast.OK {
 			equalAll(t, "seats", s.states(1), holdfast.Held)
@@ -135,12 +138,16 @@ func TestCodeForTheFullPriceSellsWithoutAPayment(t *testing.T) {
 	for name, promo := range map[string]eventspec.Promo{"percent": {Bps: 10_000}, "the price": {AmountMinor: 5000}, "more than the price": {AmountMinor: 9999}} {
 		t.Run(name, func(t *testing.T) {
 			s := newCheckout(t, func(spec *eventspec.Spec) {
-				promo.Code, promo.UsesMax = holdfast.PromoCode{1}, 1
-				spec.PaymentRules.Promos, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.FeePerUnitMinor = []eventspec.Promo{
+				promo.Code = holdfast.PromoCode{1}
+				promo.UsesMax = 1
+				spec.PaymentRules.Promos = []eventspec.Promo{
 					promo,
-				}, 200, 100
+				}
+				spec.PaymentRules.FeePerOrderMinor = 200
+				spec.PaymentRules.FeePerUnitMinor = 100
 			})
-			r, late := s.hold(1, 1), s.hold(2, 2)
+			r := s.hold(1, 1)
+			late := s.hold(2, 2)
 			free := func(r command.Result, code byte) *command.Sell {
 				return &command.Sell{
 					Hold:     r.Hold,

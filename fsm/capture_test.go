@@ -9,7 +9,8 @@ import (
 
 func TestTicketIsValidUntilItsCaptureFails(t *testing.T) {
 	s := newTaxedSale(t)
-	first, second := s.capturingOrder("pi_1", 10), s.capturingOrder("pi_2", 11)
+	first := s.capturingOrder("pi_1", 10)
+	second := s.capturingOrder("pi_2", 11)
 	s.must(holdfast.OK, &command.FailPayment{Hold: second.Hold(), Attempt: 1, Payment: "pi_2"})
 	equal(t, "status while capturing", s.orderOf(first).Tickets[0].Status, holdfast.TicketValid)
 	equal(t, "status after the failure", s.orderOf(second).Tickets[0].Status, holdfast.TicketUnpaid)

@@ -58,7 +58,9 @@ func (c *checker) checkEntitlements() {
 
 // seatsAtPriceOf returns how many seats of the unit's tier can have its price: 0 if the event has no such price.
 func (e *event) seatsAtPriceOf(unit holdfast.SeatIndex) (limit uint32) {
-	tier, priceType, price := e.units.Tier(unit), e.units.PriceType(unit), e.units.Price(unit)
+	tier := e.units.Tier(unit)
+	priceType := e.units.PriceType(unit)
+	price := e.units.Price(unit)
 	if price == e.spec.NormalPrice(tier, priceType) {
 		return math.MaxUint32
 	}
@@ -89,7 +91,8 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 	for _, unit := range units {
 		types[e.units.PriceType(unit)]++
 		access[e.units.Access(unit)]++
-		if tier := e.units.Tier(unit); e.units.IsExtra(unit) {
+		tier := e.units.Tier(unit)
+		if e.units.IsExtra(unit) {
 			within("of an extra", int(e.countTier(units, tier)), int(e.spec.Tiers[tier].PerOrderMax))
 		}
 	}
@@ -106,7 +109,8 @@ func (c *checker) checkLimits(e *event, h *holdRecord, units []holdfast.SeatInde
 }
 
 func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatIndex) {
-	h, pool := c.state.holds.At(slot), holdfast.Public
+	h := c.state.holds.At(slot)
+	pool := holdfast.Public
 	wrong := func(what string, args ...any) {
 		c.require(false, RuleEntitled, "%s "+what, append([]any{h.ID}, args...)...)
 	}
@@ -120,7 +124,8 @@ func (c *checker) checkCodeAndTurn(e *event, slot uint32, units []holdfast.SeatI
 	var terms holdfast.CodeTerms
 	if codeSlot := c.accessCodeOf(slot); codeSlot != 0 {
 		code := c.state.accessCodes.At(codeSlot)
-		terms, pool = code.CodeTerms, c.allocationFor(e, holdfast.Public, codeSlot)
+		terms = code.CodeTerms
+		pool = c.allocationFor(e, holdfast.Public, codeSlot)
 		if code.Revoked || code.Phase != 0 && int(code.Phase) != e.phaseIndex+1 {
 			wrong("uses a code that is not valid in this phase")
 		}

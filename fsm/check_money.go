@@ -10,7 +10,8 @@ import (
 // checkPayments checks that each payment's amounts add up, and that the outbox has exactly the captures, voids and
 // refunds that the payments need.
 func (c *checker) checkPayments() {
-	unmatched, refs := 0, 0
+	unmatched := 0
+	refs := 0
 	for slot, p := range c.state.payments.All() {
 		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) ||
 			p.Effect != 0 && !c.state.effects.Has(p.Effect) {
@@ -135,7 +136,10 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 
 // checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
 func (c *checker) checkEffects() {
-	deadLettered, earlierRefunds, failedRefunds, manualByPayment := 0, map[uint32]int64{}, map[uint32]int64{}, map[uint32]int64{}
+	deadLettered := 0
+	earlierRefunds := map[uint32]int64{}
+	failedRefunds := map[uint32]int64{}
+	manualByPayment := map[uint32]int64{}
 	for slot, x := range c.state.effects.All() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
@@ -228,7 +232,8 @@ func (c *checker) checkEffects() {
 			p.Owed,
 		)
 	}
-	ready, last := 0, container.Priority{}
+	ready := 0
+	last := container.Priority{}
 	c.dueEffects.All(func(slot uint32) bool {
 		if !c.state.effects.Has(slot) {
 			c.require(false, RuleOutbox, "slot %d is due, but has no effect", slot)
@@ -280,7 +285,8 @@ func (c *checker) checkOrderMoney() {
 		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
 			continue // checkOrders reports the missing details record
 		}
-		details, unrefunded := c.state.detailsOf(o), c.unrefundedUnits(o)
+		details := c.state.detailsOf(o)
+		unrefunded := c.unrefundedUnits(o)
 		c.require(
 			unrefunded > 0 || details.RemainingMinor == 0,
 			RuleMoney,
@@ -292,7 +298,8 @@ func (c *checker) checkOrderMoney() {
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
 		}
-		paid, ok := hasPaymentRules && o.Kind == holdfast.SoldByPayment, false
+		paid := hasPaymentRules && o.Kind == holdfast.SoldByPayment
+		ok := false
 		switch o.State {
 		case holdfast.OrderCapturing:
 			ok = paid && state == holdfast.PaymentCapturing
@@ -360,7 +367,8 @@ func (c *checker) checkPromos() {
 		len(uses),
 		c.state.promos.Len(),
 	)
-	chunks, waiting := 0, c.state.transferIDs()
+	chunks := 0
+	waiting := c.state.transferIDs()
 	for _, r := range c.state.waitlist.All() {
 		waiting[r.Offer] = true
 	}

@@ -35,7 +35,8 @@ func (c *checker) checkQueues() {
 			continue
 		}
 		c.checkDraw(e)
-		q, t := e.queue, &tallies[i]
+		q := e.queue
+		t := &tallies[i]
 		c.require(
 			q.entriesByState == t.counts && q.idleSessions == t.idleSessions,
 			RuleQueue,
@@ -169,7 +170,8 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 // checkDraw recomputes the waiting room's lottery for event e, and compares the result with the stored one.
 func (c *checker) checkDraw(e *event) {
 	q := e.queue
-	issued, chain := uint32(0), draw.EmptyChain(e.id)
+	issued := uint32(0)
+	chain := draw.EmptyChain(e.id)
 	for i := range uint32(q.batches.Len()) {
 		batch := q.batches.At(i)
 		c.require(

@@ -18,7 +18,9 @@ type issued struct {
 // checkReceiptsOf checks that exactly the entries of an order that move money have a document, that each document adds
 // up to its entry, and that no rate has given back more than it took. It appends the documents to all.
 func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []issued) []issued {
-	s, q, id := &c.state, &details.Quote, c.state.holds.At(o.Hold).ID.Order()
+	s := &c.state
+	q := &details.Quote
+	id := c.state.holds.At(o.Hold).ID.Order()
 	var left holdfast.Taxes
 	ledger := s.ledgerOfOrder(o, details)
 	for i, entry := range ledger {
@@ -31,7 +33,8 @@ func (c *checker) checkReceiptsOf(o *orderRecord, details *orderDetails, all []i
 		}
 		all = append(all, issued{entry.Receipt, entry.AtMs})
 		receipt := s.receiptView(o, q, ledger[:i+1])
-		taxes, booked := receipt.Taxes(), holdfast.LedgerEntry{Parts: s.entryParts(o, q, entry)}.Amounts()
+		taxes := receipt.Taxes()
+		booked := holdfast.LedgerEntry{Parts: s.entryParts(o, q, entry)}.Amounts()
 		if sum := taxes.Sum(); sum.GrossMinor != booked.Total() || sum.TaxMinor != booked.Tax() {
 			c.require(false, RuleReceipts, "%s adds up to %+v, but its entry to %+v", receipt.Number, sum, booked)
 		}

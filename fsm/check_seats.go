@@ -116,14 +116,17 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 		h.State,
 		h.UnitCount,
 	)
-	amount, seen, unit := int64(0), []holdfast.SeatIndex(nil), h.FirstUnit
+	amount := int64(0)
+	seen := []holdfast.SeatIndex(nil)
+	unit := h.FirstUnit
 	for range h.UnitCount {
 		if int(unit) >= e.units.Len() || slices.Contains(seen, unit) {
 			c.require(false, RuleOwner, "%s has the invalid next unit %d after %v", h.ID, unit, seen)
 			return
 		}
 		seen = append(seen, unit)
-		unitState, holder := e.units.State(unit), e.units.Owner(unit)
+		unitState := e.units.State(unit)
+		holder := e.units.Owner(unit)
 		c.require(
 			unitState == state && holder == slot,
 			RuleOwner,
@@ -154,7 +157,8 @@ func (c *checker) checkUnits() {
 		count := newRecount(e)
 		owned := uint32(0)
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
-			s, holder := e.units.State(unit), e.units.Owner(unit)
+			s := e.units.State(unit)
+			holder := e.units.Owner(unit)
 			c.require(
 				s < holdfast.SeatStateCount && belongsToHold(s) == (holder != 0),
 				RuleOwner,
@@ -225,7 +229,10 @@ func (t *recount) add(v *seating.Inventory, unit holdfast.SeatIndex, s holdfast.
 
 // checkBuyers checks each buyer's ticket count and linked list of holds against the hold records.
 func (c *checker) checkBuyers() {
-	tickets, unsold, orders := map[uint32]uint32{}, map[uint32]int{}, map[uint32]uint32{} // keyed by the buyer's slot
+	// Keyed by the buyer's slot.
+	tickets := map[uint32]uint32{}
+	unsold := map[uint32]int{}
+	orders := map[uint32]uint32{}
 	for _, h := range c.state.holds.All() {
 		if int(h.Event) < len(c.state.events) {
 			tickets[h.Buyer] += c.state.events[h.Event].ticketCount(h)
@@ -259,12 +266,14 @@ func (c *checker) checkBuyers() {
 			orders[slot],
 			c.orderCounts.get(slot),
 		)
-		listed, newer := 0, uint32(0)
+		listed := 0
+		newer := uint32(0)
 		for at := b.NewestHold; at != 0 && listed <= unsold[slot]; listed++ {
 			if !c.state.holds.Has(at) || c.state.holds.At(at).Buyer != slot || c.state.holds.At(at).Newer != newer {
 				break
 			}
-			newer, at = at, c.state.holds.At(at).Older
+			newer = at
+			at = c.state.holds.At(at).Older
 		}
 		c.require(listed == unsold[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, unsold[slot], listed)
 	}
@@ -280,7 +289,8 @@ func (c *checker) checkBuyers() {
 // checkOrders checks that each order and its hold refer to each other, and that no payment belongs to more than one
 // order.
 func (c *checker) checkOrders() {
-	paid, detailsInUse := 0, map[uint32]bool{}
+	paid := 0
+	detailsInUse := map[uint32]bool{}
 	for slot, o := range c.state.orders.All() {
 		if o.Details != 0 {
 			c.require(
@@ -337,7 +347,8 @@ func (c *checker) checkOrders() {
 
 // checkEvents checks that each event's rules and counters agree with its spec and its holds.
 func (c *checker) checkEvents() {
-	holds, orders := make([]uint32, len(c.state.events)), make([]uint32, len(c.state.events))
+	holds := make([]uint32, len(c.state.events))
+	orders := make([]uint32, len(c.state.events))
 	for _, h := range c.state.holds.All() {
 		switch {
 		case int(h.Event) >= len(holds):
@@ -409,7 +420,8 @@ func (c *checker) checkEvents() {
 func (c *checker) checkDedupTable() {
 	stale, lost := c.state.commandOutcomes.Check(c.state.clock)
 	staleRequests, lostRequests := c.state.requestOutcomes.Check(c.state.clock)
-	stale, lost = append(stale, staleRequests...), append(lost, lostRequests...)
+	stale = append(stale, staleRequests...)
+	lost = append(lost, lostRequests...)
 	for _, wrong := range stale {
 		c.require(false, RuleDedup, "%s", wrong)
 	}

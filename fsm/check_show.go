@@ -43,7 +43,9 @@ func (c *checker) checkShows() {
 func (c *checker) checkMovedOrder(order uint32, successors map[paidTicket]int) {
 	s := &c.state
 	o := s.orders.At(order)
-	id, details, link := s.holds.At(o.Hold).ID.Order(), s.detailsOf(o), s.linkToPayer(o)
+	id := s.holds.At(o.Hold).ID.Order()
+	details := s.detailsOf(o)
+	link := s.linkToPayer(o)
 	c.require(details.Quote.TotalMinor == 0 && o.Payment == 0, RuleMoved, "%s came from a move, but has money", id)
 	if c.event(link.Event) == nil { // it is offloaded, or this is the export of one date
 		return
@@ -71,7 +73,8 @@ func (c *checker) checkMovedOrder(order uint32, successors map[paidTicket]int) {
 // is refunded.
 func (c *checker) checkMovedTickets(order uint32, successors map[paidTicket]int) {
 	o := c.state.orders.At(order)
-	h, details := c.state.holds.At(o.Hold), c.state.detailsOf(o)
+	h := c.state.holds.At(o.Hold)
+	details := c.state.detailsOf(o)
 	c.require(details.Moved&^details.Returned == 0 && details.Moved&details.ForResale == 0 && !details.InvoiceOpen &&
 		(o.State == holdfast.OrderPaid || o.State == holdfast.OrderRefunded), RuleMoved,
 		"%s has moved tickets, but still has their seats, or is %s", h.ID.Order(), o.State)
@@ -97,11 +100,16 @@ func (c *checker) checkMovedTickets(order uint32, successors map[paidTicket]int)
 func (c *checker) checkSharedLimits(e *event, slot uint32) {
 	s := &c.state
 	h := s.holds.At(slot)
-	buyer, limit := s.buyers.At(h.Buyer), uint32(e.rules.SeatsPerBuyer)
+	buyer := s.buyers.At(h.Buyer)
+	limit := uint32(e.rules.SeatsPerBuyer)
 	code := s.accessCodes.At
-	codeSlot, tickets, uses, usesMax := c.accessCodeOf(slot), buyer.Tickets, uint32(0), uint32(0)
+	codeSlot := c.accessCodeOf(slot)
+	tickets := buyer.Tickets
+	uses := uint32(0)
+	usesMax := uint32(0)
 	if codeSlot != 0 {
-		uses, usesMax = code(codeSlot).Uses, code(codeSlot).UsesMax
+		uses = code(codeSlot).Uses
+		usesMax = code(codeSlot).UsesMax
 	}
 	for _, index := range e.otherDates {
 		date := s.events[index]
@@ -115,7 +123,8 @@ func (c *checker) checkSharedLimits(e *event, slot uint32) {
 			continue
 		}
 		if other := s.accessCodes.Find(index, code(codeSlot).Hash); other != 0 {
-			if uses += code(other).Uses; code(other).UsesMax == 0 || code(other).UsesMax > usesMax {
+			uses += code(other).Uses
+			if code(other).UsesMax == 0 || code(other).UsesMax > usesMax {
 				usesMax = 0
 			}
 		}

@@ -11,7 +11,12 @@ import (
 // TestCheckFindsEveryInjectedFault corrupts a state machine in one way at a time, and expects Check to notice. The
 // machine contains every kind of record.
 func TestCheckFindsEveryInjectedFault(t *testing.T) {
-	const open, paying, sold = 0, 1, 2 // positions of the open, paying and sold hold in the slots argument below
+	// Positions of the open, paying and sold hold in the slots argument below.
+	const (
+		open   = 0
+		paying = 1
+		sold   = 2
+	)
 	for name, c := range map[string]struct {
 		rule  string
 		plant func(m *Machine, e *event, slots []uint32)

@@ -10,19 +10,24 @@ import (
 
 // checkTickets checks the tickets, the ledger and the code of each order.
 func (c *checker) checkTickets() {
-	s, tickets, entries, history := &c.state, 0, 0, 0
+	s := &c.state
+	tickets := 0
+	entries := 0
+	history := 0
 	receipts := make([][]issued, len(s.events))
 	for slot, o := range s.orders.All() {
 		if !s.holds.Has(o.Hold) || int(s.holds.At(o.Hold).Event) >= len(s.events) ||
 			o.Details != 0 && !s.orderDetails.Has(o.Details) || o.Payment != 0 && !s.payments.Has(o.Payment) {
 			return // other checks report the broken reference
 		}
-		h, details := s.holds.At(o.Hold), s.detailsOf(o)
+		h := s.holds.At(o.Hold)
+		details := s.detailsOf(o)
 		if o.Code == 0 || o.Code > holdfast.OrderCodeMax || c.findOrderByCode(h.Event, o.Code) != slot {
 			c.require(false, RuleIndex, "the code %q does not lead to %s", o.Code, h.ID.Order())
 		}
 		tickets += c.checkTicketsOf(o, h, &details)
-		entries, history = entries+int(details.EntryCount), history+int(details.HistoryCount)
+		entries = entries + int(details.EntryCount)
+		history = history + int(details.HistoryCount)
 		c.checkLedgerOf(o, h, &details)
 		c.checkSaleKindOf(o, h, &details)
 		receipts[h.Event] = c.checkReceiptsOf(o, &details, receipts[h.Event])
@@ -42,10 +47,15 @@ func (c *checker) checkTickets() {
 // checkTicketsOf checks that an order's tickets add up to the order, and have the seats that it owns. It returns their
 // number.
 func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDetails) (count int) {
-	e, q, id := c.state.events[h.Event], &details.Quote, h.ID.Order()
-	sum, unit, seatsMatch := q.AmountsOf(q.OrderFee()), h.FirstUnit, true
+	e := c.state.events[h.Event]
+	q := &details.Quote
+	id := h.ID.Order()
+	sum := q.AmountsOf(q.OrderFee())
+	unit := h.FirstUnit
+	seatsMatch := true
 	for index, t := range c.state.ticketsOf(o) {
-		count, sum = count+1, sum.Plus(q.AmountsOf(t.Line))
+		count = count + 1
+		sum = sum.Plus(q.AmountsOf(t.Line))
 		if min(t.DiscountMinor, t.PriceMinor-t.DiscountMinor, t.FeeMinor, t.FeeTaxMinor, t.TaxMinor-t.FeeTaxMinor) < 0 {
 			c.require(false, RulePrice, "ticket %d of %s has a negative part: %+v", index+1, id, t.Line)
 		}
@@ -73,7 +83,9 @@ func (c *checker) checkTicketsOf(o *orderRecord, h *holdRecord, details *orderDe
 
 // checkLedgerOf checks that an order's ledger adds up to what the order is worth, and to the books of its payment.
 func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDetails) {
-	s, id, v := &c.state, h.ID.Order(), c.state.valueOf(o)
+	s := &c.state
+	id := h.ID.Order()
+	v := c.state.valueOf(o)
 	if v.remaining < 0 || v.remaining > v.lines.Total() ||
 		slices.ContainsFunc(v.kept[:], func(kept taxedSum) bool { return min(kept.Minor, kept.TaxMinor) < 0 }) {
 		c.require(
@@ -86,11 +98,14 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 			v.kept,
 		)
 	}
-	sum, booked, chargedBack := details.Quote.Amounts(), s.allTickets(o), int64(0)
+	sum := details.Quote.Amounts()
+	booked := s.allTickets(o)
+	chargedBack := int64(0)
 	records := s.entriesOf(details)
 	for _, record := range records {
 		entry := s.entryView(o, &details.Quote, record).Amounts()
-		sum, booked = sum.Plus(entry), booked^record.Tickets
+		sum = sum.Plus(entry)
+		booked = booked ^ record.Tickets
 		switch record.Kind {
 		case holdfast.LedgerSale, holdfast.LedgerRefund:
 			c.require(max(entry.Total(), -entry.Total()) == record.AmountMinor, RulePrice,
@@ -129,7 +144,8 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 
 // checkSaleKindOf checks what follows from an order's way of payment.
 func (c *checker) checkSaleKindOf(o *orderRecord, h *holdRecord, details *orderDetails) {
-	worth, paidBack := details.RemainingMinor+details.Kept.minor(), details.ManuallyRefunded+details.ManualRefundDue
+	worth := details.RemainingMinor + details.Kept.minor()
+	paidBack := details.ManuallyRefunded + details.ManualRefundDue
 	wrong := ""
 	switch {
 	case int(details.Cashier) > len(c.state.events[h.Event].life.Cashiers), details.Cashier != 0 && !o.Kind.ByStaff():

@@ -9,14 +9,16 @@ func (c *checker) checkTransfers() {
 	if len(c.found) > 0 {
 		return
 	}
-	transfers, resales := 0, 0
+	transfers := 0
+	resales := 0
 	for slot, o := range c.state.orders.All() {
 		if o.Details == 0 {
 			continue
 		}
 		details := c.state.orderDetails.At(o.Details)
 		all := c.state.transfersOf(details)
-		if transfers += len(all); len(all) == 0 && details.ForResale == 0 {
+		transfers += len(all)
+		if len(all) == 0 && details.ForResale == 0 {
 			continue
 		}
 		for index, t := range c.state.ticketsOf(o) {
@@ -36,7 +38,9 @@ func (c *checker) checkTransfers() {
 func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index int, t *ticketRecord,
 	all []*transferRecord) {
 	var count [holdfast.TransferPast + 1]int
-	offers, version, ok := 0, uint32(0), true
+	offers := 0
+	version := uint32(0)
+	ok := true
 	for _, x := range all {
 		if int(x.Index) != index {
 			continue
@@ -44,7 +48,8 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 		accepted := x.State == holdfast.TransferAccepted || x.State == holdfast.TransferPast
 		ok = ok && count[holdfast.TransferOffered] == 0 && accepted == (x.Version != 0) &&
 			(!accepted || x.Version > version && count[holdfast.TransferAccepted] == 0)
-		offers, version = offers+1, max(version, x.Version)
+		offers = offers + 1
+		version = max(version, x.Version)
 		count[x.State]++
 	}
 	withOthers := count[holdfast.TransferOffered]+count[holdfast.TransferAccepted] > 0

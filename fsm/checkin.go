@@ -59,10 +59,12 @@ func (e *event) scansAround(t *ticketRecord, slot uint32) (before, after *scanRe
 		case other == slot || !x.counts():
 		case slot == 0 || e.compareScans(other, slot) < 0:
 			if earlier == 0 || e.compareScans(other, earlier) > 0 {
-				earlier, before = other, x
+				earlier = other
+				before = x
 			}
 		case later == 0 || e.compareScans(other, later) < 0:
-			later, after = other, x
+			later = other
+			after = x
 		}
 	}
 	return before, after
@@ -77,13 +79,16 @@ func (e *event) wasUsed(t *ticketRecord) bool {
 // addScansToView sets the fields of a ticket's view that its scans decide.
 func (e *event) addScansToView(t *ticketRecord, v *holdfast.Ticket) {
 	if last, _ := e.scansAround(t, 0); last != nil {
-		v.Inside, v.Door, v.ScannedAt = !last.Out, last.door(), holdfast.WallTime(last.AtMs)
+		v.Inside = !last.Out
+		v.Door = last.door()
+		v.ScannedAt = holdfast.WallTime(last.AtMs)
 	}
 }
 
 // doorTicket returns what a door knows about a ticket of an order.
 func (s *state) doorTicket(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.DoorTicket {
-	h, v := s.holds.At(o.Hold), s.ticketView(o, details, index, t)
+	h := s.holds.At(o.Hold)
+	v := s.ticketView(o, details, index, t)
 	return v.AtDoor(holdfast.TicketRef{Order: o.Code, Number: v.Number, Event: s.events[h.Event].id,
 		Check: h.ID.Order().Check(), Version: v.Version})
 }
@@ -121,11 +126,13 @@ func (m *Machine) scan(c *command.Scan) holdfast.Outcome {
 		x.AtMs = min(c.OfflineMs, x.AtMs)
 	}
 	var ticket uint32
-	if x.Verdict, ticket = m.verdictOf(e, c, x.AtMs); c.OfflineMs != 0 {
+	x.Verdict, ticket = m.verdictOf(e, c, x.AtMs)
+	if c.OfflineMs != 0 {
 		x.markOffline()
 	}
 	ofTicket := 0
-	if x.Known = ticket != 0; x.Known {
+	x.Known = ticket != 0
+	if x.Known {
 		for range e.scansOf(m.state.tickets.At(ticket)) {
 			ofTicket++
 		}
@@ -169,7 +176,8 @@ func (m *Machine) verdictOf(e *event, c *command.Scan, atMs int64) (holdfast.Ver
 
 // markOffline records that the door has let the guest pass. If the ticket is valid, the scan then counts.
 func (x *scanRecord) markOffline() {
-	switch x.Offline = true; x.Verdict {
+	x.Offline = true
+	switch x.Verdict {
 	case holdfast.ScanAlreadyIn:
 		x.Verdict = holdfast.ScanWelcome
 	case holdfast.ScanNotIn:
@@ -197,7 +205,8 @@ func (m *Machine) linkScan(e *event, slot, ticket uint32) {
 		if t.LastScan >= slot { // the list is being rebuilt, and this is its first scan
 			t.LastScan = 0
 		}
-		e.scans.Edit(slot).Previous, t.LastScan = t.LastScan, slot
+		e.scans.Edit(slot).Previous = t.LastScan
+		t.LastScan = slot
 	}
 }
 
@@ -258,10 +267,13 @@ func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus
 	v = holdfast.Scan{ID: x.ID, Ticket: x.Ticket, Door: x.door(), Out: x.Out, At: holdfast.WallTime(x.AtMs),
 		Verdict: x.Verdict, Offline: x.Offline, Undone: x.Undone}
 	surplus = x.Offline && !x.Out && !x.Undone && !x.Verdict.Passes()
-	if v.Conflict = surplus; t == nil {
+	v.Conflict = surplus
+	if t == nil {
 		return v, surplus
 	}
-	v.Known, v.Seat, v.Type = true, t.Seat, t.Type
+	v.Known = true
+	v.Seat = t.Seat
+	v.Type = t.Type
 	if x.Verdict != holdfast.ScanAlreadyIn && !v.Admitted() {
 		return v, surplus
 	}
@@ -270,7 +282,9 @@ func (e *event) scanView(slot uint32, t *ticketRecord) (v holdfast.Scan, surplus
 		other = after
 	}
 	if other != nil && !other.Out {
-		v.Conflict, v.OtherDoor, v.OtherAt = v.Admitted(), other.door(), holdfast.WallTime(other.AtMs)
+		v.Conflict = v.Admitted()
+		v.OtherDoor = other.door()
+		v.OtherAt = holdfast.WallTime(other.AtMs)
 	}
 	return v, surplus
 }
@@ -319,7 +333,8 @@ func (sv *StateView) Scans(id holdfast.EventID, onlyConflicts bool) iter.Seq[hol
 
 // Attendance counts the guests of an event, which must exist.
 func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
-	s, e := &sv.state, sv.event(id)
+	s := &sv.state
+	e := sv.event(id)
 	for _, o := range s.ordersOf(e) {
 		details := s.detailsOf(o)
 		for index, t := range s.ticketsOf(o) {
@@ -330,13 +345,15 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 				a.Tickets++
 			}
 			if last, _ := e.scansAround(t, 0); last != nil {
-				if a.Arrived++; !last.Out {
+				a.Arrived++
+				if !last.Out {
 					a.Inside++
 				}
 			}
 		}
 	}
-	doors, tickets := map[string]holdfast.DoorCount{}, s.ticketsByScan(e)
+	doors := map[string]holdfast.DoorCount{}
+	tickets := s.ticketsByScan(e)
 	for slot, x := range e.scans.All() {
 		if x.Undone {
 			continue
@@ -349,7 +366,8 @@ func (sv *StateView) Attendance(id holdfast.EventID) (a holdfast.Attendance) {
 			v.Door = ""
 		}
 		d := doors[v.Door]
-		switch d.Name = v.Door; {
+		d.Name = v.Door
+		switch {
 		case !v.Verdict.Passes() && !v.Offline:
 			d.Refused++
 		case v.Out:
@@ -386,7 +404,8 @@ func (s *state) writeScans(f *frame.Writer) {
 // readScans reads one part that writeScans has written, for an event of at least the index from. It returns the next
 // index.
 func (s *state) readScans(f *frame.Reader, from int) int {
-	index, count := int(f.U16()), f.Count("scans", 1<<28)
+	index := int(f.U16())
+	count := f.Count("scans", 1<<28)
 	if index < from || index >= len(s.events) || count == 0 {
 		f.Fail("the scans of event %d are missing or out of order", index)
 	}
@@ -417,11 +436,20 @@ func (x *scanRecord) write(f *frame.Writer) {
 
 func (x *scanRecord) read(f *frame.Reader) {
 	t := &x.Ticket
-	x.ID, x.AtMs = f.ID(), int64(f.U64())
-	t.Order, t.Event, t.Version = holdfast.OrderCode(f.U32()), holdfast.EventID(f.U32()), f.U32()
-	t.Check, t.Number, x.Verdict = f.U16(), holdfast.TicketNumber(f.U8()), holdfast.Verdict(f.U8())
-	x.Known, x.Out, x.Offline, x.Undone = f.Bool(), f.Bool(), f.Bool(), f.Bool()
-	if x.DoorBytes = f.U8(); x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 ||
+	x.ID = f.ID()
+	x.AtMs = int64(f.U64())
+	t.Order = holdfast.OrderCode(f.U32())
+	t.Event = holdfast.EventID(f.U32())
+	t.Version = f.U32()
+	t.Check = f.U16()
+	t.Number = holdfast.TicketNumber(f.U8())
+	x.Verdict = holdfast.Verdict(f.U8())
+	x.Known = f.Bool()
+	x.Out = f.Bool()
+	x.Offline = f.Bool()
+	x.Undone = f.Bool()
+	x.DoorBytes = f.U8()
+	if x.DoorBytes > holdfast.DoorBytesMax || x.Verdict == 0 ||
 		x.Verdict >= holdfast.ScanInvalid {
 		f.Fail("a scan with the verdict %d and a door of %d bytes", x.Verdict, x.DoorBytes)
 		x.DoorBytes = 0

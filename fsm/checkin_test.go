@@ -70,7 +70,8 @@ func TestOfflineScansCountInTheOrderOfTheirTimes(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 10, 11)
-	code, start := s.codeOf(order, 1), s.m.WallMs()
+	code := s.codeOf(order, 1)
+	start := s.m.WallMs()
 	s.wait(10_000)
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: code, Door: "South", OfflineMs: start + 3000})
 	early := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: code, Door: "North", OfflineMs: start + 1000})
@@ -93,7 +94,8 @@ func TestOfflineScansCountInTheOrderOfTheirTimes(t *testing.T) {
 }
 
 func TestScansMoveWithTheirEvent(t *testing.T) {
-	s, other := newCheckout(t), shardWithNeighbour(t, 2)
+	s := newCheckout(t)
+	other := shardWithNeighbour(t, 2)
 	code := s.codeOf(s.paidOrder("pi_1", 10), 1)
 	first := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: code, Door: "North"})
 	s.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})

@@ -48,7 +48,8 @@ func (m *Machine) beginPayment(c *command.BeginPayment) holdfast.Outcome {
 		}
 	}
 
-	wasOpen, firstAttempt := h.State == holdfast.HoldHeld, h.Attempt == 0
+	wasOpen := h.State == holdfast.HoldHeld
+	firstAttempt := h.Attempt == 0
 	if e.paymentRules.Enabled() && !repeated {
 		m.beginAttempt(e, slot, c, quote)
 	}

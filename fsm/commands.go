@@ -195,7 +195,8 @@ func (m *Machine) Apply(index uint64, data []byte, out *command.Output) {
 	out.Reset()
 	// Never lower the cluster version. An entry can carry an older one if it was written by a new leader that had not
 	// yet learned of an upgrade.
-	m.state.index, m.state.clusterVersion = index, max(entry.ClusterVersion, m.state.clusterVersion)
+	m.state.index = index
+	m.state.clusterVersion = max(entry.ClusterVersion, m.state.clusterVersion)
 	m.state.clock += holdfast.Clock(min(entry.ClockDeltaMicros, command.ClockDeltaMax))
 	m.state.wallMs = max(m.state.wallMs, entry.WallMs)
 
@@ -237,7 +238,8 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 			// Find out who sent this command. Each element of Authors covers a run of commands that starts at
 			// FirstCommand.
 			for len(entry.Authors) > 0 && int(entry.Authors[0].FirstCommand) <= done+i {
-				m.author, entry.Authors = entry.Authors[0].Author, entry.Authors[1:]
+				m.author = entry.Authors[0].Author
+				entry.Authors = entry.Authors[1:]
 			}
 			m.applyCommand(cmd)
 			if out.WantResults {
@@ -259,7 +261,8 @@ func (m *Machine) applyCommands(entry command.Entry, out *command.Output) {
 func (m *Machine) applyCommand(cmd []byte) {
 	r := &m.output.result
 	r.Reset()
-	if m.closedLongAgo = false; len(m.state.cold) > 0 && m.refuseIfOffloaded(cmd) {
+	m.closedLongAgo = false
+	if len(m.state.cold) > 0 && m.refuseIfOffloaded(cmd) {
 		return
 	}
 	usesKey := command.HasKey(cmd) // an idempotency key
@@ -270,7 +273,8 @@ func (m *Machine) applyCommand(cmd []byte) {
 	// the outcome of the second, main command is stored under the key.
 	usesKey = usesKey && !command.KindOf(cmd).IsPreparatory()
 
-	id, fingerprint := command.IDOf(cmd), command.Fingerprint(cmd)
+	id := command.IDOf(cmd)
+	fingerprint := command.Fingerprint(cmd)
 	firstOutcome, found, sameContents := m.state.commandOutcomes.Find(id, fingerprint)
 	switch validUntil := id.ValidUntil(); {
 	case validUntil < m.state.clock:

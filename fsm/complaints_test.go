@@ -110,7 +110,8 @@ func TestEveryEntryIsCountedOnce(t *testing.T) {
 	q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(50)})
 	q.wait(20_000)
 	q.redeem(holdfast.TurnMissed, 2)
-	v, sum := q.queueView(), uint32(0)
+	v := q.queueView()
+	sum := uint32(0)
 	for _, n := range v.Counts {
 		sum += n
 	}
@@ -181,7 +182,8 @@ func TestOneKeyIsOneVisitor(t *testing.T) {
 		for range 60 {
 			q.must(holdfast.OK, &command.AdvanceQueue{Count: uint32(r.IntN(3))})
 			entry := r.IntN(len(people))
-			person, called := people[entry], q.queueView().CalledUpTo
+			person := people[entry]
+			called := q.queueView().CalledUpTo
 			outcome := q.entry(0, &command.StartSession{Proof: proof(entry)})[0].Outcome
 			if outcome == holdfast.OK && turns[person] >= called {
 				t.Fatalf(

@@ -49,7 +49,8 @@ func (m *Machine) dispute(c *command.Dispute) holdfast.Outcome {
 		m.recordChargeback(slot, c.Amount.AmountMinor)
 	}
 	if order := m.state.payments.At(slot).Order; order != 0 {
-		if m.shareDispute(order); c.State == holdfast.DisputeOpened {
+		m.shareDispute(order)
+		if c.State == holdfast.DisputeOpened {
 			m.notify(order, holdfast.NotificationDisputed)
 		}
 	}

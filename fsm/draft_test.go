@@ -23,9 +23,10 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	if _, published := s.m.Listing(
+	_, published := s.m.Listing(
 		theEvent,
-	); published || s.m.event(theEvent).saleState != holdfast.SaleDraft ||
+	)
+	if published || s.m.event(theEvent).saleState != holdfast.SaleDraft ||
 		len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
 	}

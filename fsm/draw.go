@@ -23,7 +23,8 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 	case e.queue.state == holdfast.QueueOver:
 		return holdfast.QueueEnded
 	}
-	q, rules := e.queue, e.queueRules()
+	q := e.queue
+	rules := e.queueRules()
 	if q.state == holdfast.QueueDrawn {
 		if q.beacon == c.Beacon {
 			return holdfast.OK
@@ -54,7 +55,10 @@ func (m *Machine) drawQueue(c *command.Draw) holdfast.Outcome {
 		m.cutOffDraw(e)
 	}
 	q.drawn = true
-	q.state, q.drawnMs, q.beacon, q.drawnWithoutBeacon = holdfast.QueueDrawn, m.state.wallMs, c.Beacon, withoutBeacon
+	q.state = holdfast.QueueDrawn
+	q.drawnMs = m.state.wallMs
+	q.beacon = c.Beacon
+	q.drawnWithoutBeacon = withoutBeacon
 	q.seed = draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound())
 	m.markQueueChanged(e)
 	return holdfast.OK

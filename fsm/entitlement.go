@@ -38,11 +38,19 @@ type ticketPlan struct {
 func (m *Machine) beginPlan(e *event, buyer holdfast.BuyerID, holdSlot, codeSlot uint32,
 	requested holdfast.AllocationIndex) *ticketPlan {
 	p := &m.plan
-	p.buyer, p.hold, p.code, p.requested = buyer, holdSlot, codeSlot, requested
-	p.oldCode, p.before, p.ticketsBefore, p.skippedTiers = 0, p.before[:0], 0, 0
+	p.buyer = buyer
+	p.hold = holdSlot
+	p.code = codeSlot
+	p.requested = requested
+	p.oldCode = 0
+	p.before = p.before[:0]
+	p.ticketsBefore = 0
+	p.skippedTiers = 0
 	if holdSlot != 0 {
 		h := m.state.holds.At(holdSlot)
-		p.oldCode, p.before, p.ticketsBefore = m.accessCodeOf(holdSlot), e.unitsOf(h, p.before), e.ticketCount(h)
+		p.oldCode = m.accessCodeOf(holdSlot)
+		p.before = e.unitsOf(h, p.before)
+		p.ticketsBefore = e.ticketCount(h)
 	}
 	return p
 }
@@ -189,7 +197,8 @@ func (e *event) typeLimit(t holdfast.PriceTypeIndex) int {
 // has already stays allowed, even if the event's rules have changed since.
 func (m *Machine) checkPlan(e *event) holdfast.Outcome {
 	p := &m.plan
-	p.tickets, p.hasReleasedSeat = e.units.TicketsAmong(p.units), false
+	p.tickets = e.units.TicketsAmong(p.units)
+	p.hasReleasedSeat = false
 	addsTicket := false
 	for i, unit := range p.units {
 		switch {
@@ -242,7 +251,8 @@ func (m *Machine) checkTicketCount(e *event, tickets uint32) holdfast.Outcome {
 func (p *ticketPlan) checkAccessibleSeats(e *event) holdfast.Outcome {
 	var spaces, limitedSpaces, companions int
 	for _, unit := range p.units {
-		access, released := e.units.Access(unit), e.units.IsReleased(unit)
+		access := e.units.Access(unit)
+		released := e.units.IsReleased(unit)
 		p.hasReleasedSeat = p.hasReleasedSeat || released
 		if access == eventspec.WheelchairSpace {
 			spaces++
@@ -286,7 +296,8 @@ func (m *Machine) pricePlan(e *event) {
 	p.amount = 0
 	for i, unit := range p.units {
 		if p.changes(e, i) {
-			tier, taken := e.units.Tier(unit), uint32(0)
+			tier := e.units.Tier(unit)
+			taken := uint32(0)
 			if len(e.spec.Prices.Steps) > 0 {
 				taken = e.units.TakenInTier(tier) - e.countTier(p.before, tier) + p.countPricedBefore(e, i, tier)
 			}

@@ -15,18 +15,25 @@ import (
 
 // The seats of richHall.
 const (
-	pressSeat, wheelchair, companion holdfast.SeatIndex = 8, 10, 13
-	firstParking                     holdfast.SeatIndex = 14
+	pressSeat    holdfast.SeatIndex = 8
+	wheelchair   holdfast.SeatIndex = 10
+	companion    holdfast.SeatIndex = 13
+	firstParking holdfast.SeatIndex = 14
 
-	childType, guestType holdfast.PriceTypeIndex = 1, 2
+	childType holdfast.PriceTypeIndex = 1
+	guestType holdfast.PriceTypeIndex = 2
 )
 
-var pressCode, seatCode = holdfast.AccessCode{1}, holdfast.AccessCode{2}
+var (
+	pressCode = holdfast.AccessCode{1}
+	seatCode  = holdfast.AccessCode{2}
+)
 
 // richHall has eight public seats, two for the press, three wheelchair spaces, a companion seat and parking. A seat
 // costs 50.00, but the first two cost 30.00.
 func richHall(spec *eventspec.Spec) {
-	space, beside := eventspec.WheelchairSpace, eventspec.CompanionSeat
+	space := eventspec.WheelchairSpace
+	beside := eventspec.CompanionSeat
 	spec.Tiers = spec.Tiers[:1]
 	spec.Sections = []eventspec.Section{{Name: "stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{
 		{Label: "A", First: 1, Seats: 10},
@@ -44,7 +51,8 @@ func richHall(spec *eventspec.Spec) {
 		},
 	}
 	spec.AddExtra("parking", 800, 4, 2)
-	spec.HoldRules.SeatsPerHold, spec.HoldRules.SeatsPerBuyer = 4, 5
+	spec.HoldRules.SeatsPerHold = 4
+	spec.HoldRules.SeatsPerBuyer = 5
 	spec.PaymentRules.AutoCaptureWindowMs = 1000
 }
 
@@ -63,14 +71,17 @@ func parking(count uint8) command.SeatSelection {
 
 // forceHold gives buyer 1 a hold without any check, at the normal prices. edit may change the plan before it is applied.
 func (s *shard) forceHold(code holdfast.AccessCode, edit func(*ticketPlan), units ...holdfast.SeatIndex) {
-	m, e := s.m, s.m.event(theEvent)
+	m := s.m
+	e := s.m.event(theEvent)
 	buyer := m.findBuyer(e, buyerNo(1))
 	if buyer == 0 {
 		buyer = m.addBuyer(e, buyerNo(1))
 	}
 	p := m.beginPlan(e, buyerNo(1), 0, m.state.accessCodes.Find(e.index, code), holdfast.Public)
 	p.setUnits(e, units)
-	p.tickets, p.amount, p.hasReleasedSeat = e.units.TicketsAmong(units), 0, false
+	p.tickets = e.units.TicketsAmong(units)
+	p.amount = 0
+	p.hasReleasedSeat = false
 	for i, unit := range units {
 		p.prices[i] = e.spec.NormalPrice(e.units.Tier(unit), 0)
 	}
@@ -88,7 +99,8 @@ func TestCheckFindsTicketsWithoutEntitlement(t *testing.T) {
 	priced := func(t holdfast.PriceTypeIndex, minor int64) func(*ticketPlan) {
 		return func(p *ticketPlan) {
 			for i := range p.units {
-				p.types[i], p.prices[i] = t, minor
+				p.types[i] = t
+				p.prices[i] = minor
 			}
 		}
 	}
@@ -97,14 +109,20 @@ func TestCheckFindsTicketsWithoutEntitlement(t *testing.T) {
 		s.must(holdfast.OK, c)
 	}
 	for name, plant := range map[string]func(s *shard){
-		"too many tickets":                func(s *shard) { s.forceHold(none, nil, 0, 1, 2, 3, 4) },
-		"too many for one buyer":          func(s *shard) { s.hold(1, 0, 1, 2); s.forceHold(none, nil, 3, 4, 5) },
-		"too many of an extra":            func(s *shard) { s.forceHold(none, nil, 0, firstParking, firstParking+1, firstParking+2) },
-		"too many children":               func(s *shard) { s.forceHold(none, priced(childType, 2000), 0, 1) },
-		"too many spaces":                 func(s *shard) { s.forceHold(none, nil, wheelchair, wheelchair+1, wheelchair+2) },
-		"a companion seat alone":          func(s *shard) { s.forceHold(none, nil, companion) },
-		"a price that nothing has":        func(s *shard) { s.forceHold(none, priced(0, 2000), 0) },
-		"too many early prices":           func(s *shard) { s.hold(2, 0, 1); s.forceHold(none, priced(0, 3000), 2) },
+		"too many tickets": func(s *shard) { s.forceHold(none, nil, 0, 1, 2, 3, 4) },
+		"too many for one buyer": func(s *shard) {
+			s.hold(1, 0, 1, 2)
+			s.forceHold(none, nil, 3, 4, 5)
+		},
+		"too many of an extra":     func(s *shard) { s.forceHold(none, nil, 0, firstParking, firstParking+1, firstParking+2) },
+		"too many children":        func(s *shard) { s.forceHold(none, priced(childType, 2000), 0, 1) },
+		"too many spaces":          func(s *shard) { s.forceHold(none, nil, wheelchair, wheelchair+1, wheelchair+2) },
+		"a companion seat alone":   func(s *shard) { s.forceHold(none, nil, companion) },
+		"a price that nothing has": func(s *shard) { s.forceHold(none, priced(0, 2000), 0) },
+		"too many early prices": func(s *shard) {
+			s.hold(2, 0, 1)
+			s.forceHold(none, priced(0, 3000), 2)
+		},
 		"a press seat without code":       func(s *shard) { s.forceHold(none, nil, pressSeat) },
 		"a public seat with a press code": func(s *shard) { s.forceHold(pressCode, nil, 0) },
 		"another seat than the code's":    func(s *shard) { s.forceHold(seatCode, nil, 1) },
@@ -122,8 +140,14 @@ func TestCheckFindsTicketsWithoutEntitlement(t *testing.T) {
 			s.m.state.accessCodes.Put(0, holdfast.CodeTerms{Phase: 2}, []holdfast.AccessCode{seatCode})
 			s.forceHold(seatCode, nil, 0)
 		},
-		"no code in a presale": func(s *shard) { s.hold(1, 0); s.m.event(theEvent).audience = eventspec.ForCodes },
-		"no turn":              func(s *shard) { s.hold(1, 0); s.m.event(theEvent).needsSession = true },
+		"no code in a presale": func(s *shard) {
+			s.hold(1, 0)
+			s.m.event(theEvent).audience = eventspec.ForCodes
+		},
+		"no turn": func(s *shard) {
+			s.hold(1, 0)
+			s.m.event(theEvent).needsSession = true
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newRichSale(t)
@@ -153,7 +177,10 @@ func TestCheckAllowsHoldsOfEarlierTerms(t *testing.T) {
 func TestLatePaymentBuysOnlyWhatItsBuyerCouldHold(t *testing.T) {
 	edit := func(change func(*eventspec.Spec)) func(*shard) {
 		return func(s *shard) {
-			s.respecify(holdfast.OK, func(spec *eventspec.Spec) { *spec = spec.Clone(); change(spec) })
+			s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+				*spec = spec.Clone()
+				change(spec)
+			})
 		}
 	}
 	for name, c := range map[string]struct {
@@ -206,7 +233,9 @@ func TestOffersFollowTheRulesOfTheirMoment(t *testing.T) {
 	s := newRichSale(t)
 	s.paidOrder("pi_1", 0, 1, 2, 3)
 	last := s.hold(2, 4, 5, 6, 7)
-	three, two, later := s.joinByMail(3, 3), s.joinByMail(4, 2), s.joinByMail(5, 2)
+	three := s.joinByMail(3, 3)
+	two := s.joinByMail(4, 2)
+	later := s.joinByMail(5, 2)
 	s.entry(0, three, two, later)
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerHold = 2 })
 	offered := func(c *command.JoinWaitlist) []holdfast.SeatIndex {
@@ -235,13 +264,16 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	s.compareWithRestored()
-	once, twice, always, wrong := holdfast.AccessCode{
+	once := holdfast.AccessCode{
 		1,
-	}, holdfast.AccessCode{
+	}
+	twice := holdfast.AccessCode{
 		2,
-	}, holdfast.AccessCode{
+	}
+	always := holdfast.AccessCode{
 		3,
-	}, holdfast.AccessCode{
+	}
+	wrong := holdfast.AccessCode{
 		4,
 	}
 	for code, uses := range []uint32{1, 2, 0} {
@@ -301,7 +333,9 @@ func TestChangingAHoldAllocatesNothing(t *testing.T) {
 	}
 	allocations := testing.AllocsPerRun(20, func() {
 		for i := range swaps {
-			swaps[i].Event, swaps[i].Buyer, swaps[i].Hold = theEvent, buyerNo(1), h.Hold
+			swaps[i].Event = theEvent
+			swaps[i].Buyer = buyerNo(1)
+			swaps[i].Hold = h.Hold
 			s.m.output.changes = s.m.output.changes[:0]
 			equal(t, "outcome", s.m.swap(&swaps[i]), holdfast.OK)
 		}

@@ -48,7 +48,8 @@ func (m *Machine) fillPutEventResult(c *command.PutEvent, outcome holdfast.Outco
 	m.fillChangeResult(&c.Header, outcome)
 	if r := &m.output.result; outcome == holdfast.EventConflict && r.Field == "" && !c.Spec.IsAsWritten() {
 		refused := notAsWritten() // an event that was not created has no stored refusals
-		r.Field, r.Reason = refused.Field, refused.Reason
+		r.Field = refused.Field
+		r.Reason = refused.Reason
 	}
 }
 

@@ -34,10 +34,13 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 	s.hold(1, 0, 9, 19, 39) // the ends of row A and the last seat of row B in the first section; the last of the second
 	s.hold(2, 40, 41)
 	for name, change := range map[string]func(*eventspec.Spec){
-		"another name":                    func(spec *eventspec.Spec) { spec.Name = "other" },
-		"another organization":            func(spec *eventspec.Spec) { spec.Organization = "other" },
-		"another currency":                func(spec *eventspec.Spec) { spec.Currency = "gbp" },
-		"a tier removed":                  func(spec *eventspec.Spec) { spec.Tiers = spec.Tiers[:2]; spec.Sections[2].Tier = eventspec.TierOf(0) },
+		"another name":         func(spec *eventspec.Spec) { spec.Name = "other" },
+		"another organization": func(spec *eventspec.Spec) { spec.Organization = "other" },
+		"another currency":     func(spec *eventspec.Spec) { spec.Currency = "gbp" },
+		"a tier removed": func(spec *eventspec.Spec) {
+			spec.Tiers = spec.Tiers[:2]
+			spec.Sections[2].Tier = eventspec.TierOf(0)
+		},
 		"a tier renamed":                  func(spec *eventspec.Spec) { spec.Tiers[0].Name = "lead" },
 		"a section removed":               func(spec *eventspec.Spec) { spec.Sections = spec.Sections[:2] },
 		"a section renamed":               func(spec *eventspec.Spec) { spec.Sections[0].Name = "middle" },
@@ -49,7 +52,8 @@ func TestPutEventCreatesAndUpdates(t *testing.T) {
 		"too few places":                  func(spec *eventspec.Spec) { spec.Sections[2].Capacity = 1 },
 		"seats marked as removed":         func(spec *eventspec.Spec) { spec.Removed = []eventspec.Removal{{Section: 2, Units: 1}} },
 		"general admission changed to rows": func(spec *eventspec.Spec) {
-			spec.Sections[2].Rows, spec.Sections[2].Capacity = hall().Sections[0].Rows, 0
+			spec.Sections[2].Rows = hall().Sections[0].Rows
+			spec.Sections[2].Capacity = 0
 		},
 	} {
 		if r := put(2, holdfast.EventConflict, change); r.Field == "" || r.Reason == "" {
@@ -100,7 +104,9 @@ func TestDraftTakesAnyDescription(t *testing.T) {
 	s := newShard(t)
 	s.must(holdfast.OK, &command.PutEvent{Spec: hall()})
 	other := hall()
-	other.Currency, other.Sections, other.Tiers = "gbp", other.Sections[:1], other.Tiers[1:]
+	other.Currency = "gbp"
+	other.Sections = other.Sections[:1]
+	other.Tiers = other.Tiers[1:]
 	other.Sections[0].Rows = other.Sections[0].Rows[:1]
 	other.Sections[0].Rows[0].Seats = 2
 	for i := range other.Allocations {
@@ -168,8 +174,10 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	change := func(want holdfast.Outcome, rows int, places uint32) {
 		t.Helper()
 		s.respecify(want, func(spec *eventspec.Spec) {
-			spec.Sections, spec.Allocations = hall().Sections, nil
-			spec.Sections[1].Rows, spec.Sections[2].Capacity = spec.Sections[1].Rows[:rows], places
+			spec.Sections = hall().Sections
+			spec.Allocations = nil
+			spec.Sections[1].Rows = spec.Sections[1].Rows[:rows]
+			spec.Sections[2].Capacity = places
 			if places == 0 {
 				spec.Sections = spec.Sections[:2]
 			}

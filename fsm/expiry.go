@@ -73,7 +73,8 @@ func (m *Machine) endGrace(slot uint32) {
 	}
 	m.holdTimers.Remove(slot)
 	h := m.state.holds.Edit(slot)
-	h.State, h.Deadline = holdfast.HoldCancelling, 0
+	h.State = holdfast.HoldCancelling
+	h.Deadline = 0
 	m.dropEffect(m.state.payments.At(payment).Effect)
 	m.enqueueEffect(payment, holdfast.EffectVoid, true)
 }

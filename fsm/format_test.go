@@ -19,7 +19,8 @@ import (
 // The test also compares the restored values with a golden text file, to catch a value that is misread but written back
 // correctly. -rewrite-payments writes both files again; review the diff.
 func TestCurrentSnapshotFormatStaysReadable(t *testing.T) {
-	file, words := filepath.Join("testdata", "stored.snapshot"), filepath.Join("testdata", "stored.words")
+	file := filepath.Join("testdata", "stored.snapshot")
+	words := filepath.Join("testdata", "stored.words")
 	kept, err := os.ReadFile(file)
 	if *rewriteMoney {
 		kept = snapshot(t, runRandomQueuePayments(t, 5, 260).m)
@@ -65,7 +66,8 @@ func describeState(m *Machine) string {
 	event, _ := m.Event(theEvent)
 	queue, _ := m.Queue(theEvent)
 	// Do not print the event's spec. The comparison of the snapshot bytes already covers it.
-	event.Spec, event.Queue = eventspec.Spec{}, nil
+	event.Spec = eventspec.Spec{}
+	event.Queue = nil
 	fmt.Fprintf(
 		&b,
 		"index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n",
@@ -122,7 +124,10 @@ func runRandomQueuePayments(t testing.TB, seed uint64, entries int) *shard {
 // A leader that does not yet know of an upgrade may still write the old cluster version into its entries. A machine that
 // has seen the new version must keep it, even after it is restored from a snapshot.
 func TestClusterVersionNeverGoesBack(t *testing.T) {
-	const old, latest = command.ClusterVersion - 1, command.ClusterVersion
+	const (
+		old    = command.ClusterVersion - 1
+		latest = command.ClusterVersion
+	)
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{old, old}, {latest, latest}, {old, latest}} {
 		m.Apply(

@@ -17,7 +17,10 @@ import (
 //
 // The test overwrites the expiry time in each command ID with a valid one, so that the fuzzer need not guess it.
 func FuzzApply(f *testing.F) {
-	const valid, step = 30_000_000, 100_000
+	const (
+		valid = 30_000_000
+		step  = 100_000
+	)
 	id := func(n byte) holdfast.CommandID { return holdfast.NewCommandID(valid, [10]byte{n}) }
 	head := func(n byte) command.Header { return command.Header{ID: id(n), Event: 1} }
 	spec := eventspec.Spec{
@@ -41,7 +44,8 @@ func FuzzApply(f *testing.F) {
 		},
 	}
 	withCheckout := spec
-	withCheckout.Name, withCheckout.PaymentRules = "paid", eventspec.PaymentRules{
+	withCheckout.Name = "paid"
+	withCheckout.PaymentRules = eventspec.PaymentRules{
 		Mode:                holdfast.ModeTest,
 		Account:             "a",
 		FeeBps:              100,
@@ -58,7 +62,8 @@ func FuzzApply(f *testing.F) {
 	larger.Allocations = nil
 
 	queued := spec
-	queued.Name, queued.Queue = "lined", eventspec.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
+	queued.Name = "lined"
+	queued.Queue = eventspec.QueueRules{Enabled: true, CallMs: 200, IdleMs: 300, OfferMs: 200}
 	of := func(n byte) command.Header { return command.Header{ID: id(n), Event: 2} }
 	keyOf := func(name string) holdfast.QueueKey { return sha256.Sum256([]byte("key of " + name)) }
 	proof := func(n int) command.Proof {
@@ -72,13 +77,15 @@ func FuzzApply(f *testing.F) {
 		{Kind: command.SelectBest, Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 3},
 		{Kind: command.SelectGeneral, Section: 1, Count: 2},
 	}
-	ann, ben, thousand := holdfast.BuyerID{
+	ann := holdfast.BuyerID{
 		0:  1,
 		15: 1,
-	}, holdfast.BuyerID{
+	}
+	ben := holdfast.BuyerID{
 		0:  2,
 		15: 2,
-	}, holdfast.Money{
+	}
+	thousand := holdfast.Money{
 		AmountMinor: 1000,
 		Currency:    "eur",
 	}

@@ -38,7 +38,8 @@ func (m *Machine) addHistory(order uint32, x historyRecord) {
 		m.editDetails(order)
 	}
 	o := s.orders.At(order)
-	x.AtMs, x.Author = s.wallMs, s.events[s.holds.At(o.Hold).Event].cashierNumber(m.auditedAuthor)
+	x.AtMs = s.wallMs
+	x.Author = s.events[s.holds.At(o.Hold).Event].cashierNumber(m.auditedAuthor)
 	details := s.orderDetails.Edit(o.Details)
 	s.appendHistory(details, x)
 	if details.HistoryCount > holdfast.HistoryMax {
@@ -58,7 +59,8 @@ func (s *state) trimHistory(details *orderDetails) {
 	var dropAfter uint32
 	for slot, foundMail := details.NewestHistory, false; s.history.At(slot).Older != 0; slot = s.history.At(slot).Older {
 		if isMail := s.history.At(s.history.At(slot).Older).isAboutMail(); isMail || !foundMail {
-			dropAfter, foundMail = slot, isMail
+			dropAfter = slot
+			foundMail = isMail
 		}
 	}
 	dropped := s.history.At(dropAfter).Older
@@ -137,7 +139,8 @@ func (s *state) scanHistory(e *event, o *orderRecord) (all []holdfast.HistoryEnt
 	}
 	slices.Sort(slots)
 	for _, slot := range slots[max(len(slots)-holdfast.HistoryMax, 0):] {
-		x, kind := e.scans.At(slot), holdfast.HistoryScannedIn
+		x := e.scans.At(slot)
+		kind := holdfast.HistoryScannedIn
 		switch {
 		case x.Undone:
 			kind = holdfast.HistoryScanUndone
@@ -171,8 +174,13 @@ func (s *state) readHistory(details *orderDetails, f *frame.Reader) {
 	for range f.Count("entries of a history", holdfast.HistoryMax) {
 		var x historyRecord
 		readAmounts(f, &x.AtMs, &x.AmountMinor)
-		x.Tickets, x.From, x.To = ticketSet(f.U64()), holdfast.SeatIndex(f.U32()), holdfast.SeatIndex(f.U32())
-		if x.Author, x.Kind, x.Detail = f.U16(), holdfast.HistoryKind(f.U8()), f.U8(); f.Failed() {
+		x.Tickets = ticketSet(f.U64())
+		x.From = holdfast.SeatIndex(f.U32())
+		x.To = holdfast.SeatIndex(f.U32())
+		x.Author = f.U16()
+		x.Kind = holdfast.HistoryKind(f.U8())
+		x.Detail = f.U8()
+		if f.Failed() {
 			return
 		}
 		s.appendHistory(details, x)
@@ -182,7 +190,8 @@ func (s *state) readHistory(details *orderDetails, f *frame.Reader) {
 // validateHistory checks that an order's history names only tickets, seats and authors that exist. Its hold must be
 // valid.
 func (s *state) validateHistory(o *orderRecord) error {
-	details, e := s.detailsOf(o), s.events[s.holds.At(o.Hold).Event]
+	details := s.detailsOf(o)
+	e := s.events[s.holds.At(o.Hold).Event]
 	for _, x := range s.historyOf(&details) {
 		if !x.Kind.Valid() || x.Tickets&^s.allTickets(o) != 0 || int(max(x.From, x.To)) >= e.units.Len() ||
 			int(x.Author) > len(e.life.Cashiers) {

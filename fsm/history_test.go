@@ -25,7 +25,8 @@ func (s *shard) history(order holdfast.OrderID) (lines []string) {
 
 func TestAnOrderHasItsHistory(t *testing.T) {
 	s := newHandovers(t)
-	order, other := s.paidOrder("pi_1", 10, 11), s.paidOrder("pi_2", 0)
+	order := s.paidOrder("pi_1", 10, 11)
+	other := s.paidOrder("pi_2", 0)
 	s.passOn(7, order, 1)
 	s.authored([]string{"acme/ann@example.org", "acme/ben@example.org", "acme/ben@example.org"},
 		&command.RecallTicket{Order: order, Ticket: 1},

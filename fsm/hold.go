@@ -135,7 +135,8 @@ func (m *Machine) swap(c *command.Swap) holdfast.Outcome {
 // code that the hold will use, or 0. isOpen says whether the hold is the buyer's and can be changed. To choose seats,
 // the buyer needs all that a new hold needs.
 func (m *Machine) checkSwapAccess(e *event, c *command.Swap, isOpen, choosesSeats bool) (uint32, holdfast.Outcome) {
-	hasCode, choosesSeats := c.Code != holdfast.AccessCode{}, isOpen && choosesSeats
+	hasCode := c.Code != holdfast.AccessCode{}
+	choosesSeats = isOpen && choosesSeats
 	// A visitor with neither a session nor a hold must not learn whether a code exists.
 	if e.needsSession && (choosesSeats || hasCode && !isOpen) {
 		if state, queued := m.queueStateOf(m.findBuyer(e, c.Buyer)); !queued || state != holdfast.EntryAdmitted {

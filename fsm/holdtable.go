@@ -47,7 +47,8 @@ func (m *Machine) addHold(h holdRecord) uint32 {
 func (m *Machine) linkHold(slot uint32) {
 	h := m.state.holds.Edit(slot)
 	buyer := m.state.buyers.Edit(h.Buyer)
-	if h.Older = buyer.NewestHold; h.Older != 0 {
+	h.Older = buyer.NewestHold
+	if h.Older != 0 {
 		m.state.holds.Edit(h.Older).Newer = slot
 	}
 	buyer.NewestHold = slot
@@ -70,7 +71,8 @@ func (m *Machine) unlinkHold(slot uint32) {
 	} else {
 		m.state.buyers.Edit(h.Buyer).NewestHold = h.Older
 	}
-	h.Newer, h.Older = 0, 0
+	h.Newer = 0
+	h.Older = 0
 	if m.holdTimers.Has(slot) { // false in state HoldCancelling, which has no deadline
 		m.holdTimers.Remove(slot)
 	}
@@ -117,7 +119,8 @@ func (m *Machine) assignUnits(e *event, slot uint32, units []holdfast.SeatIndex)
 	}
 	e.units.Link(units)
 	h := m.state.holds.Edit(slot)
-	h.FirstUnit, h.UnitCount = units[0], uint8(len(units))
+	h.FirstUnit = units[0]
+	h.UnitCount = uint8(len(units))
 }
 
 // transitionUnits changes the state of all units of a hold.

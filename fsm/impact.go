@@ -26,7 +26,9 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	text := func(field, old, now string, notice holdfast.NotificationReason) {
 		add(old != "" && old != now, field, notice, "%q becomes %q", old, now)
 	}
-	old, was, now := e.spec, &e.spec.Details, &next.Details
+	old := e.spec
+	was := &e.spec.Details
+	now := &next.Details
 	text("venue.name", was.Venue.Name, now.Venue.Name, holdfast.NotificationVenueChanged)
 	text("venue.address", was.Venue.Address, now.Venue.Address, holdfast.NotificationVenueChanged)
 	text("venue.time_zone", old.TimeZone.Name, next.TimeZone.Name, holdfast.NotificationVenueChanged)
@@ -38,7 +40,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 	}
 	text("title", old.Title, next.Title, 0)
 
-	layout, otherAccess := e.units.Layout(old), 0
+	layout := e.units.Layout(old)
+	otherAccess := 0
 	var soldTypes [eventspec.PriceTypesMax]bool
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
 		if e.units.State(unit) == holdfast.Sold {
@@ -56,7 +59,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 		otherAccess,
 	)
 	for i, t := range old.Prices.Types {
-		if after := &next.Prices.Types[i]; soldTypes[i] && !t.Removed {
+		after := &next.Prices.Types[i]
+		if soldTypes[i] && !t.Removed {
 			add(after.Removed, "price_types", 0, "%q is no longer sold; its tickets keep their type and price", t.Name)
 			text("price_types", t.Name, after.Name, 0)
 		}

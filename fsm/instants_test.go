@@ -58,7 +58,8 @@ func seen(m *Machine, out *command.Output) string {
 func (h *history) restoreEverywhere() {
 	h.Helper()
 	for i := range h.moments {
-		m, out := restored(h, h.moments[i].snapshot), command.Output{WantResults: true}
+		m := restored(h, h.moments[i].snapshot)
+		out := command.Output{WantResults: true}
 		for _, next := range h.moments[i+1:] {
 			m.Apply(next.index, next.entry, &out)
 			if got := seen(m, &out); got != next.seen {
@@ -124,7 +125,8 @@ var instants = map[string]func(t *testing.T) *history{
 		h := record(newSale(t, func(spec *eventspec.Spec) {
 			spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, ExtensionMs: 1000, CoolDownMs: 1500}
 		}))
-		first, second := h.hold(1, 1), h.hold(2, 2)
+		first := h.hold(1, 1)
+		second := h.hold(2, 2)
 		extended := h.must(holdfast.OK, &command.Extend{Buyer: buyerNo(2), Hold: second.Hold})
 		h.at("a hold expires", first.Deadline, h.stateOf(first.Hold))
 		h.at("an extended hold expires", extended.Deadline, h.stateOf(second.Hold))
@@ -152,7 +154,10 @@ var instants = map[string]func(t *testing.T) *history{
 	},
 	"payments time out": func(t *testing.T) *history {
 		h := record(newCheckout(t, func(spec *eventspec.Spec) {
-			spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs, spec.HoldRules.SkipCoolDown = 1000, 1000, 1500, true
+			spec.HoldRules.HoldTTLMs = 1000
+			spec.HoldRules.PayWindowMs = 1000
+			spec.PaymentRules.AutoCaptureWindowMs = 1500
+			spec.HoldRules.SkipCoolDown = true
 		}))
 		for seat, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 			r := h.hold(1, holdfast.SeatIndex(seat))
@@ -177,10 +182,14 @@ var instants = map[string]func(t *testing.T) *history{
 	},
 	"effects are retried": func(t *testing.T) *history {
 		h := record(newCheckout(t))
-		capture, second := h.order(1, "pi_1"), h.order(2, "pi_2")
+		capture := h.order(1, "pi_1")
+		second := h.order(2, "pi_2")
 		due := func() any {
 			n := 0
-			h.m.DueEffects(10, func(holdfast.Effect) bool { n++; return true })
+			h.m.DueEffects(10, func(holdfast.Effect) bool {
+				n++
+				return true
+			})
 			return n
 		}
 		again := func(id holdfast.EffectID, result holdfast.EffectResult) {

@@ -96,8 +96,11 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			invalid("allocation", "its release time has come, so its seats are on sale: block them instead"),
 		)
 	}
-	layout, removed := e.units.Layout(e.spec), e.spec.RemovedUnits()
-	current, names, moved := layout.Allocations(e.spec), e.life.allocationsBySeat(), map[seatKey]bool{}
+	layout := e.units.Layout(e.spec)
+	removed := e.spec.RemovedUnits()
+	current := layout.Allocations(e.spec)
+	names := e.life.allocationsBySeat()
+	moved := map[seatKey]bool{}
 	var taken []holdfast.SeatIndex
 	for _, unit := range c.Seats {
 		at, ok := layout.SeatLocation(unit)
@@ -105,11 +108,13 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 			return e.refuse(c, invalid("seats", "%s is no ordinary seat", layout.Label(unit)))
 		}
 		key := keyAt(e.spec, at)
-		if names[key] = e.spec.AllocationName(to); to == holdfast.Public {
+		names[key] = e.spec.AllocationName(to)
+		if to == holdfast.Public {
 			delete(names, key)
 		}
 		if current[unit] != to && !moved[key] {
-			if moved[key] = true; e.units.IsTaken(unit) {
+			moved[key] = true
+			if e.units.IsTaken(unit) {
 				taken = append(taken, unit)
 			}
 		}
@@ -136,7 +141,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 		return e.refuse(c, (&explanation{outcome: holdfast.SeatTaken}).naming(taken))
 	}
 
-	if e.life.Allocated = sortedAllocations(names); len(moved) > 0 {
+	e.life.Allocated = sortedAllocations(names)
+	if len(moved) > 0 {
 		m.setSpec(e, &next)
 		e.revision++ // the gap makes watchers read all seats again
 		m.announce(e)
@@ -159,7 +165,8 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 		return plan
 	}
 	fresh := next.FreshLayout()
-	names, indexes := e.allocatedAfter(next, fresh, fromScratch), map[string]holdfast.AllocationIndex{}
+	names := e.allocatedAfter(next, fresh, fromScratch)
+	indexes := map[string]holdfast.AllocationIndex{}
 	for i, a := range next.Allocations {
 		if index := holdfast.AllocationIndex(i + 1); index != next.Accessible.Allocation {
 			indexes[a.Name] = index
@@ -181,7 +188,8 @@ func (e *event) keepAllocated(next *eventspec.Spec, fromScratch bool) (plan kept
 			plan.stayAllocated++
 		}
 	}
-	*next, plan.allocated = fresh.WithAllocations(allocationOf), sortedAllocations(names)
+	*next = fresh.WithAllocations(allocationOf)
+	plan.allocated = sortedAllocations(names)
 	return plan
 }
 
@@ -197,7 +205,9 @@ func (e *event) allocatedAfter(next *eventspec.Spec, fresh *eventspec.Layout, fr
 			renamed[old] = now
 		}
 	}
-	layout, names, followed := e.units.Layout(e.spec), e.life.allocationsBySeat(), map[seatKey]string{}
+	layout := e.units.Layout(e.spec)
+	names := e.life.allocationsBySeat()
+	followed := map[seatKey]string{}
 	renumbering := layout.Renumber(next, fromScratch)
 	for unit, key := range describedSeats(e.spec, layout) {
 		if name, remembered := names[key]; remembered {
@@ -232,7 +242,8 @@ func (e *event) rememberBlocks(units []holdfast.SeatIndex) {
 	if len(units) == 0 {
 		return
 	}
-	layout, blocks := e.units.Layout(e.spec), slices.Clone(e.life.RemovedBlocks)
+	layout := e.units.Layout(e.spec)
+	blocks := slices.Clone(e.life.RemovedBlocks)
 	for _, unit := range units {
 		at, _ := layout.SeatLocation(unit)
 		key := keyAt(e.spec, at)
@@ -248,7 +259,8 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 	if len(e.life.RemovedBlocks)+len(toBlock) == 0 {
 		return
 	}
-	waiting, grown := map[seatKey]int{}, map[string]int{}
+	waiting := map[seatKey]int{}
+	grown := map[string]int{}
 	for _, key := range e.life.RemovedBlocks {
 		waiting[key]++
 	}
@@ -260,13 +272,15 @@ func (m *Machine) blockKeptOff(e *event, old *eventspec.Spec, toBlock map[seatKe
 	}
 	layout := e.units.Layout(e.spec)
 	for unit := holdfast.SeatIndex(e.units.Len()); unit > 0; {
-		if unit--; e.units.State(unit) != holdfast.Free {
+		unit--
+		if e.units.State(unit) != holdfast.Free {
 			continue
 		}
 		at, _ := layout.SeatLocation(unit)
 		key := keyAt(e.spec, at)
 		block := toBlock[key]
-		if key.Place = 0; !block && waiting[key] > 0 && (key.Number != "" || grown[key.Section] > 0) {
+		key.Place = 0
+		if !block && waiting[key] > 0 && (key.Number != "" || grown[key.Section] > 0) {
 			waiting[key]--
 			grown[key.Section]--
 			block = true

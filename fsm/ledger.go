@@ -123,11 +123,13 @@ func (s *state) sumLines(o *orderRecord, q *eventspec.Quote, tickets ticketSet, 
 	sum lineSum, fees taxedSums,
 ) {
 	add := func(line eventspec.Line, extra bool) {
-		amounts, feeRate := q.AmountsOf(line), q.Rates.Group(eventspec.TaxOnFees)
+		amounts := q.AmountsOf(line)
+		feeRate := q.Rates.Group(eventspec.TaxOnFees)
 		fee := taxedSum{line.FeeMinor + q.Tax(line.FeeTaxMinor).TaxMinor, line.FeeTaxMinor}
 		price := &sum.taxed[q.Rates.Group(eventspec.TaxClassOf(extra))]
 		*price = price.plus(taxedSum{amounts.Total() - fee.Minor, line.TaxMinor - fee.TaxMinor})
-		sum.Amounts, fees[feeRate] = sum.Plus(amounts), fees[feeRate].plus(fee)
+		sum.Amounts = sum.Plus(amounts)
+		fees[feeRate] = fees[feeRate].plus(fee)
 	}
 	for index, t := range s.ticketsOf(o) {
 		if tickets.has(index) {
@@ -177,7 +179,8 @@ func (s *state) newEntry(kind holdfast.LedgerEntryKind, minor int64, before, aft
 // setValue stores an order's new value. An invoice stays open only while something is left to pay.
 func (m *Machine) setValue(order uint32, v *orderValue) {
 	details := m.editDetails(order)
-	details.RemainingMinor, details.Kept = v.remaining, v.kept
+	details.RemainingMinor = v.remaining
+	details.Kept = v.kept
 	details.InvoiceOpen = details.InvoiceOpen && v.remaining+v.kept.minor() > 0
 }
 

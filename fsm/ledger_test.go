@@ -21,7 +21,11 @@ import (
 func newTaxedSale(t testing.TB, change ...func(*eventspec.Spec)) *shard {
 	return newCheckout(t, append([]func(*eventspec.Spec){func(spec *eventspec.Spec) {
 		r := &spec.PaymentRules
-		r.FeePerUnitMinor, r.FeePerOrderMinor, r.TaxBps, r.KeepFees, r.AllowInvoices = 1000, 500, 2000, true, true
+		r.FeePerUnitMinor = 1000
+		r.FeePerOrderMinor = 500
+		r.TaxBps = 2000
+		r.KeepFees = true
+		r.AllowInvoices = true
 	}}, change...)...)
 }
 
@@ -33,14 +37,18 @@ func (s *shard) orderOf(id holdfast.OrderID) holdfast.Order {
 // mustRefund applies a refund, and checks that the buyer gets the amount, and that the preview had said so.
 func (s *shard) mustRefund(want int64, c *command.Refund) {
 	s.Helper()
-	c.Event, c.Reason = theEvent, max(c.Reason, holdfast.RefundBuyer)
-	preview, before := s.m.PreviewRefund(c), s.orderOf(c.Order).Ledger
+	c.Event = theEvent
+	c.Reason = max(c.Reason, holdfast.RefundBuyer)
+	preview := s.m.PreviewRefund(c)
+	before := s.orderOf(c.Order).Ledger
 	s.must(holdfast.OK, c)
 	o := s.orderOf(c.Order)
 	entry := o.Entries[len(o.Entries)-1]
 	equal(s, "booked refund", entry.AmountMinor, want)
 	equal(s, "refund in the payment's books", o.Ledger.Owed+o.Ledger.Refunded-before.Owed-before.Refunded, want)
-	if preview.Entry.At, preview.Entry.Receipt = entry.At, entry.Receipt; !reflect.DeepEqual(preview.Entry, entry) {
+	preview.Entry.At = entry.At
+	preview.Entry.Receipt = entry.Receipt
+	if !reflect.DeepEqual(preview.Entry, entry) {
 		s.Errorf("the preview was %+v, the entry is %+v", preview.Entry, entry)
 	}
 }
@@ -97,7 +105,8 @@ func (s *shard) figures() view.Figures {
 func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.PaymentRules.FeePerUnitMinor = 300
-		spec.Tiers[0].PriceMinor, spec.Tiers[1].PriceMinor = 6000, 1000
+		spec.Tiers[0].PriceMinor = 6000
+		spec.Tiers[1].PriceMinor = 1000
 		spec.AddExtra("parking", 3000, 9, 1)
 	})
 	s.compareWithRestored()
@@ -278,8 +287,11 @@ func TestCreditCapsOnlyWhatTheOrderCannotPay(t *testing.T) {
 func TestTicketsCanBeRefundedForAnyAmount(t *testing.T) {
 	s := newTaxedSale(t, func(spec *eventspec.Spec) { spec.PaymentRules.TaxIncluded = true })
 	order := s.paidOrder("pi", 0, 10, 11)
-	half, more := ofSeats(order, 0), ofSeats(order, 10)
-	half.Amount, more.Amount, more.ManualReference = eur(3000), eur(7600), "cash"
+	half := ofSeats(order, 0)
+	more := ofSeats(order, 10)
+	half.Amount = eur(3000)
+	more.Amount = eur(7600)
+	more.ManualReference = "cash"
 	s.mustRefund(3000, half)
 	s.mustRefund(7600, more)
 	s.mustHaveLedger(order, "sale 14500, #1 6000/1000, #2 4000/667, #3 4000/667, order_fee 500/83",
@@ -353,7 +365,11 @@ func TestTheLockedBillIsSold(t *testing.T) {
 		spec.Tiers = slices.Clone(spec.Tiers)
 		spec.Tiers[0].PriceMinor = 9900
 		rules := &spec.PaymentRules
-		rules.FeePerUnitMinor, rules.FeePerOrderMinor, rules.FeeBps, rules.TaxBps, rules.TaxIncluded = 0, 1, 700, 500, true
+		rules.FeePerUnitMinor = 0
+		rules.FeePerOrderMinor = 1
+		rules.FeeBps = 700
+		rules.TaxBps = 500
+		rules.TaxIncluded = true
 	})
 	hold, _ := s.m.Hold(r.Hold)
 	equalAll(t, "prices during the payment", append(totalsOf(hold.Tickets), hold.OrderFee.Total()), 7200, 4800, 600)

@@ -143,7 +143,8 @@ func (m *Machine) deleteEvent(c *command.DeleteEvent) holdfast.Outcome {
 		return e.refuse(c, r)
 	}
 
-	e.saleState, e.life = holdfast.SaleClosed, eventLife{Refusals: e.life.Refusals}
+	e.saleState = holdfast.SaleClosed
+	e.life = eventLife{Refusals: e.life.Refusals}
 	m.applyUpdate(e, u)
 	m.linkDates()
 	return holdfast.OK
@@ -156,7 +157,8 @@ func (m *Machine) fillDeleteEventResult(c *command.DeleteEvent, outcome holdfast
 // endMs returns when the shard ends the event, or 0 for never. An event that visitors cannot see does not end, so that
 // a wrong date can still be corrected with everything else.
 func (e *event) endMs() int64 {
-	sale, queue := e.saleState, holdfast.QueueUnopened
+	sale := e.saleState
+	queue := holdfast.QueueUnopened
 	if e.life.Over {
 		sale = e.life.SaleAtEnd
 	}
@@ -173,11 +175,13 @@ func (e *event) endMs() int64 {
 func (m *Machine) applyEnd(e *event) {
 	switch over := isDue(e.endMs(), m.state.wallMs); {
 	case over && !e.life.Over:
-		e.life.Over, e.life.SaleAtEnd = true, e.saleState
+		e.life.Over = true
+		e.life.SaleAtEnd = e.saleState
 		m.closeAndEndHolds(e, holdfast.HoldExpired)
 	case !over && e.life.Over:
 		sale := e.life.SaleAtEnd
-		e.life.Over, e.life.SaleAtEnd = false, 0
+		e.life.Over = false
+		e.life.SaleAtEnd = 0
 		if sale != holdfast.SaleClosed {
 			if e.queue != nil {
 				e.queue.saleClosedMs = 0

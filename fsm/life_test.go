@@ -15,12 +15,18 @@ import (
 
 // These tests follow docs/reference/rules.md. The wall clock of a test shard begins at 0.
 
-const hour, day = int64(3_600_000), 24 * int64(3_600_000)
+const (
+	hour = int64(3_600_000)
+	day  = 24 * int64(3_600_000)
+)
 
 // dated gives an event all that publishing needs. It starts after one day, and lasts three hours.
 func dated(spec *eventspec.Spec) {
-	spec.Title, spec.TimeZone.Name, spec.Details.Venue.Name = "Gala", "UTC", "Town Hall"
-	spec.Details.Starts.UnixMs, spec.Details.Ends.UnixMs = day, day+3*hour
+	spec.Title = "Gala"
+	spec.TimeZone.Name = "UTC"
+	spec.Details.Venue.Name = "Town Hall"
+	spec.Details.Starts.UnixMs = day
+	spec.Details.Ends.UnixMs = day + 3*hour
 }
 
 func postponeTo(startsMs, refundUntilMs int64) *command.PostponeEvent {
@@ -54,9 +60,11 @@ func (s *shard) notices() string {
 }
 
 func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
-	s, spec := newShard(t), hall()
+	s := newShard(t)
+	spec := hall()
 	dated(&spec)
-	spec.Status, spec.Postponed = eventspec.StatusCancelled, eventspec.Postponement{FromMs: 1, RefundUntilMs: day}
+	spec.Status = eventspec.StatusCancelled
+	spec.Postponed = eventspec.Postponement{FromMs: 1, RefundUntilMs: day}
 	spec.RemovedQuestions = []eventspec.Question{{Name: "old", Label: "Old"}}
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	for spec.Status = range eventspec.StatusCancelled + 1 {
@@ -76,8 +84,10 @@ func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
 }
 
 func TestStepsOfAnEventNeedTheRightStatus(t *testing.T) {
-	s, spec := newShard(t), hall()
-	spec.Status, spec.Title = eventspec.StatusDraft, "Gala"
+	s := newShard(t)
+	spec := hall()
+	spec.Status = eventspec.StatusDraft
+	spec.Title = "Gala"
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.refused(holdfast.EventInvalid, "venue.name", &command.PublishEvent{})
 	s.respecify(holdfast.OK, dated)
@@ -87,7 +97,9 @@ func TestStepsOfAnEventNeedTheRightStatus(t *testing.T) {
 	s.refused(holdfast.EventInvalid, "starts", &command.PublishEvent{})
 	s.must(holdfast.EventClosed, &command.SetSale{State: holdfast.SaleOpen})
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
-		spec.Currency, spec.Details.Starts.UnixMs, spec.Details.Ends.UnixMs = "gbp", 3*day, 4*day
+		spec.Currency = "gbp"
+		spec.Details.Starts.UnixMs = 3 * day
+		spec.Details.Ends.UnixMs = 4 * day
 	})
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, &command.PublishEvent{}).Version, 4)
@@ -124,7 +136,8 @@ func TestSaleEndsWithTheEvent(t *testing.T) {
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 0)
 	s.at(day + 3*hour - 10_000) // people come late
-	held, paying := s.hold(1, 1), s.hold(1, 2)
+	held := s.hold(1, 1)
+	paying := s.hold(1, 2)
 	s.must(holdfast.OK, begin(paying, 1))
 	s.must(holdfast.OK, s.joinByMail(4, 1))
 	equal(t, "next scheduled change", s.m.NextScheduledMs(), day+3*hour)
@@ -155,7 +168,8 @@ func TestEventWithoutAnEndIsOverADayAfterItsStart(t *testing.T) {
 }
 
 func TestHiddenEventDoesNotBecomeVisibleByEnding(t *testing.T) {
-	s, spec := newShard(t), hall()
+	s := newShard(t)
+	spec := hall()
 	dated(&spec)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 	s.at(2 * day)
@@ -230,7 +244,9 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 		o, _ := s.m.Order(id)
 		return holdfast.WallMs(o.ReturnUntil)
 	}
-	first, alsoFirst, paying := s.paidOrder("pi_1", 0), s.paidOrder("pi_2", 1), s.hold(1, 2)
+	first := s.paidOrder("pi_1", 0)
+	alsoFirst := s.paidOrder("pi_2", 1)
+	paying := s.hold(1, 2)
 	s.must(holdfast.OK, begin(paying, 1))
 	s.must(holdfast.OK, postponeTo(9*day, 8*day))
 	s.must(holdfast.OK, paidBy(paying, 1, "pi_3"))
@@ -257,7 +273,8 @@ func TestOnlyOrdersFromBeforeAPostponementCanBeReturned(t *testing.T) {
 
 func TestAReturnAfterAPostponementLeavesOutUsedTickets(t *testing.T) {
 	s := newCheckout(t, dated)
-	both, single := s.paidOrder("pi_1", 10, 11), s.paidOrder("pi_2", 0)
+	both := s.paidOrder("pi_1", 10, 11)
+	single := s.paidOrder("pi_2", 0)
 	s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(both, 1), Door: "North"})
 	mistake := s.scan(holdfast.ScanWelcome, command.Scan{Ticket: s.codeOf(single, 1), Door: "North"})
 	s.must(holdfast.OK, postponeTo(9*day, 8*day))
@@ -271,7 +288,8 @@ func TestAReturnAfterAPostponementLeavesOutUsedTickets(t *testing.T) {
 
 func TestACancellationRefundsWhatWasAnnounced(t *testing.T) {
 	s := newCheckout(t, dated)
-	first, refunded := s.paidOrder("pi_1", 10, 11), s.paidOrder("pi_2", 0)
+	first := s.paidOrder("pi_1", 10, 11)
+	refunded := s.paidOrder("pi_2", 0)
 	s.must(holdfast.OK, &command.Refund{Order: first, Reason: holdfast.RefundBuyer, Seats: []holdfast.SeatIndex{10}})
 	s.must(holdfast.OK, &command.Refund{Order: refunded, Reason: holdfast.RefundBuyer})
 	s.paidOrder("pi_3", 1)
@@ -287,18 +305,24 @@ func TestACancellationRefundsWhatWasAnnounced(t *testing.T) {
 func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 	type spec = eventspec.Spec
 	full := func(s *spec) {
-		s.Details.Doors, s.Details.Venue.Address = eventspec.LocalTime{
+		s.Details.Doors = eventspec.LocalTime{
 			UnixMs: day - hour,
 			Local:  "1970-01-01 23:00",
-		}, "Market 1"
-		s.Details.Performers, s.PaymentRules.FeeName = []string{"Ada", "Ben"}, "Booking fee"
+		}
+		s.Details.Venue.Address = "Market 1"
+		s.Details.Performers = []string{"Ada", "Ben"}
+		s.PaymentRules.FeeName = "Booking fee"
 		s.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{1, 1, 1}}}
 		s.Questions = []eventspec.Question{
 			{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, Choices: []string{"Fish", "Rice"}},
 			{Name: "terms", Label: "Terms", Kind: eventspec.AskConsent, URL: "https://example.org/1"},
 		}
 	}
-	const venue, changed, none = "map[venue_changed:2]", "map[event_changed:2]", "map[]"
+	const (
+		venue   = "map[venue_changed:2]"
+		changed = "map[event_changed:2]"
+		none    = "map[]"
+	)
 	for i, c := range []struct {
 		field, mails string
 		change       func(*spec)
@@ -309,7 +333,10 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 		{"doors", changed, func(s *spec) { s.Details.Doors = eventspec.LocalTime{} }},
 		{"ends", changed, func(s *spec) { s.Details.Ends.UnixMs += hour }},
 		{"performers", changed, func(s *spec) { s.Details.Performers = []string{"Ben", "Cid"} }},
-		{"venue.name", "map[venue_changed:2 event_changed:2]", func(s *spec) { s.Details.Venue.Name, s.Details.Performers = "Barn", nil }},
+		{"venue.name", "map[venue_changed:2 event_changed:2]", func(s *spec) {
+			s.Details.Venue.Name = "Barn"
+			s.Details.Performers = nil
+		}},
 		{"title", none, func(s *spec) { s.Title = "Ball" }},
 		{"price_types", none, func(s *spec) { s.Prices.Types = nil }},
 		{"price_types", none, func(s *spec) { s.Prices.Types[0].Name = "normal" }},
@@ -330,9 +357,14 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 		{"", none, func(s *spec) { s.Details.Performers = []string{"Cid", "Ben", "Ada"} }},
 		{"", none, func(s *spec) { s.Prices.Types = s.Prices.Types[:1] }}, // no ticket has the other type
 		{"", none, func(s *spec) {
-			s.Questions[0].Required, s.Questions[0].Choices = true, []string{"Rice", "Soup", "Fish"}
+			s.Questions[0].Required = true
+			s.Questions[0].Choices = []string{"Rice", "Soup", "Fish"}
 		}},
-		{"", none, func(s *spec) { s.Tiers[0].PriceMinor, s.PaymentRules.TaxBps, s.Details.Description = 1, 700, "New" }},
+		{"", none, func(s *spec) {
+			s.Tiers[0].PriceMinor = 1
+			s.PaymentRules.TaxBps = 700
+			s.Details.Description = "New"
+		}},
 	} {
 		t.Run(fmt.Sprint(i, c.field), func(t *testing.T) {
 			unsold := newCheckout(t, dated, full)
@@ -355,7 +387,8 @@ func TestChangesForTicketHoldersNeedAConfirmation(t *testing.T) {
 }
 
 func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
-	s, barn := newCheckout(t, dated), eventspec.Venue{Name: "Barn"}
+	s := newCheckout(t, dated)
+	barn := eventspec.Venue{Name: "Barn"}
 	s.compareWithRestored()
 	s.paidOrder("pi_1", 0)
 	s.refused(holdfast.ConfirmationRequired, "venue.name", &command.ChangeVenue{Venue: barn})
@@ -370,7 +403,8 @@ func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
 }
 
 func TestRemovedQuestionsAreRemembered(t *testing.T) {
-	meal, name := eventspec.Question{Name: "meal", Label: "Meal"}, eventspec.Question{Name: "name", Label: "Name"}
+	meal := eventspec.Question{Name: "meal", Label: "Meal"}
+	name := eventspec.Question{Name: "name", Label: "Name"}
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.Questions = []eventspec.Question{meal, name} })
 	s.paidOrder("pi_1", 0)
 	ask := func(removed string, questions ...eventspec.Question) {
@@ -391,7 +425,8 @@ func TestRemovedQuestionsAreRemembered(t *testing.T) {
 
 // offSale lists the seats of theEvent's description that are blocked or in an allocation.
 func (s *shard) offSale() string {
-	e, places := s.m.event(theEvent), map[string]int{}
+	e := s.m.event(theEvent)
+	places := map[string]int{}
 	layout := e.units.Layout(e.spec)
 	allocationOf := layout.Allocations(e.spec)
 	for unit := range holdfast.SeatIndex(e.units.Len()) {
@@ -406,8 +441,10 @@ func (s *shard) offSale() string {
 
 func TestSeatsStayOffSale(t *testing.T) {
 	file := func(spec *eventspec.Spec) {
-		spec.Sections, spec.Allocations = hall().Sections, []eventspec.Allocation{{Name: "press"}, {Name: "band"}}
-		spec.Sections[1].Name, spec.Sections[2].Name = "right", "floor"
+		spec.Sections = hall().Sections
+		spec.Allocations = []eventspec.Allocation{{Name: "press"}, {Name: "band"}}
+		spec.Sections[1].Name = "right"
+		spec.Sections[2].Name = "floor"
 	}
 	const want = "map[floor band:1 floor blocked:2 right, row A, seat 1 blocked:1 right, row A, seat 2 press:1]"
 	for name, s := range map[string]*shard{"draft": newShard(t), "on sale": newSale(t, file)} {
@@ -425,14 +462,20 @@ func TestSeatsStayOffSale(t *testing.T) {
 		equal(t, name, s.offSale(), want)
 
 		for range 2 {
-			s.respecify(holdfast.OK, func(spec *eventspec.Spec) { file(spec); spec.Sections = spec.Sections[:1] })
+			s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+				file(spec)
+				spec.Sections = spec.Sections[:1]
+			})
 			s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title += "!" })
 			s.respecify(holdfast.OK, file)
 			equal(t, name+", after the sections have returned", s.offSale(), want)
 		}
 		s.respecify(
 			holdfast.OK,
-			func(spec *eventspec.Spec) { file(spec); spec.Allocations = []eventspec.Allocation{{Name: "media"}} },
+			func(spec *eventspec.Spec) {
+				file(spec)
+				spec.Allocations = []eventspec.Allocation{{Name: "media"}}
+			},
 		)
 		equal(t, name+", with one allocation renamed and one gone", s.offSale(),
 			"map[floor blocked:3 right, row A, seat 1 blocked:1 right, row A, seat 2 media:1]")
@@ -496,7 +539,9 @@ func TestAnyDescriptionCanFollowAnyOther(t *testing.T) {
 			if step == 3 {
 				spec = first
 			}
-			spec.Name, spec.Organization, spec.Currency = first.Name, first.Organization, first.Currency
+			spec.Name = first.Name
+			spec.Organization = first.Organization
+			spec.Currency = first.Currency
 			if spec.Validate() != nil {
 				continue
 			}

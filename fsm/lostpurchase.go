@@ -24,7 +24,8 @@ func (m *Machine) Purchase(id holdfast.OrderID) []byte {
 		return nil
 	}
 	h := m.state.holds.At(slot)
-	e, code := m.state.events[h.Event], m.state.detailsOf(m.state.orders.At(h.Order)).Promo
+	e := m.state.events[h.Event]
+	code := m.state.detailsOf(m.state.orders.At(h.Order)).Promo
 	promo := slices.IndexFunc(e.paymentRules.Promos, func(p eventspec.Promo) bool { return p.Code == code })
 	buyer := m.state.buyers.At(h.Buyer).ID
 	b := binary.AppendUvarint(slices.Clone(buyer[:]), uint64(promo+1))
@@ -54,11 +55,13 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 	if len(b) < len(p.buyer) {
 		return p, false
 	}
-	b, ok = b[copy(p.buyer[:], b):], true
+	b = b[copy(p.buyer[:], b):]
+	ok = true
 	below := func(limit uint64) uint64 {
 		n, length := binary.Uvarint(b)
 		if length <= 0 || n >= limit {
-			b, ok = nil, false
+			b = nil
+			ok = false
 			return 0
 		}
 		b = b[length:]
@@ -67,20 +70,24 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 	if promo := below(uint64(len(e.paymentRules.Promos)) + 1); promo > 0 {
 		p.promo = &e.paymentRules.Promos[promo-1]
 	}
-	basket, afterExtra := eventspec.Basket{Currency: e.spec.Currency}, false
+	basket := eventspec.Basket{Currency: e.spec.Currency}
+	afterExtra := false
 	for len(b) > 0 {
 		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
-		kind, price := holdfast.PriceTypeIndex(
+		kind := holdfast.PriceTypeIndex(
 			below(uint64(e.spec.PriceTypes())),
-		), int64(
-			below(eventspec.PriceMinorMax+1),
+		)
+		price := int64(
+			below(eventspec.PriceMinorMax + 1),
 		)
 		extra := ok && e.units.IsExtra(unit)
 		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerHoldMax ||
 			extra && (kind != 0 || len(p.units) == 0) || !extra && afterExtra {
 			return p, false
 		}
-		p.units, p.types, p.prices = append(p.units, unit), append(p.types, kind), append(p.prices, price)
+		p.units = append(p.units, unit)
+		p.types = append(p.types, kind)
+		p.prices = append(p.prices, price)
 		basket.Add(price, extra)
 		afterExtra = extra
 	}
@@ -127,7 +134,8 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 		}
 	}
 	if bought.promo != nil {
-		if p.Promo = bought.promo.Code; !m.canUsePromo(e, bought.promo, false) {
+		p.Promo = bought.promo.Code
+		if !m.canUsePromo(e, bought.promo, false) {
 			return false
 		}
 	}
@@ -138,7 +146,8 @@ func (m *Machine) recoverPurchase(e *event, c *command.ReportUnmatchedPayment) b
 	}
 	m.dropOfferOf(c.Hold)
 	slot := m.holdPurchase(e, c.Hold, &bought)
-	if m.state.holds.Edit(slot).Attempt = c.Attempt; hasPerson {
+	m.state.holds.Edit(slot).Attempt = c.Attempt
+	if hasPerson {
 		m.setPerson(c.Hold, person)
 	}
 	payment := m.addPayment(p)
@@ -154,7 +163,9 @@ func (m *Machine) holdPurchase(e *event, id holdfast.HoldID, bought *purchase) u
 		buyerSlot = m.addBuyer(e, bought.buyer)
 	}
 	plan := m.beginPlan(e, bought.buyer, 0, 0, holdfast.Public)
-	plan.units, plan.tickets, plan.amount = bought.units, e.units.TicketsAmong(bought.units), bought.quote.SeatsMinor
+	plan.units = bought.units
+	plan.tickets = e.units.TicketsAmong(bought.units)
+	plan.amount = bought.quote.SeatsMinor
 	copy(plan.types[:], bought.types)
 	copy(plan.prices[:], bought.prices)
 	slot := m.addPlannedHold(e, id, buyerSlot, m.state.clock+1)
@@ -168,10 +179,11 @@ func (m *Machine) dropOfferOf(id holdfast.HoldID) {
 		return
 	}
 	for _, e := range m.state.events {
-		if i := slices.IndexFunc(
+		i := slices.IndexFunc(
 			e.waitlist,
 			func(r uint32) bool { return m.state.waitlist.At(r).Offer == id },
-		); i >= 0 {
+		)
+		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
 	}

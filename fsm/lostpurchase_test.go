@@ -47,11 +47,13 @@ func TestLostOrderIsMadeAgainWhereItsSeatsAreFree(t *testing.T) {
 		"its own hold is known": {func(s *shard, c *command.ReportUnmatchedPayment) {
 			r := s.hold(1, 3, 6)
 			s.must(holdfast.OK, begin(r, 1))
-			c.Hold, c.Attempt = r.Hold, 2
+			c.Hold = r.Hold
+			c.Attempt = 2
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, paid := newCheckout(t, withHalfPrice), report()
+			s := newCheckout(t, withHalfPrice)
+			paid := report()
 			c.before(s, paid)
 			s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
 			s.must(holdfast.OK, paid)
@@ -102,7 +104,8 @@ func TestEditedPurchaseBreaksNoInvariant(t *testing.T) {
 	_, report := lostOrder(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
-		s, c := newCheckout(t, withHalfPrice), report()
+		s := newCheckout(t, withHalfPrice)
+		c := report()
 		s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1})
 		c.Purchase = bytes.Clone(c.Purchase)
 		c.Purchase[16+random.IntN(len(c.Purchase)-16)] = byte(random.IntN(1 << random.IntN(9)))

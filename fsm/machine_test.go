@@ -94,7 +94,8 @@ func (s *shard) entry(stepMs uint32, cmds ...command.Command) []command.Result {
 	s.out.WantResults = true
 	packed := command.FinishEntry(b, stepMs*1000, int64(s.index+1)*1000, len(cmds))
 	s.apply(packed)
-	results, rest := make([]command.Result, len(cmds)), s.out.Results
+	results := make([]command.Result, len(cmds))
+	rest := s.out.Results
 	for i := range results {
 		var err error
 		if rest, err = command.DecodeResult(rest, &results[i]); err != nil {
@@ -240,7 +241,10 @@ func TestNamedGeneralAndBestInOneHold(t *testing.T) {
 }
 
 func TestBuyerLimitCountsHeldAndSoldSeats(t *testing.T) {
-	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer, spec.HoldRules.ManyOpenHolds = 3, true })
+	s := newSale(t, func(spec *eventspec.Spec) {
+		spec.HoldRules.SeatsPerBuyer = 3
+		spec.HoldRules.ManyOpenHolds = true
+	})
 	first := s.hold(1, 1)
 	s.must(holdfast.OK, &command.Sell{Hold: first.Hold, SaleKind: holdfast.SoldByInvoice, Amount: first.Amount})
 	equal(t, "allowance", s.hold(1, 2).RemainingLimit, 1)

@@ -16,14 +16,17 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSale(t, func(spec *eventspec.Spec) {
-				spec.PaymentRules, spec.Notify, spec.Tiers[0].PriceMinor = rules, true, 0
+				spec.PaymentRules = rules
+				spec.Notify = true
+				spec.Tiers[0].PriceMinor = 0
 			})
 			next := holdfast.EffectID(1)
 			added := func(want ...string) {
 				t.Helper()
 				var got []string
 				for _, x := range s.m.Effects(next, 10) {
-					got, next = append(got, x.Kind.String()+" "+x.Reason.String()), x.ID+1
+					got = append(got, x.Kind.String()+" "+x.Reason.String())
+					next = x.ID + 1
 				}
 				equalAll(t, "new effects", got, want...)
 			}

@@ -24,7 +24,8 @@ const moveRecordsMax = 250_000
 
 // moveEvent executes one step of moving an event between shards. Repeating a step changes nothing.
 func (m *Machine) moveEvent(c *command.MoveEvent) holdfast.Outcome {
-	e, lastMove := m.event(c.Event), m.state.moves.Of(c.Event)
+	e := m.event(c.Event)
+	lastMove := m.state.moves.Of(c.Event)
 	sameMove := c.MoveNumber == lastMove.Number && c.To == lastMove.To
 	atTarget := c.Step == command.MoveReceive || c.Step == command.MoveImport
 	switch {
@@ -83,16 +84,21 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	e.revision++
 	m.publishEventChange(e)
 
-	old, others := m.state, slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
+	old := m.state
+	others := slices.DeleteFunc(slices.Clone(m.state.events), func(x *event) bool { return x == e })
 	exported := old.withoutEvents()
-	exported.commandOutcomes, exported.endedHolds, exported.audit = dedup.NewTable(1), dedup.NewEndedHolds(), audit
+	exported.commandOutcomes = dedup.NewTable(1)
+	exported.endedHolds = dedup.NewEndedHolds()
+	exported.audit = audit
 	exported.takeEvents(&old, e)
 	var data bytes.Buffer
 	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
 	invariant.Require(err == nil, "an event cannot be exported: %v", err)
 
 	m.state = old.withoutEvents()
-	m.state.audit, m.state.moves, m.state.cold = old.audit, old.moves, old.cold
+	m.state.audit = old.audit
+	m.state.moves = old.moves
+	m.state.cold = old.cold
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
@@ -169,7 +175,8 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	// nor misses a change that became due during the move.
 	m.state.wallMs = max(m.state.wallMs, from.state.wallMs)
 	// Such a change can add effects, for example if the event has ended. They need this shard's ids and restore epoch.
-	from.state.wallMs, from.state.restoreEpoch = m.state.wallMs, m.state.restoreEpoch
+	from.state.wallMs = m.state.wallMs
+	from.state.restoreEpoch = m.state.restoreEpoch
 	from.state.lastEffectID = m.state.lastEffectID
 	from.applyDueSchedules()
 	from.publishQueueChanges()
@@ -237,7 +244,9 @@ func (m *Machine) MovedTo(id holdfast.EventID) (shard holdfast.ShardID, moved bo
 // moved, a command is refused in three cases: the event is not on this shard, the command's ID names another shard, or
 // an earlier try was already redirected with EventMoved.
 func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
-	event, id, fingerprint := command.EventOf(cmd), command.IDOf(cmd), command.Fingerprint(cmd)
+	event := command.EventOf(cmd)
+	id := command.IDOf(cmd)
+	fingerprint := command.Fingerprint(cmd)
 	if m.state.moves.Of(event).Number == 0 || command.KindOf(cmd) == command.KindFor[command.MoveEvent]() {
 		return false
 	}
@@ -257,7 +266,9 @@ func (m *Machine) refuseIfMoved(cmd []byte) (refused bool) {
 	default:
 		// Redirect the client to the shard that has the event. If the event has arrived here since the client's first
 		// try, redirect to this shard itself.
-		if r.Outcome, r.Shard = holdfast.EventMoved, to; !moved {
+		r.Outcome = holdfast.EventMoved
+		r.Shard = to
+		if !moved {
 			r.Shard = m.shard
 		}
 		if !found {
@@ -297,7 +308,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 	c := eventCopy{from: from, to: s, events: map[uint16]uint16{}}
 	ids := map[holdfast.EventID]bool{}
 	for _, e := range events {
-		c.events[e.index], ids[e.id] = uint16(len(s.events)), true
+		c.events[e.index] = uint16(len(s.events))
+		ids[e.id] = true
 		s.events = append(s.events, e)
 	}
 	c.copyRecords()
@@ -327,7 +339,8 @@ func (s *state) takeEvents(from *state, events ...*event) {
 // copyRecords copies the events' records, such as holds and orders, into the target state. The copies still refer to
 // each other by their old table indexes; linkHolds and linkPayments correct that later.
 func (c *eventCopy) copyRecords() {
-	from, to := c.from, c.to
+	from := c.from
+	to := c.to
 	renumber := func(event *uint16) (copied bool) {
 		*event, copied = c.events[*event]
 		return copied
@@ -341,7 +354,9 @@ func (c *eventCopy) copyRecords() {
 	})
 	c.payments = to.payments.CopyFrom(&from.payments, func(p *paymentRecord) bool { return renumber(&p.Event) })
 	c.effects = to.effects.CopyFrom(&from.effects, func(x *effectRecord) bool {
-		x.Payment, x.Order, x.NotBefore = c.payments[x.Payment], c.orders[x.Order], c.convertTime(x.NotBefore)
+		x.Payment = c.payments[x.Payment]
+		x.Order = c.orders[x.Order]
+		x.NotBefore = c.convertTime(x.NotBefore)
 		return renumber(&x.Event)
 	})
 	to.promos.CopyFrom(&from.promos, func(p *promoRecord) bool { return renumber(&p.Event) })
@@ -349,20 +364,27 @@ func (c *eventCopy) copyRecords() {
 
 func (c *eventCopy) linkHolds() {
 	for h := range c.to.holds.EditEach(c.holds) {
-		h.Buyer, h.Order, h.Newer, h.Older = c.buyers[h.Buyer], c.orders[h.Order], c.holds[h.Newer], c.holds[h.Older]
+		h.Buyer = c.buyers[h.Buyer]
+		h.Order = c.orders[h.Order]
+		h.Newer = c.holds[h.Newer]
+		h.Older = c.holds[h.Older]
 		h.Deadline = c.convertTime(h.Deadline)
 	}
 	for o := range c.to.orders.EditEach(c.orders) {
-		o.Hold, o.Payment = c.holds[o.Hold], c.payments[o.Payment]
+		o.Hold = c.holds[o.Hold]
+		o.Payment = c.payments[o.Payment]
 		c.copyOrderParts(o)
 	}
 	for b := range c.to.buyers.EditEach(c.buyers) {
-		b.NewestHold, b.WaitlistSlot = c.holds[b.NewestHold], c.waitlist[b.WaitlistSlot]
-		b.CoolDownUntil, b.SessionEnds, b.IdleEnds = c.convertTime(
+		b.NewestHold = c.holds[b.NewestHold]
+		b.WaitlistSlot = c.waitlist[b.WaitlistSlot]
+		b.CoolDownUntil = c.convertTime(
 			b.CoolDownUntil,
-		), c.convertTime(
+		)
+		b.SessionEnds = c.convertTime(
 			b.SessionEnds,
-		), c.convertTime(
+		)
+		b.IdleEnds = c.convertTime(
 			b.IdleEnds,
 		)
 	}
@@ -374,12 +396,14 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 	for _, t := range c.from.ticketsOf(o) {
 		c.to.appendTicket(&tickets, *t)
 	}
-	if o.Tickets = tickets.first; o.Details == 0 {
+	o.Tickets = tickets.first
+	if o.Details == 0 {
 		return
 	}
 	details := *c.from.orderDetails.At(o.Details)
 	entries := c.from.entriesOf(&details)
-	details.NewestEntry, details.EntryCount = 0, 0
+	details.NewestEntry = 0
+	details.EntryCount = 0
 	for _, entry := range entries {
 		c.to.appendEntry(&details, *entry)
 	}
@@ -389,7 +413,8 @@ func (c *eventCopy) copyOrderParts(o *orderRecord) {
 		c.to.appendTransfer(&details, *x)
 	}
 	history := c.from.historyOf(&details)
-	details.NewestHistory, details.HistoryCount = 0, 0
+	details.NewestHistory = 0
+	details.HistoryCount = 0
 	for _, x := range history {
 		c.to.appendHistory(&details, *x)
 	}
@@ -409,13 +434,16 @@ func (c *eventCopy) firstOrderFrom(old uint32) uint32 {
 
 func (c *eventCopy) linkPayments() {
 	for p := range c.to.payments.EditEach(c.payments) {
-		p.Order, p.Effect = c.orders[p.Order], c.effects[p.Effect]
+		p.Order = c.orders[p.Order]
+		p.Effect = c.effects[p.Effect]
 		if p.Seats != 0 {
 			p.Seats = c.to.putChunks(c.from.readChunks(p.Seats, 4*int(p.SeatCount), nil))
 		}
 	}
 	for _, r := range c.from.manualRefunds {
-		if r.Payment, r.Order = c.payments[r.Payment], c.orders[r.Order]; r.Payment != 0 || r.Order != 0 {
+		r.Payment = c.payments[r.Payment]
+		r.Order = c.orders[r.Order]
+		if r.Payment != 0 || r.Order != 0 {
 			c.to.manualRefunds = append(c.to.manualRefunds, r)
 		}
 	}
@@ -455,9 +483,10 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	if q == nil {
 		return
 	}
-	q.timersPausedAt, q.admission.rateCreditAt = c.convertTime(
+	q.timersPausedAt = c.convertTime(
 		q.timersPausedAt,
-	), c.convertTime(
+	)
+	q.admission.rateCreditAt = c.convertTime(
 		q.admission.rateCreditAt,
 	)
 	q.admission.calledGroups = slices.Clone(q.admission.calledGroups)

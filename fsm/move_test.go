@@ -48,8 +48,10 @@ func (s *shard) addNeighbour() {
 func move(from, to *shard) holdfast.Outcome {
 	number := from.m.Moves().Of(theEvent).Number + 1
 	step := func(s *shard, c command.MoveEvent) {
-		c.MoveNumber, c.To = number, to.m.shard
-		again, twin := c, s.restoredCopy()
+		c.MoveNumber = number
+		c.To = to.m.shard
+		again := c
+		twin := s.restoredCopy()
 		s.must(holdfast.OK, &c)
 		twin.Apply(s.index, s.packed, &command.Output{})
 		if !bytes.Equal(snapshot(s, s.m), snapshot(s, twin)) {
@@ -82,7 +84,8 @@ func (s *shard) restoredCopy() *Machine {
 // factsOf returns the event's readable state as text. It prints remaining times instead of deadlines, so that shards
 // with different clocks can be compared.
 func factsOf(m *Machine, event holdfast.EventID) string {
-	view, e := m.StateView(), m.event(event)
+	view := m.StateView()
+	e := m.event(event)
 	defer view.Release()
 	left := func(t *holdfast.Clock) { *t = max(*t, m.Clock()) - m.Clock() }
 	var lines []string
@@ -90,7 +93,8 @@ func factsOf(m *Machine, event holdfast.EventID) string {
 	states, _, _ := view.Seats(event)
 	add(states, m.Ledger(event), slices.Collect(view.Codes(event)))
 	for _, h := range m.state.holds.All() {
-		if v, _ := m.Hold(h.ID); h.Event == e.index {
+		v, _ := m.Hold(h.ID)
+		if h.Event == e.index {
 			person, _ := m.Person(h.ID)
 			visitor, _ := m.Visitor(event, v.Buyer)
 			left(&v.Deadline)
@@ -127,7 +131,10 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 			cmds := []command.Command{r.command(from), r.command(from), r.command(from)}
 			cmds = slices.DeleteFunc(
 				cmds,
-				func(c command.Command) bool { _, is := c.(*command.SetRestoreEpoch); return is },
+				func(c command.Command) bool {
+					_, is := c.(*command.SetRestoreEpoch)
+					return is
+				},
 			)
 			r.after(from, cmds, from.entry(uint32(r.IntN(2)*500), cmds...))
 			if i%20 != 19 {
@@ -154,14 +161,16 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 }
 
 func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
-	from, to := shardWithNeighbour(t, 3), shardWithNeighbour(t, 4)
+	from := shardWithNeighbour(t, 3)
+	to := shardWithNeighbour(t, 4)
 	from.sale()
 	keyed := func() *command.Hold {
 		c := wantSeats(1, 0)
 		c.IdempotencyKey = holdfast.IdempotencyKey{1}
 		return c
 	}
-	hold, block := from.must(holdfast.OK, keyed()), &command.Block{Seats: []holdfast.SeatIndex{5}}
+	hold := from.must(holdfast.OK, keyed())
+	block := &command.Block{Seats: []holdfast.SeatIndex{5}}
 	from.must(holdfast.OK, block)
 	equal(t, "move of an open sale", move(from, to), holdfast.EventNotMovable)
 	from.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})

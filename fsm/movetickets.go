@@ -49,7 +49,8 @@ func (e *event) movesOf(order holdfast.OrderID) (links []dateMove, from int) {
 // link records, for the order in the slot `own`, a link to the order in the slot `other`.
 func (m *Machine) link(own, other uint32, tickets []holdfast.TicketNumber) {
 	s := &m.state
-	h, otherHold := s.holds.At(s.orders.At(own).Hold), s.holds.At(s.orders.At(other).Hold)
+	h := s.holds.At(s.orders.At(own).Hold)
+	otherHold := s.holds.At(s.orders.At(other).Hold)
 	e := s.events[h.Event]
 	links, from := e.movesOf(h.ID.Order())
 	x := dateMove{Order: h.ID.Order(), Event: s.events[otherHold.Event].id, Other: otherHold.ID.Order(),
@@ -98,8 +99,10 @@ func (m *Machine) moveTickets(c *command.MoveTickets) holdfast.Outcome {
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	slot, newSlot := m.findHold(c.Order.Hold()), m.findHold(c.To)
-	order, to := m.state.holds.At(slot).Order, m.state.events[m.state.holds.At(newSlot).Event]
+	slot := m.findHold(c.Order.Hold())
+	newSlot := m.findHold(c.To)
+	order := m.state.holds.At(slot).Order
+	to := m.state.events[m.state.holds.At(newSlot).Event]
 	payer, _ := m.payerOf(order, 0)
 
 	m.withdrawOffers(order, moved)
@@ -153,7 +156,8 @@ func (m *Machine) checkMove(c *command.MoveTickets) (moved ticketSet, _ holdfast
 	if orderOutcome != holdfast.OK {
 		return 0, orderOutcome
 	}
-	order, to := m.state.holds.At(slot).Order, m.state.events[h.Event]
+	order := m.state.holds.At(slot).Order
+	to := m.state.events[h.Event]
 	o := m.state.orders.At(order)
 	// The payer's state must never return to unpaid, or its moved tickets would have to follow.
 	if o.State != holdfast.OrderPaid && o.State != holdfast.OrderRefunded || m.state.detailsOf(o).InvoiceOpen {
@@ -202,7 +206,8 @@ func (m *Machine) giveOrderTo(e *event, slot uint32, buyer holdfast.BuyerID) {
 
 // voidMovedTickets marks tickets of an order that came from a move as refunded, after their payer has refunded them.
 func (m *Machine) voidMovedTickets(order uint32, tickets ticketSet, returnSeats bool) {
-	plan, slot := m.state.planRefund(order, tickets, 0, false), m.state.orders.At(order).Hold
+	plan := m.state.planRefund(order, tickets, 0, false)
+	slot := m.state.orders.At(order).Hold
 	m.applyRefund(&plan, "")
 	if returnSeats {
 		m.returnSeats(slot, tickets)

@@ -179,10 +179,14 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 		cold.closedMs = e.endMs()
 	}
 	cold.Title, cold.Published = m.Listing(e.id)
-	cold.Units, cold.AccessCodes, cold.SpecBytes = e.spec.Units(), m.CodeCount(e.id), len(e.spec.Append(nil))
+	cold.Units = e.spec.Units()
+	cold.AccessCodes = m.CodeCount(e.id)
+	cold.SpecBytes = len(e.spec.Append(nil))
 	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
-	cold.Hash, cold.Bytes = sha256.Sum256(cold.Data), len(cold.Data)
-	m.state.cold, m.output.cold.Offloaded = m.state.cold.with(cold), true
+	cold.Hash = sha256.Sum256(cold.Data)
+	cold.Bytes = len(cold.Data)
+	m.state.cold = m.state.cold.with(cold)
+	m.output.cold.Offloaded = true
 	m.linkDates()
 	return holdfast.OK
 }
@@ -322,7 +326,10 @@ func (m *Machine) SharedView() SharedView {
 // ShareView brings a machine from ColdEvent.Open up to date with its shard.
 func (m *Machine) ShareView(v SharedView) {
 	s := &m.state
-	s.wallMs, s.restoreEpoch, s.pausedAfterRestore, s.audit = v.wallMs, v.restoreEpoch, v.pausedAfterRestore, v.audit
+	s.wallMs = v.wallMs
+	s.restoreEpoch = v.restoreEpoch
+	s.pausedAfterRestore = v.pausedAfterRestore
+	s.audit = v.audit
 	s.shows = v.shows
 }
 
@@ -332,7 +339,8 @@ func (m *Machine) ShareView(v SharedView) {
 // Anonymous visitors must not be able to fill the memory again. So their commands get EventClosed without a reload,
 // once no request from the time of the sale can be repeated with its idempotency key.
 func (m *Machine) refuseIfOffloaded(cmd []byte) (refused bool) {
-	cold, kind := m.Cold(command.EventOf(cmd)), command.KindOf(cmd)
+	cold := m.Cold(command.EventOf(cmd))
+	kind := command.KindOf(cmd)
 	var wanted []holdfast.EventID
 	switch {
 	case kind.IsForOffloaded():
@@ -344,7 +352,8 @@ func (m *Machine) refuseIfOffloaded(cmd []byte) (refused bool) {
 		wanted = []holdfast.EventID{cold.Event}
 	}
 	for _, id := range wanted {
-		if m.output.result.Outcome = holdfast.EventOffloaded; !slices.Contains(m.output.cold.Wanted, id) {
+		m.output.result.Outcome = holdfast.EventOffloaded
+		if !slices.Contains(m.output.cold.Wanted, id) {
 			m.output.cold.Wanted = append(m.output.cold.Wanted, id)
 		}
 	}
@@ -389,13 +398,20 @@ func (s *state) readColdEvents(f *frame.Reader) {
 	for range f.Count("offloaded events", holdfast.EventsPerShardMax-len(s.events)) {
 		c := &ColdEvent{Event: holdfast.EventID(f.U32())}
 		f.Bytes(c.Hash[:])
-		c.Bytes, c.Published = f.Count("bytes of an export", moves.DataBytesMax), f.Bool()
-		c.Sold, c.Units, c.AccessCodes, c.SpecBytes = int(f.U32()), int(f.U32()), int(f.U32()), int(f.U32())
-		c.OffloadedMs, c.closedMs = int64(f.U64()), int64(f.U64())
+		c.Bytes = f.Count("bytes of an export", moves.DataBytesMax)
+		c.Published = f.Bool()
+		c.Sold = int(f.U32())
+		c.Units = int(f.U32())
+		c.AccessCodes = int(f.U32())
+		c.SpecBytes = int(f.U32())
+		c.OffloadedMs = int64(f.U64())
+		c.closedMs = int64(f.U64())
 		c.firstDate = holdfast.EventID(f.U32())
-		title, data := f.Count("bytes of a title", holdfast.SpecBytesMax), f.Count("bytes of an export", c.Bytes)
+		title := f.Count("bytes of a title", holdfast.SpecBytesMax)
+		data := f.Count("bytes of an export", c.Bytes)
 		c.mails = f.Long(f.Count("bytes of a filter", 2*moveRecordsMax+1))
-		c.Title, c.Data = string(f.Long(title)), f.Long(data)
+		c.Title = string(f.Long(title))
+		c.Data = f.Long(data)
 		for _, name := range []*string{&c.show.Organization, &c.show.Name} {
 			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
 		}

@@ -30,12 +30,14 @@ func (m *Machine) findOrder(id holdfast.EventID, order holdfast.OrderID) (e *eve
 func (m *Machine) markUnpaid(payment uint32) {
 	p := m.state.payments.Edit(payment)
 	order := p.Order
-	p.Order, p.Owed = 0, 0
+	p.Order = 0
+	p.Owed = 0
 	m.requireBalance(payment)
 	value := m.state.valueOf(m.state.orders.At(order))
 	m.book(order, m.state.newEntry(holdfast.LedgerCaptureFailed, p.Quote.TotalMinor, &value, &orderValue{}))
 	details := m.editDetails(order)
-	details.Kept, details.RefundUnsent = taxedSums{}, 0
+	details.Kept = taxedSums{}
+	details.RefundUnsent = 0
 
 	o := m.state.orders.Edit(order)
 	o.Payment = 0
@@ -52,7 +54,8 @@ func (m *Machine) markUnpaid(payment uint32) {
 	if p := m.state.payments.Edit(payment); p.CountsPromo {
 		// The order is unpaid but keeps its promotion code. From now on, the order rather than the failed payment
 		// counts towards the code's usage limit.
-		p.CountsPromo, o.CountsPromo = false, true
+		p.CountsPromo = false
+		o.CountsPromo = true
 	}
 	m.notify(order, holdfast.NotificationUnpaid)
 }
@@ -71,7 +74,8 @@ func (m *Machine) cancelUnpaidOrder(slot uint32) {
 func (m *Machine) cancelOrder(slot uint32) {
 	h := *m.state.holds.At(slot)
 	m.returnSeats(slot, m.state.allTickets(m.state.orders.At(h.Order)))
-	o, details := m.state.orders.Edit(h.Order), m.editDetails(h.Order)
+	o := m.state.orders.Edit(h.Order)
+	details := m.editDetails(h.Order)
 	details.RemainingMinor = 0
 	o.State = holdfast.OrderCancelled
 	if o.CountsPromo {
@@ -95,7 +99,8 @@ func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 		case tickets.has(index):
 			released = append(released, t.Seat)
 		default:
-			kept, amount = append(kept, t.Seat), amount+t.PriceMinor
+			kept = append(kept, t.Seat)
+			amount = amount + t.PriceMinor
 		}
 	}
 	for _, unit := range released {
@@ -103,7 +108,9 @@ func (m *Machine) returnSeats(slot uint32, tickets ticketSet) {
 	}
 	details.Returned |= tickets
 	changed := m.state.holds.Edit(slot)
-	changed.UnitCount, changed.Amount, changed.FirstUnit = uint8(len(kept)), amount, NoSeat
+	changed.UnitCount = uint8(len(kept))
+	changed.Amount = amount
+	changed.FirstUnit = NoSeat
 	if len(kept) > 0 {
 		e.units.Link(kept)
 		changed.FirstUnit = kept[0]

@@ -42,7 +42,8 @@ func (m *Machine) personChanged(hold holdfast.HoldID, how holdfast.HistoryKind) 
 // OrderFeed returns one page of an event's orders, with their buyers' encrypted data. ok is false if the event has no order
 // q.AfterOrder. The callback `step` runs for each record scanned, so that the caller can throttle the scan.
 func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage, ok bool) {
-	s, e := &sv.state, sv.event(id)
+	s := &sv.state
+	e := sv.event(id)
 	if e == nil || q.ByChange && q.AfterChange >= e.lastOrderChange {
 		return page, e != nil
 	}

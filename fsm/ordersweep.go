@@ -44,7 +44,8 @@ func (m *Machine) nextOrderSlot() uint32 { return uint32(m.state.orders.Slots())
 // startOrderSweep begins a pass over the event's orders before the slot end. It replaces a pass with the same reason.
 func (m *Machine) startOrderSweep(e *event, reason holdfast.NotificationReason, end uint32) {
 	if len(e.orders) > 0 {
-		e.orderSweeps[slices.Index(sweepReasons[:], reason)], m.orderSweepRunning = orderSweep{1, end}, true
+		e.orderSweeps[slices.Index(sweepReasons[:], reason)] = orderSweep{1, end}
+		m.orderSweepRunning = true
 	}
 }
 
@@ -61,12 +62,14 @@ func (m *Machine) continueOrderSweeps() {
 		return
 	}
 	m.orderSweepRunning = false
-	changed, scanned := 0, 0
+	changed := 0
+	scanned := 0
 	for _, e := range m.state.events {
 		for i, reason := range sweepReasons {
 			a := &e.orderSweeps[i]
 			for ; a.running() && e.orderSweepMayContinue() && changed < orderSweepChangesMax && scanned < orderSweepScansMax; a.next++ {
-				if scanned++; m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next, reason) {
+				scanned++
+				if m.state.orders.Has(a.next) && m.notifyOrRefund(e, a.next, reason) {
 					changed++
 				}
 			}

@@ -30,12 +30,14 @@ func (m *Machine) enqueueEffect(payment uint32, kind holdfast.EffectKind, urgent
 	}
 	switch kind {
 	case holdfast.EffectCapture:
-		effect.Amount, effect.DeadlineMs = p.Quote.TotalMinor, m.state.wallMs+captureWithinMs
+		effect.Amount = p.Quote.TotalMinor
+		effect.DeadlineMs = m.state.wallMs + captureWithinMs
 	case holdfast.EffectRefund:
 		effect.Amount = p.Owed - p.EarlierRefunds
 		if p.Order != 0 {
 			details := m.editDetails(p.Order)
-			effect.Tickets, details.RefundUnsent = details.RefundUnsent, 0
+			effect.Tickets = details.RefundUnsent
+			details.RefundUnsent = 0
 		}
 	}
 	p.Effect = m.addEffect(effect)
@@ -58,7 +60,8 @@ func (m *Machine) setCaptureDeadline(payment uint32, captureBeforeMs int64) {
 // addEffect gives an effect its ID, adds it to the outbox, and schedules it.
 func (m *Machine) addEffect(effect effectRecord) uint32 {
 	m.state.lastEffectID++
-	effect.ID, effect.NotBefore = m.state.lastEffectID, m.state.clock
+	effect.ID = m.state.lastEffectID
+	effect.NotBefore = m.state.clock
 	slot := m.state.effects.Add(effect)
 	m.effectByID.Add(m.hashEffect(effect.ID), slot)
 	m.state.effectLists.Add(&m.state.events[effect.Event].effects, slot)
@@ -163,7 +166,8 @@ func effectPriority(effect *effectRecord) container.Priority {
 	case effect.BlocksSeats:
 		priority.Class = 1
 	case effect.Kind == holdfast.EffectCapture:
-		priority.Class, priority.At = 2, uint64(effect.DeadlineMs)
+		priority.Class = 2
+		priority.At = uint64(effect.DeadlineMs)
 	default:
 		priority.Class = uint8(effect.Kind)
 	}
@@ -237,7 +241,9 @@ func (m *Machine) deadLetter(slot uint32) {
 func (m *Machine) requeueEffect(slot uint32) {
 	m.unscheduleEffect(slot)
 	effect := m.state.effects.Edit(slot)
-	effect.State, effect.Tries, effect.NotBefore = holdfast.EffectPending, 0, m.state.clock
+	effect.State = holdfast.EffectPending
+	effect.Tries = 0
+	effect.NotBefore = m.state.clock
 	if effect.Kind == holdfast.EffectRefund || effect.Kind == holdfast.EffectVoid {
 		// Reset the deadline, so that the provider is again polled for up to pollingMsMax.
 		effect.DeadlineMs = 0

@@ -75,7 +75,8 @@ func (m *Machine) currentPayment(h *holdRecord) uint32 {
 
 // addPayment stores and indexes a new payment, and returns its position in state.payments.
 func (m *Machine) addPayment(p paymentRecord) uint32 {
-	p.RestoreEpoch, p.StartedMs = m.state.restoreEpoch, m.state.wallMs
+	p.RestoreEpoch = m.state.restoreEpoch
+	p.StartedMs = m.state.wallMs
 	slot := m.state.payments.Add(p)
 	m.indexPayment(slot)
 	return slot
@@ -131,7 +132,8 @@ func (m *Machine) canAttachRef(slot uint32, ref string) bool {
 // setPaymentState changes a payment's state, and stores the time if that is a final state.
 func (m *Machine) setPaymentState(slot uint32, state holdfast.PaymentState) {
 	p := m.state.payments.Edit(slot)
-	p.State, p.EndedMs = state, 0
+	p.State = state
+	p.EndedMs = 0
 	switch state {
 	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
 		p.EndedMs = m.state.wallMs
@@ -156,14 +158,16 @@ func (m *Machine) voidAttempt(slot uint32) {
 // ledgerBalanced reports whether the money charged for a payment is fully accounted for by sales, fees, refunds and
 // chargebacks. The type Ledger documents the equation.
 func (s *state) ledgerBalanced(slot uint32, p *paymentRecord) bool {
-	netSales, kept := int64(0), int64(0)
+	netSales := int64(0)
+	kept := int64(0)
 	if p.Order != 0 {
 		o := s.orders.At(p.Order)
 		if o.Payment != slot {
 			return false
 		}
 		details := s.detailsOf(o)
-		netSales, kept = details.RemainingMinor, details.Kept.minor()
+		netSales = details.RemainingMinor
+		kept = details.Kept.minor()
 	}
 	mayHaveAmounts := p.State == holdfast.PaymentCapturing || p.State == holdfast.PaymentCaptured ||
 		p.State == holdfast.PaymentReturned
@@ -190,7 +194,8 @@ func (m *Machine) requireBalance(slot uint32) {
 func (m *Machine) sweepPayments(commandCount int) {
 	payments := &m.state.payments
 	for range min(sweepPerEntry+sweepPerCommand*commandCount, payments.Slots()) {
-		if m.state.paymentSweepCursor++; int(m.state.paymentSweepCursor) > payments.Slots() {
+		m.state.paymentSweepCursor++
+		if int(m.state.paymentSweepCursor) > payments.Slots() {
 			m.state.paymentSweepCursor = 1
 		}
 		if slot := m.state.paymentSweepCursor; payments.Has(slot) && m.state.paymentExpired(payments.At(slot)) &&
@@ -223,10 +228,11 @@ func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, type
 	}
 	for b := s.readChunks(p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
 		word := binary.LittleEndian.Uint32(b)
-		units, types = append(
+		units = append(
 			units,
 			holdfast.SeatIndex(word&0xFF_FFFF),
-		), append(
+		)
+		types = append(
 			types,
 			holdfast.PriceTypeIndex(word>>24),
 		)
@@ -247,13 +253,15 @@ func (e *event) encodeSeats(units []holdfast.SeatIndex) (b []byte) {
 func (m *Machine) sweepEffects(commandCount int) {
 	effects := &m.state.effects
 	for range min(sweepPerEntry+sweepPerCommand*commandCount, effects.Slots()) {
-		if m.state.effectSweepCursor++; int(m.state.effectSweepCursor) > effects.Slots() {
+		m.state.effectSweepCursor++
+		if int(m.state.effectSweepCursor) > effects.Slots() {
 			m.state.effectSweepCursor = 1
 		}
 		if slot := m.state.effectSweepCursor; effects.Has(slot) {
-			if x := effects.At(
+			x := effects.At(
 				slot,
-			); x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
+			)
+			if x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
 				x.DeadlineMs+retentionMs <= m.state.wallMs {
 				m.dropEffect(slot)
 			}

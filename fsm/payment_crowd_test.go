@@ -31,7 +31,8 @@ type randomQueuePayments struct {
 // fees, tax, promotion codes and short timeouts.
 func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePayments) {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
-		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
+		spec.Tiers = spec.Tiers[:1]
+		spec.Allocations = nil
 		spec.Sections = []eventspec.Section{
 			{Name: "row", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 6}}},
 		}
@@ -42,8 +43,13 @@ func newRandomQueuePayments(t testing.TB, seed uint64) (*shard, *randomQueuePaym
 			ManyOpenHolds: seed%3 == 0,
 			SeatsPerBuyer: uint16(seed % 2 * 3),
 		}
-		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
+		spec.PaymentRules.AutoCaptureWindowMs = 5000
+		spec.PaymentRules.PayAgainMs = 9000
+		spec.PaymentRules.FeePerOrderMinor = 150
+		spec.PaymentRules.TaxBps = 700
+		spec.PaymentRules.KeepFees = true
+		spec.Notify = true
+		spec.PaymentRules.AllowInvoices = seed%2 == 0
 		spec.PaymentRules.Promos = []eventspec.Promo{
 			{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3},
 			{Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5},
@@ -156,9 +162,13 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 		for _, p := range s.m.state.payments.All() {
 			if p.Seats != 0 && p.Order == 0 && p.Captured == 0 && !p.costsNothing() && s.m.findHold(p.Hold) == 0 &&
 				r.IntN(2) == 0 {
-				c.Hold, c.Attempt, c.Amount, c.Captured, c.Payment = p.Hold, p.Attempt, eur(
+				c.Hold = p.Hold
+				c.Attempt = p.Attempt
+				c.Amount = eur(
 					p.Quote.TotalMinor,
-				), true, fmt.Sprintf(
+				)
+				c.Captured = true
+				c.Payment = fmt.Sprintf(
 					"pi_%x_%d",
 					p.Hold[12:],
 					p.Attempt,

@@ -31,7 +31,10 @@ import (
 // every state, workers and the clock alone must be able to reach a final state.
 
 func TestEveryInterleavingKeepsMoneyAndSeatsEqual(t *testing.T) {
-	const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
+	const (
+		manual = holdfast.CaptureManual
+		atOnce = holdfast.CaptureAutomatic
+	)
 	reached := map[string]int{"rescued": 0}
 	for _, s := range []fmt.Stringer{holdfast.HoldHeld, holdfast.HoldPaying, holdfast.HoldClosing, holdfast.HoldCancelling, holdfast.HoldSold,
 		holdfast.OrderCapturing, holdfast.OrderPaid, holdfast.OrderUnpaid, holdfast.OrderRefunded, holdfast.OrderCancelled,
@@ -121,7 +124,8 @@ func TestExplorationFindsInjectedFaults(t *testing.T) {
 				if p.State == holdfast.PaymentCaptured && p.Owed > 0 {
 					m.dropEffect(p.Effect)
 					edit := m.state.payments.Edit(slot)
-					edit.Refunded, edit.Owed = edit.Refunded+edit.Owed, 0
+					edit.Refunded = edit.Refunded + edit.Owed
+					edit.Owed = 0
 				}
 			}
 		}}, "the net payment is 5000, but its order is worth 0"},

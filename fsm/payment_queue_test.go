@@ -19,7 +19,8 @@ func newPaidQueue(t *testing.T) *queue {
 		AutoCaptureWindowMs: 5_000,
 		PayAgainMs:          5_000,
 	}
-	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000
+	spec.HoldRules.HoldTTLMs = 5_000
+	spec.HoldRules.PayWindowMs = 5_000
 	q.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: spec})
 	q.must(holdfast.OK, &command.OpenQueue{Secret: holdfast.QueueSecret{1}})
 	q.join(1)
@@ -36,7 +37,8 @@ func newPaidQueue(t *testing.T) *queue {
 func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) command.Result {
 	r := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	c := begin(r, 1)
-	c.Buyer, c.Capture = queueKey(0).Buyer(), capture
+	c.Buyer = queueKey(0).Buyer()
+	c.Capture = capture
 	q.must(holdfast.OK, c)
 	if withWaitlist {
 		q.must(
@@ -136,7 +138,8 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 		p, _ := q.m.Payment("pi_1")
 		want := holdfast.Ledger{Captured: r.Amount.AmountMinor, NetSales: r.Amount.AmountMinor}
 		if returns {
-			want.NetSales, want.Owed = 0, r.Amount.AmountMinor
+			want.NetSales = 0
+			want.Owed = r.Amount.AmountMinor
 		}
 		if p.Ledger != want {
 			t.Errorf("with a waitlist: %t; ledger %+v", returns, p.Ledger)

@@ -97,7 +97,8 @@ func (r *randomPayments) command(s *shard) command.Command {
 			c.Seats = []holdfast.SeatIndex{0} // seat 0 is probably not in this order, which tests the refusal
 		}
 		if r.IntN(3) == 0 {
-			c.Amount, c.NoTickets = eur(1+r.upTo(amount.AmountMinor/2)), len(c.Seats) == 0 && !c.ReturnSeats
+			c.Amount = eur(1 + r.upTo(amount.AmountMinor/2))
+			c.NoTickets = len(c.Seats) == 0 && !c.ReturnSeats
 		}
 		return c
 	case 14, 15:
@@ -157,7 +158,8 @@ func (r *randomPayments) reportRefunds(s *shard, ref string) command.Command {
 	}
 	if p, ok := s.m.Payment(ref); ok && r.IntN(8) > 0 {
 		c.RecordedMinor = p.Ledger.Refunded - p.Ledger.ManuallyRefunded
-		if c.Refunded.AmountMinor = r.upTo(c.RecordedMinor); p.Ledger.Owed == 0 && r.IntN(2) == 0 {
+		c.Refunded.AmountMinor = r.upTo(c.RecordedMinor)
+		if p.Ledger.Owed == 0 && r.IntN(2) == 0 {
 			c.Refunded.AmountMinor = c.RecordedMinor + r.upTo(p.Ledger.NetSales+p.Ledger.RetainedFees)
 		}
 	}
@@ -278,9 +280,16 @@ func (b *bank) agree(s *shard) {
 func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 8000, PayWindowMs: 5000, CoolDownMs: 1000}
-		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps = 5000, 9000, 150, 700
-		spec.PaymentRules.KeepFees, spec.Notify, spec.PaymentRules.AllowInvoices = true, true, seed%2 == 0
-		spec.PaymentRules.FeePerUnitMinor, spec.PaymentRules.FeeBps, spec.PaymentRules.TaxIncluded = 99, 333, seed%3 == 1
+		spec.PaymentRules.AutoCaptureWindowMs = 5000
+		spec.PaymentRules.PayAgainMs = 9000
+		spec.PaymentRules.FeePerOrderMinor = 150
+		spec.PaymentRules.TaxBps = 700
+		spec.PaymentRules.KeepFees = true
+		spec.Notify = true
+		spec.PaymentRules.AllowInvoices = seed%2 == 0
+		spec.PaymentRules.FeePerUnitMinor = 99
+		spec.PaymentRules.FeeBps = 333
+		spec.PaymentRules.TaxIncluded = seed%3 == 1
 		spec.PaymentRules.Promos = []eventspec.Promo{
 			{Code: holdfast.PromoCode{1}, Bps: 10_000, UsesMax: 3},
 			{Code: holdfast.PromoCode{2}, AmountMinor: 777, UsesMax: 5},
@@ -299,7 +308,8 @@ func runRandomPayments(t testing.TB, seed uint64, entries int) *shard {
 // once.
 func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 	seeds := soak.Pick[uint64](3, 12)
-	outcomes, states := map[holdfast.Outcome]int{}, map[string]int{}
+	outcomes := map[holdfast.Outcome]int{}
+	states := map[string]int{}
 	for seed := range seeds {
 		s := runRandomPayments(t, seed, 0)
 		theBank := &bank{owed: map[holdfast.EffectID]holdfast.Effect{}, counted: map[string]bool{}}
@@ -313,7 +323,8 @@ func TestRandomPaymentsKeepTheLedger(t *testing.T) {
 			}
 			step := []uint32{0, 3, 500, 500}[r.IntN(4)]
 			for i, result := range s.entry(step, cmds...) {
-				if outcomes[result.Outcome]++; result.Outcome == holdfast.OK && !result.Repeated {
+				outcomes[result.Outcome]++
+				if result.Outcome == holdfast.OK && !result.Repeated {
 					theBank.see(s.m, cmds[i])
 				}
 			}

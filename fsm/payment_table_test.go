@@ -58,7 +58,9 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 // describe returns the payment's state, the state of its hold or order, and its pending effect. It uses the same
 // wording as the table in docs/concepts/payments.md, so that they can be compared.
 func (x *situation) describe() (payment, stands, owed string) {
-	payment, stands, owed = "none", "gone", "nothing"
+	payment = "none"
+	stands = "gone"
+	owed = "nothing"
 	if p, ok := x.m.Attempt(x.hold.Hold, x.attempt); ok {
 		payment = p.State.String()
 		if e, ok := x.m.Effect(p.Effect); ok {
@@ -85,7 +87,9 @@ func (x *situation) describe() (payment, stands, owed string) {
 func newSituation(t *testing.T, payment, stands string) *situation {
 	s := newCheckout(t, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, CoolDownMs: 1}
-		spec.PaymentRules.AutoCaptureWindowMs, spec.PaymentRules.PayAgainMs, spec.Notify = 2000, 2000, true
+		spec.PaymentRules.AutoCaptureWindowMs = 2000
+		spec.PaymentRules.PayAgainMs = 2000
+		spec.Notify = true
 	})
 	x := &situation{shard: s, hold: s.hold(1, 1), attempt: 1}
 	payment, atOnce := strings.CutSuffix(payment, " at once")

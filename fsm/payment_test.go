@@ -69,7 +69,8 @@ func paid(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell 
 // paidBy returns a Sell command for a paid hold, with the test payment account filled in.
 func paidBy(r command.Result, attempt holdfast.Attempt, ref string) *command.Sell {
 	c := paid(r, attempt, ref)
-	c.Mode, c.Account = holdfast.ModeTest, "acct"
+	c.Mode = holdfast.ModeTest
+	c.Account = "acct"
 	return c
 }
 
@@ -163,7 +164,8 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 			Promo:   holdfast.PromoCode{promo},
 		}
 	}
-	a, b := s.hold(1, 1), s.hold(1, 2)
+	a := s.hold(1, 1)
+	b := s.hold(1, 2)
 	used := s.hold(1, 3)
 	s.must(holdfast.OK, pay(used, 1, 4999, 1))
 	stolen := pay(a, 9, 1, 3)
@@ -500,7 +502,11 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"a refund is pending twice":           {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.refunding).Owed *= 2 }},
 		"a line item is worth more than paid": {RuleMoney, func(m *Machine, at marks) { m.editDetails(m.state.payments.At(at.capturing).Order).RemainingMinor++ }},
 		"captured money without a capture":    {RuleMoney, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).Captured = 1 }},
-		"a negative amount":                   {RuleMoney, func(m *Machine, at marks) { p := m.state.payments.Edit(at.unmatched); p.Owed++; p.Refunded-- }},
+		"a negative amount": {RuleMoney, func(m *Machine, at marks) {
+			p := m.state.payments.Edit(at.unmatched)
+			p.Owed++
+			p.Refunded--
+		}},
 		"an order refers to another order's payment": {RuleMoney, func(m *Machine, at marks) {
 			m.state.orders.Edit(m.state.payments.At(at.capturing).Order).Payment = at.unmatched
 		}},
@@ -537,7 +543,10 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 		"an effect is missing from the index":           {RuleIndex, func(m *Machine, at marks) { m.effectByID = container.Index{} }},
 		"an attempt is missing from the index":          {RuleIndex, func(m *Machine, at marks) { m.paymentByAttempt = container.Index{} }},
 		"a payment reference is missing from the index": {RulePayment, func(m *Machine, at marks) { m.paymentByProviderPaymentID = container.Index{} }},
-		"a promotion code is counted twice":             {RulePromo, func(m *Machine, at marks) { m.addPromoUse(at.capturing); m.state.promos.Edit(1).Uses++ }},
+		"a promotion code is counted twice": {RulePromo, func(m *Machine, at marks) {
+			m.addPromoUse(at.capturing)
+			m.state.promos.Edit(1).Uses++
+		}},
 		"a promotion code is used but not counted":      {RulePromo, func(m *Machine, at marks) { m.state.payments.Edit(at.begun).CountsPromo = false }},
 		"a chunk of personal data belongs to no person": {RuleIndex, func(m *Machine, at marks) { m.state.chunks.Add(chunkRecord{}) }},
 		"personal data without a hold":                  {RulePerson, func(m *Machine, at marks) { m.state.persons.Edit(1).Hold[0]++ }},
@@ -547,7 +556,8 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			s := newCheckout(t, func(spec *eventspec.Spec) {
 				spec.PaymentRules.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, AmountMinor: 1}}
 			})
-			capturing, refunding := s.order(1, "pi_1"), s.order(2, "pi_2")
+			capturing := s.order(1, "pi_1")
+			refunding := s.order(2, "pi_2")
 			s.must(
 				holdfast.OK,
 				&command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)},
@@ -555,7 +565,8 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			s.must(holdfast.OK, &command.Refund{Order: refunding.Hold.Order(), Reason: holdfast.RefundBuyer})
 			r := s.hold(1, 3)
 			pay := begin(r, 1)
-			pay.Promo, pay.Amount = holdfast.PromoCode{1}, eur(4999)
+			pay.Promo = holdfast.PromoCode{1}
+			pay.Amount = eur(4999)
 			s.must(holdfast.OK, pay)
 			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: make([]byte, 300)})
 			s.must(
@@ -607,13 +618,18 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		payment := s.m.findAttempt(r.Hold, 1)
 		for i := range backlog {
 			p := *s.m.state.payments.At(payment)
-			p.Hold, p.Attempt, p.Effect, p.RefBytes, p.Unmatched = holdfast.HoldID{
+			p.Hold = holdfast.HoldID{
 				byte(i),
 				byte(i >> 8),
 				byte(i >> 16),
 				1,
-			}, 1, 0, 0, false
-			p.State, p.Order = holdfast.PaymentVoidPending, 0
+			}
+			p.Attempt = 1
+			p.Effect = 0
+			p.RefBytes = 0
+			p.Unmatched = false
+			p.State = holdfast.PaymentVoidPending
+			p.Order = 0
 			s.m.enqueueEffect(s.m.addPayment(p), holdfast.EffectVoid, false)
 		}
 		before := s.m.dueEffects.Steps
@@ -648,14 +664,19 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 		if s.m.Stats().Effects != backlog+1 {
 			t.Fatalf("%d effects, want %d", s.m.Stats().Effects, backlog+1)
 		}
-		visited, due := 0, s.m.dueEffects.Steps
-		s.m.DueEffects(10, func(holdfast.Effect) bool { visited++; return true })
+		visited := 0
+		due := s.m.dueEffects.Steps
+		s.m.DueEffects(10, func(holdfast.Effect) bool {
+			visited++
+			return true
+		})
 		if visited != min(10, backlog+1) || s.m.dueEffects.Steps != due {
 			t.Errorf("%d effects visited", visited)
 		}
 		return (s.m.dueEffects.Steps - before) / orders
 	}
-	few, many := cost(100), cost(100_000)
+	few := cost(100)
+	many := cost(100_000)
 	t.Logf("%d steps with 100 pending effects, %d with 100,000", few, many)
 	if many > 6*few || many > 300 {
 		t.Errorf("%d steps with 100 pending effects, %d with 100,000: the cost must grow logarithmically", few, many)
@@ -720,7 +741,8 @@ func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 func TestPersonalDataIsDeletedWithTheHold(t *testing.T) {
 	s := newCheckout(t)
 	blob := bytes.Repeat([]byte{7}, holdfast.PersonBytesMax)
-	sold, lost := s.order(1, "pi_1"), s.hold(1, 2)
+	sold := s.order(1, "pi_1")
+	lost := s.hold(1, 2)
 	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Ciphertext: []byte("first")})
 	s.must(holdfast.OK, &command.PutPerson{Hold: sold.Hold, Ciphertext: blob})
 	s.must(holdfast.OK, &command.PutPerson{Hold: lost.Hold, Ciphertext: blob[:1]})
@@ -757,7 +779,8 @@ func TestPaymentAccountCannotChange(t *testing.T) {
 // until a payment for the event begins.
 func TestPaymentAccountCanBeCorrectedBeforeTheFirstPayment(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.ManyOpenHolds = true })
-	spec, version := hall(), uint32(1)
+	spec := hall()
+	version := uint32(1)
 	spec.HoldRules.ManyOpenHolds = true
 	set := func(want holdfast.Outcome, c eventspec.PaymentRules) {
 		t.Helper()
@@ -819,12 +842,15 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 	for seed := range uint64(50) {
 		r := rand.New(rand.NewPCG(seed, 2))
 		s := newCheckout(t, func(spec *eventspec.Spec) {
-			spec.Tiers[0].PriceMinor, spec.Tiers[1].PriceMinor = 1+r.Int64N(9999), 1+r.Int64N(9999)
-			spec.PaymentRules.FeePerOrderMinor, spec.PaymentRules.TaxBps, spec.PaymentRules.KeepFees = r.Int64N(
+			spec.Tiers[0].PriceMinor = 1 + r.Int64N(9999)
+			spec.Tiers[1].PriceMinor = 1 + r.Int64N(9999)
+			spec.PaymentRules.FeePerOrderMinor = r.Int64N(
 				777,
-			), uint16(
+			)
+			spec.PaymentRules.TaxBps = uint16(
 				r.IntN(2500),
-			), r.IntN(
+			)
+			spec.PaymentRules.KeepFees = r.IntN(
 				2,
 			) == 0
 		})
@@ -879,7 +905,10 @@ func TestDueEffectsAreOrdered(t *testing.T) {
 		plain = slices.Insert(plain, at, k)
 	}
 	var got []uint64
-	ranked.All(func(slot uint32) bool { got = append(got, uint64(slot)); return true })
+	ranked.All(func(slot uint32) bool {
+		got = append(got, uint64(slot))
+		return true
+	})
 	for i, k := range plain {
 		if i >= len(got) || got[i] != k.ID {
 			t.Fatalf("position %d of %d is %v, want %d", i, len(plain), got[min(i, len(got)-1)], k.ID)

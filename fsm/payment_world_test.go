@@ -117,7 +117,8 @@ func explore(t testing.TB, p play) *explorer {
 func (x *explorer) open() {
 	sale := newSale(x.TB, func(spec *eventspec.Spec) {
 		spec.HoldRules = eventspec.HoldRules{HoldTTLMs: 300, PayWindowMs: 300, CoolDownMs: 1}
-		spec.Tiers, spec.Allocations = spec.Tiers[:1], nil
+		spec.Tiers = spec.Tiers[:1]
+		spec.Allocations = nil
 		spec.Sections = []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 1}}
 		spec.PaymentRules = eventspec.PaymentRules{
 			Mode:                holdfast.ModeTest,
@@ -130,7 +131,8 @@ func (x *explorer) open() {
 		holdfast.OK,
 		&command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}},
 	).Hold
-	x.m, x.s = sale.m, systemState{parent: -1}
+	x.m = sale.m
+	x.s = systemState{parent: -1}
 	x.add(-1, "hold", false)
 }
 
@@ -139,7 +141,8 @@ const seatPrice = 5000
 // The steps method tries every step that is possible from x.states[at]. It returns true if a worker or the clock can
 // still change the state, which means that the state is not final.
 func (x *explorer) steps(at int) (onward bool) {
-	from, fresh := x.states[at], (*Machine)(nil)
+	from := x.states[at]
+	fresh := (*Machine)(nil)
 	try := func(free bool, name string, step func() bool) {
 		if len(x.faults) > 0 {
 			return
@@ -147,9 +150,11 @@ func (x *explorer) steps(at int) (onward bool) {
 		if fresh == nil {
 			fresh = restored(x.TB, from.snapshot)
 		}
-		x.m, x.s = fresh, from
+		x.m = fresh
+		x.s = from
 		x.s.jobs = slices.Clone(from.jobs)
-		index, pending := x.m.Index(), x.m.state.lastEffectID
+		index := x.m.Index()
+		pending := x.m.state.lastEffectID
 		if !step() {
 			if x.m.Index() != index {
 				fresh = nil
@@ -310,7 +315,9 @@ func ref(a holdfast.Attempt) string { return fmt.Sprintf("pi_%d", a) }
 // setProviderState sets the state of a payment at the provider.
 func (x *explorer) setProviderState(a holdfast.Attempt, status uint8) {
 	i := &x.s.intents[a]
-	i.status, i.seen, i.atOnce = status, i.seen|1<<status, x.attempts[a-1] == holdfast.CaptureAutomatic
+	i.status = status
+	i.seen = i.seen | 1<<status
+	i.atOnce = x.attempts[a-1] == holdfast.CaptureAutomatic
 }
 
 // reportProviderState simulates a settlement worker that tells the state machine the status of a payment at the
@@ -323,10 +330,11 @@ func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 		if x.capturesEarly && status == authorised && x.s.intents[a].status == authorised {
 			x.setProviderState(a, captured)
 		}
-		if slot := x.m.findAttempt(
+		slot := x.m.findAttempt(
 			x.hold,
 			a,
-		); x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending &&
+		)
+		if x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending &&
 			x.m.findHold(x.hold) != 0 {
 			x.m.dropEffect(x.m.state.payments.At(slot).Effect)
 			x.m.setPaymentState(slot, holdfast.PaymentBegun)
@@ -377,7 +385,8 @@ func (x *explorer) do(i int) bool {
 	in := &x.s.intents[j.attempt]
 	switch j.kind {
 	case holdfast.EffectCheckStatus:
-		if j.result = 1; in.status == unconfirmed {
+		j.result = 1
+		if in.status == unconfirmed {
 			j.result = 2 // report failure, because the buyer has not confirmed the payment
 		}
 	case holdfast.EffectCapture:
@@ -402,7 +411,8 @@ func (x *explorer) do(i int) bool {
 		if !j.made || x.refundsWithoutKey {
 			in.refunded += j.amount
 		}
-		j.made, j.result = true, 1
+		j.made = true
+		j.result = 1
 	}
 	return true
 }
@@ -449,7 +459,8 @@ func (x *explorer) clock() bool {
 func (x *explorer) ask(c command.Command) holdfast.Outcome {
 	x.n++
 	head := c.Head()
-	head.Event, head.ID = theEvent, holdfast.NewCommandID(
+	head.Event = theEvent
+	head.ID = holdfast.NewCommandID(
 		x.m.Clock()+1_000_000,
 		[10]byte{byte(x.n >> 24), byte(x.n >> 16), byte(x.n >> 8), byte(x.n)},
 	)
@@ -480,8 +491,11 @@ func (x *explorer) add(parent int, by string, system bool) int {
 	if !known {
 		at = len(x.states)
 		x.index[key] = at
-		x.s.snapshot, x.s.parent, x.s.stepName = snapshot(x, x.m), parent, by
-		x.states, x.back = append(x.states, x.s), append(x.back, nil)
+		x.s.snapshot = snapshot(x, x.m)
+		x.s.parent = parent
+		x.s.stepName = by
+		x.states = append(x.states, x.s)
+		x.back = append(x.back, nil)
 		x.checkState(at)
 	}
 	if system && parent >= 0 && at != parent {
@@ -522,7 +536,8 @@ func (x *explorer) key() string {
 	deadline := map[holdfast.HoldID]holdfast.Clock{}
 	for slot, h := range s.holds.All() {
 		if x.m.holdTimers.Has(slot) {
-			due, deadline[h.ID] = append(due, h.ID), h.Deadline
+			due = append(due, h.ID)
+			deadline[h.ID] = h.Deadline
 		}
 	}
 	slices.SortFunc(due, func(a, b holdfast.HoldID) int {
@@ -628,7 +643,8 @@ func (x *explorer) checkState(at int) {
 
 // checkFinalState checks a final state: one in which nothing changes until a buyer acts.
 func (x *explorer) checkFinalState(at int) {
-	x.m, x.s = restored(x.TB, x.states[at].snapshot), x.states[at]
+	x.m = restored(x.TB, x.states[at].snapshot)
+	x.s = x.states[at]
 	ledger := x.m.Ledger(theEvent)
 	for a, in := range x.s.intents {
 		net := -in.refunded - in.lost - in.byHand

@@ -73,10 +73,12 @@ func (m *Machine) DueEffects(max int, visit func(holdfast.Effect) bool) {
 func (m *Machine) DueMessages(kind holdfast.EffectKind, max int, visit func(holdfast.Effect) bool) {
 	more := true
 	for _, urgent := range []bool{true, false} { // an offer to the waitlist is urgent, because it keeps seats
-		class, left := effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent}).Class, max
+		class := effectPriority(&effectRecord{Kind: kind, BlocksSeats: urgent}).Class
+		left := max
 		m.dueEffects.From(class, func(slot uint32) bool {
 			effect := m.state.effects.At(slot)
-			if left--; !more || left < 0 || effectPriority(effect).Class != class {
+			left--
+			if !more || left < 0 || effectPriority(effect).Class != class {
 				return false
 			}
 			more = effect.Kind != kind || visit(m.state.effectView(slot))
@@ -154,7 +156,8 @@ func (sv *StateView) Payments(event holdfast.EventID) iter.Seq[holdfast.Payment]
 		for slot := range sv.state.paymentsOf(e) {
 			v := sv.state.paymentView(slot)
 			if id := failed[slot]; id != 0 {
-				v.Effect, v.DeadLettered = id, true
+				v.Effect = id
+				v.DeadLettered = true
 			}
 			if !yield(v) {
 				return
@@ -202,7 +205,8 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 		Account:     e.paymentRules.Account,
 	}
 	v.Tickets = x.Tickets.numbers()
-	if v.Hold = x.Offer; x.Order != 0 {
+	v.Hold = x.Offer
+	if x.Order != 0 {
 		o := s.orders.At(x.Order)
 		v.Hold = s.holds.At(o.Hold).ID
 		v.Order = v.Hold.Order()
@@ -210,10 +214,15 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 	}
 	if x.Payment != 0 {
 		p := s.payments.At(x.Payment)
-		v.Hold, v.Attempt, v.RestoreEpoch, v.Payment, v.CaptureMethod = p.Hold, p.Attempt, p.RestoreEpoch, string(
+		v.Hold = p.Hold
+		v.Attempt = p.Attempt
+		v.RestoreEpoch = p.RestoreEpoch
+		v.Payment = string(
 			p.ref(),
-		), p.Capture
-		v.StartedAt, v.RefundedMinor = holdfast.WallTime(p.StartedMs), p.refundedByProvider()+p.EarlierRefunds
+		)
+		v.CaptureMethod = p.Capture
+		v.StartedAt = holdfast.WallTime(p.StartedMs)
+		v.RefundedMinor = p.refundedByProvider() + p.EarlierRefunds
 		// v.RefundedMinor must be the sum of all the payment's refunds except x. If x is not the payment's current outbox
 		// task (p.Effect), the sum so far includes x and lacks the current task. So subtract x, and add the current
 		// effect.
@@ -254,7 +263,8 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 	}
 	if p.Effect != 0 {
 		x := s.effects.At(p.Effect)
-		v.Effect, v.DeadLettered = x.ID, x.State == holdfast.EffectDeadLettered
+		v.Effect = x.ID
+		v.DeadLettered = x.State == holdfast.EffectDeadLettered
 	}
 	return v
 }
@@ -271,7 +281,8 @@ func (s *state) ledgerOf(p *paymentRecord) holdfast.Ledger {
 	l.Capturing = p.capturedOrCapturing() - p.Captured
 	if p.Order != 0 {
 		details := s.detailsOf(s.orders.At(p.Order))
-		l.NetSales, l.RetainedFees = details.RemainingMinor, details.Kept.minor()
+		l.NetSales = details.RemainingMinor
+		l.RetainedFees = details.Kept.minor()
 	}
 	return l
 }
@@ -305,7 +316,11 @@ func (s *state) eventLedger(e *event) (sum holdfast.Ledger) {
 // countProblems counts what the organizer's dashboard warns about: open disputes, the share of recent payments that did
 // not lead to an order, and effects that are stuck.
 func (s *state) countProblems(e *event, problems *view.Problems) {
-	const recentMs, slowMs, triesStuck = 30 * 60_000, 2 * 60_000, 4
+	const (
+		recentMs   = 30 * 60_000
+		slowMs     = 2 * 60_000
+		triesStuck = 4
+	)
 	for slot, p := range s.paymentsOf(e) {
 		switch age := s.wallMs - p.StartedMs; {
 		case p.Dispute == holdfast.DisputeOpened:
@@ -345,10 +360,11 @@ func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) 
 	}
 	add := func(x *effectRecord) {
 		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views, left = append(
+			views = append(
 				views,
 				holdfast.FailedRefund{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())},
-			), left-x.Amount
+			)
+			left = left - x.Amount
 		}
 	}
 	if p.Effect != 0 {
@@ -409,7 +425,8 @@ func (sv *StateView) Progress(id holdfast.EventID) (p holdfast.RefundProgress) {
 			p.Unprocessed++
 		}
 		hasTickets := s.ownTickets(o) != 0
-		if p.RefundedMinor += s.detailsOf(o).ManuallyRefunded; o.Payment != 0 {
+		p.RefundedMinor += s.detailsOf(o).ManuallyRefunded
+		if o.Payment != 0 {
 			p.RefundedMinor += s.payments.At(o.Payment).Refunded
 		}
 		if o.Kind == holdfast.SoldByMove {

@@ -50,10 +50,11 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
 	if c.Hold.IsMailedOffer() {
-		if i := slices.IndexFunc(
+		i := slices.IndexFunc(
 			e.waitlist,
 			func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold },
-		); i >= 0 {
+		)
+		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}
 	}

@@ -13,11 +13,14 @@ import (
 // still in the outbox, and its ID is the last return value.
 func holdWithTwoAttempts(t *testing.T) (s *shard, r command.Result, void holdfast.EffectID) {
 	s = newCheckout(t, func(spec *eventspec.Spec) {
-		spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.PaymentRules.AutoCaptureWindowMs = 5_000, 5_000, 5_000
+		spec.HoldRules.HoldTTLMs = 5_000
+		spec.HoldRules.PayWindowMs = 5_000
+		spec.PaymentRules.AutoCaptureWindowMs = 5_000
 	})
 	r = s.hold(1, 1)
 	first := begin(r, 1)
-	first.Capture, first.MailHash = holdfast.CaptureAutomatic, holdfast.MailHash{1}
+	first.Capture = holdfast.CaptureAutomatic
+	first.MailHash = holdfast.MailHash{1}
 	s.must(holdfast.OK, first)
 	s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: []byte("ann")})
 	void = s.must(holdfast.OK, begin(r, 2)).Effect
@@ -99,7 +102,10 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
 	s := newCheckout(
 		t,
-		func(spec *eventspec.Spec) { spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 5_000, 5_000 },
+		func(spec *eventspec.Spec) {
+			spec.HoldRules.HoldTTLMs = 5_000
+			spec.HoldRules.PayWindowMs = 5_000
+		},
 	)
 	r := s.hold(1, 1)
 	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.

@@ -17,7 +17,8 @@ import (
 
 // applyPhase brings the event's current sale phase, and the seats on sale in it, up to date with the wall clock.
 func (m *Machine) applyPhase(e *event) {
-	phase, soldAs := e.spec.PhaseAt(m.state.wallMs), e.spec.AllocationsAt(m.state.wallMs)
+	phase := e.spec.PhaseAt(m.state.wallMs)
+	soldAs := e.spec.AllocationsAt(m.state.wallMs)
 	changed := phase != e.phaseIndex || !slices.Equal(soldAs, e.units.SoldAs())
 	if changed {
 		if phase != e.phaseIndex && e.queue != nil {
@@ -46,7 +47,8 @@ func (m *Machine) endPhaseQueue(e *event) {
 	// Positions in the old queue mean nothing in the next one. Clear them, and keep the waitlist's order in Arrival.
 	for i, slot := range e.waitlist {
 		r := m.state.waitlist.Edit(slot)
-		r.Position, r.Arrival = 0, uint32(i)
+		r.Position = 0
+		r.Arrival = uint32(i)
 	}
 	for slot, b := range m.state.buyers.All() {
 		if b.Event != e.index || b.QueueEntryState == notInQueue {
@@ -73,7 +75,9 @@ func (m *Machine) endPhaseQueue(e *event) {
 func (e *event) setRules() {
 	var rules eventspec.HoldRules
 	rules, e.queueSpec = e.spec.RulesIn(e.phaseIndex)
-	e.rules, e.paymentRules, e.needsSession = rules.WithDefaults(), e.spec.PaymentRules.WithDefaults(), e.queueSpec.Enabled
+	e.rules = rules.WithDefaults()
+	e.paymentRules = e.spec.PaymentRules.WithDefaults()
+	e.needsSession = e.queueSpec.Enabled
 	e.priceTypeCount = e.spec.PriceTypes()
 	e.audience = eventspec.ForEveryone
 	if phase := e.currentPhase(); phase != nil {

@@ -24,7 +24,8 @@ func withPicture(name string, data []byte) eventspec.Spec {
 
 func TestEventsShareAPicture(t *testing.T) {
 	s := newShard(t)
-	first, second := []byte("first picture"), bytes.Repeat([]byte("second"), 50_000)
+	first := []byte("first picture")
+	second := bytes.Repeat([]byte("second"), 50_000)
 	at := func(id holdfast.EventID) command.Header { return command.Header{Event: id} }
 	s.must(holdfast.EventUnknown, &command.PutPicture{Header: at(1), Data: first})
 	for id := holdfast.EventID(1); id <= 3; id++ {
@@ -65,7 +66,8 @@ func TestEventsShareAPicture(t *testing.T) {
 func TestPicturesAreLimited(t *testing.T) {
 	s := newShard(t)
 	for i := range pictures.Max + 1 {
-		data, at := fmt.Append(nil, "picture ", i), command.Header{Event: holdfast.EventID(i + 1)}
+		data := fmt.Append(nil, "picture ", i)
+		at := command.Header{Event: holdfast.EventID(i + 1)}
 		s.must(holdfast.OK, &command.PutEvent{Header: at, Spec: withPicture(fmt.Sprint("event-", i), data)})
 		want := holdfast.OK
 		if i == pictures.Max {

@@ -24,13 +24,18 @@ type postponement struct {
 
 // postponeEvent gives the event a new date, or corrects the latest postponement if the start stays.
 func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Outcome {
-	old, next, now := e.spec, *e.spec, m.state.wallMs
-	next.Details.Doors, next.Details.Starts, next.Details.Ends = c.Doors, c.Starts, c.Ends
+	old := e.spec
+	next := *e.spec
+	now := m.state.wallMs
+	next.Details.Doors = c.Doors
+	next.Details.Starts = c.Starts
+	next.Details.Ends = c.Ends
 	next.Postponed.RefundUntilMs = c.RefundUntilMs
 	latest := postponement{OrdersEnd: m.nextOrderSlot(), AtMs: now, UntilMs: c.RefundUntilMs}
 	corrects := c.Starts.UnixMs == old.Details.Starts.UnixMs
 	if n := len(e.life.Postponements); corrects && n > 0 {
-		latest.OrdersEnd, latest.AtMs = e.life.Postponements[n-1].OrdersEnd, e.life.Postponements[n-1].AtMs
+		latest.OrdersEnd = e.life.Postponements[n-1].OrdersEnd
+		latest.AtMs = e.life.Postponements[n-1].AtMs
 	} else {
 		next.Postponed.FromMs = old.Details.Starts.UnixMs
 	}
@@ -73,7 +78,9 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 }
 
 func checkNewDate(old, next *eventspec.Spec, nowMs int64) *explanation {
-	was, is, until := &old.Details, &next.Details, next.Postponed.RefundUntilMs
+	was := &old.Details
+	is := &next.Details
+	until := next.Postponed.RefundUntilMs
 	switch {
 	case !was.Starts.IsSet():
 		return invalid("starts", "the event has no date yet: write it into the event's file")

@@ -20,7 +20,10 @@ const prefetchBatchSize = 32
 // prefetch loads the data that the commands will need into the CPU cache.
 func (m *Machine) prefetch(cmds [][]byte) {
 	reads := &m.toPrefetch
-	reads.indexReads, reads.holdHashes, reads.holdSlots, reads.units = reads.indexReads[:0], reads.holdHashes[:0], reads.holdSlots[:0], reads.units[:0]
+	reads.indexReads = reads.indexReads[:0]
+	reads.holdHashes = reads.holdHashes[:0]
+	reads.holdSlots = reads.holdSlots[:0]
+	reads.units = reads.units[:0]
 	for _, cmd := range cmds {
 		m.planReads(cmd)
 	}
@@ -56,7 +59,8 @@ func (m *Machine) prefetch(cmds [][]byte) {
 
 // planReads adds the memory locations that cmd will need to m.toPrefetch, for prefetch to load.
 func (m *Machine) planReads(cmd []byte) {
-	reads, id := &m.toPrefetch, command.IDOf(cmd)
+	reads := &m.toPrefetch
+	id := command.IDOf(cmd)
 	if index := m.state.commandOutcomes.IndexFor(id); index != nil {
 		reads.indexReads = append(reads.indexReads, indexRead{index, container.HashID(m.hashSeed, id)})
 	}

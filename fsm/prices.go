@@ -20,7 +20,8 @@ func (e *event) seatPrices(h *holdRecord) (all []holdfast.SeatPrice) {
 
 // basketOf returns what the quote of a hold depends on.
 func (e *event) basketOf(h *holdRecord) eventspec.Basket {
-	b, unit := eventspec.Basket{Currency: e.spec.Currency}, h.FirstUnit
+	b := eventspec.Basket{Currency: e.spec.Currency}
+	unit := h.FirstUnit
 	for range h.UnitCount {
 		b.Add(e.units.Price(unit), e.units.IsExtra(unit))
 		unit = e.units.Next(unit)

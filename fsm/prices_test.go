@@ -12,7 +12,8 @@ import (
 func newFamilySale(t testing.TB, rules eventspec.PaymentRules) *shard {
 	return newCheckout(t, func(spec *eventspec.Spec) {
 		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{2000, 0, 0}}}
-		rules.Mode, rules.Account = holdfast.ModeTest, "acct"
+		rules.Mode = holdfast.ModeTest
+		rules.Account = "acct"
 		spec.PaymentRules = rules
 	})
 }

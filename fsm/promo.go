@@ -74,7 +74,8 @@ func (m *Machine) removePromoUse(payment uint32) {
 
 func (m *Machine) decrementPromo(event uint16, code holdfast.PromoCode) {
 	slot := m.findPromo(event, code)
-	if m.state.promos.Edit(slot).Uses--; m.state.promos.At(slot).Uses == 0 {
+	m.state.promos.Edit(slot).Uses--
+	if m.state.promos.At(slot).Uses == 0 {
 		m.promoByCode.Remove(m.hashPromo(event, code), slot)
 		m.state.promos.Remove(slot)
 	}

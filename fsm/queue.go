@@ -79,7 +79,8 @@ func (m *Machine) joinQueue(c *command.JoinBatch) holdfast.Outcome {
 		if newVisitors, codes = m.acceptVisitors(e, c); len(newVisitors) == 0 {
 			return holdfast.OK
 		}
-		batch.Count, batch.Root = uint32(len(newVisitors)), draw.Root(newVisitors)
+		batch.Count = uint32(len(newVisitors))
+		batch.Root = draw.Root(newVisitors)
 	}
 	if q.batches.Len() >= m.limit(holdfast.JoinBatchesMax) ||
 		q.listedJoins.Len()+len(newVisitors) > holdfast.ListedJoinsMax {
@@ -114,7 +115,8 @@ func (m *Machine) acceptVisitors(e *event, c *command.JoinBatch) (leaves []draw.
 		code := c.Codes[i]
 		isNew := !e.queue.listedJoins.Has(leaf) && !slices.Contains(leaves, leaf)
 		if isNew && m.checkJoinCode(e, code, inBatch[code]) == holdfast.OK {
-			leaves, codes = append(leaves, leaf), append(codes, code)
+			leaves = append(leaves, leaf)
+			codes = append(codes, code)
 			inBatch[code]++
 		}
 	}
@@ -139,7 +141,8 @@ func (m *Machine) checkJoinCode(e *event, code holdfast.AccessCode, pending uint
 // individually, the result has an entry for each; otherwise it has only the first visitor's number. A retried command
 // gets the same numbers.
 func (m *Machine) fillJoinBatchResult(c *command.JoinBatch, o holdfast.Outcome) {
-	r, e := &m.output.result, m.event(c.Event)
+	r := &m.output.result
+	e := m.event(c.Event)
 	if e == nil {
 		return
 	}
@@ -280,7 +283,8 @@ func (sv *StateView) DrawRecord(id holdfast.EventID) (*draw.Record, bool) {
 }
 
 func (e *event) drawRecord() *draw.Record {
-	rules, q := e.queueRules(), e.queue
+	rules := e.queueRules()
+	q := e.queue
 	r := &draw.Record{
 		Format:     draw.Format,
 		Event:      e.id,
@@ -295,16 +299,23 @@ func (e *event) drawRecord() *draw.Record {
 	if !q.pastCutOff {
 		return r
 	}
-	r.FrozenMs, r.Participants, r.Chain = q.cutOffMs, q.drawSize, q.batchChain
+	r.FrozenMs = q.cutOffMs
+	r.Participants = q.drawSize
+	r.Chain = q.batchChain
 	for i := range uint32(q.batches.Len()) {
 		if batch := q.batches.At(i); uint32(batch.Base) < q.drawSize {
 			r.Batches = append(r.Batches, *batch)
 		}
 	}
 	if q.drawn {
-		r.Drawn, r.DrawnMs, r.Secret, r.Round, r.Fallback, r.Seed = true, q.drawnMs, draw.RevealedSecret(
+		r.Drawn = true
+		r.DrawnMs = q.drawnMs
+		r.Secret = draw.RevealedSecret(
 			q.secret,
-		), q.beaconRound(), q.drawnWithoutBeacon, q.seed
+		)
+		r.Round = q.beaconRound()
+		r.Fallback = q.drawnWithoutBeacon
+		r.Seed = q.seed
 	}
 	return r
 }

@@ -173,9 +173,10 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	q.must(holdfast.OK, &command.Draw{})
 	after := q.m.StateView()
 	defer after.Release()
-	if record, _ = after.DrawRecord(
+	record, _ = after.DrawRecord(
 		theEvent,
-	); draw.Commitment(
+	)
+	if draw.Commitment(
 		theEvent,
 		holdfast.QueueSecret(record.Secret),
 	) != q.queueView().Commitment {
@@ -348,7 +349,8 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 		s.must(holdfast.OK, c)
 		s.must(holdfast.OK, &command.JoinBatch{Count: 2})
 	}
-	entries, image := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries, snapshot(t, s.m)
+	entries := s.must(holdfast.OK, &command.JoinBatch{Leaves: firsts}).Entries
+	image := snapshot(t, s.m)
 	twin := restored(t, image)
 	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
 	equal(

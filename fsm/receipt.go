@@ -81,8 +81,11 @@ func (s *state) nextReceipt(e *event) uint32 {
 	if len(all) > 0 && e.letterheadVersion == e.version && all[len(all)-1].Epoch == s.restoreEpoch {
 		return e.life.Receipts
 	}
-	next, last := letterheadOf(e.spec), e.letterheadFor(e.life.Receipts)
-	next.First, next.Epoch, next.SeriesAfter = e.life.Receipts, s.restoreEpoch, last.SeriesAfter
+	next := letterheadOf(e.spec)
+	last := e.letterheadFor(e.life.Receipts)
+	next.First = e.life.Receipts
+	next.Epoch = s.restoreEpoch
+	next.SeriesAfter = last.SeriesAfter
 	if next.Epoch != last.Epoch {
 		next.SeriesAfter = next.First - 1
 	}
@@ -107,7 +110,8 @@ func (e *event) receiptNumber(serial uint32) string {
 	if serial == 0 {
 		return ""
 	}
-	l, epoch := e.letterheadFor(serial), ""
+	l := e.letterheadFor(serial)
+	epoch := ""
 	if l.Epoch != 0 {
 		epoch = "R" + strings.ToUpper(strconv.FormatUint(uint64(l.Epoch), 36))
 	}
@@ -134,7 +138,8 @@ func (s *state) receiptsOf(o *orderRecord) (all []holdfast.Receipt) {
 
 // receiptView returns the document of the last of these entries, which are the beginning of the order's ledger.
 func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryRecord) holdfast.Receipt {
-	h, entry := s.holds.At(o.Hold), ledger[len(ledger)-1]
+	h := s.holds.At(o.Hold)
+	entry := ledger[len(ledger)-1]
 	e := s.events[h.Event]
 	l := e.letterheadFor(entry.Receipt)
 	r := holdfast.Receipt{Number: e.receiptNumber(entry.Receipt), Kind: entry.Kind, At: holdfast.WallTime(entry.AtMs),
@@ -154,7 +159,8 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		})
 		if i >= 0 {
 			sum := &r.Lines[i]
-			sum.Count, sum.GrossMinor = sum.Count+line.Count, sum.GrossMinor+line.GrossMinor
+			sum.Count = sum.Count + line.Count
+			sum.GrossMinor = sum.GrossMinor + line.GrossMinor
 			sum.TaxMinor += line.TaxMinor
 		} else if line.Count > 0 || !line.IsZero() {
 			r.Lines = append(r.Lines, line)
@@ -166,7 +172,8 @@ func (s *state) receiptView(o *orderRecord, q *eventspec.Quote, ledger []*entryR
 		line := holdfast.ReceiptLine{Kind: part.Kind, Taxed: price}
 		switch part.Kind {
 		case holdfast.PartTicket:
-			line.Name, line.Count = sold.nameOf(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1))), 1
+			line.Name = sold.nameOf(s.tickets.At(s.ticketSlot(o, int(part.Ticket)-1)))
+			line.Count = 1
 		case holdfast.PartOrderFee:
 			line.Name = sold.FeeName
 		}
@@ -193,7 +200,8 @@ func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step f
 	return func(yield func(holdfast.Receipt) bool) {
 		type place struct{ serial, order, entry uint32 }
 		var places []place
-		s, e := &sv.state, sv.event(id)
+		s := &sv.state
+		e := sv.event(id)
 		for slot, o := range s.ordersOf(e) {
 			step()
 			if o.SoldAtMs >= untilMs {
@@ -210,7 +218,8 @@ func (sv *StateView) Receipts(id holdfast.EventID, fromMs, untilMs int64, step f
 		for _, p := range places {
 			o := s.orders.At(p.order)
 			details := s.detailsOf(o)
-			if step(); !yield(s.receiptView(o, &details.Quote, s.ledgerOfOrder(o, &details)[:p.entry+1])) {
+			step()
+			if !yield(s.receiptView(o, &details.Quote, s.ledgerOfOrder(o, &details)[:p.entry+1])) {
 				return
 			}
 		}

@@ -18,9 +18,16 @@ import (
 // twoRates has tickets with 7 % tax included, and a fee of 2.00 a seat and parking for 20.00 with 19 %. The organizer
 // keeps the fees. Promotion 1 takes 10 % off.
 func twoRates(spec *eventspec.Spec) {
-	r, other := &spec.PaymentRules, eventspec.OwnRate{Set: true, Bps: 1900}
-	r.TaxBps, r.FeeTax, r.ExtraTax, r.TaxIncluded = 700, other, other, true
-	r.FeeName, r.FeePerUnitMinor, r.KeepFees, r.AllowInvoices = "booking", 200, true, true
+	r := &spec.PaymentRules
+	other := eventspec.OwnRate{Set: true, Bps: 1900}
+	r.TaxBps = 700
+	r.FeeTax = other
+	r.ExtraTax = other
+	r.TaxIncluded = true
+	r.FeeName = "booking"
+	r.FeePerUnitMinor = 200
+	r.KeepFees = true
+	r.AllowInvoices = true
 	r.Promos = []eventspec.Promo{{Code: holdfast.PromoCode{1}, Bps: 1000}}
 	spec.Seller = eventspec.Seller{Name: "Hall Ltd", Address: "1 Old Street", TaxID: "DE1"}
 	spec.AddExtra("parking", 2000, 9, 1)
@@ -100,7 +107,10 @@ func TestOnlyMoneyGetsANumberAndAResaleHasBothDocuments(t *testing.T) {
 	s.finishEffects()
 	s.must(holdfast.OK, &command.ReturnTicket{Order: first, Ticket: 1})
 	s.sellAs("ann", holdfast.SoldForCash, 3200, 10)
-	const ticket, back = "silver 3000/196@7, booking 200/32@19", "silver -3000/-196@7, booking -200/-32@19"
+	const (
+		ticket = "silver 3000/196@7, booking 200/32@19"
+		back   = "silver -3000/-196@7, booking -200/-32@19"
+	)
 	s.mustHaveReceipts("E7-000001 sale, "+ticket, "E7-000002 capture_failed E7-000001, "+back,
 		"E7-000003 sale, "+ticket, "E7-000004 sale, "+ticket,
 		"E7-000005 refund E7-000003, "+back+", kept_fees 200/32@19")
@@ -112,8 +122,10 @@ func TestAReceiptNeverChanges(t *testing.T) {
 	order := s.paidOrder("pi", 0)
 	before := s.receipts()[0]
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
-		spec.Seller.Address, spec.Title = "2 New Street", "Ball"
-		spec.PaymentRules.FeeName, spec.PaymentRules.TaxBps = "service", 1000
+		spec.Seller.Address = "2 New Street"
+		spec.Title = "Ball"
+		spec.PaymentRules.FeeName = "service"
+		spec.PaymentRules.TaxBps = 1000
 	})
 	s.must(holdfast.OK, postponeTo(2*day, 0))
 	s.must(holdfast.OK, moveSeat(order, 0, 1))
@@ -171,9 +183,15 @@ func TestCheckFindsEveryInjectedReceiptFault(t *testing.T) {
 		{"has given 3 numbers", func(m *Machine) { life(m).Receipts++ }},
 		{"has the serial 3", func(m *Machine) { refund(m).Receipt++ }},
 		{"has the serial 1", func(m *Machine) { refund(m).Receipt-- }},
-		{"is older than", func(m *Machine) { refund(m).Receipt, m.state.orders.Edit(1).Receipt = 1, 2 }},
+		{"is older than", func(m *Machine) {
+			refund(m).Receipt = 1
+			m.state.orders.Edit(1).Receipt = 2
+		}},
 		{"needs one: true", func(m *Machine) { m.state.orders.Edit(1).Receipt = 0 }},
-		{"leave", func(m *Machine) { refund(m).Kept[2], refund(m).Credit[2] = taxedSum{}, taxedSum{-201, 0} }},
+		{"leave", func(m *Machine) {
+			refund(m).Kept[2] = taxedSum{}
+			refund(m).Credit[2] = taxedSum{-201, 0}
+		}},
 		{"leaves a gap", func(m *Machine) { life(m).Letterheads[0].SeriesAfter++ }},
 		{"no letterhead", func(m *Machine) { life(m).Letterheads = nil }},
 	} {

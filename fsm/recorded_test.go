@@ -34,10 +34,12 @@ func TestRecordedEntriesAreDecidedTheSame(t *testing.T) {
 	released, _ := filepath.Glob("testdata/sales-v*.gob.gz")
 	for _, file := range append(released, writeRecordedSales(t, t.TempDir(), 1)) {
 		for n, sale := range readRecordedSales(t, file) {
-			m, out := restored(t, sale.Start), &command.Output{WantResults: true}
+			m := restored(t, sale.Start)
+			out := &command.Output{WantResults: true}
 			for i, entry := range sale.Entries {
 				m.Apply(m.Index()+1, entry, out)
-				results, state := crc32.ChecksumIEEE(out.Results) == sale.Results[i], stateSum(m) == sale.States[i]
+				results := crc32.ChecksumIEEE(out.Results) == sale.Results[i]
+				state := stateSum(m) == sale.States[i]
 				if !results || !state {
 					t.Errorf(
 						"%s, sale %d, entry %d: same results %t, same state %t: %x",
@@ -81,13 +83,14 @@ func writeRecordedSales(t *testing.T, dir string, count uint64) (file string) {
 			cmds := []command.Command{r.command(s), r.command(s)}
 			r.after(s, cmds, s.entry([]uint32{0, 3, 500, 500}[r.IntN(4)], cmds...))
 			sale.Entries = append(sale.Entries, s.packed)
-			sale.Results, sale.States = append(sale.Results, crc32.ChecksumIEEE(s.out.Results)),
-				append(sale.States, stateSum(s.m))
+			sale.Results = append(sale.Results, crc32.ChecksumIEEE(s.out.Results))
+			sale.States = append(sale.States, stateSum(s.m))
 		}
 		sales = append(sales, sale)
 	}
 	var data bytes.Buffer
-	w, file := gzip.NewWriter(&data), filepath.Join(dir, fmt.Sprintf("sales-v%d.gob.gz", command.ClusterVersion))
+	w := gzip.NewWriter(&data)
+	file = filepath.Join(dir, fmt.Sprintf("sales-v%d.gob.gz", command.ClusterVersion))
 	if err := errors.Join(gob.NewEncoder(w).Encode(sales), w.Close(),
 		os.WriteFile(file, data.Bytes(), 0o644)); err != nil {
 		t.Fatal(err)

@@ -9,7 +9,8 @@ import (
 // TestArraysHaveNoPointers checks that no container.Array in a Machine has elements that contain pointers. The garbage
 // collector would otherwise have to scan these large arrays.
 func TestArraysHaveNoPointers(t *testing.T) {
-	arrays, seen := 0, map[reflect.Type]bool{}
+	arrays := 0
+	seen := map[reflect.Type]bool{}
 	var visit func(reflect.Type)
 	visit = func(of reflect.Type) {
 		if seen[of] {

@@ -77,13 +77,16 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 	if outcome != holdfast.OK {
 		return plan, outcome
 	}
-	named, selected, inOrder := m.state.holds.At(slot).Order, ticketSet(0), true
+	named := m.state.holds.At(slot).Order
+	selected := ticketSet(0)
+	inOrder := true
 	if !c.NoTickets {
 		selected, inOrder = m.state.selectTickets(m.state.orders.At(named), c.Seats, c.ReturnSeats)
 	}
 	order, paid := m.payerOf(named, selected)
 	o := m.state.orders.At(order)
-	manual, details := manualReference(c, o) != "", m.state.detailsOf(o)
+	manual := manualReference(c, o) != ""
+	details := m.state.detailsOf(o)
 	switch {
 	case o.State == holdfast.OrderCancelled, o.State == holdfast.OrderUnpaid && (manual || amount != 0),
 		(o.State == holdfast.OrderCapturing || details.InvoiceOpen) && manual:
@@ -100,7 +103,8 @@ func (m *Machine) checkRefund(c *command.Refund) (plan refundPlan, _ holdfast.Ou
 		return plan, holdfast.LedgerFull
 	}
 	plan = m.state.planRefund(order, paid, amount, c.Reason == holdfast.RefundBuyer && e.paymentRules.KeepFees)
-	plan.named, plan.selected = named, selected
+	plan.named = named
+	plan.selected = selected
 	return plan, holdfast.OK
 }
 
@@ -120,7 +124,8 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	}
 
 	var kept taxedSums
-	switch plan.owed = amount; {
+	plan.owed = amount
+	switch {
 	case amount >= value && amount != 0:
 		excess := amount - value
 		after.takeRemaining(excess - after.takeKept(excess))
@@ -129,11 +134,13 @@ func (s *state) planRefund(order uint32, selected ticketSet, amount int64, keepF
 	case !keepFees:
 		plan.owed = value
 	case fees.minor() <= value:
-		kept, plan.owed = fees, value-fees.minor()
+		kept = fees
+		plan.owed = value - fees.minor()
 	default:
 		kept = fees.part(value, &before.quote)
 	}
-	plan.kept, after.kept = kept.minor(), after.kept.plus(kept)
+	plan.kept = kept.minor()
+	after.kept = after.kept.plus(kept)
 	plan.entry = s.newEntry(holdfast.LedgerRefund, plan.owed, &before, after)
 	return plan
 }
@@ -146,7 +153,8 @@ func (m *Machine) applyRefund(plan *refundPlan, manualReference string) {
 	if plan.entry.Kind != 0 {
 		m.book(plan.order, plan.entry)
 	}
-	o, details := m.state.orders.At(plan.order), m.editDetails(plan.order)
+	o := m.state.orders.At(plan.order)
+	details := m.editDetails(plan.order)
 	if m.state.events[m.state.holds.At(o.Hold).Event].spec.Status == eventspec.StatusCancelled {
 		details.RefundedWithEvent |= plan.tickets
 	} else {
@@ -173,11 +181,13 @@ func (m *Machine) notifyOfRefundWithoutMoney(plan *refundPlan) {
 func (m *Machine) refundInFull(named uint32, tickets ticketSet, returnSeats bool) refundPlan {
 	order, paid := m.payerOf(named, tickets)
 	plan := m.state.planRefund(order, paid, 0, false)
-	plan.named, plan.selected = named, tickets
+	plan.named = named
+	plan.selected = tickets
 	wasPaid := !m.state.detailsOf(m.state.orders.At(order)).InvoiceOpen
 	m.applyRefund(&plan, "")
 	o := *m.state.orders.At(order)
-	if details := m.editDetails(order); o.Payment == 0 && plan.owed > 0 && wasPaid {
+	details := m.editDetails(order)
+	if o.Payment == 0 && plan.owed > 0 && wasPaid {
 		details.ManualRefundDue += plan.owed
 		details.RefundUnsent |= plan.tickets
 	}
@@ -254,7 +264,8 @@ func (m *Machine) enqueueRefund(payment uint32) {
 		answered := x.Kind == holdfast.EffectRefund && (x.DeadlineMs != 0 || x.State == holdfast.EffectDeadLettered)
 		if answered && p.Owed > p.EarlierRefunds+x.Amount {
 			p = m.editPayment(payment)
-			p.Effect, p.EarlierRefunds = 0, p.EarlierRefunds+x.Amount
+			p.Effect = 0
+			p.EarlierRefunds = p.EarlierRefunds + x.Amount
 		}
 	}
 	if p.Owed > p.EarlierRefunds && p.Effect == 0 {
@@ -310,7 +321,8 @@ func (m *Machine) reportRefunds(c *command.ReportRefunds) holdfast.Outcome {
 // deducts the amount first from the order's value, then from fees retained on earlier refunds, and then from refunds
 // not yet sent to the provider. Any remainder is recorded as ChargebackLoss.
 func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKind, amount int64) {
-	p, rest := m.editPayment(payment), amount
+	p := m.editPayment(payment)
+	rest := amount
 	if p.Order != 0 {
 		before := m.state.valueOf(m.state.orders.At(p.Order))
 		after := before
@@ -324,7 +336,8 @@ func (m *Machine) deductFromPayment(payment uint32, kind holdfast.LedgerEntryKin
 		unsent -= m.state.effects.At(p.Effect).Amount
 	}
 	dropped := min(rest, unsent)
-	p.Owed, p.ChargebackLoss = p.Owed-dropped, p.ChargebackLoss+rest-dropped
+	p.Owed = p.Owed - dropped
+	p.ChargebackLoss = p.ChargebackLoss + rest - dropped
 	if p.Order != 0 && dropped == unsent {
 		m.editDetails(p.Order).RefundUnsent = 0
 	}
@@ -335,7 +348,9 @@ func (m *Machine) reopenRefund(payment uint32, amount int64, code string) {
 	p := m.editPayment(payment)
 	chargedBack := min(amount, p.ChargebackLoss) // a chargeback has already returned this part to the buyer
 	stillOwed := amount - chargedBack
-	p.Refunded, p.ChargebackLoss, p.Owed = p.Refunded-amount, p.ChargebackLoss-chargedBack, p.Owed+stillOwed
+	p.Refunded = p.Refunded - amount
+	p.ChargebackLoss = p.ChargebackLoss - chargedBack
+	p.Owed = p.Owed + stillOwed
 	if stillOwed == 0 {
 		return
 	}
@@ -375,8 +390,10 @@ func (m *Machine) addManualRefund(payment uint32, amount int64, reference string
 // settleManualRefundDue adds to a manual refund what the organizer still owes because the event was cancelled.
 func (m *Machine) settleManualRefundDue(plan *refundPlan) {
 	if details := m.editDetails(plan.order); details.ManualRefundDue > 0 {
-		plan.owed, plan.tickets = plan.owed+details.ManualRefundDue, plan.tickets|details.RefundUnsent
-		details.ManualRefundDue, details.RefundUnsent = 0, 0
+		plan.owed = plan.owed + details.ManualRefundDue
+		plan.tickets = plan.tickets | details.RefundUnsent
+		details.ManualRefundDue = 0
+		details.RefundUnsent = 0
 	}
 }
 

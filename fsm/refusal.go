@@ -58,13 +58,16 @@ func (e *event) refuse(c command.Command, r *explanation) holdfast.Outcome {
 // fillChangeResult fills in the result of a command that changes an event.
 func (m *Machine) fillChangeResult(c *command.Header, outcome holdfast.Outcome) {
 	m.addEventToResult(c.Event)
-	r, e := &m.output.result, m.event(c.Event)
+	r := &m.output.result
+	e := m.event(c.Event)
 	if e == nil || outcome == holdfast.OK {
 		return
 	}
 	for _, stored := range e.life.Refusals {
 		if stored.Command == c.ID {
-			r.Field, r.Reason, r.Unavailable = stored.Field, stored.Reason, append(r.Unavailable[:0], stored.Seats...)
+			r.Field = stored.Field
+			r.Reason = stored.Reason
+			r.Unavailable = append(r.Unavailable[:0], stored.Seats...)
 		}
 	}
 }

@@ -33,7 +33,8 @@ func TestReplicasAreEqual(t *testing.T) {
 			)
 		}
 	})
-	follower, restarted := leader.restoredCopy(), leader.restoredCopy()
+	follower := leader.restoredCopy()
+	restarted := leader.restoredCopy()
 
 	w := randomWalk{random: random, shard: leader, outcomes: map[holdfast.Outcome]int{}}
 	for i := range entries {
@@ -153,7 +154,9 @@ func (w *randomWalk) command() command.Command {
 			sell.Payment = "pi_1"
 		}
 		if w.random.IntN(4) == 0 {
-			sell.SaleKind, sell.Attempt, sell.Payment = holdfast.SoldWithoutCharge, 0, ""
+			sell.SaleKind = holdfast.SoldWithoutCharge
+			sell.Attempt = 0
+			sell.Payment = ""
 			sell.Amount.AmountMinor = 0
 		}
 		return sell

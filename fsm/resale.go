@@ -25,7 +25,8 @@ func (m *Machine) returnTicket(c *command.ReturnTicket) holdfast.Outcome {
 	if outcome != holdfast.OK || t.details.ForResale.has(t.index) {
 		return outcome
 	}
-	o, ticket := m.state.orders.At(t.order), m.state.tickets.At(t.slot)
+	o := m.state.orders.At(t.order)
+	ticket := m.state.tickets.At(t.slot)
 	switch {
 	case !t.e.spec.Resale.IsOpen(t.e.spec, m.state.wallMs), t.e.saleState == holdfast.SaleClosed,
 		o.Kind == holdfast.SoldByMove,
@@ -64,8 +65,10 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	case outcome != holdfast.OK:
 		return outcome
 	}
-	o, ticket := m.state.orders.At(t.order), *m.state.tickets.At(t.slot)
-	hold, buyer := o.Hold, m.state.holds.At(o.Hold).Buyer
+	o := m.state.orders.At(t.order)
+	ticket := *m.state.tickets.At(t.slot)
+	hold := o.Hold
+	buyer := m.state.holds.At(o.Hold).Buyer
 	switch {
 	case (t.details.Refunded | t.details.Moved).has(t.index):
 		return holdfast.TicketNotValid
@@ -90,7 +93,8 @@ func (m *Machine) withdrawReturn(c *command.WithdrawReturn) holdfast.Outcome {
 	t.e.units.SetPrice(ticket.Seat, ticket.Type, ticket.PriceMinor)
 	m.transitionUnit(t.e, ticket.Seat, holdfast.Held, holdfast.Sold, hold)
 	h := m.state.holds.Edit(hold)
-	h.Amount, h.TermsVersion = h.Amount+ticket.PriceMinor, 0
+	h.Amount = h.Amount + ticket.PriceMinor
+	h.TermsVersion = 0
 	if !ticket.Extra {
 		m.state.buyers.Edit(buyer).Tickets++
 	}
@@ -137,7 +141,8 @@ func (m *Machine) noteResalesOf(order uint32) {
 		return
 	}
 	h := m.state.holds.At(m.state.orders.At(order).Hold)
-	e, unit := m.state.events[h.Event], h.FirstUnit
+	e := m.state.events[h.Event]
+	unit := h.FirstUnit
 	for range h.UnitCount {
 		m.noteResale(e, unit)
 		unit = e.units.Next(unit)
@@ -154,12 +159,14 @@ func (m *Machine) refundResales() {
 	)
 	m.resalesDue = nil
 	for _, key := range due {
-		e, order := m.state.events[key.event], m.resales[key]
+		e := m.state.events[key.event]
+		order := m.resales[key]
 		if order == 0 || !m.state.isResold(e, key.seat) {
 			continue
 		}
 		o := m.state.orders.At(order)
-		forResale, ticket := m.state.detailsOf(o).ForResale, ticketSet(0)
+		forResale := m.state.detailsOf(o).ForResale
+		ticket := ticketSet(0)
 		for index, t := range m.state.ticketsOf(o) {
 			if forResale.has(index) && t.Seat == key.seat {
 				ticket = 1 << index

@@ -29,7 +29,8 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 	if !inOrder || tickets&m.state.detailsOf(m.state.orders.At(h.Order)).ForResale != 0 {
 		return holdfast.SeatNotInOrder
 	}
-	units, paidPrices := e.unitsOf(&h, nil), e.seatPrices(&h)
+	units := e.unitsOf(&h, nil)
+	paidPrices := e.seatPrices(&h)
 	for index, unit := range units {
 		if i := slices.Index(c.From, unit); i >= 0 {
 			units[index] = c.To[i]
@@ -59,7 +60,9 @@ func (m *Machine) reseatOrder(c *command.ReseatOrder) holdfast.Outcome {
 }
 
 func (m *Machine) fillReseatResult(c *command.ReseatOrder, outcome holdfast.Outcome) {
-	if r, e := &m.output.result, m.event(c.Event); outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.To) {
+	r := &m.output.result
+	e := m.event(c.Event)
+	if outcome == holdfast.SeatTaken && e != nil && e.validSeats(c.To) {
 		r.Unavailable = append(r.Unavailable, e.takenDestinations(c)...)
 	}
 }

@@ -25,7 +25,8 @@ func (m *Machine) setRestoreEpoch(c *command.SetRestoreEpoch) holdfast.Outcome {
 		return holdfast.OK
 	}
 
-	m.state.restoreEpoch, m.state.pausedAfterRestore = c.RestoreEpoch, !c.Reconciled
+	m.state.restoreEpoch = c.RestoreEpoch
+	m.state.pausedAfterRestore = !c.Reconciled
 	for _, e := range m.state.events {
 		m.updateTurnClock(e)
 		if c.Reconciled {

@@ -18,7 +18,8 @@ func (m *Machine) addHoldToResult(event holdfast.EventID, id holdfast.HoldID) {
 	if e.id != event {
 		return
 	}
-	r.Deadline, r.Attempt = h.Deadline, h.Attempt
+	r.Deadline = h.Deadline
+	r.Attempt = h.Attempt
 	r.Amount = e.money(m.state.amountOf(h, m.currentPayment(h)))
 	if h.State == holdfast.HoldSold {
 		r.OrderState = m.state.orders.At(h.Order).State
@@ -36,11 +37,14 @@ func (m *Machine) addBillToResult(e *event, id holdfast.HoldID) {
 		return
 	}
 	h := m.state.holds.At(slot)
-	r, quote, unit := &m.output.result, m.currentQuote(e, h), h.FirstUnit
+	r := &m.output.result
+	quote := m.currentQuote(e, h)
+	unit := h.FirstUnit
 	m.ticketLines = e.billLines(h, &quote, m.ticketLines)
 	for index, line := range m.ticketLines {
 		t := e.newTicket(unit, line)
-		r.Tickets, unit = append(r.Tickets, t.view(index, &quote)), e.units.Next(unit)
+		r.Tickets = append(r.Tickets, t.view(index, &quote))
+		unit = e.units.Next(unit)
 	}
 	r.OrderFee = quote.AmountsOf(quote.OrderFee())
 }
@@ -81,6 +85,8 @@ func (m *Machine) addBuyerToResult(e *event, buyer holdfast.BuyerID, outcome hol
 func (m *Machine) addEventToResult(id holdfast.EventID) {
 	if e := m.event(id); e != nil {
 		r := &m.output.result
-		r.Event, r.Shard, r.Version = e.id, m.shard, e.version
+		r.Event = e.id
+		r.Shard = m.shard
+		r.Version = e.version
 	}
 }

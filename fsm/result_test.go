@@ -20,7 +20,8 @@ func TestRetryAfterItsSectionWasRemoved(t *testing.T) {
 	request := wantSeats(1, 45)
 	s.must(holdfast.EventNotOpen, request)
 	smaller := hall()
-	smaller.Sections, smaller.Allocations = smaller.Sections[:1], nil
+	smaller.Sections = smaller.Sections[:1]
+	smaller.Allocations = nil
 	s.must(holdfast.OK, &command.PutEvent{ExpectedVersion: 1, Spec: smaller})
 	for _, stored := range []holdfast.Outcome{holdfast.SeatHeld, holdfast.SeatRestricted, holdfast.SeatOrphaned} {
 		s.m.output.result.Reset()
@@ -33,7 +34,8 @@ func TestRetryAfterItsSectionWasRemoved(t *testing.T) {
 func TestKeyWithOtherSeatsOfTheSameChecksumIsRefused(t *testing.T) {
 	s := newSale(t)
 	s.hold(1, 0, 1, 2)
-	first, second := wantSeats(2, 0, 1, 2), wantSeats(2, 0x05EC76F1, 0, 2)
+	first := wantSeats(2, 0, 1, 2)
+	second := wantSeats(2, 0x05EC76F1, 0, 2)
 	first.IdempotencyKey = command.NewIdempotencyKey("k", command.KindHold, first.Buyer, holdfast.HoldID{})
 	second.IdempotencyKey = first.IdempotencyKey
 	equal(t, "checksum", command.Fingerprint(command.Encode(second)), command.Fingerprint(command.Encode(first)))
@@ -43,7 +45,8 @@ func TestKeyWithOtherSeatsOfTheSameChecksumIsRefused(t *testing.T) {
 
 func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 	s := newSale(t)
-	held, other := s.hold(1, 3), hall()
+	held := s.hold(1, 3)
+	other := hall()
 	other.Name = "other"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: other})
 	s.m.output.result.Reset()
@@ -57,12 +60,17 @@ func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 // A retry gets a stored outcome, and its result is filled in from the state as it is now. Command, outcome and state
 // need not fit together, so this test combines every kind with every outcome, for events in several states.
 func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
-	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.NoOrphans, spec.HoldRules.SeatsPerBuyer = true, 9 })
-	open, sold := s.hold(1, 0, 1).Hold, s.hold(2, 2, 3)
+	s := newSale(t, func(spec *eventspec.Spec) {
+		spec.HoldRules.NoOrphans = true
+		spec.HoldRules.SeatsPerBuyer = 9
+	})
+	open := s.hold(1, 0, 1).Hold
+	sold := s.hold(2, 2, 3)
 	s.must(holdfast.OK, &command.Sell{Hold: sold.Hold, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount})
 	key := holdfast.QueueKey{1}
 	for event := holdfast.EventID(1); event <= 4; event++ { // 1 is a draft; the queue of 2 is closed, 3 open, 4 drawn
-		spec, head := hall(), command.Header{Event: event}
+		spec := hall()
+		head := command.Header{Event: event}
 		spec.Queue.Enabled = event > 1
 		s.must(holdfast.OK, &command.PutEvent{Header: head, Spec: spec})
 		if event > 2 {
@@ -74,7 +82,9 @@ func TestResultIsSafeForAnyCommandOutcomeAndState(t *testing.T) {
 		}
 	}
 
-	before, random, tested := digest(s.m), rand.New(rand.NewPCG(1, 2)), map[command.Kind]bool{}
+	before := digest(s.m)
+	random := rand.New(rand.NewPCG(1, 2))
+	tested := map[command.Kind]bool{}
 	all := examples(open, sold.Hold.Order(), command.Proof{Key: key})
 	for _, kind := range command.Kinds() { // a kind without an example gets a random one
 		sameType := func(c command.Command) bool { return reflect.TypeOf(c) == reflect.TypeOf(kind.New()) }
@@ -130,7 +140,8 @@ func scramble(v reflect.Value, random *rand.Rand) {
 }
 
 func examples(hold holdfast.HoldID, order holdfast.OrderID, proof command.Proof) []command.Command {
-	buyer, seats := buyerNo(1), []holdfast.SeatIndex{2, 3}
+	buyer := buyerNo(1)
+	seats := []holdfast.SeatIndex{2, 3}
 	selections := []command.SeatSelection{
 		{Kind: command.SelectSeats, Seats: seats},
 		{Kind: command.SelectBest, Count: 2},

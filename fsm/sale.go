@@ -46,7 +46,8 @@ func (m *Machine) setSaleState(e *event, to holdfast.SaleState) {
 	if to == holdfast.SaleOpen {
 		e.publish()
 	}
-	if e.saleState = to; to != holdfast.SaleClosed {
+	e.saleState = to
+	if to != holdfast.SaleClosed {
 		e.life.ReloadedMs = 0
 	}
 	if to == holdfast.SaleClosed {

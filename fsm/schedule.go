@@ -15,7 +15,8 @@ func (m *Machine) applySchedule(e *event) {
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
-	rules, q := &e.queueSpec, e.queue
+	rules := &e.queueSpec
+	q := e.queue
 	if q != nil && q.state == holdfast.QueueUnopened && rules.OpensMs <= m.state.wallMs {
 		q.state = holdfast.QueueOpen
 		m.markQueueChanged(e)
@@ -31,7 +32,8 @@ func (m *Machine) applySchedule(e *event) {
 // cutOffDraw closes the list of visitors who take part in the draw. Later arrivals queue behind them.
 func (m *Machine) cutOffDraw(e *event) {
 	e.queue.state = holdfast.QueueFrozen
-	e.queue.pastCutOff, e.queue.cutOffMs = true, m.state.wallMs
+	e.queue.pastCutOff = true
+	e.queue.cutOffMs = m.state.wallMs
 	e.queue.drawSize = e.queue.entryCount
 	m.markQueueChanged(e)
 }
@@ -42,7 +44,8 @@ func (e *event) nextScheduledMs(nowMs int64) (earliestMs int64) {
 	if e.spec.Status == eventspec.StatusDraft {
 		return e.spec.NextChangeMs(nowMs)
 	}
-	rules, q := &e.queueSpec, e.queue
+	rules := &e.queueSpec
+	q := e.queue
 	consider := func(when int64) {
 		if when != 0 && (earliestMs == 0 || when < earliestMs) {
 			earliestMs = when

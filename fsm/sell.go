@@ -47,7 +47,8 @@ func (m *Machine) paysUnpaidOrder(h *holdRecord, c *command.Sell) bool {
 
 // checkSale returns OK if the Sell command c is valid for the hold, and otherwise the reason for refusing it.
 func (m *Machine) checkSale(e *event, h *holdRecord, c *command.Sell, payment uint32) holdfast.Outcome {
-	paidSale, hasPaymentRules := c.SaleKind == holdfast.SoldByPayment, e.paymentRules.Enabled()
+	paidSale := c.SaleKind == holdfast.SoldByPayment
+	hasPaymentRules := e.paymentRules.Enabled()
 	// Nothing should be paid for an attempt whose total is zero. If the command reports a payment anyway, it is refused
 	// below, which causes the money to be refunded.
 	costsNothing := payment != 0 && m.state.payments.At(payment).costsNothing() &&
@@ -176,12 +177,14 @@ func (m *Machine) sellWithoutPayment(e *event, slot, payment uint32, c *command.
 	o := orderRecord{Kind: c.SaleKind, State: holdfast.OrderPaid}
 	details := orderDetails{Quote: m.quote(e, &h, e.discountOf(c)), Promo: c.Promo, MailHash: c.MailHash}
 	if c.SaleKind.ByStaff() {
-		details.Cashier, details.InvoiceOpen = e.cashierNumber(m.author), c.InvoiceOpen && details.Quote.TotalMinor > 0
+		details.Cashier = e.cashierNumber(m.author)
+		details.InvoiceOpen = c.InvoiceOpen && details.Quote.TotalMinor > 0
 	}
 	switch {
 	case payment != 0:
 		p := *m.state.payments.At(payment)
-		details, o.CountsPromo = detailsFromPayment(&p), p.CountsPromo
+		details = detailsFromPayment(&p)
+		o.CountsPromo = p.CountsPromo
 		// The promotion code's use now belongs to the order instead of the payment. Clear the payment's flag, so that
 		// deleting the payment does not lower the code's use count.
 		m.state.payments.Edit(payment).CountsPromo = false
@@ -203,10 +206,13 @@ func detailsFromPayment(p *paymentRecord) orderDetails {
 func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderDetails, ref string) (order uint32) {
 	h := m.state.holds.At(slot)
 	from, _ := unitStateFor(h.State)
-	o.SoldAtMs, o.Hold, o.RefBytes = m.state.wallMs, slot, uint8(len(ref))
+	o.SoldAtMs = m.state.wallMs
+	o.Hold = slot
+	o.RefBytes = uint8(len(ref))
 	copy(o.Ref[:], ref)
 	details.RemainingMinor = details.Quote.TotalMinor
-	o.Tickets, o.Code = m.issueTickets(e, h, &details.Quote), m.newOrderCode(e, h.ID)
+	o.Tickets = m.issueTickets(e, h, &details.Quote)
+	o.Code = m.newOrderCode(e, h.ID)
 	if details.Quote.TotalMinor > 0 {
 		o.Receipt = m.state.nextReceipt(e)
 	}
@@ -214,7 +220,8 @@ func (m *Machine) makeOrder(e *event, slot uint32, o orderRecord, details orderD
 
 	m.unlinkHold(slot)
 	sold := m.state.holds.Edit(slot)
-	sold.State, sold.Deadline = holdfast.HoldSold, 0
+	sold.State = holdfast.HoldSold
+	sold.Deadline = 0
 	order = m.addOrder(e, o)
 	m.state.holds.Edit(slot).Order = order
 	m.transitionUnits(e, slot, from, holdfast.Sold)

@@ -64,7 +64,8 @@ func (e *event) validProof(proof *command.Proof) bool {
 		return false
 	}
 	batches := &e.queue.batches
-	low, high := uint32(0), uint32(batches.Len())
+	low := uint32(0)
+	high := uint32(batches.Len())
 	for high-low > 1 { // binary search for the batch that contains the number
 		if mid := (low + high) / 2; batches.At(mid).Base > proof.QueueNumber {
 			high = mid
@@ -95,7 +96,9 @@ func (m *Machine) startSession(c *command.StartSession) holdfast.Outcome {
 	if o := queueRefusal(e); o != holdfast.OK {
 		return o
 	}
-	q, rules, proven := e.queue, e.queueRules(), e.validProof(&c.Proof)
+	q := e.queue
+	rules := e.queueRules()
+	proven := e.validProof(&c.Proof)
 	slot := m.findBuyer(e, c.Key.Buyer())
 	state, hasEntry := m.queueStateOf(slot)
 	if proven && hasEntry && state == holdfast.EntryAdmitted {
@@ -223,7 +226,8 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)),
 	)
 	b := m.state.buyers.Edit(slot)
-	b.SessionEnds, b.IdleEnds = 0, 0
+	b.SessionEnds = 0
+	b.IdleEnds = 0
 }
 
 // moveToBack gives the visitor the last position of the queue.
@@ -235,7 +239,8 @@ func (m *Machine) moveToBack(e *event, slot uint32) {
 
 // requeue gives a visitor who missed a turn a new position.
 func (m *Machine) requeue(e *event, slot uint32) {
-	q, b := e.queue, m.state.buyers.Edit(slot)
+	q := e.queue
+	b := m.state.buyers.Edit(slot)
 	nearFront := q.calledUpTo + requeueDistance + holdfast.QueuePosition(q.requeueCount%requeueSpread)
 	q.requeueCount++
 	if b.MissedTurns < requeuesNearFrontMax && nearFront < q.tail {
@@ -258,7 +263,8 @@ func (m *Machine) stopIdleTimer(h *holdRecord) {
 // updateEntryAfterHold updates a buyer's queue entry after their hold has expired or been released. Only expiry also
 // ends their shopping session. If the seats were offered to the buyer from the waitlist, that offer ends in both cases.
 func (m *Machine) updateEntryAfterHold(h *holdRecord, endReason holdfast.Outcome) {
-	e, b := m.state.events[h.Event], m.state.buyers.At(h.Buyer)
+	e := m.state.events[h.Event]
+	b := m.state.buyers.At(h.Buyer)
 	e.queue.admission.totals.Payments += uint64(h.Attempt)
 	e.queue.admission.conversionRate.add(0, 1)
 	switch state, _ := b.queueState(); {
@@ -309,7 +315,8 @@ func (m *Machine) expireSessions() {
 		if e.queue.timersPausedAt != 0 && b.sessionDeadline() <= m.state.clock {
 			later := m.state.clock + max(clockFromMs(e.queueRules().IdleMs), 1)
 			b := m.state.buyers.Edit(slot)
-			b.IdleEnds, b.SessionEnds = max(b.IdleEnds, later), max(b.SessionEnds, later)
+			b.IdleEnds = max(b.IdleEnds, later)
+			b.SessionEnds = max(b.SessionEnds, later)
 		}
 		if b = m.state.buyers.At(slot); b.sessionDeadline() > m.state.clock {
 			m.sessionTimers.Remove(slot)
@@ -319,7 +326,8 @@ func (m *Machine) expireSessions() {
 		toEnd = append(toEnd, slot)
 	}
 	slices.SortFunc(toEnd, func(x, y uint32) int {
-		a, b := m.state.buyers.At(x), m.state.buyers.At(y)
+		a := m.state.buyers.At(x)
+		b := m.state.buyers.At(y)
 		return cmp.Or(cmp.Compare(a.sessionDeadline(), b.sessionDeadline()), bytes.Compare(a.ID[:], b.ID[:]))
 	})
 	for _, slot := range toEnd {
@@ -343,7 +351,10 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 	}
 	v, _ := m.QueueEntry(e.id, p.QueueNumber, p.Key, p.Path)
 	r := &m.output.result
-	r.QueueNumber, r.Position, r.CalledUpTo, r.SessionDeadline = v.Number, v.Position, v.CalledUpTo, v.Until
+	r.QueueNumber = v.Number
+	r.Position = v.Position
+	r.CalledUpTo = v.CalledUpTo
+	r.SessionDeadline = v.Until
 }
 
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
@@ -367,11 +378,12 @@ func (m *Machine) effectiveState(
 		if !e.queue.drawn {
 			return state, 0
 		}
-		if turn, until := e.queue.turnState(
+		turn, until := e.queue.turnState(
 			b.QueuePosition,
 			m.state.clock,
 			e.queueRules().CallMs,
-		); turn != holdfast.EntryWaiting {
+		)
+		if turn != holdfast.EntryWaiting {
 			return turn, until
 		}
 	}
@@ -404,7 +416,9 @@ func (m *Machine) QueueEntry(
 	slot := m.findBuyer(e, key.Buyer())
 	if state, ok := m.queueStateOf(slot); ok {
 		b := m.state.buyers.At(slot)
-		v.Number, v.Position, v.Requeues = b.QueueNumber, b.QueuePosition, int(b.MissedTurns)
+		v.Number = b.QueueNumber
+		v.Position = b.QueuePosition
+		v.Requeues = int(b.MissedTurns)
 		v.State, v.Until = m.effectiveState(e, b, state)
 		v.Waitlisted = b.WaitlistSlot != 0
 		v.WaitlistRank = e.waitlistRank(m, b.WaitlistSlot)
@@ -424,7 +438,8 @@ func (m *Machine) QueueEntry(
 func (m *Machine) sweepBuyers(commandCount int) {
 	buyers := &m.state.buyers
 	for range min(sweepPerEntry+sweepPerCommand*commandCount, buyers.Slots()) {
-		if m.state.buyerSweepCursor++; int(m.state.buyerSweepCursor) > buyers.Slots() {
+		m.state.buyerSweepCursor++
+		if int(m.state.buyerSweepCursor) > buyers.Slots() {
 			m.state.buyerSweepCursor = 1
 		}
 		slot := m.state.buyerSweepCursor

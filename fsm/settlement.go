@@ -137,7 +137,8 @@ func (m *Machine) completeEffect(slot uint32) {
 		}
 		m.deletePersonAfter(p)
 	case holdfast.EffectRefund:
-		p.Owed, p.Refunded = p.Owed-effect.Amount, p.Refunded+effect.Amount
+		p.Owed = p.Owed - effect.Amount
+		p.Refunded = p.Refunded + effect.Amount
 		if p.Order != 0 {
 			m.notifyAbout(p.Order, holdfast.NotificationRefunded, effect.Tickets, effect.Amount)
 		}
@@ -197,7 +198,8 @@ func (m *Machine) settleByChargeback(slot uint32) {
 	payment := m.state.effects.At(slot).Payment
 	p := m.editPayment(payment)
 	covered := min(m.state.effects.At(slot).Amount, p.ChargebackLoss)
-	p.Owed, p.ChargebackLoss = p.Owed-covered, p.ChargebackLoss-covered
+	p.Owed = p.Owed - covered
+	p.ChargebackLoss = p.ChargebackLoss - covered
 	if effect := m.state.effects.At(slot); p.Order != 0 && covered < effect.Amount {
 		m.editDetails(p.Order).RefundUnsent |= effect.Tickets
 	}

@@ -23,7 +23,8 @@ type showTable map[eventspec.ShowKey][]holdfast.EventID
 func (m *Machine) linkDates() {
 	shows := showTable{}
 	for _, e := range m.state.events {
-		if key := e.spec.ShowKey(); e.spec.Status != eventspec.StatusDeleted {
+		key := e.spec.ShowKey()
+		if e.spec.Status != eventspec.StatusDeleted {
 			shows[key] = append(shows[key], e.id)
 		}
 	}
@@ -36,7 +37,8 @@ func (m *Machine) linkDates() {
 	})
 	m.state.shows = shows
 	for _, e := range m.state.events {
-		e.otherDates, e.hasColdDates = nil, false
+		e.otherDates = nil
+		e.hasColdDates = false
 		for _, id := range m.state.datesOf(e) {
 			if index, inMemory := m.eventIndex[id]; !inMemory {
 				e.hasColdDates = true

@@ -11,8 +11,11 @@ import (
 // A buyer who has never had a ticket for one date is still offered only what the show's limit leaves.
 func TestNearestChoicesCountTheOtherDates(t *testing.T) {
 	s := newSale(t, func(spec *eventspec.Spec) { spec.HoldRules.SeatsPerBuyer = 3 })
-	second, spec := command.Header{Event: theEvent + 1}, hall()
-	spec.Name, spec.Details.Show, spec.HoldRules.SeatsPerBuyer = "hall-2", "hall", 3
+	second := command.Header{Event: theEvent + 1}
+	spec := hall()
+	spec.Name = "hall-2"
+	spec.Details.Show = "hall"
+	spec.HoldRules.SeatsPerBuyer = 3
 	s.must(holdfast.OK, &command.PutEvent{Header: second, Spec: spec})
 	s.must(holdfast.OK, &command.SetSale{Header: second, State: holdfast.SaleOpen})
 	s.hold(1, 0, 1)

@@ -182,11 +182,13 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	s.buyerSweepCursor = f.U32()
 	s.commandOutcomes.Capacity = f.Count("entries of the deduplication table", math.MaxInt32)
 	events := f.Count("events", holdfast.EventsPerShardMax)
-	if s.clusterVersion = f.U8(); s.clusterVersion > command.ClusterVersion {
+	s.clusterVersion = f.U8()
+	if s.clusterVersion > command.ClusterVersion {
 		f.Fail("cluster version %d, this build knows %d: upgrade this node", s.clusterVersion, command.ClusterVersion)
 	}
 	for range events {
-		if e := readEvent(f); !f.Failed() {
+		e := readEvent(f)
+		if !f.Failed() {
 			s.events = append(s.events, e)
 		}
 	}
@@ -221,11 +223,14 @@ func readEvent(f *frame.Reader) *event {
 	e := &event{}
 	f.Begin(partEvent)
 	e.activity.Read(f)
-	e.id, e.saleState, e.version, e.revision = holdfast.EventID(
+	e.id = holdfast.EventID(
 		f.U32(),
-	), holdfast.SaleState(
+	)
+	e.saleState = holdfast.SaleState(
 		f.U8(),
-	), f.U32(), holdfast.Revision(
+	)
+	e.version = f.U32()
+	e.revision = holdfast.Revision(
 		f.U64(),
 	)
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
@@ -262,7 +267,8 @@ func (s *state) validate() error {
 		}
 		seen[e.id] = true
 		for u := range holdfast.SeatIndex(e.units.Len()) {
-			is, owner := e.units.State(u), e.units.Owner(u)
+			is := e.units.State(u)
+			owner := e.units.Owner(u)
 			next := e.units.Next(u)
 			if is >= holdfast.SeatStateCount || belongsToHold(is) != s.holds.Has(owner) ||
 				owner != 0 && !belongsToHold(is) ||
@@ -321,7 +327,8 @@ func (s *state) validHold(slot uint32, h *holdRecord) bool {
 	if _, known := unitStateFor(h.State); !known || int(h.Event) >= len(s.events) || !s.buyers.Has(h.Buyer) {
 		return false
 	}
-	e, unit := s.events[h.Event], h.FirstUnit
+	e := s.events[h.Event]
+	unit := h.FirstUnit
 	for range h.UnitCount {
 		if int(unit) >= e.units.Len() || e.units.Owner(unit) != slot {
 			return false
@@ -369,7 +376,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 		e.orders = nil
 		e.payments = container.List{}
 		e.effects = container.List{}
-		e.dueEffectCount, m.orderSweepRunning = 0, m.orderSweepRunning || e.orderSweeps.running()
+		e.dueEffectCount = 0
+		m.orderSweepRunning = m.orderSweepRunning || e.orderSweeps.running()
 		e.phaseIndex = e.spec.PhaseAt(m.state.wallMs)
 		e.setRules()
 		if soldAs := e.spec.AllocationsAt(m.state.wallMs); soldAs != nil {
@@ -430,7 +438,8 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 func (m *Machine) rebuildPaymentIndexes() {
 	m.state.paymentLists = container.Lists{}
 	m.state.effectLists = container.Lists{}
-	m.paymentByProviderPaymentID, m.paymentByAttempt = container.Index{}, container.NewIndex(
+	m.paymentByProviderPaymentID = container.Index{}
+	m.paymentByAttempt = container.NewIndex(
 		m.state.payments.Len(),
 		nil,
 	)
@@ -439,16 +448,21 @@ func (m *Machine) rebuildPaymentIndexes() {
 		// event has just moved here from another shard.
 		if p.EarlierRefunds|p.FailedRefunds|p.ManuallyRefunded != 0 {
 			p = m.state.payments.Edit(slot)
-			p.EarlierRefunds, p.FailedRefunds, p.ManuallyRefunded = 0, 0, 0
+			p.EarlierRefunds = 0
+			p.FailedRefunds = 0
+			p.ManuallyRefunded = 0
 		}
 		m.indexPayment(slot)
 	}
-	m.effectByID, m.dueEffects, m.delayedEffects, m.deadLetterCount = container.NewIndex(
+	m.effectByID = container.NewIndex(
 		m.state.effects.Len(),
 		nil,
-	), container.PriorityQueue{}, container.NewWheel(
+	)
+	m.dueEffects = container.PriorityQueue{}
+	m.delayedEffects = container.NewWheel(
 		m.state.clock,
-	), 0
+	)
+	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)
 		m.state.effectLists.Add(&m.state.events[x.Event].effects, slot)
@@ -462,7 +476,8 @@ func (m *Machine) rebuildPaymentIndexes() {
 			m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
 		}
 	}
-	m.promoByCode, m.personByHold = container.Index{}, container.Index{}
+	m.promoByCode = container.Index{}
+	m.personByHold = container.Index{}
 	for slot, p := range m.state.promos.All() {
 		m.promoByCode.Add(m.hashPromo(p.Event, p.Code), slot)
 	}

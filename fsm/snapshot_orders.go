@@ -25,7 +25,8 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 	f.U8(o.RefBytes)
 	f.Bytes(o.ref())
 	hasDetails := o.Details != 0 && details != defaultDetails(s.holds.At(o.Hold).Amount)
-	if f.Bool(hasDetails); hasDetails {
+	f.Bool(hasDetails)
+	if hasDetails {
 		s.writeDetails(&details, f)
 	}
 	for _, t := range s.ticketsOf(o) {
@@ -34,15 +35,22 @@ func (s *state) writeOrder(o *orderRecord, f *frame.Writer) {
 }
 
 func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
-	o.SoldAtMs, o.Change = int64(f.U64()), f.U64()
-	o.Hold, o.Payment, o.Code, o.Receipt = f.U32(), f.U32(), holdfast.OrderCode(f.U32()), f.U32()
-	o.Kind, o.State, o.CountsPromo = holdfast.SaleKind(f.U8()), holdfast.OrderState(f.U8()), f.Bool()
+	o.SoldAtMs = int64(f.U64())
+	o.Change = f.U64()
+	o.Hold = f.U32()
+	o.Payment = f.U32()
+	o.Code = holdfast.OrderCode(f.U32())
+	o.Receipt = f.U32()
+	o.Kind = holdfast.SaleKind(f.U8())
+	o.State = holdfast.OrderState(f.U8())
+	o.CountsPromo = f.Bool()
 	o.RefBytes = readRef(f, &o.Ref)
 	if f.Bool() {
 		details := s.readDetails(f)
 		// A damaged snapshot may lack the order's hold. Skip the details then; validate reports the error later.
 		if !f.Failed() && s.holds.Has(o.Hold) {
-			if s.setDetails(o, &details, s.holds.At(o.Hold).Amount); o.Details == 0 {
+			s.setDetails(o, &details, s.holds.At(o.Hold).Amount)
+			if o.Details == 0 {
 				f.Fail("an order has details that equal the defaults")
 			}
 		}
@@ -50,7 +58,8 @@ func (s *state) readOrder(o *orderRecord, f *frame.Reader) {
 	var list ticketList
 	for count, more := 1, true; more && !f.Failed(); count++ {
 		var t ticketRecord
-		if more = t.read(f); count > holdfast.UnitsPerHoldMax {
+		more = t.read(f)
+		if count > holdfast.UnitsPerHoldMax {
 			f.Fail("an order has more than %d tickets", holdfast.UnitsPerHoldMax)
 		}
 		s.appendTicket(&list, t)
@@ -90,7 +99,8 @@ func readQuote(f *frame.Reader) (q eventspec.Quote) {
 // write writes only one byte for a rate without money, as most are.
 func (a *taxedSums) write(f *frame.Writer) {
 	for _, sum := range a {
-		if f.Bool(sum != taxedSum{}); sum != (taxedSum{}) {
+		f.Bool(sum != taxedSum{})
+		if sum != (taxedSum{}) {
 			writeAmounts(f, sum.Minor, sum.TaxMinor)
 		}
 	}
@@ -101,7 +111,8 @@ func (a *taxedSums) read(f *frame.Reader) {
 		if !f.Bool() {
 			continue
 		}
-		if readAmounts(f, &a[c].Minor, &a[c].TaxMinor); a[c] == (taxedSum{}) {
+		readAmounts(f, &a[c].Minor, &a[c].TaxMinor)
+		if a[c] == (taxedSum{}) {
 			f.Fail("a sum at one tax rate is listed, but is zero")
 		}
 	}
@@ -136,11 +147,16 @@ func (s *state) readDetails(f *frame.Reader) (d orderDetails) {
 	for _, set := range [...]*ticketSet{&d.Refunded, &d.RefundedWithEvent, &d.Returned, &d.RefundUnsent, &d.ForResale, &d.Moved} {
 		*set = ticketSet(f.U64())
 	}
-	d.Promo, d.MailHash, d.TicketVersion = f.ID(), f.ID(), f.U16()
-	d.Cashier, d.InvoiceOpen, d.PayerDisputed = f.U16(), f.Bool(), f.Bool()
+	d.Promo = f.ID()
+	d.MailHash = f.ID()
+	d.TicketVersion = f.U16()
+	d.Cashier = f.U16()
+	d.InvoiceOpen = f.Bool()
+	d.PayerDisputed = f.Bool()
 	for range f.Count("ledger entries", entriesMax) {
 		var entry entryRecord
-		if entry.read(f); f.Failed() {
+		entry.read(f)
+		if f.Failed() {
 			break
 		}
 		s.appendEntry(&d, entry)
@@ -160,7 +176,8 @@ func (t *ticketRecord) write(f *frame.Writer) {
 	f.Bool(t.Extra)
 	f.U64(uint64(t.PriceMinor))
 	onlyPrice := t.Line == eventspec.Line{PriceMinor: t.PriceMinor}
-	if f.Bool(onlyPrice); !onlyPrice {
+	f.Bool(onlyPrice)
+	if !onlyPrice {
 		writeAmounts(f, t.DiscountMinor, t.FeeMinor, t.TaxMinor, t.FeeTaxMinor)
 	}
 	f.Bool(t.Next != 0)
@@ -168,8 +185,13 @@ func (t *ticketRecord) write(f *frame.Writer) {
 
 // read reads a ticket, and reports whether another one of the same order follows.
 func (t *ticketRecord) read(f *frame.Reader) (more bool) {
-	t.Seat, t.Version, t.Returns, t.Tier = holdfast.SeatIndex(f.U32()), f.U32(), f.U8(), holdfast.TierIndex(f.U8())
-	t.Type, t.Extra, t.PriceMinor = holdfast.PriceTypeIndex(f.U8()), f.Bool(), int64(f.U64())
+	t.Seat = holdfast.SeatIndex(f.U32())
+	t.Version = f.U32()
+	t.Returns = f.U8()
+	t.Tier = holdfast.TierIndex(f.U8())
+	t.Type = holdfast.PriceTypeIndex(f.U8())
+	t.Extra = f.Bool()
+	t.PriceMinor = int64(f.U64())
 	if onlyPrice := f.Bool(); !onlyPrice {
 		readAmounts(f, &t.DiscountMinor, &t.FeeMinor, &t.TaxMinor, &t.FeeTaxMinor)
 		if t.Line == (eventspec.Line{PriceMinor: t.PriceMinor}) {
@@ -195,7 +217,9 @@ func (x *entryRecord) read(f *frame.Reader) {
 	x.Kept.read(f)
 	x.Credit.read(f)
 	x.Receipt = f.U32()
-	x.Tickets, x.Kind, x.OrderFee = ticketSet(f.U64()), holdfast.LedgerEntryKind(f.U8()), f.Bool()
+	x.Tickets = ticketSet(f.U64())
+	x.Kind = holdfast.LedgerEntryKind(f.U8())
+	x.OrderFee = f.Bool()
 	if x.Kind < holdfast.LedgerSale || x.Kind > holdfast.LedgerInvoiceCancelled {
 		f.Fail("a ledger entry of the unknown kind %d", x.Kind)
 	}

@@ -16,8 +16,10 @@ import (
 func (m *Machine) rebuildQueueIndexes() {
 	m.sessionTimers = container.NewWheel(m.state.clock)
 	for _, e := range m.state.events {
-		if e.waitlist = nil; e.queue != nil {
-			e.queue.entriesByState, e.queue.idleSessions = [holdfast.QueueEntryStateCount]uint32{}, 0
+		e.waitlist = nil
+		if e.queue != nil {
+			e.queue.entriesByState = [holdfast.QueueEntryStateCount]uint32{}
+			e.queue.idleSessions = 0
 		}
 	}
 	for slot, b := range m.state.buyers.All() {
@@ -82,7 +84,8 @@ func (q *queueRecord) write(f *frame.Writer) {
 		leaves := q.listedJoins.Batch(h.Base)
 		f.U32(h.Count)
 		// A batch that listed its visitors is stored with their hashes, the leaves of its Merkle tree, and no root.
-		if f.Bool(leaves != nil); leaves == nil {
+		f.Bool(leaves != nil)
+		if leaves == nil {
 			f.Bytes(h.Root[:])
 			continue
 		}
@@ -91,7 +94,8 @@ func (q *queueRecord) write(f *frame.Writer) {
 			f.Bytes(leaves[i][:])
 			code := q.listedJoins.CodeAt(listed)
 			listed++
-			if f.Bool(code != holdfast.AccessCode{}); code != (holdfast.AccessCode{}) {
+			f.Bool(code != holdfast.AccessCode{})
+			if code != (holdfast.AccessCode{}) {
 				f.Bytes(code[:])
 			}
 		}
@@ -103,7 +107,8 @@ func (q *queueRecord) readListed(f *frame.Reader, count uint32) (root draw.Hash)
 	leaves := make([]draw.Hash, min(count, holdfast.JoinLeavesMax))
 	codes := make([]holdfast.AccessCode, len(leaves))
 	for i := range leaves {
-		if f.Bytes(leaves[i][:]); f.Bool() {
+		f.Bytes(leaves[i][:])
+		if f.Bool() {
 			codes[i] = f.ID()
 		}
 	}
@@ -192,7 +197,9 @@ func (s *state) readQueues(f *frame.Reader) {
 
 func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	q.state = holdfast.QueueState(f.U8())
-	q.pastCutOff, q.drawn, q.paused = f.Bool(), f.Bool(), f.Bool()
+	q.pastCutOff = f.Bool()
+	q.drawn = f.Bool()
+	q.paused = f.Bool()
 	f.Bytes(q.secret[:])
 	for _, ms := range []*int64{&q.openedMs, &q.cutOffMs, &q.drawnMs, &q.saleClosedMs} {
 		*ms = int64(f.U64())
@@ -203,7 +210,8 @@ func (q *queueRecord) read(f *frame.Reader, event holdfast.EventID) {
 	f.Bytes(q.beacon.Previous[:])
 	f.Bytes(q.beacon.Signature[:])
 	q.drawnWithoutBeacon = f.Bool()
-	q.calledUpTo, q.tail = holdfast.QueuePosition(f.U32()), holdfast.QueuePosition(f.U32())
+	q.calledUpTo = holdfast.QueuePosition(f.U32())
+	q.tail = holdfast.QueuePosition(f.U32())
 	for _, v := range []*uint32{&q.ceilingOverride, &q.rateOverride, &q.requeueCount, &q.waitlistArrivals, &q.purgedCount} {
 		*v = f.U32()
 	}
@@ -240,17 +248,23 @@ func (a *admissionState) read(f *frame.Reader) {
 	a.expiredBefore = holdfast.QueuePosition(f.U32())
 	a.rateCredit = f.U64()
 	a.rateCreditAt = holdfast.Clock(f.U64())
-	a.target, a.holdP90Ms, a.providerPerMinute = f.U32(), f.U16(), f.U32()
-	if a.limitedBy = holdfast.LimitedBy(f.U8()); a.limitedBy >= holdfast.LimitedByCount {
+	a.target = f.U32()
+	a.holdP90Ms = f.U16()
+	a.providerPerMinute = f.U32()
+	a.limitedBy = holdfast.LimitedBy(f.U8())
+	if a.limitedBy >= holdfast.LimitedByCount {
 		f.Fail("unknown limit %d", a.limitedBy)
 	}
-	a.showUpRate, a.ticketsPerOrder, a.conversionRate, a.sessionMeanMs = movingAverage(
+	a.showUpRate = movingAverage(
 		f.U32(),
-	), movingAverage(
+	)
+	a.ticketsPerOrder = movingAverage(
 		f.U32(),
-	), movingAverage(
+	)
+	a.conversionRate = movingAverage(
 		f.U32(),
-	), f.U32()
+	)
+	a.sessionMeanMs = f.U32()
 	t := &a.totals
 	for _, v := range []*uint64{&t.Arrived, &t.Payments} {
 		*v = f.U64()
@@ -284,7 +298,9 @@ func (r *waitlistEntry) read(f *frame.Reader) {
 	r.Event = f.U16()
 	r.Section = holdfast.SectionIndex(f.U16())
 	r.Tier = holdfast.TierIndex(f.U8())
-	if r.Count, r.Offer = f.U8(), f.ID(); !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
+	r.Count = f.U8()
+	r.Offer = f.ID()
+	if !r.Offer.IsZero() && !r.Offer.IsMailedOffer() {
 		f.Fail("%s is not the id of an offer", r.Offer)
 	}
 }

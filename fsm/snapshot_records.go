@@ -143,12 +143,15 @@ func (b *buyerRecord) read(f *frame.Reader) {
 	b.Tickets = f.U32()
 	b.NewestHold = f.U32()
 	b.Event = f.U16()
-	if b.QueueEntryState = f.U8(); b.QueueEntryState == notInQueue {
+	b.QueueEntryState = f.U8()
+	if b.QueueEntryState == notInQueue {
 		return
 	}
 	b.MissedTurns = f.U8()
-	b.SessionEnds, b.IdleEnds = holdfast.Clock(f.U64()), holdfast.Clock(f.U64())
-	b.QueueNumber, b.QueuePosition = holdfast.QueueNumber(f.U32()), holdfast.QueuePosition(f.U32())
+	b.SessionEnds = holdfast.Clock(f.U64())
+	b.IdleEnds = holdfast.Clock(f.U64())
+	b.QueueNumber = holdfast.QueueNumber(f.U32())
+	b.QueuePosition = holdfast.QueuePosition(f.U32())
 	b.WaitlistSlot = f.U32()
 }
 
@@ -176,11 +179,13 @@ func (s *state) readPayments(f *frame.Reader) {
 	s.restoreEpoch = holdfast.RestoreEpoch(f.U32())
 	s.pausedAfterRestore = f.Bool()
 	s.lastEffectID = holdfast.EffectID(f.U64())
-	s.paymentSweepCursor, s.effectSweepCursor = f.U32(), f.U32()
+	s.paymentSweepCursor = f.U32()
+	s.effectSweepCursor = f.U32()
 	f.Begin(partManualRefunds)
 	for range f.Count("manual refunds", math.MaxInt32) {
 		var r manualRefund
-		if r.read(f); f.Failed() {
+		r.read(f)
+		if f.Failed() {
 			return
 		}
 		s.manualRefunds = append(s.manualRefunds, r)
@@ -218,25 +223,36 @@ func (p *paymentRecord) write(f *frame.Writer) {
 }
 
 func (p *paymentRecord) read(f *frame.Reader) {
-	p.Hold, p.Buyer, p.Promo, p.MailHash = f.ID(), f.ID(), f.ID(), f.ID()
+	p.Hold = f.ID()
+	p.Buyer = f.ID()
+	p.Promo = f.ID()
+	p.MailHash = f.ID()
 	p.Quote = readQuote(f)
 	for _, v := range [...]*int64{&p.Captured, &p.Owed, &p.Refunded, &p.ChargedBack, &p.ChargebackLoss, &p.StartedMs, &p.EndedMs} {
 		*v = int64(f.U64())
 	}
-	p.Order, p.Effect, p.Seats, p.Attempt, p.RestoreEpoch = f.U32(), f.U32(), f.U32(), holdfast.Attempt(
-		f.U32(),
-	), holdfast.RestoreEpoch(
+	p.Order = f.U32()
+	p.Effect = f.U32()
+	p.Seats = f.U32()
+	p.Attempt = holdfast.Attempt(
 		f.U32(),
 	)
-	p.Event, p.SeatCount = f.U16(), f.U8()
-	p.State, p.Capture, p.Dispute = holdfast.PaymentState(
-		f.U8(),
-	), holdfast.CaptureMethod(
-		f.U8(),
-	), holdfast.DisputeState(
+	p.RestoreEpoch = holdfast.RestoreEpoch(
+		f.U32(),
+	)
+	p.Event = f.U16()
+	p.SeatCount = f.U8()
+	p.State = holdfast.PaymentState(
 		f.U8(),
 	)
-	p.Unmatched, p.CountsPromo = f.Bool(), f.Bool()
+	p.Capture = holdfast.CaptureMethod(
+		f.U8(),
+	)
+	p.Dispute = holdfast.DisputeState(
+		f.U8(),
+	)
+	p.Unmatched = f.Bool()
+	p.CountsPromo = f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)
 }
 
@@ -266,37 +282,49 @@ func (x *effectRecord) write(f *frame.Writer) {
 	f.Bool(x.BlocksSeats)
 	f.U8(x.CodeBytes)
 	f.Bytes(x.lastCode())
-	if f.Bool(!x.Offer.IsZero()); !x.Offer.IsZero() {
+	f.Bool(!x.Offer.IsZero())
+	if !x.Offer.IsZero() {
 		f.Bytes(x.Offer[:])
 	}
 }
 
 func (x *effectRecord) read(f *frame.Reader) {
-	x.ID, x.NotBefore, x.DeadlineMs, x.Amount = holdfast.EffectID(
+	x.ID = holdfast.EffectID(
 		f.U64(),
-	), holdfast.Clock(
+	)
+	x.NotBefore = holdfast.Clock(
 		f.U64(),
-	), int64(
+	)
+	x.DeadlineMs = int64(
 		f.U64(),
-	), int64(
+	)
+	x.Amount = int64(
 		f.U64(),
 	)
 	x.Tickets = ticketSet(f.U64())
-	x.Payment, x.Order, x.Tries, x.Event = f.U32(), f.U32(), f.U16(), f.U16()
-	x.Kind, x.State, x.Reason, x.BlocksSeats = holdfast.EffectKind(
+	x.Payment = f.U32()
+	x.Order = f.U32()
+	x.Tries = f.U16()
+	x.Event = f.U16()
+	x.Kind = holdfast.EffectKind(
 		f.U8(),
-	), holdfast.EffectState(
+	)
+	x.State = holdfast.EffectState(
 		f.U8(),
-	), holdfast.NotificationReason(
+	)
+	x.Reason = holdfast.NotificationReason(
 		f.U8(),
-	), f.Bool()
-	if x.CodeBytes = f.U8(); x.CodeBytes > errorCodeBytesMax {
+	)
+	x.BlocksSeats = f.Bool()
+	x.CodeBytes = f.U8()
+	if x.CodeBytes > errorCodeBytesMax {
 		f.Fail("an effect with an error code of %d bytes", x.CodeBytes)
 		x.CodeBytes = 0
 	}
 	f.Bytes(x.Code[:x.CodeBytes])
 	if f.Bool() {
-		if x.Offer = f.ID(); x.Offer.IsZero() {
+		x.Offer = f.ID()
+		if x.Offer.IsZero() {
 			f.Fail("an effect with an offer that is zero")
 		}
 	}
@@ -308,7 +336,11 @@ func (p *promoRecord) write(f *frame.Writer) {
 	f.U16(p.Event)
 }
 
-func (p *promoRecord) read(f *frame.Reader) { p.Code, p.Uses, p.Event = f.ID(), f.U32(), f.U16() }
+func (p *promoRecord) read(f *frame.Reader) {
+	p.Code = f.ID()
+	p.Uses = f.U32()
+	p.Event = f.U16()
+}
 
 func (p *personRecord) write(f *frame.Writer) {
 	f.Bytes(p.Hold[:])
@@ -316,7 +348,11 @@ func (p *personRecord) write(f *frame.Writer) {
 	f.U16(p.Bytes)
 }
 
-func (p *personRecord) read(f *frame.Reader) { p.Hold, p.First, p.Bytes = f.ID(), f.U32(), f.U16() }
+func (p *personRecord) read(f *frame.Reader) {
+	p.Hold = f.ID()
+	p.First = f.U32()
+	p.Bytes = f.U16()
+}
 
 func (c *chunkRecord) write(f *frame.Writer) {
 	f.U32(c.Next)
@@ -344,7 +380,8 @@ func (s *state) validatePayments() error {
 			return fmt.Errorf("invalid payment in slot %d: %+v", slot, *p)
 		}
 		n, ok := s.validChunks(p.Seats)
-		if chunks += n; !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.unitsExist(p) {
+		chunks += n
+		if !ok || p.Seats != 0 && n != chunksFor(4*int(p.SeatCount)) || !s.unitsExist(p) {
 			return fmt.Errorf("the payment in slot %d has no units", slot)
 		}
 	}
@@ -373,7 +410,8 @@ func (s *state) validatePayments() error {
 	}
 	for slot, p := range s.persons.All() {
 		n, ok := s.validChunks(p.First)
-		if chunks += n; !ok || n != chunksFor(int(p.Bytes)) {
+		chunks += n
+		if !ok || n != chunksFor(int(p.Bytes)) {
 			return fmt.Errorf("the personal data in slot %d has %d chunks", slot, n)
 		}
 	}
@@ -394,7 +432,8 @@ func chunksFor(bytes int) int { return (bytes + chunkBytes - 1) / chunkBytes }
 // false if the list is broken or circular.
 func (s *state) validChunks(first uint32) (n int, ok bool) {
 	for at := first; at != 0; at = s.chunks.At(at).Next {
-		if n++; !s.chunks.Has(at) || n > s.chunks.Len() {
+		n++
+		if !s.chunks.Has(at) || n > s.chunks.Len() {
 			return n, false
 		}
 	}
@@ -426,8 +465,12 @@ func (r *manualRefund) write(f *frame.Writer) {
 }
 
 func (r *manualRefund) read(f *frame.Reader) {
-	r.Payment, r.Order = f.U32(), f.U32()
-	r.AtMs, r.AmountMinor = int64(f.U64()), int64(f.U64())
-	author, reference := int(f.U8()), int(f.U8())
-	r.Author, r.Reference = string(f.Long(author)), string(f.Long(reference))
+	r.Payment = f.U32()
+	r.Order = f.U32()
+	r.AtMs = int64(f.U64())
+	r.AmountMinor = int64(f.U64())
+	author := int(f.U8())
+	reference := int(f.U8())
+	r.Author = string(f.Long(author))
+	r.Reference = string(f.Long(reference))
 }

@@ -167,7 +167,8 @@ func randomSale(s *shard, seed uint64, entries int) (*shard, *randomCommands) {
 // results and write the same snapshots.
 func TestRestoredMachineContinuesIdentically(t *testing.T) {
 	var all Stats
-	ended, free := 0, 0
+	ended := 0
+	free := 0
 	for seed := range soak.Pick[uint64](2, 6) {
 		s, r := aRandomSale(t, seed, 200)
 		early := &shard{TB: t, m: restored(t, snapshot(t, s.m)), index: s.index, ids: s.ids}
@@ -183,8 +184,11 @@ func TestRestoredMachineContinuesIdentically(t *testing.T) {
 			}
 		}
 		stats := s.m.Stats()
-		all.Holds, all.Orders, all.DedupEntries = all.Holds+stats.Holds, all.Orders+stats.Orders, all.DedupEntries+stats.DedupEntries
-		ended, free = ended+s.m.state.endedHolds.Len(), free+s.m.state.holds.Slots()-s.m.state.holds.Len()+s.m.state.buyers.Slots()-s.m.state.buyers.Len()
+		all.Holds = all.Holds + stats.Holds
+		all.Orders = all.Orders + stats.Orders
+		all.DedupEntries = all.DedupEntries + stats.DedupEntries
+		ended = ended + s.m.state.endedHolds.Len()
+		free = free + s.m.state.holds.Slots() - s.m.state.holds.Len() + s.m.state.buyers.Slots() - s.m.state.buyers.Len()
 	}
 	if all.Holds == 0 || all.Orders == 0 || all.DedupEntries == 0 || ended == 0 || free == 0 {
 		t.Errorf("the random commands left too little to compare: %+v, %d ended, free slots %d", all, ended, free)
@@ -291,10 +295,12 @@ func TestRestoreDetectsEveryDamage(t *testing.T) {
 // framesOf splits a snapshot into its header and the checksummed blocks (frames) that follow.
 func framesOf(b []byte) (frames [][]byte) {
 	head := len(snapshotMagic) + 4
-	frames, b = append(frames, b[:head]), b[head:]
+	frames = append(frames, b[:head])
+	b = b[head:]
 	for len(b) > 0 {
 		n := frame.HeadBytes + int(binary.LittleEndian.Uint32(b[1:])) + frame.SumBytes
-		frames, b = append(frames, b[:n]), b[n:]
+		frames = append(frames, b[:n])
+		b = b[n:]
 	}
 	return frames
 }
@@ -331,10 +337,11 @@ func TestRestoreErrors(t *testing.T) {
 	if _, err := Restore(Config{Shard: 3}, iotest.ErrReader(broken)); !errors.Is(err, broken) {
 		t.Errorf("a reader's error: %v", err)
 	}
-	if m, err := Restore(
+	m, err := Restore(
 		Config{Shard: 3},
 		iotest.OneByteReader(bytes.NewReader(whole)),
-	); err != nil ||
+	)
+	if err != nil ||
 		m.Index() != s.index {
 		t.Errorf("with a reader that returns one byte at a time: %v", err)
 	}
@@ -376,7 +383,9 @@ func TestWriteToReturnsTheWritersError(t *testing.T) {
 
 // withSums concatenates the frames of a snapshot and recomputes their checksums.
 func withSums(frames [][]byte) []byte {
-	whole, sum, bytes := frames[0], uint32(0), uint64(0)
+	whole := frames[0]
+	sum := uint32(0)
+	bytes := uint64(0)
 	for i, f := range frames[1:] {
 		if f[0] == frame.End && i == len(frames)-2 && len(f) == frame.HeadBytes+12+frame.SumBytes {
 			binary.LittleEndian.PutUint64(f[frame.HeadBytes:], bytes)
@@ -384,7 +393,8 @@ func withSums(frames [][]byte) []byte {
 		}
 		payload := f[:len(f)-frame.SumBytes]
 		binary.LittleEndian.PutUint32(f[len(payload):], crc32.Checksum(payload, crc32.MakeTable(crc32.Castagnoli)))
-		sum, bytes = crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), f), bytes+uint64(len(f))
+		sum = crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), f)
+		bytes = bytes + uint64(len(f))
 		whole = append(whole[:len(whole):len(whole)], f...)
 	}
 	return whole
@@ -461,7 +471,8 @@ func tryToRestore(t *testing.T, b []byte) {
 			if money.IntN(2) == 0 {
 				cmd = money.command(s)
 			}
-			cmd.Head().ID, cmd.Head().Event = s.newID(1000), theEvent
+			cmd.Head().ID = s.newID(1000)
+			cmd.Head().Event = theEvent
 			s.index++
 			m.Apply(s.index, command.FinishEntry(command.Append(pack, cmd), 500_000, 0, 1), &s.out)
 		}
@@ -486,9 +497,15 @@ func onlyAssertions(t *testing.T, f func()) {
 //
 //	go test ./fsm -run '^$' -bench Snapshot -benchtime 3x
 func BenchmarkSnapshot(b *testing.B) {
-	const seats, holds, row, packed = 1_000_000, 500_000, 1000, 2000
+	const (
+		seats  = 1_000_000
+		holds  = 500_000
+		row    = 1000
+		packed = 2000
+	)
 	spec := hall()
-	spec.Allocations, spec.Sections = nil, []eventspec.Section{{Name: "all", Tier: eventspec.TierOf(0)}}
+	spec.Allocations = nil
+	spec.Sections = []eventspec.Section{{Name: "all", Tier: eventspec.TierOf(0)}}
 	for r := range seats / row {
 		spec.Sections[0].Rows = append(
 			spec.Sections[0].Rows,

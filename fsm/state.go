@@ -93,30 +93,40 @@ func (s *state) freeze(pin *container.Pin) state {
 		frozen.scans = e.scans.Freeze(pin)
 		view.events[i] = &frozen
 	}
-	view.holds, view.orders, view.orderDetails, view.buyers = s.holds.Freeze(
-		pin,
-	), s.orders.Freeze(
-		pin,
-	), s.orderDetails.Freeze(
-		pin,
-	), s.buyers.Freeze(
+	view.holds = s.holds.Freeze(
 		pin,
 	)
-	view.tickets, view.entries = s.tickets.Freeze(pin), s.entries.Freeze(pin)
-	view.transfers, view.history = s.transfers.Freeze(pin), s.history.Freeze(pin)
+	view.orders = s.orders.Freeze(
+		pin,
+	)
+	view.orderDetails = s.orderDetails.Freeze(
+		pin,
+	)
+	view.buyers = s.buyers.Freeze(
+		pin,
+	)
+	view.tickets = s.tickets.Freeze(pin)
+	view.entries = s.entries.Freeze(pin)
+	view.transfers = s.transfers.Freeze(pin)
+	view.history = s.history.Freeze(pin)
 	view.waitlist = s.waitlist.Freeze(pin)
-	view.payments, view.effects, view.promos = s.payments.Freeze(pin), s.effects.Freeze(pin), s.promos.Freeze(pin)
-	view.persons, view.chunks = s.persons.Freeze(pin), s.chunks.Freeze(pin)
+	view.payments = s.payments.Freeze(pin)
+	view.effects = s.effects.Freeze(pin)
+	view.promos = s.promos.Freeze(pin)
+	view.persons = s.persons.Freeze(pin)
+	view.chunks = s.chunks.Freeze(pin)
 	view.paymentLists = s.paymentLists.Freeze(pin)
 	view.effectLists = s.effectLists.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	view.audit = s.audit.Freeze()
-	view.commandOutcomes, view.requestOutcomes, view.endedHolds = s.commandOutcomes.Freeze(
+	view.commandOutcomes = s.commandOutcomes.Freeze(
 		pin,
-	), s.requestOutcomes.Freeze(
+	)
+	view.requestOutcomes = s.requestOutcomes.Freeze(
 		pin,
-	), s.endedHolds.Freeze(
+	)
+	view.endedHolds = s.endedHolds.Freeze(
 		pin,
 	)
 	return view
@@ -344,7 +354,8 @@ func (q *queueRecord) freeze(pin *container.Pin) *queueRecord {
 		return nil
 	}
 	c := *q
-	c.batches, c.listedJoins = q.batches.Freeze(pin), q.listedJoins.Freeze(pin)
+	c.batches = q.batches.Freeze(pin)
+	c.listedJoins = q.listedJoins.Freeze(pin)
 	return &c
 }
 

@@ -48,7 +48,8 @@ func (s *state) ticketsOf(o *orderRecord) iter.Seq2[int, *ticketRecord] {
 	return func(yield func(int, *ticketRecord) bool) {
 		for index, slot := 0, o.Tickets; slot != 0; index++ {
 			t := s.tickets.At(slot)
-			if slot = t.Next; !yield(index, t) {
+			slot = t.Next
+			if !yield(index, t) {
 				return
 			}
 		}
@@ -75,7 +76,9 @@ func (s *state) allTickets(o *orderRecord) (all ticketSet) {
 // billLines returns what each unit of a hold costs if the hold is sold for q. Quotes and sales both use it. The result
 // reuses buffer.
 func (e *event) billLines(h *holdRecord, q *eventspec.Quote, buffer []eventspec.Line) []eventspec.Line {
-	lines, extras, unit := buffer[:0], uint64(0), h.FirstUnit
+	lines := buffer[:0]
+	extras := uint64(0)
+	unit := h.FirstUnit
 	for index := range h.UnitCount {
 		lines = append(lines, eventspec.Line{PriceMinor: e.units.Price(unit)})
 		if e.units.IsExtra(unit) {
@@ -96,7 +99,8 @@ func (e *event) newTicket(unit holdfast.SeatIndex, line eventspec.Line) ticketRe
 // issueTickets creates the tickets of a hold that is being sold for q, and returns the slot of the first.
 func (m *Machine) issueTickets(e *event, h *holdRecord, q *eventspec.Quote) uint32 {
 	m.ticketLines = e.billLines(h, q, m.ticketLines)
-	list, unit := ticketList{}, h.FirstUnit
+	list := ticketList{}
+	unit := h.FirstUnit
 	for _, line := range m.ticketLines {
 		m.state.appendTicket(&list, e.newTicket(unit, line))
 		unit = e.units.Next(unit)
@@ -122,11 +126,13 @@ func (s *state) appendTicket(list *ticketList, t ticketRecord) {
 // Refunded tickets count only if withRefunded is set, and never once their seats are back on sale. Tickets that wait for
 // their resale do count. ok is false if a seat has no such ticket, or is listed twice.
 func (s *state) selectTickets(o *orderRecord, seats []holdfast.SeatIndex, withRefunded bool) (set ticketSet, ok bool) {
-	details, found := s.detailsOf(o), 0
+	details := s.detailsOf(o)
+	found := 0
 	for index, t := range s.ticketsOf(o) {
 		usable := !(details.Returned &^ details.ForResale).has(index) && (withRefunded || !details.Refunded.has(index))
 		if usable && (len(seats) == 0 || slices.Contains(seats, t.Seat)) {
-			set, found = set|1<<index, found+1
+			set = set | 1<<index
+			found = found + 1
 		}
 	}
 	return set, len(seats) == 0 || found == len(seats)
@@ -142,7 +148,9 @@ func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []hold
 				order,
 				historyRecord{Kind: holdfast.HistoryReseated, Tickets: 1 << index, From: t.Seat, To: to[i]},
 			)
-			t.Seat, t.Version, moved = to[i], t.Version+1, moved|1<<index
+			t.Seat = to[i]
+			t.Version = t.Version + 1
+			moved = moved | 1<<index
 		}
 		slot = t.Next
 	}
@@ -200,8 +208,10 @@ func (s *state) ticketViews(o *orderRecord, details *orderDetails) []holdfast.Ti
 // ticketView returns the order's ticket t, which has this index.
 func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *ticketRecord) holdfast.Ticket {
 	v := t.view(index, &details.Quote)
-	v.Status, v.Version = s.ticketStatus(o, details, index), t.Version
-	v.Refunded, v.SeatReturned = details.Refunded.has(index), details.Returned.has(index)
+	v.Status = s.ticketStatus(o, details, index)
+	v.Version = t.Version
+	v.Refunded = details.Refunded.has(index)
+	v.SeatReturned = details.Returned.has(index)
 	s.events[s.holds.At(o.Hold).Event].addScansToView(t, &v)
 	s.addHolderToView(details, index, &v)
 	return v
@@ -212,7 +222,8 @@ func (s *state) ticketView(o *orderRecord, details *orderDetails, index int, t *
 func (s *state) billView(h *holdRecord, q eventspec.Quote) (tickets []holdfast.Ticket, fee, sum holdfast.Amounts) {
 	if h.State == holdfast.HoldSold {
 		o := s.orders.At(h.Order)
-		details, value := s.detailsOf(o), s.valueOf(o)
+		details := s.detailsOf(o)
+		value := s.valueOf(o)
 		tickets = slices.DeleteFunc(s.ticketViews(o, &details), func(t holdfast.Ticket) bool {
 			return !value.open.has(int(t.Number) - 1)
 		})
@@ -221,10 +232,12 @@ func (s *state) billView(h *holdRecord, q eventspec.Quote) (tickets []holdfast.T
 		}
 		return tickets, fee, value.remainingAmounts()
 	}
-	e, unit := s.events[h.Event], h.FirstUnit
+	e := s.events[h.Event]
+	unit := h.FirstUnit
 	for index, line := range e.billLines(h, &q, nil) {
 		t := e.newTicket(unit, line)
-		tickets, unit = append(tickets, t.view(index, &q)), e.units.Next(unit)
+		tickets = append(tickets, t.view(index, &q))
+		unit = e.units.Next(unit)
 	}
 	return tickets, q.AmountsOf(q.OrderFee()), q.Amounts()
 }

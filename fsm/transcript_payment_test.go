@@ -96,9 +96,11 @@ func (s *paymentTranscript) run(source string) string {
 func (s *paymentTranscript) line(words []string) string {
 	name := ""
 	if len(words) > 2 && words[1] == "=" {
-		name, words = words[0], words[2:]
+		name = words[0]
+		words = words[2:]
 	}
-	verb, words := words[0], words[1:]
+	verb := words[0]
+	words = words[1:]
 	switch verb {
 	case "rules":
 		return s.rules(words)
@@ -215,7 +217,8 @@ func (s *paymentTranscript) rules(words []string) string {
 	view, _ := s.m.Event(theEvent)
 	o := s.entry(0, &command.PutEvent{ExpectedVersion: view.Version, Spec: spec})[0].Outcome
 	if o == holdfast.OK {
-		s.currency, s.mode = spec.Currency, c.Mode
+		s.currency = spec.Currency
+		s.mode = c.Mode
 		s.must(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 	}
 	return o.String()
@@ -280,15 +283,22 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 	case "sell":
 		c := &command.Sell{Hold: hold, Amount: s.amount("0"), SaleKind: holdfast.SoldWithoutCharge}
 		if at(1) == "invoiced" {
-			c.SaleKind, c.Amount, c.Payment = holdfast.SoldByInvoice, s.amount(at(2)), at(3)
+			c.SaleKind = holdfast.SoldByInvoice
+			c.Amount = s.amount(at(2))
+			c.Payment = at(3)
 		} else if at(1) != "free" {
-			c.SaleKind, c.Attempt, c.Amount, c.Payment, c.Mode, c.Account = holdfast.SoldByPayment, attempt(
+			c.SaleKind = holdfast.SoldByPayment
+			c.Attempt = attempt(
 				1,
-			), s.amount(
+			)
+			c.Amount = s.amount(
 				at(2),
-			), at(
+			)
+			c.Payment = at(
 				3,
-			), s.mode, "acct"
+			)
+			c.Mode = s.mode
+			c.Account = "acct"
 		}
 		return c
 	case "attach":

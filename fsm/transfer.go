@@ -75,7 +75,8 @@ func (s *state) addHolderToView(details *orderDetails, index int, v *holdfast.Ti
 		return
 	}
 	x := s.transfers.At(slot)
-	if v.PassedOnVersion = x.Version; x.State == holdfast.TransferAccepted {
+	v.PassedOnVersion = x.Version
+	if x.State == holdfast.TransferAccepted {
 		v.Holder = x.ID
 	}
 }
@@ -101,7 +102,8 @@ func (m *Machine) findNamedTicket(event holdfast.EventID, id holdfast.OrderID,
 	}
 	t = namedTicket{e: e, order: m.state.holds.At(hold).Order, index: int(number) - 1}
 	o := m.state.orders.At(t.order)
-	if t.slot = m.state.ticketSlot(o, t.index); t.slot == 0 {
+	t.slot = m.state.ticketSlot(o, t.index)
+	if t.slot == 0 {
 		return t, holdfast.SeatNotInOrder
 	}
 	t.details = m.state.detailsOf(o)
@@ -164,7 +166,8 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 		if int(x.Index) != t.index {
 			continue
 		}
-		if offers++; x.State == holdfast.TransferOffered && !x.hasExpired(m.state.wallMs) {
+		offers++
+		if x.State == holdfast.TransferOffered && !x.hasExpired(m.state.wallMs) {
 			return holdfast.TransferPending
 		}
 	}
@@ -232,7 +235,9 @@ func (m *Machine) acceptTicket(c *command.AcceptTicket) holdfast.Outcome {
 	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryPassedOn, Tickets: 1 << t.index})
 	previous := m.takeFromHolder(&t)
 	x := m.state.transfers.Edit(slot)
-	x.State, x.AcceptedMs, x.Version = holdfast.TransferAccepted, m.state.wallMs, m.state.tickets.At(t.slot).Version
+	x.State = holdfast.TransferAccepted
+	x.AcceptedMs = m.state.wallMs
+	x.Version = m.state.tickets.At(t.slot).Version
 	if len(c.Person) > 0 {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
@@ -289,7 +294,8 @@ func (m *Machine) reissueTickets(order uint32) {
 	own := ^m.state.passedOn(m.editDetails(order))
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
-		if slot = t.Next; own.has(index) {
+		slot = t.Next
+		if own.has(index) {
 			t.Version++
 		}
 	}
@@ -364,7 +370,10 @@ func (s *state) readTransfers(details *orderDetails, f *frame.Reader) {
 	for range f.Count("transfers", holdfast.UnitsPerHoldMax*holdfast.TransfersPerTicketMax) {
 		x := transferRecord{ID: f.ID(), MailHash: f.ID()}
 		readAmounts(f, &x.OfferedMs, &x.AcceptedMs)
-		if x.Version, x.Index, x.State = f.U32(), f.U8(), holdfast.TransferState(f.U8()); f.Failed() {
+		x.Version = f.U32()
+		x.Index = f.U8()
+		x.State = holdfast.TransferState(f.U8())
+		if f.Failed() {
 			return
 		}
 		s.appendTransfer(details, x)
@@ -373,7 +382,8 @@ func (s *state) readTransfers(details *orderDetails, f *frame.Reader) {
 
 // validateTransfers checks that an order's transfers are of its tickets.
 func (s *state) validateTransfers(o *orderRecord) error {
-	details, all := s.detailsOf(o), s.allTickets(o)
+	details := s.detailsOf(o)
+	all := s.allTickets(o)
 	for _, x := range s.transfersOf(&details) {
 		if !all.has(int(x.Index)) || x.State < holdfast.TransferOffered || x.State > holdfast.TransferPast {
 			return fmt.Errorf("invalid transfer: %+v", *x)

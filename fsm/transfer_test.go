@@ -17,7 +17,8 @@ import (
 // newHandovers returns a sale that allows transfers until the start, and returns until two hours before it.
 func newHandovers(t *testing.T, change ...func(*eventspec.Spec)) *shard {
 	s := newCheckout(t, append(change, dated, func(spec *eventspec.Spec) {
-		spec.Transfers.Enabled, spec.Resale = true, eventspec.Handover{Enabled: true, HoursBefore: 2}
+		spec.Resale = eventspec.Handover{Enabled: true, HoursBefore: 2}
+		spec.Transfers.Enabled = true
 	})...)
 	s.compareWithRestored()
 	return s
@@ -265,7 +266,9 @@ func TestATicketThatHasLeftCannotChangeHands(t *testing.T) {
 	o, _ := s.m.Order(order)
 	offer := s.offerTo(7, order, 1)
 	s.must(holdfast.OK, offer)
-	in, out, ticket := holdfast.ScanID{1}, holdfast.ScanID{2}, o.TicketRef(o.Tickets[0])
+	in := holdfast.ScanID{1}
+	out := holdfast.ScanID{2}
+	ticket := o.TicketRef(o.Tickets[0])
 	s.must(holdfast.OK, &command.Scan{Scan: in, Door: "north", Ticket: ticket})
 	left := s.must(holdfast.OK, &command.Scan{Scan: out, Door: "north", Ticket: ticket, Out: true})
 	equal(t, "verdict", left.Scan.Verdict, holdfast.ScanGoodbye)

@@ -74,10 +74,11 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
 	}
-	if slot := m.findAttempt(
+	slot := m.findAttempt(
 		c.Hold,
 		c.Attempt,
-	); slot != 0 && m.state.payments.At(slot).RefBytes == 0 &&
+	)
+	if slot != 0 && m.state.payments.At(slot).RefBytes == 0 &&
 		!m.state.payments.At(slot).costsNothing() {
 		return slot
 	}
@@ -126,9 +127,10 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if o := m.checkMayHold(e, p.Buyer, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
-	if promo := e.paymentRules.Promo(
+	promo := e.paymentRules.Promo(
 		p.Promo,
-	); p.Promo != (holdfast.PromoCode{}) &&
+	)
+	if p.Promo != (holdfast.PromoCode{}) &&
 		(promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false
 	}

@@ -64,8 +64,11 @@ func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
 			Reason: r.Reason, Unavailable: r.Seats}
 		return p
 	}
-	p.Impacts, p.RevokedCodes, p.LostBlocks = u.impacts, u.revokedCodes, u.removal.LostBlocks
-	p.StayAllocated, p.Unallocated = u.keptOff.stayAllocated, len(u.keptOff.toBlock)
+	p.Impacts = u.impacts
+	p.RevokedCodes = u.revokedCodes
+	p.LostBlocks = u.removal.LostBlocks
+	p.StayAllocated = u.keptOff.stayAllocated
+	p.Unallocated = len(u.keptOff.toBlock)
 	if !u.fromScratch && !u.same {
 		p.Reallocated = e.units.Layout(e.spec).Reallocated(&u.next, e.units.IsTaken)
 	}
@@ -75,19 +78,22 @@ func (m *Machine) planEvent(e *event, written *eventspec.Spec) view.Plan {
 // planUpdate works out what applying the organizer's valid description would do.
 func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 	u := &update{next: *written}
-	if u.refusal = m.mergeDescription(e, u); u.refusal != nil {
+	u.refusal = m.mergeDescription(e, u)
+	if u.refusal != nil {
 		return u
 	}
 	same := u.next
 	same.TimeZone.Release = e.spec.TimeZone.Release
-	if u.same = eventspec.Equal(same, *e.spec); u.same {
+	u.same = eventspec.Equal(same, *e.spec)
+	if u.same {
 		u.next = same
 		return u
 	}
 	for _, check := range []func(*event, *update) *explanation{
 		m.checkDetails, m.planSeats, m.checkLocked, m.checkLetterheads, m.planCodes,
 	} {
-		if u.refusal = check(e, u); u.refusal != nil {
+		u.refusal = check(e, u)
+		if u.refusal != nil {
 			return u
 		}
 	}
@@ -97,8 +103,11 @@ func (m *Machine) planUpdate(e *event, written *eventspec.Spec) *update {
 
 // mergeDescription turns u.next from the description as it was written into the one that the event would store.
 func (m *Machine) mergeDescription(e *event, u *update) *explanation {
-	old, next := e.spec, &u.next
-	next.Status, next.Postponed, next.RemovedQuestions = old.Status, old.Postponed, nil
+	old := e.spec
+	next := &u.next
+	next.Status = old.Status
+	next.Postponed = old.Postponed
+	next.RemovedQuestions = nil
 	switch {
 	case next.Name != old.Name:
 		return conflict("name", "the name is fixed")
@@ -109,7 +118,8 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	case !next.IsAsWritten():
 		return notAsWritten()
 	}
-	if u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0; !u.fromScratch {
+	u.fromScratch = m.isUnused(e) && len(old.RemovedUnits()) == 0
+	if !u.fromScratch {
 		*next = next.MergedInto(old)
 		next.RemovedQuestions = slices.DeleteFunc(old.AllQuestions(), func(q eventspec.Question) bool {
 			return findQuestion(next.Questions, q.Name) != nil
@@ -118,7 +128,8 @@ func (m *Machine) mergeDescription(e *event, u *update) *explanation {
 	if r := refusalOf(holdfast.EventConflict, next.Validate()); r != nil {
 		return r
 	}
-	if u.keptOff = e.keepAllocated(next, u.fromScratch); u.keptOff.stayAllocated > 0 {
+	u.keptOff = e.keepAllocated(next, u.fromScratch)
+	if u.keptOff.stayAllocated > 0 {
 		return refusalOf(holdfast.EventConflict, next.Validate())
 	}
 	return nil
@@ -173,11 +184,15 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 			return conflict(field, "%s", reason).naming(seats)
 		}
 	}
-	if u.renumbering = layout.Renumber(&u.next, u.fromScratch); u.fromScratch {
+	u.renumbering = layout.Renumber(&u.next, u.fromScratch)
+	if u.fromScratch {
 		u.removal = e.units.PlanRenumbering(u.renumbering)
-	} else if u.removal = e.units.PlanRemoval(e.spec, &u.next); len(u.removal.Taken) > 0 {
-		return conflict("sections", "buyers have seats that the description no longer has: "+
-			"move or refund them first, or keep these seats").naming(u.removal.Taken)
+	} else {
+		u.removal = e.units.PlanRemoval(e.spec, &u.next)
+		if len(u.removal.Taken) > 0 {
+			return conflict("sections", "buyers have seats that the description no longer has: "+
+				"move or refund them first, or keep these seats").naming(u.removal.Taken)
+		}
 	}
 	if len(u.keptOff.allocated)+len(e.life.RemovedBlocks)+len(u.removal.LostBlocks) > keptOffMax {
 		return conflict("sections", "the event can remember only %d seats that are kept off sale: "+
@@ -189,7 +204,8 @@ func (m *Machine) planSeats(e *event, u *update) *explanation {
 // checkLocked refuses to change settings on which a draw or a payment depends.
 func (m *Machine) checkLocked(e *event, u *update) *explanation {
 	_, queue := u.next.RulesIn(e.phaseIndex)
-	old, next := &e.spec.PaymentRules, &u.next.PaymentRules
+	old := &e.spec.PaymentRules
+	next := &u.next.PaymentRules
 	switch {
 	case e.queue != nil && !queue.SameDrawSettings(&e.queueSpec):
 		return conflict("queue", "the draw depends on it, and the queue has published its commitment: "+
@@ -214,7 +230,8 @@ func (m *Machine) planCodes(e *event, u *update) *explanation {
 	case !fits:
 		return conflict("codes", "the shard has no room for the changed terms of the event's access codes")
 	}
-	u.renumberCodes, u.revokedCodes = commit, lost.Codes
+	u.renumberCodes = commit
+	u.revokedCodes = lost.Codes
 	return nil
 }
 

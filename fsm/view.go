@@ -179,7 +179,8 @@ func (m *Machine) Order(id holdfast.OrderID) (holdfast.Order, bool) {
 func (s *state) orderView(slot uint32) holdfast.Order {
 	o := s.orders.At(slot)
 	h := s.holds.At(o.Hold)
-	e, details := s.events[h.Event], s.detailsOf(o)
+	e := s.events[h.Event]
+	details := s.detailsOf(o)
 	v := holdfast.Order{
 		ID:    h.ID.Order(),
 		Event: e.ref(),
@@ -213,7 +214,8 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 	v.ReturnUntil = holdfast.WallTime(s.returnUntilMs(e, slot))
 	if o.Payment != 0 {
 		p := s.payments.At(o.Payment)
-		v.Ledger, v.FailedRefunds = s.ledgerOf(p), s.failedRefundsOf(o.Payment)
+		v.Ledger = s.ledgerOf(p)
+		v.FailedRefunds = s.failedRefundsOf(o.Payment)
 	} else {
 		v.Ledger = holdfast.Ledger{
 			Owed:             details.ManualRefundDue,
@@ -276,8 +278,11 @@ func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 				QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
 					Rules: e.queueRules(), Queue: e.queueView(m.state.clock)},
 			)
-			if q, last := e.queue, &all[len(all)-1]; q != nil {
-				last.Totals, last.CalledRecently = q.admission.totals, q.recentlyCalled(
+			q := e.queue
+			last := &all[len(all)-1]
+			if q != nil {
+				last.Totals = q.admission.totals
+				last.CalledRecently = q.recentlyCalled(
 					m.state.clock,
 					last.Rules.CallMs,
 				)
@@ -297,24 +302,38 @@ func (m *Machine) Queue(id holdfast.EventID) (holdfast.Queue, bool) {
 }
 
 func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
-	rules, q := e.queueRules(), e.queue
+	rules := e.queueRules()
+	q := e.queue
 	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
-	v.Units, v.Ceiling = e.units.OnSale().Public(), rules.Ceiling
+	v.Units = e.units.OnSale().Public()
+	v.Ceiling = rules.Ceiling
 	if q == nil {
 		return v
 	}
-	v.State, v.Paused, v.Message = q.state, q.paused, e.activity.Message
-	v.Commitment, v.OpenedAt = q.commitment, holdfast.WallTime(q.openedMs)
-	v.FrozenAt, v.DrawnAt = holdfast.WallTime(q.cutOffMs), holdfast.WallTime(q.drawnMs)
+	v.State = q.state
+	v.Paused = q.paused
+	v.Message = e.activity.Message
+	v.Commitment = q.commitment
+	v.OpenedAt = holdfast.WallTime(q.openedMs)
+	v.FrozenAt = holdfast.WallTime(q.cutOffMs)
+	v.DrawnAt = holdfast.WallTime(q.drawnMs)
 	if q.pastCutOff {
-		v.DrawnEntries, v.Chain = q.drawSize, q.batchChain
-		if v.BeaconRound = draw.RoundFor(&rules.Beacon, q.cutOffMs); v.BeaconRound != 0 {
+		v.DrawnEntries = q.drawSize
+		v.Chain = q.batchChain
+		v.BeaconRound = draw.RoundFor(&rules.Beacon, q.cutOffMs)
+		if v.BeaconRound != 0 {
 			v.FallbackAt = holdfast.WallTime(rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs))
 		}
 	}
-	v.DrawnWithoutBeacon, v.Seed = q.drawnWithoutBeacon, q.seed
-	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.entryCount, uint32(q.batches.Len()), q.calledUpTo, q.tail
-	v.Sessions, v.Browsing, v.Called = q.entriesByState[holdfast.EntryAdmitted], q.idleSessions, q.expectedArrivals(
+	v.DrawnWithoutBeacon = q.drawnWithoutBeacon
+	v.Seed = q.seed
+	v.Joined = q.entryCount
+	v.JoinBatches = uint32(q.batches.Len())
+	v.CalledUpTo = q.calledUpTo
+	v.Tail = q.tail
+	v.Sessions = q.entriesByState[holdfast.EntryAdmitted]
+	v.Browsing = q.idleSessions
+	v.Called = q.expectedArrivals(
 		clock,
 		rules.CallMs,
 	)
@@ -322,13 +341,18 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlisted = uint32(len(e.waitlist))
 	admission := &q.admission
-	v.Target, v.HoldP90Ms, v.ProviderPerMinute = admission.target, admission.holdP90Ms, admission.providerPerMinute
-	v.LimitedBy, v.Admitted = admission.limitedBy, admission.totals.Arrived
-	v.ShowUpPermille, v.UnitsPerHoldMilli, v.ConversionPermille = admission.showUpRate.scale(
+	v.Target = admission.target
+	v.HoldP90Ms = admission.holdP90Ms
+	v.ProviderPerMinute = admission.providerPerMinute
+	v.LimitedBy = admission.limitedBy
+	v.Admitted = admission.totals.Arrived
+	v.ShowUpPermille = admission.showUpRate.scale(
 		1000,
-	), admission.ticketsPerOrder.scale(
+	)
+	v.UnitsPerHoldMilli = admission.ticketsPerOrder.scale(
 		1000,
-	), admission.conversionRate.scale(
+	)
+	v.ConversionPermille = admission.conversionRate.scale(
 		1000,
 	)
 	v.SessionMean = holdfast.Clock(0).Until(clockFromMs(admission.sessionMeanMs))
@@ -377,8 +401,10 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (holdfast
 	if queued {
 		var until holdfast.Clock
 		if v.State, until = m.effectiveState(e, b, state); v.State == holdfast.EntryAdmitted {
-			v.Session, v.SessionLimit = until, b.SessionEnds
-			v.SessionRemaining, v.SessionLimitRemaining = m.state.clock.Until(until), m.state.clock.Until(b.SessionEnds)
+			v.Session = until
+			v.SessionLimit = b.SessionEnds
+			v.SessionRemaining = m.state.clock.Until(until)
+			v.SessionLimitRemaining = m.state.clock.Until(b.SessionEnds)
 		}
 	}
 	for hold := b.NewestHold; hold != 0; hold = m.state.holds.At(hold).Older {
@@ -390,9 +416,11 @@ func (m *Machine) Visitor(id holdfast.EventID, buyer holdfast.BuyerID) (holdfast
 // Sales adds up the holds, orders and payments of an event, which must exist. dayOf returns the date of a wall-clock
 // time.
 func (sv *StateView) Sales(id holdfast.EventID, layout *eventspec.Layout, dayOf func(ms int64) string) *view.Tally {
-	s, e := &sv.state, sv.event(id)
+	s := &sv.state
+	e := sv.event(id)
 	tally := view.NewTally(e.spec, layout, e.units.AppendStates(nil), s.wallMs)
-	tally.DropOuts, tally.QueueHistory = e.activity.DropOuts, e.activity.Samples()
+	tally.DropOuts = e.activity.DropOuts
+	tally.QueueHistory = e.activity.Samples()
 	for h := range s.unsoldHoldsOf(e) {
 		tally.AddHold(e.unitsOf(h, nil), e.seatPrices(h))
 		if h.Attempt > 0 {

@@ -124,7 +124,9 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 	switch {
 	case b.WaitlistSlot != 0:
 		existing := m.state.waitlist.Edit(b.WaitlistSlot)
-		existing.Section, existing.Tier, existing.Count = entry.Section, entry.Tier, entry.Count
+		existing.Section = entry.Section
+		existing.Tier = entry.Tier
+		existing.Count = entry.Count
 		if !entry.Offer.IsZero() {
 			m.deletePerson(existing.Offer)
 			existing.Offer = entry.Offer
@@ -136,7 +138,8 @@ func (m *Machine) putWaitlistEntry(e *event, entry waitlistEntry) {
 			// entries rank behind them.
 			e.queue.waitlistArrivals = entry.Arrival
 		}
-		entry.Position, entry.Arrival = b.QueuePosition, e.queue.waitlistArrivals
+		entry.Position = b.QueuePosition
+		entry.Arrival = e.queue.waitlistArrivals
 		if b.QueueEntryState == notInQueue {
 			entry.Position = e.queue.tail
 		}
@@ -266,7 +269,8 @@ func (m *Machine) claimOffer(c *command.ClaimOffer) holdfast.Outcome {
 	if o != holdfast.OK {
 		return o
 	}
-	h, buyerSlot := *m.state.holds.At(slot), m.findBuyer(e, c.Buyer)
+	h := *m.state.holds.At(slot)
+	buyerSlot := m.findBuyer(e, c.Buyer)
 	switch {
 	case !h.ID.IsMailedOffer():
 		return holdfast.HoldNotYours
@@ -304,7 +308,8 @@ func (m *Machine) nextOfferID(e *event) holdfast.HoldID {
 		e.queue.offerCount++
 		// An order that recoverPurchase has made can have the next number already.
 		id := offerID(e.id, uint64(e.phaseIndex)<<40|e.queue.offerCount)
-		if id[6] = byte(m.state.restoreEpoch); m.findHold(id) == 0 {
+		id[6] = byte(m.state.restoreEpoch)
+		if m.findHold(id) == 0 {
 			return id
 		}
 	}

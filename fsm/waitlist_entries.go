@@ -59,7 +59,8 @@ func (e *event) findWaitlistEntry(m *Machine, slot uint32) (int, bool) {
 
 // compareWaitlist orders the waitlist entries in slots x and y by queue position, and then by arrival.
 func (m *Machine) compareWaitlist(x, y uint32) int {
-	a, b := m.state.waitlist.At(x), m.state.waitlist.At(y)
+	a := m.state.waitlist.At(x)
+	b := m.state.waitlist.At(y)
 	return cmp.Or(cmp.Compare(a.Position, b.Position), cmp.Compare(a.Arrival, b.Arrival))
 }
 

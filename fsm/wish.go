@@ -46,9 +46,11 @@ func (m *Machine) planWish(e *event, selections []command.SeatSelection, priceMa
 func (p *ticketPlan) dearestTicket(e *event) (tier holdfast.TierIndex, price int64) {
 	price = -1
 	for i, unit := range p.units {
-		if t := e.units.Tier(unit); !e.units.IsExtra(unit) {
+		t := e.units.Tier(unit)
+		if !e.units.IsExtra(unit) {
 			if full := e.spec.FullPrice(t, p.prices[i]); full > price {
-				tier, price = t, full
+				tier = t
+				price = full
 			}
 		}
 	}
@@ -88,8 +90,12 @@ func (m *Machine) addChoicesToResult(e *event, c *command.Hold, outcome holdfast
 	}
 	m.beginPlan(e, c.Buyer, 0, m.state.accessCodes.Find(e.index, c.Code), c.Allocation)
 	wish := looserWish{Wish: *asked.Wish, count: asked.Count, adjacent: asked.Adjacent}
-	elsewhere, apart, dearer := wish, wish, wish
-	elsewhere.Sections, apart.adjacent, dearer.cheapest = nil, false, true
+	elsewhere := wish
+	apart := wish
+	dearer := wish
+	elsewhere.Sections = nil
+	apart.adjacent = false
+	dearer.cheapest = true
 	if len(wish.Sections) > 0 {
 		m.offer(e, elsewhere)
 	}
@@ -121,8 +127,10 @@ func (w *looserWish) dropTicket() bool {
 
 // offer reports whether the buyer of m.plan could hold the wish now. If so, it adds that choice to the result.
 func (m *Machine) offer(e *event, w looserWish) (found bool) {
-	s, p := &m.choiceSearch, &m.plan
-	s.wish, p.skippedTiers = w.Wish, 0
+	s := &m.choiceSearch
+	p := &m.plan
+	s.wish = w.Wish
+	p.skippedTiers = 0
 	s.selection[0] = command.SeatSelection{
 		Kind:     command.SelectWish,
 		Count:    w.count,
@@ -136,7 +144,8 @@ func (m *Machine) offer(e *event, w looserWish) (found bool) {
 	choice := holdfast.WishChoice{Count: w.count, Wheelchairs: w.Wheelchairs, Adjacent: w.adjacent}
 	// The search for the cheapest lowers the limit until nothing fits. Each round leaves out at least one more tier.
 	for m.planWish(e, s.selection[:], priceMax) == holdfast.OK {
-		found, choice.Section = true, e.units.Section(p.units[0])
+		found = true
+		choice.Section = e.units.Section(p.units[0])
 		if slices.ContainsFunc(
 			p.units,
 			func(u holdfast.SeatIndex) bool { return e.units.Section(u) != choice.Section },

@@ -54,7 +54,8 @@ const roundsMax = 10
 // fault, that is a violation, and the run continues with the next cluster.
 func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time.Duration, err error) {
 	r.clusters++
-	c, shards := &clusterRun{runner: r}, r.options.shards
+	c := &clusterRun{runner: r}
+	shards := r.options.shards
 	if len(r.firstWorkloads) > 0 {
 		shards-- // they add one
 	}
@@ -123,7 +124,8 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.options.keep || c.result.Violations > c.keptViolations && c.keptClusters < keptClustersMax {
-		c.keptClusters, c.keptViolations = c.keptClusters+1, c.result.Violations
+		c.keptClusters = c.keptClusters + 1
+		c.keptViolations = c.result.Violations
 		return err
 	}
 	if c.result.Violations > 0 {
@@ -204,7 +206,8 @@ func (c *clusterRun) runRound(
 func startWorkloads(ctx context.Context, env *workload.Env, workloads []workload.Workload) ([]task, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	tasks, failed := make([]task, len(workloads)), make([]error, len(workloads))
+	tasks := make([]task, len(workloads))
+	failed := make([]error, len(workloads))
 	var opening sync.WaitGroup
 	for i, w := range workloads {
 		opening.Go(func() {

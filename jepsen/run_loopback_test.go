@@ -69,12 +69,13 @@ func TestRunOnLoopback(t *testing.T) {
 func checkAgain(t *testing.T, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+history.Suffix))
 	var out bytes.Buffer
-	if code := run(
+	code := run(
 		t.Context(),
 		append([]string{"check", "-o", "json"}, files...),
 		&out,
 		testLog{t},
-	); len(files) != 4 ||
+	)
+	if len(files) != 4 ||
 		code != exitOK {
 		t.Fatalf("check of %d histories: exit %d: %s", len(files), code, out.String())
 	}

@@ -109,7 +109,8 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 
 // run starts one cluster after another until the time is up.
 func (r *runner) run(ctx context.Context) (_ *runResult, err error) {
-	if r.binary = r.options.binary; r.binary == "" {
+	r.binary = r.options.binary
+	if r.binary == "" {
 		r.binary = filepath.Join(r.options.dir, "holdfast")
 		if err := cluster.Build(r.binary); err != nil {
 			return nil, err
@@ -141,7 +142,8 @@ func (r *runner) stopEarly() bool {
 // cannot be injected on this machine.
 func (r *runner) prepareFaults(target *nemesis.Target) {
 	if r.schedule != nil {
-		r.schedule.Target, r.firstSchedule.Target = target, target
+		r.schedule.Target = target
+		r.firstSchedule.Target = target
 		return
 	}
 	r.faults = slices.DeleteFunc(r.faults, func(f nemesis.Fault) bool {
@@ -166,7 +168,9 @@ func (r *runner) prepareFaults(target *nemesis.Target) {
 	// Adding a shard must not overlap with a change of members, so only outages accompany the first workloads.
 	first := *r.schedule
 	first.Faults = slices.DeleteFunc(slices.Clone(r.faults), func(f nemesis.Fault) bool { return !f.IsOutage() })
-	first.Seed, first.Scale, r.firstSchedule = first.Seed+1, 0.3, &first
+	r.firstSchedule = &first
+	first.Seed = first.Seed + 1
+	first.Scale = 0.3
 	r.firstSchedule.Begin()
 	r.schedule.Begin()
 }

@@ -30,7 +30,8 @@ func TestLongRunNeedsEveryKindOfCommand(t *testing.T) {
 		for _, kind := range command.Kinds()[1:] {
 			r.countCommands(map[command.Kind]int{kind: 1})
 		}
-		if r.finish(); r.result.Violations != violations || !slices.Equal(r.result.NeverSent, []string{"hold"}) {
+		r.finish()
+		if r.result.Violations != violations || !slices.Equal(r.result.NeverSent, []string{"hold"}) {
 			t.Errorf("a run of %v without a hold: %+v", duration, r.result)
 		}
 	}

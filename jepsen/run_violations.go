@@ -20,7 +20,8 @@ type backgroundJob struct{ done chan error }
 // start waits for the previous function to finish and then starts the given one. It returns the previous function's
 // error.
 func (j *backgroundJob) start(do func() error) error {
-	err, done := j.wait(), make(chan error, 1)
+	err := j.wait()
+	done := make(chan error, 1)
 	j.done = done
 	go func() { done <- do() }()
 	return err

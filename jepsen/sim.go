@@ -70,7 +70,8 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 		if err != nil {
 			return fmt.Errorf("%w: --replay: %w", errUsage, err)
 		}
-		o.savedPlan, o.replays = &saved.Plan, 0
+		o.savedPlan = &saved.Plan
+		o.replays = 0
 	}
 	if o.dir, err = outputDir(o.dir, "sim"); err != nil {
 		return err
@@ -207,7 +208,8 @@ func (s *simulation) nextSeed() (seed uint64, ok bool) {
 // play runs one simulation after another in worker process p, each with a new seed.
 func (s *simulation) play(ctx context.Context, p *sim.Player) (err error) {
 	defer func() {
-		if closed := p.Close(); err == nil {
+		closed := p.Close()
+		if err == nil {
 			err = closed
 		}
 	}()
@@ -313,11 +315,13 @@ func (s *simulation) addFailure(f simFailure) {
 
 // finish computes the durations and rates of the result, and sorts the failures by seed.
 func (r *simResult) finish(took time.Duration) *simResult {
-	r.Seconds, r.VirtualHours = took.Seconds(), r.loadTime.Hours()
+	r.Seconds = took.Seconds()
+	r.VirtualHours = r.loadTime.Hours()
 	if r.loadTime > 0 {
-		r.CommitsPerVirtualSecond, r.Speed = float64(
+		r.CommitsPerVirtualSecond = float64(
 			r.Commits,
-		)/r.loadTime.Seconds(), r.loadTime.Seconds()/took.Seconds()
+		) / r.loadTime.Seconds()
+		r.Speed = r.loadTime.Seconds() / took.Seconds()
 	}
 	slices.SortFunc(r.Failing, func(a, b simFailure) int { return int(a.Seed) - int(b.Seed) })
 	return r

@@ -92,7 +92,8 @@ func (a *applier) apply(l *raft.Log) {
 	a.output.WantResults = e != nil && e.commandCount > 0
 	var queuedAt time.Duration
 	if e != nil {
-		queuedAt, e.committedAt = e.queuedAt, a.proposer.clock.Monotonic()
+		queuedAt = e.queuedAt
+		e.committedAt = a.proposer.clock.Monotonic()
 	}
 	position, halt := a.applyToMachine(l)
 	if halt != nil {

@@ -62,7 +62,8 @@ func (q *batchQueue) len() int { return len(q.batches) - q.head }
 
 // hasRoom reports whether a batch fits into the queue.
 func (q *batchQueue) hasRoom(b *Batch) bool {
-	bytesMax, commandsMax := queueBytesMax, queueCommandsMax
+	bytesMax := queueBytesMax
+	commandsMax := queueCommandsMax
 	if !b.Priority {
 		bytesMax -= bytesMax / queueReserveDivisor
 		commandsMax -= commandsMax / queueReserveDivisor
@@ -75,7 +76,8 @@ func (q *batchQueue) push(b Batch) {
 	if q.head > len(q.batches)/2 {
 		n := copy(q.batches, q.batches[q.head:])
 		clear(q.batches[n:])
-		q.batches, q.head = q.batches[:n], 0
+		q.batches = q.batches[:n]
+		q.head = 0
 	}
 	q.batches = append(q.batches, b)
 	q.totalBytes += len(b.Commands)
@@ -86,7 +88,8 @@ func (q *batchQueue) push(b Batch) {
 // even if it exceeds the limits. Batches whose deadline has passed are appended to expired instead. Both slices are
 // returned.
 func (q *batchQueue) takeBatches(limits entryLimits, now time.Time, taken, expired []Batch) (_, _ []Batch) {
-	bytes, commands := 0, 0
+	bytes := 0
+	commands := 0
 	for q.len() > 0 {
 		b := &q.batches[q.head]
 		switch {
@@ -109,8 +112,10 @@ func (q *batchQueue) pop() {
 	q.totalBytes -= len(b.Commands)
 	q.commandCount -= b.Count
 	*b = Batch{} // lets the garbage collector free the commands
-	if q.head++; q.head == len(q.batches) {
-		q.batches, q.head = q.batches[:0], 0
+	q.head++
+	if q.head == len(q.batches) {
+		q.batches = q.batches[:0]
+		q.head = 0
 	}
 }
 

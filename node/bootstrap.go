@@ -50,7 +50,9 @@ func (n *Node) runBootstrap(ctx context.Context) {
 			n.clusterVersion.Raise(min(step.ClusterVersion, n.clusterVersionMax))
 			if err := n.storage.UpdateIdentity(func(id *storage.Identity) {
 				id.ClusterVersion = n.clusterVersion.Get()
-				id.Cluster, id.RestoreEpoch, id.Founders = step.Cluster, step.RestoreEpoch, step.Founders
+				id.Cluster = step.Cluster
+				id.RestoreEpoch = step.RestoreEpoch
+				id.Founders = step.Founders
 			}); err != nil {
 				n.diskFailed(err)
 				return
@@ -112,7 +114,8 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 	version := self.ClusterVersionMax
 	for _, peer := range all {
 		version = min(version, peer.ClusterVersionMax)
-		members, ids = append(members, storage.Member{ID: peer.ID, Address: peer.Address}), append(ids, peer.ID)
+		members = append(members, storage.Member{ID: peer.ID, Address: peer.Address})
+		ids = append(ids, peer.ID)
 	}
 	slices.SortFunc(members, func(a, b storage.Member) int { return strings.Compare(a.ID, b.ID) })
 	slices.Sort(ids)
@@ -152,7 +155,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 		if peer.RestoreEpoch >= step.RestoreEpoch {
 			step.ClusterVersion = max(step.ClusterVersion, peer.ClusterVersion)
 		}
-		step.Cluster, step.RestoreEpoch = peer.Cluster, max(step.RestoreEpoch, peer.RestoreEpoch)
+		step.Cluster = peer.Cluster
+		step.RestoreEpoch = max(step.RestoreEpoch, peer.RestoreEpoch)
 	}
 	return step, step.Cluster != ""
 }
@@ -237,10 +241,11 @@ func (n *Node) bootstrapGroup(ctx context.Context, s *shard, members []command.S
 			raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)},
 		)
 	}
-	if err := g.awaitFuture(
+	err := g.awaitFuture(
 		ctx,
 		g.raft.BootstrapCluster(configuration),
-	); err != nil &&
+	)
+	if err != nil &&
 		!errors.Is(err, raft.ErrCantBootstrap) {
 		n.log.Error("could not write the first configuration of the group", "shard", uint32(s.id), "error", err)
 	}

@@ -69,22 +69,29 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 		change func(all []transport.Peer)
 		want   string
 	}{
-		"one has not answered":      {func(all []transport.Peer) { all[2].HasAnswered = false }, "for an answer of c:1"},
-		"one does not answer now":   {func(all []transport.Peer) { all[2].SinceAnswer = 5 * time.Second }, "for an answer of c:1"},
-		"one has other peers":       {func(all []transport.Peer) { all[1].ConfiguredPeers = []string{"a:1", "b:1", "d:1"} }, "for b:1 to be started with the same"},
-		"one has other shards":      {func(all []transport.Peer) { all[1].Shards = 3 }, "for b:1 to be started with the same"},
-		"one only joins":            {func(all []transport.Peer) { all[1].BootstrapExpect = 0 }, "for b:1 to be started with the same"},
-		"it only joins":             {func(all []transport.Peer) { all[0].BootstrapExpect = 0 }, "for a peer that belongs to a cluster"},
-		"two are the same":          {func(all []transport.Peer) { all[2].ID = all[1].ID }, "for the peers to be different nodes"},
-		"two clusters":              {func(all []transport.Peer) { all[1].Cluster, all[2].Cluster = "hf-1", "hf-2" }, "for the peers to be of one cluster"},
-		"a cluster of other shards": {func(all []transport.Peer) { all[1].Cluster, all[1].Shards = "hf-1", 7 }, "to be started with 7 shards"},
+		"one has not answered":    {func(all []transport.Peer) { all[2].HasAnswered = false }, "for an answer of c:1"},
+		"one does not answer now": {func(all []transport.Peer) { all[2].SinceAnswer = 5 * time.Second }, "for an answer of c:1"},
+		"one has other peers":     {func(all []transport.Peer) { all[1].ConfiguredPeers = []string{"a:1", "b:1", "d:1"} }, "for b:1 to be started with the same"},
+		"one has other shards":    {func(all []transport.Peer) { all[1].Shards = 3 }, "for b:1 to be started with the same"},
+		"one only joins":          {func(all []transport.Peer) { all[1].BootstrapExpect = 0 }, "for b:1 to be started with the same"},
+		"it only joins":           {func(all []transport.Peer) { all[0].BootstrapExpect = 0 }, "for a peer that belongs to a cluster"},
+		"two are the same":        {func(all []transport.Peer) { all[2].ID = all[1].ID }, "for the peers to be different nodes"},
+		"two clusters": {func(all []transport.Peer) {
+			all[1].Cluster = "hf-1"
+			all[2].Cluster = "hf-2"
+		}, "for the peers to be of one cluster"},
+		"a cluster of other shards": {func(all []transport.Peer) {
+			all[1].Cluster = "hf-1"
+			all[1].Shards = 7
+		}, "to be started with 7 shards"},
 	} {
 		all := peerInfos(3)
 		c.change(all)
-		if d := node.NextBootstrapStep(
+		d := node.NextBootstrapStep(
 			all,
 			node.DefaultTiming(),
-		); d.Cluster != "" || d.Founders != nil ||
+		)
+		if d.Cluster != "" || d.Founders != nil ||
 			!strings.Contains(d.WaitReason, c.want) {
 			t.Errorf("%s: %+v, want to wait %s", name, d, c.want)
 		}
@@ -93,7 +100,8 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 
 func TestMemberJoinsExistingCluster(t *testing.T) {
 	all := peerInfos(3)
-	all[1].Cluster, all[2].HasAnswered = "hf-1", false
+	all[1].Cluster = "hf-1"
+	all[2].HasAnswered = false
 	for _, expect := range []int{0, 3} {
 		all[0].BootstrapExpect = expect
 		if d := node.NextBootstrapStep(all, node.DefaultTiming()); d.Cluster != "hf-1" || d.Founders != nil {
@@ -124,7 +132,8 @@ func TestAtMostOneClusterIsCreated(t *testing.T) {
 				seen[j].HasAnswered = rapid.Bool().Draw(t, "answers")
 			}
 			d := node.NextBootstrapStep(seen, node.DefaultTiming())
-			if all[i].Cluster = d.Cluster; d.Founders != nil {
+			all[i].Cluster = d.Cluster
+			if d.Founders != nil {
 				clusters[d.Cluster] = true
 			}
 		}

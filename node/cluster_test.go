@@ -226,9 +226,11 @@ func (c *cluster) create(spec eventspec.Spec) (holdfast.EventID, holdfast.ShardI
 	c.t.Helper()
 	assign := &command.AssignEvent{Header: c.header(holdfast.Directory, 0), Spec: spec}
 	assigned := c.expect(holdfast.OK, holdfast.Directory, assign)
-	event, shard := assigned.Event, assigned.Shard
+	event := assigned.Event
+	shard := assigned.Shard
 	c.await("the event exists", func() bool {
-		i, found := c.Leader(shard), false
+		i := c.Leader(shard)
+		found := false
 		if i >= 0 {
 			_, _ = c.Nodes[i].Read(c.t.Context(), shard, true, func(m *fsm.Machine) { _, found = m.Event(event) })
 		}
@@ -246,7 +248,9 @@ func (c *cluster) hold(
 	h := &command.Hold{
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}},
 	}
-	h.ID, h.Event, h.Buyer = c.id(shard), event, holdfast.BuyerID{buyer}
+	h.ID = c.id(shard)
+	h.Event = event
+	h.Buyer = holdfast.BuyerID{buyer}
 	return h
 }
 

@@ -86,7 +86,8 @@ func (g *group) keepColdFiles(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-g.cold.wakeFiles:
-			pause, snapshot = coldRetryMin, time.After(g.timing.PeerPoll)
+			pause = coldRetryMin
+			snapshot = time.After(g.timing.PeerPoll)
 		case <-retry:
 			pause = min(2*pause, 10*g.timing.PeerPoll)
 		case <-snapshot:
@@ -101,7 +102,8 @@ func (g *group) keepColdFiles(ctx context.Context) {
 		}
 		retry = nil
 		if missing, err := g.addMissingColdFiles(ctx); missing > 0 && ctx.Err() == nil {
-			if retry = time.After(pause); pause > g.timing.PeerPoll {
+			retry = time.After(pause)
+			if pause > g.timing.PeerPoll {
 				g.log.Error(
 					"files of offloaded events are missing",
 					"shard",
@@ -127,7 +129,8 @@ func (g *group) addMissingColdFiles(ctx context.Context) (missing int, failure e
 			err = g.cold.files.Put(cold.Hash, export)
 		}
 		if err != nil {
-			missing, failure = missing+1, err
+			missing = missing + 1
+			failure = err
 		}
 	}
 	return missing, failure
@@ -258,7 +261,8 @@ func (n *Node) ColdFiles(shard holdfast.ShardID) (offloaded, missing int) {
 		return 0, 0
 	}
 	for _, cold := range g.coldEvents() {
-		if offloaded++; cold.Export() == nil && !g.cold.files.Has(cold.Hash) {
+		offloaded++
+		if cold.Export() == nil && !g.cold.files.Has(cold.Hash) {
 			missing++
 		}
 	}

@@ -48,7 +48,9 @@ func (p *proposer) removeInFlight(i int) {
 func (p *proposer) cacheMachineState(machineHasTimers bool, nextScheduledMs int64, dedupUsage tableUsage) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.machineHasTimers, p.nextScheduledMs, p.dedupUsage = machineHasTimers, nextScheduledMs, dedupUsage
+	p.machineHasTimers = machineHasTimers
+	p.nextScheduledMs = nextScheduledMs
+	p.dedupUsage = dedupUsage
 }
 
 // answerEntry replies to the commands and reads that were waiting for a log entry to be applied. If that entry is a new
@@ -57,7 +59,8 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	now := p.clock.Monotonic()
 	p.mu.Lock()
 	if e.isBarrier && p.leading && e.leaderEpoch == p.leaderEpoch {
-		p.serving, p.term = true, position.Term
+		p.serving = true
+		p.term = position.Term
 		p.stopwatch.Start(now)
 	}
 	if p.lastUnapplied == e {
@@ -71,7 +74,8 @@ func (p *proposer) answerEntry(e *entry, position holdfast.LogPosition, out *com
 	// out is reused for the next log entry, so copy the results. Each batch gets its own part of the copy. out.Ends[i]
 	// is the offset at which the result of command i ends.
 	results := append([]byte(nil), out.Results...)
-	start, commandsSoFar := uint32(0), 0
+	start := uint32(0)
+	commandsSoFar := 0
 	for i := range e.batches {
 		b := &e.batches[i]
 		position.Slot = uint32(commandsSoFar) // index of the batch's first command within the entry
@@ -198,8 +202,10 @@ func (p *proposer) refuseAll(err error) {
 	if p.stopErr == nil {
 		p.stopErr = err
 	}
-	p.leading, p.serving = false, false
-	batches, reads := p.queue.drain(), p.pendingReads
+	p.leading = false
+	p.serving = false
+	batches := p.queue.drain()
+	reads := p.pendingReads
 	p.pendingReads = nil
 	p.mu.Unlock()
 	answerWithError(batches, reads, err)
@@ -218,9 +224,13 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 	p.diskStalled = stalled
 	if stalled {
 		wasLeading = p.leading
-		p.pausedForDiskStall, p.barrierProposed, p.serving = true, false, false
+		p.pausedForDiskStall = true
+		p.barrierProposed = false
+		p.serving = false
 		p.leaderEpoch++
-		batches, reads, p.pendingReads = p.queue.drain(), p.pendingReads, nil
+		batches = p.queue.drain()
+		reads = p.pendingReads
+		p.pendingReads = nil
 		for _, e := range p.inFlight {
 			// Collect the unanswered entries, so that the code below can fail them. Clone their slices, because
 			// p.recycle reuses those.
@@ -243,7 +253,8 @@ func (p *proposer) setDiskStalled(stalled bool) (wasLeading bool) {
 func (p *proposer) failAllInFlight() {
 	p.mu.Lock()
 	entries := p.inFlight
-	p.inFlight, p.emptyInFlight = nil, 0
+	p.inFlight = nil
+	p.emptyInFlight = 0
 	p.mu.Unlock()
 	for _, e := range entries {
 		p.failEntry(e, raft.ErrRaftShutdown)

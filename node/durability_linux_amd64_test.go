@@ -155,7 +155,8 @@ func killedAfter(t *testing.T, acks int, plant string, overlook func(string, boo
 	cmd.Env = append(os.Environ(), durableDir+"="+filepath.Join(dir, "node"), durablePlan+"="+plant)
 	out, w, err := os.Pipe()
 	must(t, err)
-	cmd.Stdout, cmd.Stderr = w, os.Stderr
+	cmd.Stdout = w
+	cmd.Stderr = os.Stderr
 
 	var said ackedWrites
 	var fault error
@@ -238,9 +239,13 @@ func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 		return err
 	}
 	defer func() { must(t, one.Close()) }()
-	number := func(kind string) (n uint64) { fmt.Sscan(said[kind], &n); return n }
+	number := func(kind string) (n uint64) {
+		fmt.Sscan(said[kind], &n)
+		return n
+	}
 	last, err := one.Log.LastIndex()
-	if must(t, err); last < number("log") {
+	must(t, err)
+	if last < number("log") {
 		return fmt.Errorf("store of shard 1: the log ends at %d, and %d was acknowledged", last, number("log"))
 	}
 	var e raft.Log
@@ -248,13 +253,15 @@ func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 		must(t, one.Log.GetLog(i, &e))
 	}
 	term, err := one.Stable.GetUint64([]byte("CurrentTerm"))
-	if must(t, err); term < number("term") {
+	must(t, err)
+	if term < number("term") {
 		return fmt.Errorf("store of shard 1: the term is %d, and %d was acknowledged", term, number("term"))
 	}
 	term, err = one.Stable.GetUint64([]byte("LastVoteTerm"))
 	must(t, err)
 	candidate, err := one.Stable.Get([]byte("LastVoteCand"))
-	if must(t, err); term < number("vote") || string(candidate) != fmt.Sprint("peer", term) {
+	must(t, err)
+	if term < number("vote") || string(candidate) != fmt.Sprint("peer", term) {
 		return fmt.Errorf(
 			"store of shard 1: the vote is for %s in term %d, and %d was acknowledged",
 			candidate,
@@ -266,7 +273,8 @@ func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 		return fmt.Errorf("archive: it ends at %d, and %d was acknowledged", one.Archive.Last(), number("archive"))
 	}
 	list, err := one.Snapshots.List()
-	if must(t, err); number("snapshot") > 0 && (len(list) == 0 || list[0].Index < number("snapshot")) {
+	must(t, err)
+	if number("snapshot") > 0 && (len(list) == 0 || list[0].Index < number("snapshot")) {
 		return fmt.Errorf("snapshot %d was acknowledged and is not there", number("snapshot"))
 	}
 	for _, meta := range list {

@@ -19,13 +19,15 @@ import (
 // exist here yet. The client that requested the event may be creating it too, which is harmless because the command is
 // idempotent.
 func (g *group) createAssignedEvents(ctx context.Context) {
-	dir, assigned := g.directoryGroup(), []directory.Assignment(nil)
+	dir := g.directoryGroup()
+	assigned := []directory.Assignment(nil)
 	if g.shard == holdfast.Directory || dir == nil {
 		return
 	}
-	if _, err := dir.applier.withMachine(
+	_, err := dir.applier.withMachine(
 		func(m machine) { assigned = m.(directoryMachine).Assignments() },
-	); err != nil {
+	)
+	if err != nil {
 		return
 	}
 	for ; g.tasks.assignmentsDone < len(assigned); g.tasks.assignmentsDone++ {
@@ -75,7 +77,8 @@ func (g *group) execute(ctx context.Context, event holdfast.EventID, c command.C
 	if err != nil {
 		return err
 	}
-	c.Head().ID, c.Head().Event = newCommandID(at.Clock).ForShard(g.shard), event
+	c.Head().ID = newCommandID(at.Clock).ForShard(g.shard)
+	c.Head().Event = event
 	reply := make(chan Reply, 1)
 	// Priority, because a refund may wait for a reload, and must get through when the disk is nearly full.
 	_, reloads := c.(*command.ReloadEvent)
@@ -109,9 +112,13 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 	g.tasks.nextTimeZoneCheck = now + time.Minute
 	var events []view.Event
 	var clock holdfast.Clock
-	if _, err := g.applier.withMachine(
-		func(m machine) { events, clock = m.(salesMachine).Specs(), m.Clock() },
-	); err != nil {
+	_, err := g.applier.withMachine(
+		func(m machine) {
+			events = m.(salesMachine).Specs()
+			clock = m.Clock()
+		},
+	)
+	if err != nil {
 		return
 	}
 	for _, e := range events {

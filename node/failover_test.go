@@ -39,13 +39,19 @@ func TestWritesResumeSoonAfterLeaderCrash(t *testing.T) {
 // for a missing leader so rarely that a failover took more than 600 ms.
 func TestElectionStartsAfterElectionTimeout(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		const shard, losses = 1, 15
+		const (
+			shard  = 1
+			losses = 15
+		)
 		var took []time.Duration
 		for range losses {
 			old := c.awaitLeader(shard)
 			c.isolate(old)
 			lost := time.Now()
-			c.await("another leads", func() bool { i := c.Leader(shard); return i >= 0 && i != old })
+			c.await("another leads", func() bool {
+				i := c.Leader(shard)
+				return i >= 0 && i != old
+			})
 			took = append(took, time.Since(lost))
 			c.Network.HealAll()
 			time.Sleep(5 * time.Second)
@@ -181,7 +187,8 @@ func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
-			i, found := c.Leader(shard), true
+			i := c.Leader(shard)
+			found := true
 			if i >= 0 {
 				_, _ = c.Nodes[i].Read(t.Context(), shard, false, func(m *fsm.Machine) { _, found = m.Hold(r[0].Hold) })
 			}
@@ -281,7 +288,8 @@ func TestSlowWatcherGetsFullState(t *testing.T) {
 			40_000,
 			eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000},
 		)
-		enough, messages := errors.New("enough"), 0
+		enough := errors.New("enough")
+		messages := 0
 		states := make([]holdfast.SeatState, 40_000)
 		err := c.Nodes[0].Watch(t.Context(), shard, event, 0, func(ch holdfast.Changes) error {
 			messages++
@@ -338,7 +346,8 @@ func TestNodeStopsWhenItCannotSaveItsTerm(t *testing.T) {
 	inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Hour}}, func(t *testing.T, c *cluster) {
 		hold, shard := c.holder()
 		leader := c.awaitLeader(shard)
-		bad, good := (leader+1)%3, (leader+2)%3
+		bad := (leader + 1) % 3
+		good := (leader + 2) % 3
 		c.Disks[bad].SetFaults(memcluster.Faults{SyncError: syscall.EIO})
 		// A leadership transfer starts a new term, which the node with the failing disk must save.
 		must(t, c.Nodes[leader].TransferLeadership(t.Context(), shard, testcluster.Name(good)))
@@ -386,11 +395,12 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
 			t.Errorf("the command that was being written got %v", lost.Err)
 		}
-		if refused := submit(
+		refused := submit(
 			c.Nodes[old],
 			shard,
 			c.hold(shard, event, 2, 6),
-		); holdfast.KindOf(
+		)
+		if holdfast.KindOf(
 			refused.Err,
 		) != holdfast.Unavailable {
 			t.Errorf("the command after it got %v", refused.Err)
@@ -475,7 +485,8 @@ func TestLeaderWithFullDiskTransfersLeadership(t *testing.T) {
 		for range 2 { // fill two leaders' disks in turn, leaving one member with free space
 			old := c.awaitLeader(shard)
 			c.Disks[old].Fill(disk.HeadroomDefault / 2)
-			began, refused := time.Now(), time.Duration(0)
+			began := time.Now()
+			refused := time.Duration(0)
 			for time.Since(began) < 10*time.Second {
 				asked := time.Now()
 				hold()

@@ -44,7 +44,8 @@ func (f *changeFeed) add(changes []fsm.Change) {
 		f.ring = make([]fsm.Change, feedCapacity)
 	}
 	if excess := len(changes) - feedCapacity; excess > 0 {
-		changes, f.next = changes[excess:], f.next+uint64(excess)
+		changes = changes[excess:]
+		f.next = f.next + uint64(excess)
 	}
 	n := copy(f.ring[f.next%feedCapacity:], changes)
 	copy(f.ring, changes[n:])
@@ -97,7 +98,8 @@ func (f *changeFeed) since(from uint64, buf []fsm.Change) (n int, changed <-chan
 		return 0, f.updated, false, nil
 	}
 	n = int(min(f.next-from, uint64(len(buf))))
-	if at := from % feedCapacity; n > 0 {
+	at := from % feedCapacity
+	if n > 0 {
 		n = copy(buf[:n], f.ring[at:])
 	}
 	return n, f.updated, true, nil

@@ -195,7 +195,8 @@ func (g *group) otherVoters() (voters []raft.Server) {
 		if s.Suffrage != raft.Voter || string(s.ID) == g.nodeID {
 			continue
 		}
-		voters, sinceAnswer[s.ID] = append(voters, s), time.Duration(math.MaxInt64)
+		voters = append(voters, s)
+		sinceAnswer[s.ID] = time.Duration(math.MaxInt64)
 		if peer, known := g.peers.ByID(s.ID); known {
 			sinceAnswer[s.ID] = peer.SinceAnswer
 		}
@@ -207,7 +208,8 @@ func (g *group) otherVoters() (voters []raft.Server) {
 // awaitFuture waits until a Raft future completes or ctx ends. It also adds the future to g.futures, so that shutting
 // down the group waits for it even after ctx has ended.
 func (g *group) awaitFuture(ctx context.Context, f raft.Future) error {
-	result, answered := make(chan error, 1), make(chan struct{})
+	result := make(chan error, 1)
+	answered := make(chan struct{})
 	g.futures.add(answered)
 	if g.stopping.Load() { // stop may have missed this future, and Raft never completes one that it gets too late
 		close(answered)

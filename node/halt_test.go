@@ -54,24 +54,26 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 				if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+faulty.String()) {
 					t.Errorf("a claim on the halted shard got %v", r.Err)
 				}
-				if _, err := n.Read(
+				_, err := n.Read(
 					t.Context(),
 					faulty,
 					true,
 					func(*fsm.Machine) {},
-				); !errors.Is(
+				)
+				if !errors.Is(
 					err,
 					holdfast.Halted,
 				) {
 					t.Errorf("a read on the halted shard got %v", err)
 				}
-				if err := n.Watch(
+				err = n.Watch(
 					t.Context(),
 					faulty,
 					one,
 					0,
 					func(holdfast.Changes) error { return nil },
-				); !errors.Is(
+				)
+				if !errors.Is(
 					err,
 					holdfast.Halted,
 				) {

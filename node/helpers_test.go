@@ -9,7 +9,11 @@ import (
 )
 
 // Short names for helpers that most tests of this package use.
-var must, entry, entries = disktest.Must, disktest.Entry, disktest.Entries
+var (
+	must    = disktest.Must
+	entry   = disktest.Entry
+	entries = disktest.Entries
+)
 
 func openShard(t testing.TB, s *storage.Store, shard holdfast.ShardID) *storage.Shard {
 	t.Helper()

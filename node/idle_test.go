@@ -29,7 +29,10 @@ func TestIdleSaleWritesNothing(t *testing.T) {
 					t.Context(),
 					shard,
 					true,
-					func(m *fsm.Machine) { _, found := m.Hold(held.Hold); gone = !found },
+					func(m *fsm.Machine) {
+						_, found := m.Hold(held.Hold)
+						gone = !found
+					},
 				)
 				return err == nil && gone
 			})

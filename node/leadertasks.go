@@ -16,14 +16,16 @@ import (
 
 // runLeaderTasks runs the tasks of the shard's leader until ctx is cancelled.
 func (g *group) runLeaderTasks(ctx context.Context) {
-	memberTicker, queueTicker := time.NewTicker(g.timing.PeerPoll), time.NewTicker(g.timing.AdmissionInterval)
+	memberTicker := time.NewTicker(g.timing.PeerPoll)
+	queueTicker := time.NewTicker(g.timing.AdmissionInterval)
 	defer memberTicker.Stop()
 	defer queueTicker.Stop()
 	// After a slow write to the Raft log, this loop checks whether the followers write faster than this node. They may
 	// not have acknowledged the same entries yet, so recheckDisk triggers a second check a little later.
 	var recheckDisk <-chan time.Time
 	for {
-		checkMembers, checkQueues := false, false
+		checkMembers := false
+		checkQueues := false
 		select {
 		case <-ctx.Done():
 			return
@@ -43,7 +45,8 @@ func (g *group) runLeaderTasks(ctx context.Context) {
 		g.transferIfUnhealthy(ctx, g.clock.Monotonic())
 		g.resumeLeadership()
 		if !g.proposer.isServing() {
-			g.tasks.servingSince, g.tasks.waitingRooms = 0, waitingRoomState{}
+			g.tasks.servingSince = 0
+			g.tasks.waitingRooms = waitingRoomState{}
 			continue
 		}
 		now := g.clock.Monotonic()
@@ -78,7 +81,8 @@ func (g *group) restartIfTransferStuck() {
 // non-voting member). This includes a node that lost its disk and came back with a new id. Promoting the learner to a
 // voter is left to an operator or to Config.AutoReplace.
 func (g *group) addLearners(ctx context.Context) {
-	servers, own := g.servers(), g.storage.Identity()
+	servers := g.servers()
+	own := g.storage.Identity()
 	for _, peer := range g.peers.Others() {
 		isMember := slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == peer.ID })
 		// Skip a recently removed member. If it died just before its removal, it still looks reachable for four more

@@ -36,8 +36,11 @@ type blockingView struct {
 	released chan struct{}
 }
 
-func (c blockingView) Digest() [32]byte { <-c.hash; return [32]byte{1} }
-func (c blockingView) Release()         { c.released <- struct{}{} }
+func (c blockingView) Digest() [32]byte {
+	<-c.hash
+	return [32]byte{1}
+}
+func (c blockingView) Release() { c.released <- struct{}{} }
 
 func TestStateHashesAreLimited(t *testing.T) {
 	var hashing sync.WaitGroup

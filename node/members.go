@@ -143,7 +143,9 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 	if change == Promote && !g.hasColdFiles(member.ID, cold) {
 		return refuse("%s has not copied the files of offloaded events yet", member.ID)
 	}
-	voters, healthy, answering := 0, 0, 0
+	voters := 0
+	healthy := 0
+	answering := 0
 	for _, s := range servers {
 		voter := s.Suffrage == raft.Voter
 		if s.ID == member.ID {

@@ -65,7 +65,8 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
-		follower, away := (leader+1)%3, (leader+2)%3
+		follower := (leader + 1) % 3
+		away := (leader + 2) % 3
 		c.isolate(away)
 		c.Kill(leader)
 		c.open(leader)
@@ -76,11 +77,12 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 			}
 			return c.Leader(shard) == leader
 		})
-		if err := c.Nodes[leader].TransferLeadership(
+		err := c.Nodes[leader].TransferLeadership(
 			t.Context(),
 			shard,
 			testcluster.Name(away),
-		); holdfast.KindOf(
+		)
+		if holdfast.KindOf(
 			err,
 		) != holdfast.Unavailable {
 			t.Errorf("the transfer returned %v", err)
@@ -92,7 +94,8 @@ func TestInvalidTransfersAreRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
-		follower, dead := (leader+1)%3, (leader+2)%3
+		follower := (leader + 1) % 3
+		dead := (leader + 2) % 3
 		kind := func(on int, shard holdfast.ShardID, to string) holdfast.Kind {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
@@ -143,7 +146,8 @@ func TestRestartedMemberIsNotAskedToLead(t *testing.T) {
 			if err == nil {
 				break
 			}
-			if refused++; holdfast.KindOf(err) != holdfast.Unavailable || time.Now().After(deadline) {
+			refused++
+			if holdfast.KindOf(err) != holdfast.Unavailable || time.Now().After(deadline) {
 				t.Fatalf("after %d refusals: %v", refused, err)
 			}
 			if took := time.Since(began); took > 50*time.Millisecond {
@@ -163,11 +167,12 @@ func TestLearnerCannotLead(t *testing.T) {
 		c.await("the new member has joined as a learner", func() bool {
 			return len(c.Nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
-		if err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(
+		err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(
 			t.Context(),
 			shard,
 			testcluster.Name(gone),
-		); !errors.Is(
+		)
+		if !errors.Is(
 			err,
 			holdfast.Invalid,
 		) {

@@ -30,7 +30,8 @@ func (c *cluster) join(i int, host string) {
 	}
 	c.Hosts[i] = host
 	cfg := c.NodeConfig(i)
-	cfg.Peers, cfg.BootstrapExpect = []string{"n1:7000", "n2:7000", "n3:7000", cfg.RaftAddress}, 0
+	cfg.Peers = []string{"n1:7000", "n2:7000", "n3:7000", cfg.RaftAddress}
+	cfg.BootstrapExpect = 0
 	c.openWith(i, cfg)
 }
 
@@ -106,7 +107,8 @@ func TestLearnerCopiesKeysBeforeItVotes(t *testing.T) {
 			return !slices.ContainsFunc(c.Nodes, func(n *node.Node) bool { return !n.PersonKeys().Synced() })
 		})
 		leader := c.awaitLeader(1)
-		wiped, holder := (leader+1)%3, (leader+2)%3
+		wiped := (leader + 1) % 3
+		holder := (leader + 2) % 3
 		// Store the key on only two of the three members, which is enough for a client to consider it saved.
 		for _, i := range []int{wiped, holder} {
 			must(t, c.Nodes[i].PersonKeys().Put(t.Context(), personKey(1)))
@@ -179,27 +181,31 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
 		leader := c.awaitLeader(shard)
-		away, other := (leader+1)%3, (leader+2)%3
-		gone, follower := c.Nodes[away].Status().ID, c.Nodes[other].Status().ID
+		away := (leader + 1) % 3
+		other := (leader + 2) % 3
+		gone := c.Nodes[away].Status().ID
+		follower := c.Nodes[other].Status().ID
 		c.Kill(away)
 		time.Sleep(6 * time.Second) // until then it might only be slow, and the refusal says to try again
 		for _, change := range []node.MemberChange{node.Demote, node.Remove} {
-			if err := c.Nodes[leader].ChangeMember(
+			err := c.Nodes[leader].ChangeMember(
 				t.Context(),
 				shard,
 				change,
 				follower,
-			); !errors.Is(err, holdfast.Invalid) ||
+			)
+			if !errors.Is(err, holdfast.Invalid) ||
 				!strings.Contains(err.Error(), "2 voters, of which 1") {
 				t.Errorf("change %d: %v", change, err)
 			}
 		}
-		if err := c.Nodes[leader].ChangeMember(
+		err := c.Nodes[leader].ChangeMember(
 			t.Context(),
 			shard,
 			node.Promote,
 			"n9-00000000",
-		); !errors.Is(
+		)
+		if !errors.Is(
 			err,
 			holdfast.NotFound,
 		) {
@@ -258,7 +264,9 @@ func TestTwoChangesDecidedOnTheSameReading(t *testing.T) {
 	inCluster(t, 4, cfg, func(t *testing.T, c *cluster) {
 		const shard = holdfast.ShardID(1)
 		first := c.awaitLeader(shard)
-		second, third, dead := (first+1)%4, (first+2)%4, (first+3)%4
+		second := (first + 1) % 4
+		third := (first + 2) % 4
+		dead := (first + 3) % 4
 		lead := func(i int) {
 			time.Sleep(time.Second) // until all have the same log
 			must(t, c.Nodes[i].Campaign(shard))
@@ -461,7 +469,8 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		}
 		c.open(2)
 		c.awaitLeader(shard)
-		reconciled, suspended := &command.SetRestoreEpoch{Reconciled: true}, false
+		reconciled := &command.SetRestoreEpoch{Reconciled: true}
+		suspended := false
 		_, _ = c.Nodes[2].Read(
 			t.Context(),
 			shard,
@@ -472,11 +481,12 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 			t.Error("payments may begin before they are reconciled")
 		}
 		reconciled.ID = c.id(shard)
-		if r, _ := c.do(
+		r, _ := c.do(
 			shard,
 			reconciled,
 			c.hold(shard, event, 2, 5),
-		); r[0].Outcome != holdfast.OK ||
+		)
+		if r[0].Outcome != holdfast.OK ||
 			r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)
 		}
@@ -513,7 +523,8 @@ func TestNewMemberAnswersStaleReadsOnlyWhenItHasCaughtUp(t *testing.T) {
 		if err := read(); !errors.Is(err, holdfast.Unavailable) {
 			t.Errorf("before it has caught up: %v", err)
 		}
-		if c.await("the learner answers", func() bool { return read() == nil }); !found {
+		c.await("the learner answers", func() bool { return read() == nil })
+		if !found {
 			t.Error("the learner does not know the event")
 		}
 	})

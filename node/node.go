@@ -144,7 +144,8 @@ func (n *Node) snapshotDelayPercent() int {
 // mayLackShard reports whether a shard that this node has not opened may exist all the same. A new member learns of
 // added shards from the directory, and until then must not tell clients that their shard is gone.
 func (n *Node) mayLackShard(id holdfast.ShardID) bool {
-	dir, lacks := n.shards()[holdfast.Directory].currentGroup(), true
+	dir := n.shards()[holdfast.Directory].currentGroup()
+	lacks := true
 	if dir != nil && dir.checkFilled() == nil {
 		// withMachine fails only if the directory has halted on this node, which then cannot tell.
 		_, _ = dir.applier.withMachine(func(m machine) { lacks = int(id) <= int(m.(directoryMachine).Shards()) })

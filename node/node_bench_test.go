@@ -53,7 +53,8 @@ func benchHolds(b *testing.B, size, inFlight int, limits node.Limits) {
 	defer c.closeAll()
 	l := newLoad(b, c)
 	b.ResetTimer()
-	began, used := time.Now(), cpuTime(b)
+	began := time.Now()
+	used := cpuTime(b)
 	waits := l.run(b.N, size, inFlight)
 	elapsed := time.Since(began)
 	used = cpuTime(b) - used
@@ -162,7 +163,8 @@ func (l *commitLoad) pack(count int) *pendingBatch {
 				},
 			},
 		}
-		h.ID, h.Event = l.valid, l.event
+		h.ID = l.valid
+		h.Event = l.event
 		binary.LittleEndian.PutUint64(h.ID[8:], l.next)
 		binary.LittleEndian.PutUint64(h.Buyer[:], l.next)
 		f.commands = command.Append(f.commands, &h)
@@ -187,8 +189,10 @@ func newTCPCluster(t testing.TB, limits node.Limits) *cluster {
 	c.BeforeOpen = func(n *node.Node) { n.SetLimits(limits) }
 	for i := range c.Nodes {
 		cfg := c.Node
-		cfg.Name, cfg.Dir = testcluster.Name(i), t.TempDir()
-		cfg.RaftAddress, cfg.ClientAddress = cfg.Peers[i], cfg.Peers[i]
+		cfg.Name = testcluster.Name(i)
+		cfg.Dir = t.TempDir()
+		cfg.RaftAddress = cfg.Peers[i]
+		cfg.ClientAddress = cfg.Peers[i]
 		c.openWith(i, cfg)
 	}
 	c.awaitReady()

@@ -68,7 +68,8 @@ func (g *group) runOffloads(ctx context.Context) {
 		case <-retry:
 			pause = min(2*pause, g.timing.PeerPoll)
 		}
-		if retry = nil; !g.finishOffloads(ctx) {
+		retry = nil
+		if !g.finishOffloads(ctx) {
 			retry = time.After(pause)
 		}
 	}
@@ -121,10 +122,12 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 }
 
 func (g *group) majorityHas(cold *fsm.ColdEvent) bool {
-	voters, have := 0, 0
+	voters := 0
+	have := 0
 	for _, s := range g.servers() {
 		if s.Suffrage == raft.Voter {
-			if voters++; g.hasColdFiles(s.ID, []*fsm.ColdEvent{cold}) {
+			voters++
+			if g.hasColdFiles(s.ID, []*fsm.ColdEvent{cold}) {
 				have++
 			}
 		}

@@ -35,12 +35,14 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			c := newNodes(b, 1, node.Config{OffloadAfter: -1})
 			defer c.closeAll()
 			cfg := c.NodeConfig(0)
-			cfg.Disk, cfg.Dir = nil, b.TempDir()
+			cfg.Disk = nil
+			cfg.Dir = b.TempDir()
 			c.openWith(0, cfg)
 			c.awaitReady()
 			var last *finished
 			for i := range *finishedEvents {
-				if last = sellOut(c, i); mode == "offloaded" {
+				last = sellOut(c, i)
+				if mode == "offloaded" {
 					last.offload()
 				}
 			}
@@ -56,11 +58,14 @@ func BenchmarkFinishedEvents(b *testing.B) {
 			c.closeAll()
 			runtime.GC()
 
-			began, cpuBefore := time.Now(), processCPU(b)
+			began := time.Now()
+			cpuBefore := processCPU(b)
 			c.openWith(0, cfg)
-			opened, cpu := time.Since(began), processCPU(b)-cpuBefore
+			opened := time.Since(began)
+			cpu := processCPU(b) - cpuBefore
 			c.awaitLeader(1)
-			serving, restarted := time.Since(began), heapMB()
+			serving := time.Since(began)
+			restarted := heapMB()
 
 			began = time.Now()
 			last.orders = last.ordersOn(0)
@@ -147,7 +152,8 @@ func sellOut(c *cluster, number int) *finished {
 		}
 		cmds = nil
 	}
-	keys, total := make([]holdfast.PersonKey, ordersPerEvent), holdfast.Money{AmountMinor: 5000, Currency: "eur"}
+	keys := make([]holdfast.PersonKey, ordersPerEvent)
+	total := holdfast.Money{AmountMinor: 5000, Currency: "eur"}
 	for i := range keys {
 		seat := holdfast.SeatIndex(2 * i)
 		h := &command.Hold{
@@ -156,11 +162,14 @@ func sellOut(c *cluster, number int) *finished {
 				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{seat, seat + 1}},
 			},
 		}
-		id, person, mail := holdfast.HoldID(h.ID), make([]byte, 120), holdfast.MailHash{}
+		id := holdfast.HoldID(h.ID)
+		person := make([]byte, 120)
+		mail := holdfast.MailHash{}
 		for _, random := range [][]byte{h.Buyer[:], person, mail[:], keys[i].Wrapped[:]} {
 			rand.Read(random)
 		}
-		keys[i].Event, keys[i].Hold = f.event, id
+		keys[i].Event = f.event
+		keys[i].Hold = id
 		cmds = append(
 			cmds,
 			h,

@@ -130,13 +130,15 @@ func (f *finished) coldDir(i int) disk.Dir {
 func TestPowerFailsAtEachStepOfOffloadAndReload(t *testing.T) {
 	const latency = 2 * time.Millisecond
 	inCluster(t, 3, node.Config{OffloadAfter: -1}, func(t *testing.T, c *cluster) {
-		f, seen := c.finishedEvent("gala"), map[string]bool{}
+		f := c.finishedEvent("gala")
+		seen := map[string]bool{}
 		for i := range 9 {
 			c.Network.Set(testcluster.Name(i/3), testcluster.Name(i%3), memcluster.Link{Delay: latency})
 		}
 		interrupt := func(cmd command.Command, after time.Duration, everywhere bool) {
 			time.Sleep(2 * time.Second) // until the members have heard of each other
-			leader, b := c.awaitLeader(f.shard), batch(f.shard, cmd)
+			leader := c.awaitLeader(f.shard)
+			b := batch(f.shard, cmd)
 			b.Done = func(node.Reply) {}
 			c.Nodes[leader].Submit(b)
 			time.Sleep(after)
@@ -193,7 +195,8 @@ func TestExportStaysInTheStateUntilAMajorityHasTheFile(t *testing.T) {
 
 func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		one, two := c.finishedEvent("one"), c.finishedEvent("two")
+		one := c.finishedEvent("one")
+		two := c.finishedEvent("two")
 		one.offload()
 		two.offload()
 		leader := c.awaitLeader(one.shard)
@@ -201,7 +204,8 @@ func TestNewMemberFetchesColdFilesBeforeItVotes(t *testing.T) {
 		must(t, c.Nodes[leader].TakeSnapshotKeeping(one.shard, 0))
 		wiped := (leader + 1) % 3
 		c.wipe(wiped)
-		resume, id := c.Nodes[wiped].HoldColdFiles(one.shard), c.Nodes[wiped].Status().ID
+		resume := c.Nodes[wiped].HoldColdFiles(one.shard)
+		id := c.Nodes[wiped].Status().ID
 		time.Sleep(20 * time.Second)
 		if two.coldOn(wiped) == nil {
 			t.Fatal("the new member lacks the snapshot")
@@ -225,7 +229,8 @@ func TestDamagedColdFileIsReplaced(t *testing.T) {
 		f := c.finishedEvent("gala")
 		f.offload()
 		leader := c.awaitLeader(f.shard)
-		cold, unread := f.coldOn(leader), (leader+1)%3
+		cold := f.coldOn(leader)
+		unread := (leader + 1) % 3
 		for _, i := range []int{leader, unread} {
 			must(t, disk.ReplaceFile(f.coldDir(i), coldstore.FileName(cold.Hash), coldstore.Compress([]byte("other"))))
 		}
@@ -263,7 +268,8 @@ func TestEventIsOffloadedAfterItsEndAndAgainAfterAReload(t *testing.T) {
 		f.sell(2)
 		f.orders = f.ordersOn(0)
 		for range 2 {
-			if time.Sleep(9 * time.Minute); f.coldOn(0) != nil {
+			time.Sleep(9 * time.Minute)
+			if f.coldOn(0) != nil {
 				t.Fatal("the event left memory early")
 			}
 			time.Sleep(4 * time.Minute)

@@ -67,7 +67,8 @@ func (n *Node) serveKeySync(conn net.Conn, peerID string) error {
 
 // checkMember returns an error unless the node with this id is known to belong to this cluster.
 func (n *Node) checkMember(peerID string) error {
-	peers, cluster := n.peerTable(), n.storage.Identity().Cluster
+	peers := n.peerTable()
+	cluster := n.storage.Identity().Cluster
 	if peers == nil || cluster == "" {
 		return errors.New("the node is starting")
 	}

@@ -96,7 +96,8 @@ func TestErasedKeyIsInNoFileOfAnyMember(t *testing.T) {
 
 func TestReturningMemberLearnsAboutErasures(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		ctx, hold := t.Context(), personKey(1).Hold
+		ctx := t.Context()
+		hold := personKey(1).Hold
 		must(t, c.Nodes[0].PersonKeys().Put(ctx, personKey(1)))
 		c.await("all nodes have the key", c.equalKeyrings)
 		c.Kill(2)
@@ -145,7 +146,8 @@ func TestWipedMemberServesNoKeysUntilItHasTheErasures(t *testing.T) {
 
 func TestErasureWinsOverALateKey(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		ctx, hold := t.Context(), personKey(1).Hold
+		ctx := t.Context()
+		hold := personKey(1).Hold
 		c.Kill(2)
 		for _, n := range c.Nodes[:2] {
 			must(t, n.PersonKeys().Erase(ctx, []holdfast.HoldID{hold}))
@@ -173,7 +175,8 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 		c := newNodes(t, 1, node.Config{})
 		defer c.closeAll()
 		c.Disks[0].SetFaults(memcluster.Faults{TearTails: true, SyncTime: 2 * time.Millisecond})
-		kept, gone := map[int]bool{}, map[int]bool{}
+		kept := map[int]bool{}
+		gone := map[int]bool{}
 		for round := range 40 {
 			c.open(0)
 			for n := range kept {
@@ -235,7 +238,9 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 
 func TestPutRefusesInvalidKeys(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		ctx, n, k := t.Context(), c.Nodes[0], personKey(1)
+		ctx := t.Context()
+		n := c.Nodes[0]
+		k := personKey(1)
 		for i := range 8 {
 			k.Salt[7] = byte(i)
 			must(t, n.PersonKeys().Put(ctx, k))

@@ -87,9 +87,10 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		for i := range 21 {
 			codes = append(codes, eventspec.AccessCodeOf(fmt.Sprint("member ", i)))
 		}
-		if r := cr.one(
+		r := cr.one(
 			&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}},
-		); r.Outcome != holdfast.OK {
+		)
+		if r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
 		state := func(when string, queue holdfast.QueueState, sale holdfast.SaleState, free int) holdfast.Queue {
@@ -220,7 +221,8 @@ func (c *crowd) buy(codes []holdfast.AccessCode) {
 	v, _ := c.queueView()
 	for i := range c.people {
 		p := &c.people[i]
-		if p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key); p.step == 2 || p.at >= v.CalledUpTo {
+		p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key)
+		if p.step == 2 || p.at >= v.CalledUpTo {
 			continue
 		}
 		if p.step == 0 {

@@ -107,7 +107,9 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 	every := max(1, 24/(*powerCuts))
 	for nth := 1; nth <= 60; nth += every {
 		r := rand.New(rand.NewPCG(*powerFirst, uint64(nth)))
-		told, id, dir := confirmedWrites{}, "", filepath.Join(d.Path(), fmt.Sprint("node", nth))
+		told := confirmedWrites{}
+		id := ""
+		dir := filepath.Join(d.Path(), fmt.Sprint("node", nth))
 		_, err := workUntil(t, d, dir, nth, r, told, &id, true)
 		if err == nil {
 			err = findLostWrite(t, dir, told, &id)
@@ -124,11 +126,16 @@ func TestFirstStartSurvivesPowerCut(t *testing.T) {
 // A killed process leaves files that are visible but not durable. The next process must sync them before it relies on
 // them: for example, a log that continues after a snapshot is useless if that snapshot is lost.
 func TestDataFoundAtStartIsDurable(t *testing.T) {
-	model, d := filepath.Join(t.TempDir(), "node"), powerDisk(t, "")
+	model := filepath.Join(t.TempDir(), "node")
+	d := powerDisk(t, "")
 	p, err := openPowerStores(model)
 	must(t, err)
-	told, id := confirmedWrites{}, p.storage.Identity().ID
-	ack := func(kind string, n uint64, err error) { must(t, err); told[kind] = n }
+	told := confirmedWrites{}
+	id := p.storage.Identity().ID
+	ack := func(kind string, n uint64, err error) {
+		must(t, err)
+		told[kind] = n
+	}
 	r := rand.New(rand.NewPCG(3, 9))
 	for range 40 {
 		p.doSomething(t, r, told, ack)
@@ -161,7 +168,8 @@ func TestDataFoundAtStartIsDurable(t *testing.T) {
 // files that a node would already have synced, such as finished snapshots and archive segments.
 func copyUnsynced(to, from string) error {
 	return filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
-		name, rel := "", err
+		name := ""
+		rel := err
 		if name, rel = filepath.Rel(from, path); err != nil || rel != nil {
 			return errors.Join(err, rel)
 		}
@@ -179,9 +187,10 @@ func copyUnsynced(to, from string) error {
 		_, err = f.Write(data)
 		segments, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*.seg"))
 		inWriting := len(segments) > 0 && path == segments[len(segments)-1]
-		if ext := filepath.Ext(
+		ext := filepath.Ext(
 			name,
-		); err == nil &&
+		)
+		if err == nil &&
 			(ext == ".snap" || ext == ".base" || ext == ".json" || ext == ".seg" && !inWriting) {
 			err = f.Sync()
 		}
@@ -222,12 +231,18 @@ func (p confirmedWrites) String() (text string) {
 // the process or cuts the power. It returns an error for the first confirmed write that was lost.
 func underPowerCuts(t *testing.T, loseSyncs string, cuts int, seed uint64) error {
 	t.Helper()
-	d, r := powerDisk(t, loseSyncs), rand.New(rand.NewPCG(seed, 7))
+	d := powerDisk(t, loseSyncs)
+	r := rand.New(rand.NewPCG(seed, 7))
 	var counts crashfs.Counts
-	told, id, kills, dir := confirmedWrites{}, "", 0, ""
+	told := confirmedWrites{}
+	id := ""
+	kills := 0
+	dir := ""
 	for i := range cuts {
 		if i%12 == 0 { // use a fresh disk, so that power failures also hit the initial setup
-			told, id, dir = confirmedWrites{}, "", filepath.Join(d.Path(), fmt.Sprint("node", i))
+			told = confirmedWrites{}
+			id = ""
+			dir = filepath.Join(d.Path(), fmt.Sprint("node", i))
 		}
 		for range r.IntN(3) {
 			kills++
@@ -271,7 +286,8 @@ func workUntil(
 	)
 	out, w, err := os.Pipe()
 	must(t, err)
-	cmd.Stdout, cmd.Stderr = w, w
+	cmd.Stdout = w
+	cmd.Stderr = w
 	must(t, errors.Join(cmd.Start(), w.Close()))
 	var fault error
 	heard := make(chan struct{})
@@ -342,10 +358,11 @@ func openPowerStores(dir string) (p *powerStores, err error) {
 		return nil, errors.Join(err, disk.Close())
 	}
 	if p.one, err = p.storage.OpenShard(1); err == nil {
-		if p.persons, err = personkeys.Open(
+		p.persons, err = personkeys.Open(
 			personkeys.Config{Disk: disk, FailStop: p.storage.FailStop(), IsDiskLow: p.storage.DiskLow,
 				Log: slog.New(slog.DiscardHandler)},
-		); err == nil {
+		)
+		if err == nil {
 			var ctx context.Context
 			ctx, p.cancel = context.WithCancel(context.Background())
 			p.running.Go(func() { p.persons.Run(ctx) })
@@ -383,7 +400,8 @@ func workUnderPowerCuts(t *testing.T, dir string) {
 	if seed%3 == 0 {
 		powerLogStore = disk.Bolt
 	}
-	r, told := rand.New(rand.NewPCG(seed, 8)), confirmedWrites{}
+	r := rand.New(rand.NewPCG(seed, 8))
+	told := confirmedWrites{}
 	for fields := strings.Fields(os.Getenv(powerConfirmed)); len(fields) > 0; fields = fields[2:] {
 		var n uint64
 		fmt.Sscan(fields[1], &n)
@@ -444,7 +462,8 @@ func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrit
 			keys = append(keys, personKey(int(first)+len(keys)))
 		}
 		ack("key", first+uint64(len(keys))-1, p.persons.Merge(context.Background(), keys, nil))
-		if gone := told["forgotten"] + 1; r.IntN(2) == 0 {
+		gone := told["forgotten"] + 1
+		if r.IntN(2) == 0 {
 			ack(
 				"forgotten",
 				gone,
@@ -559,7 +578,8 @@ func (p *powerStores) checkSnapshots() error {
 			return fmt.Errorf("snapshot: %w", opened)
 		}
 		state, read := io.ReadAll(body)
-		if err = errors.Join(err, read, body.Close()); !bytes.HasPrefix(state, powerState(meta.Index)) {
+		err = errors.Join(err, read, body.Close())
+		if !bytes.HasPrefix(state, powerState(meta.Index)) {
 			return fmt.Errorf("the snapshot of %d is not what was written", meta.Index)
 		}
 	}
@@ -568,7 +588,8 @@ func (p *powerStores) checkSnapshots() error {
 
 // checkPowerArchive reads the whole archive, and checks that it has no gaps except where old segments were deleted.
 func checkPowerArchive(dir string, confirmed uint64) error {
-	first, last := uint64(0), uint64(0)
+	first := uint64(0)
+	last := uint64(0)
 	gaps, err := archive.Read(filepath.Join(dir, "shard-1", "archive"), 0, func(e archive.Record) error {
 		if first == 0 {
 			first = e.Index

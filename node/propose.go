@@ -147,7 +147,9 @@ func (p *proposer) nextEntry() (e *entry, expired []Batch) {
 // addInFlight records that e was packed. The caller must hold p.mu.
 func (p *proposer) addInFlight(now time.Duration, e *entry) {
 	p.recordPacked(now, e)
-	p.inFlight, p.lastUnapplied, p.lastWallMs = append(p.inFlight, e), e, e.wallMs
+	p.inFlight = append(p.inFlight, e)
+	p.lastUnapplied = e
+	p.lastWallMs = e.wallMs
 }
 
 // newEntry returns an empty log entry for the current leadership and wall time. It reuses the memory of an earlier
@@ -155,9 +157,12 @@ func (p *proposer) addInFlight(now time.Duration, e *entry) {
 func (p *proposer) newEntry() *entry {
 	e := &entry{}
 	if n := len(p.spareEntries); n > 0 {
-		e, p.spareEntries = p.spareEntries[n-1], p.spareEntries[:n-1]
+		e = p.spareEntries[n-1]
+		p.spareEntries = p.spareEntries[:n-1]
 	}
-	e.leaderEpoch, e.term, e.wallMs = p.leaderEpoch, p.term, p.clock.Now().UnixMilli()
+	e.leaderEpoch = p.leaderEpoch
+	e.term = p.term
+	e.wallMs = p.clock.Now().UnixMilli()
 	return e
 }
 
@@ -172,7 +177,8 @@ func (p *proposer) propose(e *entry) {
 	// upgrade, old and new builds apply the entry by the same rules (see package upgrade).
 	data := command.BeginEntryAtVersion(make([]byte, 0, size), p.clusterVersion.Get())
 	var authors []command.AuthorRange // which organizer or operator sent which commands, for the audit log
-	firstCommand, author := uint32(0), ""
+	firstCommand := uint32(0)
+	author := ""
 	for i := range e.batches {
 		b := &e.batches[i]
 		data = append(data, b.Commands...)

@@ -221,7 +221,8 @@ func TestFullDedupTableRefusesBatches(t *testing.T) {
 
 func TestBatchIsNeverSplit(t *testing.T) {
 	b := newProposerFixture(t).serve()
-	small, large := b.batch(10), b.batch(1)
+	small := b.batch(10)
+	large := b.batch(1)
 	large.Commands = make([]byte, holdfast.BatchBytesMax)
 	for _, batch := range []Batch{small, large, small, small} {
 		if err := b.submit(batch); err != nil {
@@ -343,7 +344,8 @@ func TestSnapshotsAreDueAfterEnoughEntries(t *testing.T) {
 	}
 	a := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: snapshotEntriesMax}
 	b := &snapshotSchedule{due: make(chan struct{}, 1), entriesMax: snapshotEntriesMax, delayPercent: 33}
-	first, second := counts(a), counts(b)
+	first := counts(a)
+	second := counts(b)
 	if want := snapshotBytesMin/size + 1; first != want || second < first*132/100 || second > first*134/100 {
 		t.Errorf("first snapshots after %d and %d entries, want %d and a third more", first, second, want)
 	}
@@ -369,16 +371,19 @@ func TestFailedSnapshotStaysDue(t *testing.T) {
 	<-a.due
 	a.recordEntry(1, 100)
 	failed := a.appliedCounts()
-	if a.recordEntry(1, 100); len(a.due) != 1 {
+	a.recordEntry(1, 100)
+	if len(a.due) != 1 {
 		t.Fatal("a failed snapshot is no longer due")
 	}
 	<-a.due
 	held := a.appliedCounts()
 	a.recordEntry(1, 100)
-	if a.snapshotWritten(1, 0, held); len(a.due) != 0 || a.sinceSnapshot() != (entryCounts{1, 1, 100}) {
+	a.snapshotWritten(1, 0, held)
+	if len(a.due) != 0 || a.sinceSnapshot() != (entryCounts{1, 1, 100}) {
 		t.Errorf("after the snapshot was written: due %v, since %+v", len(a.due) == 1, a.sinceSnapshot())
 	}
-	if a.snapshotWritten(1, 0, failed); a.sinceSnapshot().entries != 1 {
+	a.snapshotWritten(1, 0, failed)
+	if a.sinceSnapshot().entries != 1 {
 		t.Errorf("an older snapshot that ends late resets the count: %+v", a.sinceSnapshot())
 	}
 }

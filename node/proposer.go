@@ -276,13 +276,17 @@ func (p *proposer) notify() { trySend(p.wake, struct{}{}) }
 // setLeading records that this node gained or lost leadership. It must be called for every change, in order.
 func (p *proposer) setLeading(leading bool) {
 	p.mu.Lock()
-	p.leading, p.barrierProposed, p.serving, p.transferRefusalsSince = leading, false, false, 0
+	p.leading = leading
+	p.barrierProposed = false
+	p.serving = false
+	p.transferRefusalsSince = 0
 	var batches []Batch
 	var reads []chan error
 	if leading {
 		p.leaderEpoch++
 	} else {
-		batches, reads = p.queue.drain(), p.pendingReads
+		batches = p.queue.drain()
+		reads = p.pendingReads
 		p.pendingReads = nil
 	}
 	p.mu.Unlock()
@@ -381,7 +385,8 @@ func (p *proposer) queuedCommands() int {
 // recordPacked records when the log entry e was built. It also estimates when e's commands were queued, assuming that
 // the average command has waited half as long as the oldest.
 func (p *proposer) recordPacked(now time.Duration, e *entry) {
-	e.queuedAt, e.packedAt = now, now
+	e.queuedAt = now
+	e.packedAt = now
 	if e.commandCount > 0 {
 		e.queuedAt -= max(now-p.queuedSince, 0) / 2
 	}

@@ -32,9 +32,13 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	}
 	var events []fsm.QueuedEvent
 	var clock holdfast.Clock
-	if _, err := g.applier.withMachine(
-		func(m machine) { events, clock = m.(salesMachine).EventsWithQueue(), m.Clock() },
-	); err != nil ||
+	_, err := g.applier.withMachine(
+		func(m machine) {
+			events = m.(salesMachine).EventsWithQueue()
+			clock = m.Clock()
+		},
+	)
+	if err != nil ||
 		len(events) == 0 {
 		return
 	}
@@ -42,7 +46,8 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	if rooms.commandsAnswered != nil && !isClosed(rooms.commandsAnswered) {
 		return
 	}
-	elapsed, admittingEvents := now-rooms.steppedAt, 0
+	elapsed := now - rooms.steppedAt
+	admittingEvents := 0
 	rooms.steppedAt = now
 	for i := range events {
 		if isAdmitting(&events[i]) {
@@ -53,8 +58,10 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	count := 0
 	for i := range events {
 		if c := g.nextQueueCommand(&events[i], elapsed, admittingEvents); c != nil {
-			c.Head().ID, c.Head().Event = newCommandID(clock).ForShard(g.shard), events[i].ID
-			encoded, count = command.Append(encoded, c), count+1
+			c.Head().ID = newCommandID(clock).ForShard(g.shard)
+			c.Head().Event = events[i].ID
+			encoded = command.Append(encoded, c)
+			count = count + 1
 		}
 		if count == holdfast.BatchCommandsMax {
 			break
@@ -72,7 +79,8 @@ func (g *group) nextQueueCommand(
 	elapsed time.Duration,
 	admittingEvents int,
 ) command.Command {
-	wallMs, queue := g.clock.Now().UnixMilli(), &e.Queue
+	wallMs := g.clock.Now().UnixMilli()
+	queue := &e.Queue
 	switch {
 	case e.Sale == holdfast.SaleClosed || queue.State == holdfast.QueueOver:
 		delete(g.tasks.waitingRooms.controllers, e.ID)
@@ -116,7 +124,8 @@ func (g *group) advanceQueue(
 	elapsed time.Duration,
 	admittingEvents int,
 ) command.Command {
-	rooms, queue := &g.tasks.waitingRooms, &e.Queue
+	rooms := &g.tasks.waitingRooms
+	queue := &e.Queue
 	inputs := admission.Inputs{
 		CalledTotal:    uint64(queue.CalledUpTo),
 		CalledRecently: int(e.CalledRecently),
@@ -140,7 +149,8 @@ func (g *group) advanceQueue(
 		}
 		latency := time.Duration(queue.HoldP90Ms) * time.Millisecond
 		controller = admission.Resume(inputs, admission.Handover{Rate: float64(queue.Target), HoldLatency: latency})
-		rooms.controllers[e.ID], elapsed = controller, 0
+		rooms.controllers[e.ID] = controller
+		elapsed = 0
 	}
 	count, limitedBy := controller.Step(inputs, elapsed)
 	if queue.Tail <= queue.CalledUpTo || queue.Paused {

@@ -56,7 +56,10 @@ func newCrowd(
 ) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
-	rules.Enabled, rules.OpensMs, rules.DrawMs, rules.SaleMs = true, at(opens), at(draws), at(sale)
+	rules.Enabled = true
+	rules.OpensMs = at(opens)
+	rules.DrawMs = at(draws)
+	rules.SaleMs = at(sale)
 	return c.crowdAt(eventspec.Spec{
 		Name: "one", Title: "one", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all", PriceMinor: 5000}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: places}}, Queue: rules,
@@ -84,7 +87,10 @@ func (c *crowd) sale() (s holdfast.SaleState) {
 			c.t.Context(),
 			c.shard,
 			true,
-			func(m *fsm.Machine) { e, _ := m.Event(c.event); s = e.Sale },
+			func(m *fsm.Machine) {
+				e, _ := m.Event(c.event)
+				s = e.Sale
+			},
 		)
 	}
 	return s
@@ -92,7 +98,8 @@ func (c *crowd) sale() (s holdfast.SaleState) {
 
 func (c *crowd) one(cmd command.Command) command.Result {
 	c.t.Helper()
-	cmd.Head().ID, cmd.Head().Event = c.id(c.shard), c.event
+	cmd.Head().ID = c.id(c.shard)
+	cmd.Head().Event = c.event
 	r, _ := c.do(c.shard, cmd)
 	return r[0]
 }
@@ -119,7 +126,8 @@ func (c *crowd) join(count int, codes ...holdfast.AccessCode) {
 	}
 	for i := range count {
 		p := &c.people[from+i]
-		p.number, p.path = r.QueueNumber+holdfast.QueueNumber(i), draw.Path(leaves, i)
+		p.number = r.QueueNumber + holdfast.QueueNumber(i)
+		p.path = draw.Path(leaves, i)
 	}
 }
 
@@ -145,12 +153,13 @@ func (c *crowd) live(seconds int) (v holdfast.Queue) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			if p.at = draw.Position(
+			p.at = draw.Position(
 				v.Seed,
 				v.DrawnEntries,
 				p.number,
 				p.key,
-			); p.shows && p.at < v.CalledUpTo &&
+			)
+			if p.shows && p.at < v.CalledUpTo &&
 				!time.Now().Before(p.next) {
 				c.act(p)
 			}
@@ -168,7 +177,8 @@ func (c *crowd) act(p *person) {
 	switch p.step {
 	case 0:
 		if r := c.one(&command.StartSession{Proof: p.proof()}); r.Outcome == holdfast.OK {
-			p.step, p.next = 1, time.Now().Add(browseTime)
+			p.step = 1
+			p.next = time.Now().Add(browseTime)
 		} else if r.Outcome != holdfast.SessionsFull {
 			c.t.Fatalf("the visitor at position %d, with %d called, got %s", p.at, r.CalledUpTo, r.Outcome)
 		}
@@ -182,9 +192,10 @@ func (c *crowd) act(p *person) {
 		case holdfast.OK:
 			// Sell by invoice, which skips the payment steps that this test does not cover.
 			p.step = 2
-			if r = c.one(
+			r = c.one(
 				&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount},
-			); r.Outcome != holdfast.OK {
+			)
+			if r.Outcome != holdfast.OK {
 				c.t.Fatal(r.Outcome)
 			}
 		case holdfast.NotEnough, holdfast.SoldOut:
@@ -355,7 +366,8 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 			)
 			return view
 		}
-		session, place1 := place(inside), place(waiting)
+		session := place(inside)
+		place1 := place(waiting)
 		c.killAll()
 		time.Sleep(time.Minute) // the outage must not shorten the visitors' sessions
 		c.openAll()
@@ -366,12 +378,13 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		if now := place(waiting); now.Position != place1.Position || now.Number != place1.Number {
 			t.Errorf("the queue entry was %+v and is %+v", place1, now)
 		}
-		if r := cr.one(
+		r := cr.one(
 			&command.Hold{
 				Buyer:      inside.buyer(),
 				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
 			},
-		); r.Outcome != holdfast.OK {
+		)
+		if r.Outcome != holdfast.OK {
 			t.Errorf("a hold with a session: %s", r.Outcome)
 		}
 		inside.step = 2
@@ -384,7 +397,8 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 			t.Errorf("a hold without a session: %s", r.Outcome)
 		}
 		from := len(cr.called)
-		if cr.live(10); cr.called[len(cr.called)-1].served <= cr.called[from-1].served {
+		cr.live(10)
+		if cr.called[len(cr.called)-1].served <= cr.called[from-1].served {
 			t.Error("no visitor was called after the restart")
 		}
 		cr.checkReplicas(cr.shard)

@@ -35,7 +35,9 @@ type followerHeartbeats struct {
 // confirmLeadership reports whether this node, which won the election of term, was still the only leader at some time
 // after the call. False means that it is not known: a majority did not accept a heartbeat within Timing.Lease.
 func (g *group) confirmLeadership(ctx context.Context, term uint64) bool {
-	h, followers, needed := &g.heartbeats, []*followerHeartbeats(nil), 0
+	h := &g.heartbeats
+	followers := []*followerHeartbeats(nil)
+	needed := 0
 	servers := g.servers()
 	h.mu.Lock()
 	if h.closed || term < h.term {
@@ -43,15 +45,18 @@ func (g *group) confirmLeadership(ctx context.Context, term uint64) bool {
 		return false
 	}
 	if h.term < term { // this also forgets former members
-		h.term, h.followers = term, map[raft.ServerID]*followerHeartbeats{}
+		h.term = term
+		h.followers = map[raft.ServerID]*followerHeartbeats{}
 	}
 	h.reads++
-	read, voters := h.reads, 0
+	read := h.reads
+	voters := 0
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
-		if voters++; string(s.ID) == g.nodeID {
+		voters++
+		if string(s.ID) == g.nodeID {
 			needed--
 			continue
 		}
@@ -107,7 +112,8 @@ func (h *heartbeats) count(followers []*followerHeartbeats, read uint64) (accept
 
 // sendHeartbeats sends one heartbeat after another to a follower, until one fails or no new read has arrived.
 func (g *group) sendHeartbeats(to raft.Server, f *followerHeartbeats, term uint64) {
-	h, self := &g.heartbeats, raft.ServerID(g.nodeID)
+	h := &g.heartbeats
+	self := raft.ServerID(g.nodeID)
 	request := raft.AppendEntriesRequest{Term: term, RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
 		ID: []byte(self), Addr: g.transport.EncodePeer(self, g.transport.LocalAddr())}}
 	for more := true; more; h.answered.notify() {

@@ -52,7 +52,10 @@ func TestAReadWithoutAnEntryPromisesNoMoreTimeThanIsLeft(t *testing.T) {
 				Elapsed: elapsed,
 			}
 			_, _ = leader.Read(ctx, shard, false, func(m *fsm.Machine) {
-				_ = m.Answer(call, func(a any) error { left = a.(*query.HoldAnswer).Hold.Remaining; return nil })
+				_ = m.Answer(call, func(a any) error {
+					left = a.(*query.HoldAnswer).Hold.Remaining
+					return nil
+				})
 			})
 			if left > want || left < want-20*time.Millisecond {
 				t.Fatalf("%v are left, but the read says %v", want, left)

@@ -58,7 +58,10 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 		}
 	}
 	return shards, n.storage.UpdateIdentity(
-		func(id *storage.Identity) { id.RestoreEpoch, id.Founders = n.restoreEpoch, nil },
+		func(id *storage.Identity) {
+			id.RestoreEpoch = n.restoreEpoch
+			id.Founders = nil
+		},
 	)
 }
 

@@ -158,7 +158,10 @@ func TestGroupRestartLosesNothing(t *testing.T) {
 // sim, seed 389), such a restart once caused a false report that the replicas had no common state.
 func TestDigestFailsWhenTheGroupRestarts(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		const shard, never = 1, 1 << 40
+		const (
+			shard = 1
+			never = 1 << 40
+		)
 		member := c.Nodes[c.awaitLeader(shard)]
 		told := make(chan error, 1)
 		go func() {
@@ -287,7 +290,10 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 			t.Error("two different snapshots caused a restart of the group")
 		}
 		c.Nodes[i].Restored(shard, 6)
-		c.await("the group is restarted", func() bool { g := c.Nodes[i].GroupOf(shard); return g != nil && g != was })
+		c.await("the group is restarted", func() bool {
+			g := c.Nodes[i].GroupOf(shard)
+			return g != nil && g != was
+		})
 		c.awaitReady()
 		c.do(shard, c.hold(shard, event, 1, 5))
 		c.checkReplicas(shard)
@@ -299,7 +305,8 @@ func TestRepeatedSnapshotInstallRestartsTheGroup(t *testing.T) {
 func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		event, shard := c.event("one", 10_000, eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: 10_000})
-		stop, done := make(chan struct{}), make(chan struct{})
+		stop := make(chan struct{})
+		done := make(chan struct{})
 		var claims, refused int
 		var longest time.Duration
 		var nodes sync.Mutex // guards c.Nodes
@@ -318,11 +325,13 @@ func TestRollingRestartAnswersEveryRequest(t *testing.T) {
 					nodes.Unlock()
 					continue
 				}
-				n, hold := c.Nodes[i], c.hold(shard, event, 1, seat)
+				n := c.Nodes[i]
+				hold := c.hold(shard, event, 1, seat)
 				nodes.Unlock()
 				switch r := submit(n, shard, hold); holdfast.KindOf(r.Err) {
 				case 0:
-					longest, last = max(longest, time.Since(last)), time.Now()
+					longest = max(longest, time.Since(last))
+					last = time.Now()
 					claims++
 					seat++
 				case holdfast.NotLeader, holdfast.Unavailable:

@@ -86,7 +86,9 @@ func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) 
 		}
 	}
 	return n.storage.UpdateIdentity(func(id *storage.Identity) {
-		id.Cluster, id.RestoreEpoch, id.ClusterVersion = backup.Cluster, n.restoreEpoch, n.clusterVersion.Get()
+		id.Cluster = backup.Cluster
+		id.RestoreEpoch = n.restoreEpoch
+		id.ClusterVersion = n.clusterVersion.Get()
 	})
 }
 

@@ -126,7 +126,8 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 // createComponents creates the parts of the Raft group that propose commands, apply them, and stream the resulting
 // changes. The last two arguments determine when snapshots are taken.
 func (g *group) createComponents(limits entryLimits, kind machineKind, snapshotDelayPercent, snapshotEntries int) {
-	g.feed, g.cold = newChangeFeed(), newColdTasks(g.stores.Cold)
+	g.feed = newChangeFeed()
+	g.cold = newColdTasks(g.stores.Cold)
 	g.proposer = newProposer(g.shard, limits, g.timing.Tick, g.clock, g.leaderAddress)
 	g.proposer.clusterVersion = g.clusterVersion
 	g.applier = &applier{
@@ -191,12 +192,15 @@ func (g *group) start() (err error) {
 func (g *group) raftConfig() *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(g.nodeID)
-	c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout, g.timing.ElectionTimeout
-	c.LeaderLeaseTimeout, c.CommitTimeout = g.timing.Lease, g.timing.Commit
+	c.HeartbeatTimeout = g.timing.HeartbeatTimeout
+	c.ElectionTimeout = g.timing.ElectionTimeout
+	c.LeaderLeaseTimeout = g.timing.Lease
+	c.CommitTimeout = g.timing.Commit
 	c.MaxAppendEntries = maxAppendEntries
 	c.ShutdownOnRemove = false // the group shuts Raft down itself
 	// These large values disable the library's automatic snapshots. snapshotSchedule decides when to take one.
-	c.SnapshotInterval, c.SnapshotThreshold = 24*time.Hour, 1<<62
+	c.SnapshotInterval = 24 * time.Hour
+	c.SnapshotThreshold = 1 << 62
 	c.TrailingLogs = trailingEntriesMax
 	c.NotifyCh = g.leadershipChanges
 	c.Logger = raftlog.New(g.log.With("shard", uint32(g.shard)))
@@ -262,7 +266,8 @@ func (g *group) leaderSilence() time.Duration {
 func (g *group) triggerElectionCheck() {
 	for _, extra := range []time.Duration{time.Millisecond, 0} {
 		err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
-			c.HeartbeatTimeout, c.ElectionTimeout = g.timing.HeartbeatTimeout+extra, g.timing.ElectionTimeout+extra
+			c.HeartbeatTimeout = g.timing.HeartbeatTimeout + extra
+			c.ElectionTimeout = g.timing.ElectionTimeout + extra
 		})
 		if err != nil {
 			g.log.Error(

@@ -83,7 +83,10 @@ func (a *applier) Restore(from io.ReadCloser) error {
 		return err
 	}
 	// Read these values now, before other goroutines can access the machine.
-	index, machineHasTimers, nextScheduledMs, dedupUsage := m.Index(), m.HasTimers(), m.NextScheduledMs(), m.dedupUsage()
+	index := m.Index()
+	machineHasTimers := m.HasTimers()
+	nextScheduledMs := m.NextScheduledMs()
+	dedupUsage := m.dedupUsage()
 	// If the snapshot is ahead of the archive, this node will never receive the log entries between the two. Write a
 	// checkpoint, a copy of the whole state, from which the archive can continue.
 	if index > a.archive.Last() {
@@ -96,7 +99,8 @@ func (a *applier) Restore(from io.ReadCloser) error {
 	adoptVersion(a.proposer.clusterVersion, m)
 	newest := a.newestSnapshot()
 	a.mu.Lock()
-	a.machine, a.term = m, newest.Term
+	a.machine = m
+	a.term = newest.Term
 	a.mu.Unlock()
 	a.feed.reset()
 	a.cold.wake()
@@ -156,9 +160,10 @@ func (g *group) takeSnapshots(ctx context.Context) {
 func (g *group) takeSnapshot() error {
 	g.snapshotting.Store(true)
 	defer g.snapshotting.Store(false)
-	if err := g.reloadRaftConfig(
+	err := g.reloadRaftConfig(
 		func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries() },
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	return g.raft.Snapshot().Error()
@@ -177,5 +182,6 @@ func (g *group) snapshotInstalled(index uint64) {
 	if g.lastInstalled.index == index && now-g.lastInstalled.at < reinstallWindow {
 		g.requestRestart(fmt.Sprintf("the snapshot at entry %d was installed twice", index))
 	}
-	g.lastInstalled.index, g.lastInstalled.at = index, now
+	g.lastInstalled.index = index
+	g.lastInstalled.at = now
 }

@@ -75,7 +75,8 @@ func (s *snapshotSchedule) sinceSnapshot() entryCounts {
 // isDue reports whether a snapshot is due. For the first snapshot, the thresholds are raised by delayPercent, so that
 // the replicas take their snapshots at different times.
 func (s *snapshotSchedule) isDue() bool {
-	since, bytesMax := s.sinceSnapshot(), max(int64(snapshotBytesMin), s.snapshotBytes)
+	since := s.sinceSnapshot()
+	bytesMax := max(int64(snapshotBytesMin), s.snapshotBytes)
 	bytesMax += bytesMax * int64(s.delayPercent) / 100
 	percent := uint64(100 + s.delayPercent)
 	return since.bytes >= bytesMax || since.commands >= snapshotCommandsMax*percent/100 ||
@@ -116,7 +117,10 @@ func (s *snapshotSchedule) snapshotWritten(index uint64, bytes int64, covered en
 	if covered.entries < s.inSnapshot.entries {
 		return // a newer snapshot from the leader was installed in the meantime
 	}
-	s.inSnapshot, s.snapshotBytes, s.snapshotIndex, s.delayPercent = covered, bytes, index, 0
+	s.inSnapshot = covered
+	s.snapshotBytes = bytes
+	s.snapshotIndex = index
+	s.delayPercent = 0
 	if !s.isDue() {
 		select {
 		case <-s.due: // discard a pending signal, because no snapshot is due any more

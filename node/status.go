@@ -93,7 +93,8 @@ func (n *Node) Ready() bool {
 			return false
 		}
 		_, leader := g.raft.LeaderWithID()
-		leads, lastContact := g.proposer.isServing(), g.sinceLeaderContact()
+		leads := g.proposer.isServing()
+		lastContact := g.sinceLeaderContact()
 		if !leads &&
 			(leader == "" || string(leader) == g.nodeID || lastContact < 0 || lastContact > 4*n.cfg.Timing.HeartbeatTimeout) {
 			return false
@@ -251,9 +252,11 @@ func (g *group) status() ShardStatus {
 		}
 	})
 	if err != nil {
-		s.Role, s.HaltReason = "halted", err.Error()
+		s.Role = "halted"
+		s.HaltReason = err.Error()
 	}
-	s.AppliedIndex, s.Clock = at.Index, at.Clock
+	s.AppliedIndex = at.Index
+	s.Clock = at.Clock
 	for _, server := range g.servers() {
 		if server.Suffrage == raft.Voter {
 			s.Voters = append(s.Voters, string(server.ID))
@@ -264,10 +267,12 @@ func (g *group) status() ShardStatus {
 			s.Learners = append(s.Learners, string(server.ID))
 		}
 	}
-	s.QueuedCommands, s.Snapshotting = g.proposer.queuedCommands(), g.snapshotting.Load()
+	s.QueuedCommands = g.proposer.queuedCommands()
+	s.Snapshotting = g.snapshotting.Load()
 	g.applier.snapshotSchedule.fillStatus(&s)
 	counts := g.tally.Counts()
-	s.Answered, s.Refused = counts.CommitMicros.Count, counts.Refused
+	s.Answered = counts.CommitMicros.Count
+	s.Refused = counts.Refused
 	s.CommitTime = time.Duration(counts.CommitMicros.Sum) * time.Microsecond
 	return s
 }
@@ -275,7 +280,9 @@ func (g *group) status() ShardStatus {
 func (schedule *snapshotSchedule) fillStatus(s *ShardStatus) {
 	schedule.mu.Lock()
 	defer schedule.mu.Unlock()
-	s.Entries, s.Commands, s.SnapshotIndex = schedule.total.entries, schedule.total.commands, schedule.snapshotIndex
+	s.Entries = schedule.total.entries
+	s.Commands = schedule.total.commands
+	s.SnapshotIndex = schedule.snapshotIndex
 }
 
 // lastAppend returns the duration of the latest append to any shard's log. All logs are on the same disk.

@@ -128,7 +128,8 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 	}
 	_, err = n.Read(t.Context(), 1, false, func(m *fsm.Machine) {
 		event, _ := m.Event(1)
-		held, sold := event.Total.Held, event.Total.Sold
+		held := event.Total.Held
+		sold := event.Total.Sold
 		if event.Spec.Name != "stored" || held != 3 || sold != 3 {
 			t.Errorf("the event is %+v", event)
 		}
@@ -172,7 +173,8 @@ func writeMember(t *testing.T, file string) {
 	event, shard := c.event("stored", 100, eventspec.HoldRules{ManyOpenHolds: true})
 	ok := func(cmd command.Command) { c.expect(holdfast.OK, shard, cmd) }
 	header := func() command.Header { return c.header(shard, event) }
-	paid, invoiced := c.hold(shard, event, 1, 0, 1), c.hold(shard, event, 2, 2)
+	paid := c.hold(shard, event, 1, 0, 1)
+	invoiced := c.hold(shard, event, 2, 2)
 	price := holdfast.Money{AmountMinor: 10000, Currency: "eur"}
 	ok(paid)
 	id := holdfast.HoldID(paid.ID)

@@ -73,7 +73,8 @@ func (g *group) checkBatch(b *Batch) error {
 		// If another member can lead, trigger a leadership transfer and tell the caller to retry soon.
 		if len(g.healthyVoters()) > 0 {
 			g.notifyLeaderTasks()
-			refused.Kind, refused.RetryAfter = holdfast.Unavailable, retryAfterElection
+			refused.Kind = holdfast.Unavailable
+			refused.RetryAfter = retryAfterElection
 			refused.Message = "the leader is short of disk space, and leadership is moving; nothing was attempted"
 		}
 		return refused
@@ -92,16 +93,18 @@ func (g *group) withholdNewCommands(b *Batch) error {
 		return err
 	}
 	done := b.Done
-	b.Commands, b.Done = allowed, func(r Reply) {
+	b.Commands = allowed
+	b.Done = func(r Reply) {
 		if r.Err == nil {
 			var err error
 			// The answer UpgradePending promises that a command was not executed. That is no longer certain if the
 			// upgrade has been finalized in the meantime: the command could be a retry of one that a previous leader
 			// has executed. In that case, report an unknown outcome.
-			if r.Results, err = upgrade.MarkUpgradePending(
+			r.Results, err = upgrade.MarkUpgradePending(
 				r.Results,
 				withheld,
-			); err != nil ||
+			)
+			if err != nil ||
 				g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,
 					Message: "the cluster version changed during the request; repeat the request with the same ids"}}

@@ -42,7 +42,8 @@ func newTracer(dir string, overlook func(string, bool) bool) *tracer {
 func (tr *tracer) kill() {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
-	if tr.killed = true; tr.pid != 0 {
+	tr.killed = true
+	if tr.pid != 0 {
 		syscall.Kill(tr.pid, syscall.SIGKILL)
 	}
 }
@@ -74,7 +75,8 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 		return err
 	}
 	tr.mu.Lock()
-	if tr.pid = cmd.Process.Pid; tr.killed {
+	tr.pid = cmd.Process.Pid
+	if tr.killed {
 		syscall.Kill(tr.pid, syscall.SIGKILL)
 	}
 	tr.mu.Unlock()
@@ -180,7 +182,8 @@ func (tr *tracer) begins(path string) (done func(), err error) {
 	if tr.ignore != nil && tr.ignore(path, st.IsDir()) {
 		return count, nil
 	}
-	at, img := inodeOf(st), image{}
+	at := inodeOf(st)
+	img := image{}
 	if st.IsDir() {
 		img.names, err = tr.list(path)
 	} else {
@@ -201,7 +204,10 @@ func (tr *tracer) begins(path string) (done func(), err error) {
 // readToLastHole reads a sparse file up to the end of its data, and skips the unwritten space (the hole) after it. This
 // matters for bbolt, whose files are much larger than their data.
 func readToLastHole(path string) ([]byte, error) {
-	const seekData, seekHole = 3, 4
+	const (
+		seekData = 3
+		seekHole = 4
+	)
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err

@@ -71,7 +71,8 @@ func (n *Node) Campaign(shard holdfast.ShardID) error {
 	}
 	// Raft has no method for this, but it obeys the message with which a leader hands over.
 	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
-	self, address := raft.ServerID(g.nodeID), raft.ServerAddress(n.cfg.RaftAddress)
+	self := raft.ServerID(g.nodeID)
+	address := raft.ServerAddress(n.cfg.RaftAddress)
 	return g.transport.TimeoutNow(self, address, request, &raft.TimeoutNowResponse{})
 }
 
@@ -165,10 +166,11 @@ func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Serve
 		return err
 	}
 	for _, server := range candidates {
-		if err = g.awaitFuture(
+		err = g.awaitFuture(
 			ctx,
 			g.raft.LeadershipTransferToServer(server.ID, server.Address),
-		); err == nil ||
+		)
+		if err == nil ||
 			g.raft.State() != raft.Leader {
 			return nil
 		}
@@ -252,13 +254,16 @@ func (g *group) transferIfUnhealthy(ctx context.Context, now time.Duration) {
 	if g.raft.State() != raft.Leader || tasks.lastTransferAt != 0 && now-tasks.lastTransferAt < g.timing.PeerPoll {
 		return
 	}
-	others, why := g.fasterVoters(), "this node's disk is slow"
+	others := g.fasterVoters()
+	why := "this node's disk is slow"
 	level := slog.LevelWarn
 	switch {
 	case g.storage.DiskLow():
-		others, why = g.healthyVoters(), "this node is short of disk space"
+		others = g.healthyVoters()
+		why = "this node is short of disk space"
 	case g.peers.Self().Draining:
-		others, why = g.healthyVoters(), "an operator drains this node"
+		others = g.healthyVoters()
+		why = "an operator drains this node"
 		level = slog.LevelInfo
 	}
 	if len(others) == 0 {
@@ -280,7 +285,8 @@ func (g *group) preferredLeader() (s raft.Server, ok bool) {
 		return s, false
 	}
 	slices.SortFunc(voters, func(a, b raft.Server) int { return strings.Compare(string(a.ID), string(b.ID)) })
-	votersInZone, rankInZone := map[string]int{}, map[raft.ServerID]int{}
+	votersInZone := map[string]int{}
+	rankInZone := map[raft.ServerID]int{}
 	for _, v := range voters {
 		peer, known := g.peers.ByID(v.ID)
 		if !known && g.peers.Self().Zone != "" {

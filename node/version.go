@@ -58,9 +58,10 @@ func (n *Node) saveVersion(v uint8) error {
 	if v <= max(n.storage.Identity().ClusterVersion, upgrade.Previous) {
 		return nil
 	}
-	if err := n.storage.UpdateIdentity(
+	err := n.storage.UpdateIdentity(
 		func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) },
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	n.clusterVersion.Raise(v)

@@ -27,7 +27,8 @@ func TestStartedWaitsForCatchingUpButNotForALeader(t *testing.T) {
 			t.Error("not started without a leader")
 		}
 		c.Kill(0)
-		if c.open(0); c.Nodes[0].Started() {
+		c.open(0)
+		if c.Nodes[0].Started() {
 			t.Error("started before it could catch up")
 		}
 		c.await("a single member has started", c.Nodes[0].Started)

@@ -69,7 +69,8 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 	}
 	w.revision = fromRevision - 1
 	for deadline := time.Now().Add(replicaCatchUpTimeout); ; {
-		behind, found := false, false
+		behind := false
+		found := false
 		w.next = w.group.feed.head() // first, so that no change is missed; catchUp skips those that the state has
 		_, err := w.group.withEvent(ctx, w.event, (*applier).withMachine, func(m machine) {
 			sales, ok := m.(salesMachine)
@@ -78,8 +79,11 @@ func (w *watcher) start(ctx context.Context, fromRevision holdfast.Revision) err
 			}
 			var e view.Event
 			if e, found = sales.Event(w.event); found {
-				behind, w.sale, w.queue = e.Revision < w.revision, e.Sale, w.queueView(sales)
-				if w.minRevision = e.Revision; w.minRevision > w.revision {
+				behind = e.Revision < w.revision
+				w.sale = e.Sale
+				w.queue = w.queueView(sales)
+				w.minRevision = e.Revision
+				if w.minRevision > w.revision {
 					// The client has missed some changes. Start at the oldest stored change; catchUp skips those that
 					// the client already has.
 					w.next = w.group.feed.oldest()
@@ -144,7 +148,9 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			}
 			var e view.Event
 			if e, found = sales.Event(w.event); found && e.Revision >= w.revision {
-				state, w.sale, w.queue = sales.StateView(), e.Sale, w.queueView(sales)
+				state = sales.StateView()
+				w.sale = e.Sale
+				w.queue = w.queueView(sales)
 			}
 		})
 		switch {
@@ -175,9 +181,11 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 
 // catchUp sends all new changes. It returns a channel that is closed when more changes arrive.
 func (w *watcher) catchUp(ctx context.Context) (changed <-chan struct{}, err error) {
-	w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
+	w.message.Seats = w.message.Seats[:0]
+	w.message.SeatStates = w.message.SeatStates[:0]
 	clear(w.indexInMessage)
-	gapFree, sentRevision := true, w.revision
+	gapFree := true
+	sentRevision := w.revision
 	for n := -1; n != 0; w.next += uint64(n) {
 		var ok bool
 		if n, changed, ok, err = w.group.feed.since(w.next, w.readBuffer[:]); err != nil {
@@ -206,7 +214,8 @@ func (w *watcher) addChange(change *fsm.Change) bool {
 		return true
 	}
 	follows := change.Revision == w.revision+1
-	w.revision, w.sale = change.Revision, change.Sale
+	w.revision = change.Revision
+	w.sale = change.Sale
 	if change.Seat != fsm.NoSeat {
 		w.setSeat(change.Seat, change.State)
 	}
@@ -224,7 +233,8 @@ func (w *watcher) setSeat(seat holdfast.SeatIndex, state holdfast.SeatState) {
 		w.indexInMessage = map[holdfast.SeatIndex]int{}
 	}
 	w.indexInMessage[seat] = len(c.Seats)
-	c.Seats, c.SeatStates = append(c.Seats, seat), append(c.SeatStates, state)
+	c.Seats = append(c.Seats, seat)
+	c.SeatStates = append(c.SeatStates, state)
 }
 
 // sendChanges sends the collected changes with the replica's log position. A message without changes is a heartbeat.
@@ -254,13 +264,15 @@ func (w *watcher) queueView(m salesMachine) *holdfast.QueueSummary {
 
 // wait waits for the next change, but at least for watchInterval. If none arrives in time, it sends a heartbeat.
 func (w *watcher) wait(ctx context.Context, changed <-chan struct{}) error {
-	began, heartbeat := time.Now(), time.NewTimer(watchHeartbeat)
+	began := time.Now()
+	heartbeat := time.NewTimer(watchHeartbeat)
 	defer heartbeat.Stop()
 	select {
 	case <-changed:
 		return sleep(ctx, watchInterval-time.Since(began), nil)
 	case <-heartbeat.C:
-		w.message.Seats, w.message.SeatStates = w.message.Seats[:0], w.message.SeatStates[:0]
+		w.message.Seats = w.message.Seats[:0]
+		w.message.SeatStates = w.message.SeatStates[:0]
 		return w.sendChanges()
 	case <-ctx.Done():
 		return ctx.Err()

@@ -72,7 +72,8 @@ func (e *watchedEvent) change(times int) {
 		states := slices.Clone(e.states[len(e.states)-1])
 		seat := holdfast.SeatIndex(len(e.states) * 7 % len(states))
 		held := e.holds[seat]
-		if states[seat] = holdfast.Held; held != nil {
+		states[seat] = holdfast.Held
+		if held != nil {
 			states[seat] = holdfast.Free
 		}
 		e.states = append(e.states, states) // record the state before any watcher can see the change
@@ -104,7 +105,8 @@ func (e *watchedEvent) at(revision holdfast.Revision) []holdfast.SeatState {
 // clientOf starts a gRPC server for one node and returns a client that can reach only that node.
 func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	c.t.Helper()
-	pipe, address := bufconn.Listen(1<<20), testcluster.Name(i)+":8000"
+	pipe := bufconn.Listen(1 << 20)
+	address := testcluster.Name(i) + ":8000"
 	server, err := rpc.New(rpc.Config{Node: c.Nodes[i], Listener: pipe})
 	must(c.t, err)
 	go func() { _ = server.Serve() }()
@@ -174,7 +176,8 @@ func TestAWatcherSeesEverySeatAfterASnapshot(t *testing.T) {
 		cl, stop := c.clientOf(follower)
 		defer stop()
 		ctx, cancel := context.WithCancel(t.Context())
-		watched, seen := make(chan *seatMap), make(chan holdfast.Revision, 10_000)
+		watched := make(chan *seatMap)
+		seen := make(chan holdfast.Revision, 10_000)
 		go func() {
 			m := &seatMap{event: e}
 			defer func() { watched <- m }()

@@ -147,11 +147,12 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 				if !known {
 					t.Errorf("%s has no row in package permission", method)
 				}
-				if got := call(
+				got := call(
 					t.Context(),
 					conn,
 					method,
-				); (got != codes.PermissionDenied) != slices.Contains(
+				)
+				if (got != codes.PermissionDenied) != slices.Contains(
 					roles,
 					string(role),
 				) {
@@ -181,7 +182,8 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 // refunds or read buyers' names.
 func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, ctx := guard(t, s), t.Context()
+		g := guard(t, s)
+		ctx := t.Context()
 		as := func(role identity.Role) *client.Client {
 			creds := g.identity(g.authority, role).ClientCredentials()
 			c, err := client.New(
@@ -193,7 +195,8 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 			t.Cleanup(func() { c.Close() })
 			return c
 		}
-		operator, edge := as(identity.Operator), as(identity.Edge)
+		operator := as(identity.Operator)
+		edge := as(identity.Edge)
 		event := s.onSale(operator, concert(10))
 		h, err := edge.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
 		if err != nil {
@@ -234,7 +237,10 @@ func TestLateUserTokenIsAskedForAgain(t *testing.T) {
 			first func(context.Context) error
 			want  error
 		}{
-			{func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, holdfast.NotFound},
+			{func(ctx context.Context) error {
+				<-ctx.Done()
+				return ctx.Err()
+			}, holdfast.NotFound},
 			{func(context.Context) error { return &holdfast.Error{Kind: holdfast.Unavailable} }, holdfast.NotFound},
 			{func(context.Context) error { return errors.New("the session has expired") }, holdfast.Denied},
 		} {
@@ -259,7 +265,8 @@ func TestLateUserTokenIsAskedForAgain(t *testing.T) {
 // A staff user acts with a signed token, which allows only what the user's role permits in their own organization.
 func TestUserTokens(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, ctx := guard(t, s), t.Context()
+		g := guard(t, s)
+		ctx := t.Context()
 		frontend := g.identity(g.authority, identity.Settlement)
 		as := func(signer *identity.Identity, u holdfast.User) *client.Client {
 			must(t, conn.Of(g.operator).SubmitToDirectory(ctx, &command.PutUser{User: u}))
@@ -297,8 +304,14 @@ func TestUserTokens(t *testing.T) {
 			"the owner opens the sale": func() error {
 				return conn.Of(anna).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SaleOpen})
 			},
-			"a viewer reads":        func() error { _, err := viewer.Event(ctx, event.EventRef); return err },
-			"the owner reads users": func() error { _, err := conn.AskDirectory(ctx, anna, query.Users, query.UsersRequest{}); return err },
+			"a viewer reads": func() error {
+				_, err := viewer.Event(ctx, event.EventRef)
+				return err
+			},
+			"the owner reads users": func() error {
+				_, err := conn.AskDirectory(ctx, anna, query.Users, query.UsersRequest{})
+				return err
+			},
 		}
 		for what, try := range allowed {
 			if err := try(); err != nil {
@@ -320,15 +333,27 @@ func TestUserTokens(t *testing.T) {
 			"a viewer opens a sale": func() error {
 				return conn.Of(viewer).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
 			},
-			"a viewer reads the audit log":      func() error { return firstError(operation.ReadAudit(ctx, viewer, event.EventRef)) },
-			"another organization reads":        func() error { _, err := other.Event(ctx, event.EventRef); return err },
+			"a viewer reads the audit log": func() error { return firstError(operation.ReadAudit(ctx, viewer, event.EventRef)) },
+			"another organization reads": func() error {
+				_, err := other.Event(ctx, event.EventRef)
+				return err
+			},
 			"another organization reads orders": func() error { return firstError(other.Orders(ctx, event.EventRef)) },
 			"another organization pauses": func() error {
 				return conn.Of(other).Send(ctx, event.EventRef, &command.SetSale{State: holdfast.SalePaused})
 			},
-			"an event for another organization":     func() error { _, err := eventplan.Put(ctx, other, hall("acme")); return err },
-			"an unsigned token":                     func() error { _, err := unsigned.Event(ctx, event.EventRef); return err },
-			"a token signed with another authority": func() error { _, err := forged.Event(ctx, event.EventRef); return err },
+			"an event for another organization": func() error {
+				_, err := eventplan.Put(ctx, other, hall("acme"))
+				return err
+			},
+			"an unsigned token": func() error {
+				_, err := unsigned.Event(ctx, event.EventRef)
+				return err
+			},
+			"a token signed with another authority": func() error {
+				_, err := forged.Event(ctx, event.EventRef)
+				return err
+			},
 		}
 		for what, try := range refused {
 			if err := try(); !errors.Is(err, holdfast.Denied) {

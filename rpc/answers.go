@@ -59,7 +59,8 @@ func (r *reading) events(c *query.Call, _ query.None) (events []holdfast.EventSu
 		_, _ = r.node.Read(r.ctx, shard, true, func(m *fsm.Machine) {
 			for _, i := range indexes {
 				title, published := m.Listing(events[i].ID)
-				events[i].Title, events[i].Published = cmp.Or(title, events[i].Title), published
+				events[i].Title = cmp.Or(title, events[i].Title)
+				events[i].Published = published
 				if cold := m.Cold(events[i].ID); cold != nil {
 					events[i].OffloadedAt = holdfast.WallTime(cold.OffloadedMs)
 				} else if spec := m.Spec(events[i].ID); spec != nil {
@@ -137,7 +138,8 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	if err != nil {
 		return s, err
 	}
-	minute, day := int64(-1), ""
+	minute := int64(-1)
+	day := ""
 	// pacer.Step sleeps now and then, so that this long computation leaves CPU time for ticket sales. It stops sleeping
 	// after 5 s, because the client times out after 10 s.
 	pacer := pace.Pacer{Limit: 5 * time.Second}
@@ -145,11 +147,13 @@ func (r *reading) sales(c *query.Call, _ query.None) (s view.Sales, err error) {
 	tally := state.Sales(c.Event, layout, func(ms int64) string {
 		pacer.Step()
 		if ms/60_000 != minute {
-			minute, day = ms/60_000, timezone.In(ms, s.Event.Spec.TimeZone.Name).Format(time.DateOnly)
+			minute = ms / 60_000
+			day = timezone.In(ms, s.Event.Spec.TimeZone.Name).Format(time.DateOnly)
 		}
 		return day
 	})
-	s.Figures, s.Seats = tally.Figures, tally.Seats
+	s.Figures = tally.Figures
+	s.Seats = tally.Seats
 	return s, nil
 }
 
@@ -188,11 +192,12 @@ func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.
 
 func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.AuditPage) error) (err error) {
 	var records []*auditlog.Record
-	if r.at, err = r.node.ReadDirectory(
+	r.at, err = r.node.ReadDirectory(
 		r.ctx,
 		c.Stale,
 		func(m *directory.Machine) { records = m.Audit() },
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	ofOthers := func(record *auditlog.Record) bool { return !c.MaySee(record.Organization) }

@@ -113,7 +113,10 @@ func (s *Server) endWithAccess(ctx context.Context, user holdfast.User) (_ conte
 			}
 		}
 	})
-	return ctx, func() { cancel(nil); checking.Wait() }
+	return ctx, func() {
+		cancel(nil)
+		checking.Wait()
+	}
 }
 
 // organizationOf looks up the organization that owns an event. The owner never changes, so a stale read is safe. Only
@@ -122,11 +125,12 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	var assignment directory.Assignment
 	found := false
 	for _, stale := range []bool{true, false} {
-		if _, err := s.node.ReadDirectory(
+		_, err := s.node.ReadDirectory(
 			ctx,
 			stale,
 			func(m *directory.Machine) { assignment, found = m.ByID(event) },
-		); err != nil {
+		)
+		if err != nil {
 			return "", err
 		}
 		if found {

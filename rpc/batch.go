@@ -25,8 +25,10 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 	if summary.Count, err = d.CheckBatch(b.GetCommands()); err != nil {
 		return summary, err
 	}
-	summary.AllPriority, summary.AllFromBuyers = true, true
-	putEvent, assignEvent := command.KindFor[command.PutEvent](), command.KindFor[command.AssignEvent]()
+	summary.AllPriority = true
+	summary.AllFromBuyers = true
+	putEvent := command.KindFor[command.PutEvent]()
+	assignEvent := command.KindFor[command.AssignEvent]()
 	mailOrder := command.KindFor[command.MailOrder]()
 	for rest := b.GetCommands(); len(rest) > 0; {
 		var cmd []byte

@@ -187,7 +187,8 @@ func (s *clusterService) Backup(req *api.BackupRequest, stream grpc.ServerStream
 
 // CopyLog streams the entries of a shard that this member has applied.
 func (s *clusterService) CopyLog(req *api.CopyLogRequest, stream grpc.ServerStreamingServer[api.CopiedLog]) error {
-	shard, epoch := holdfast.ShardID(req.GetShard()), holdfast.RestoreEpoch(req.GetRestoreEpoch())
+	shard := holdfast.ShardID(req.GetShard())
+	epoch := holdfast.RestoreEpoch(req.GetRestoreEpoch())
 	return s.node.CopyLog(shard, epoch, req.GetAfter(), func(r archive.Record) error {
 		for part := range slices.Chunk(r.Entry, backupPartBytes) {
 			if err := stream.Send(&api.CopiedLog{Index: r.Index, Term: r.Term, Data: part}); err != nil {

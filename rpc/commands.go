@@ -60,7 +60,8 @@ func (c *claims) submitToNode(
 		return err
 	}
 	// The audit log records a change of an order's address even if the buyer makes it.
-	author, omitAuthor := permission.LocalAuthor, summary.AllFromBuyers && !summary.AnyNewAddress
+	author := permission.LocalAuthor
+	omitAuthor := summary.AllFromBuyers && !summary.AnyNewAddress
 	caller, authenticated := callerOf(ctx)
 	if authenticated {
 		if caller.User.Role != holdfast.NoRole { // a stream outlasts the check at its start
@@ -90,7 +91,10 @@ func (c *claims) submitToNode(
 			return err
 		}
 		reply := done
-		done = func(r node.Reply) { release(); reply(r) }
+		done = func(r node.Reply) {
+			release()
+			reply(r)
+		}
 	}
 	if omitAuthor {
 		author = ""
@@ -100,7 +104,8 @@ func (c *claims) submitToNode(
 		wait = min(time.Duration(ms)*time.Millisecond, callDurationMax)
 	}
 	if c.tracer != nil && len(batch.GetTraces()) > 0 {
-		reply, received := done, time.Now()
+		reply := done
+		received := time.Now()
 		done = func(r node.Reply) {
 			c.tracer.Committed(
 				batch.GetTraces(),
@@ -139,7 +144,8 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 		receiveErr: make(chan error, 1),
 	}
 	go func() { s.receiveErr <- s.receive() }()
-	received, closing := s.receiveErr, c.closing.Done()
+	received := s.receiveErr
+	closing := c.closing.Done()
 	var streamErr error
 	for {
 		select {
@@ -151,7 +157,8 @@ func (c *claims) Stream(stream grpc.BidiStreamingServer[api.Batch, api.BatchResu
 		case streamErr = <-received:
 			received = nil
 		case <-closing:
-			closing, streamErr = nil, errClosing
+			closing = nil
+			streamErr = errClosing
 		case <-stream.Context().Done():
 			return stream.Context().Err()
 		}

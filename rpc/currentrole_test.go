@@ -19,8 +19,10 @@ var owner = holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: 
 
 func TestOpenStreamsFollowTheRole(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, ctx := guard(t, s), t.Context()
-		event, c := s.onSale(g.operator, hallOf("acme")), g.staff(owner)
+		g := guard(t, s)
+		ctx := t.Context()
+		event := s.onSale(g.operator, hallOf("acme"))
+		c := g.staff(owner)
 		must(t, conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})) // these two commands open the streams to both shards
 		must(t, conn.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: owner}))
 
@@ -62,7 +64,8 @@ func TestStreamsEndWithTheirTokenAndUser(t *testing.T) {
 	} {
 		inCluster(t, 1, 1, func(t *testing.T, s *served) {
 			g := guard(t, s)
-			event, frontend := s.onSale(g.operator, hallOf("acme")), g.identity(g.authority, identity.Settlement)
+			event := s.onSale(g.operator, hallOf("acme"))
+			frontend := g.identity(g.authority, identity.Settlement)
 			conn := g.conn(g.options(frontend.ClientCredentials())...)
 			ctx, cancel := context.WithCancel(g.asUser(frontend, "acme", holdfast.RoleOwner))
 			defer cancel()

@@ -19,7 +19,10 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 		c := s.client()
 		event := s.onSale(c, concert(10))
 		calls := map[string]func() error{
-			"read": func() error { _, err := c.Event(t.Context(), event); return err },
+			"read": func() error {
+				_, err := c.Event(t.Context(), event)
+				return err
+			},
 			"stale read": func() error {
 				_, err := c.Event(t.Context(), event, client.AllowStale())
 				return err
@@ -40,7 +43,8 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 				"all members serve",
 				func() bool { return s.Nodes[0].Ready() && s.Nodes[1].Ready() && s.Nodes[2].Ready() },
 			)
-			old, stop := s.leader(1), make(chan struct{})
+			old := s.leader(1)
+			stop := make(chan struct{})
 			var running sync.WaitGroup
 			for name, call := range calls {
 				running.Go(func() {

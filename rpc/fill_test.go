@@ -70,7 +70,10 @@ func init() {
 			return []client.Selection{filled[client.SeatIndexes](f), filled[client.SeatIndexes](f)}
 		},
 		// A minimal eventspec.Spec is enough here, because package command tests the encoding of all its fields.
-		reflect.TypeFor[*eventspec.Spec](): func(f *filler) any { s := filled[eventspec.Spec](f); return &s },
+		reflect.TypeFor[*eventspec.Spec](): func(f *filler) any {
+			s := filled[eventspec.Spec](f)
+			return &s
+		},
 		reflect.TypeFor[eventspec.Spec](): func(f *filler) any {
 			return eventspec.Spec{Name: fmt.Sprint("name-", f.next()), Title: fmt.Sprint("title ", f.next()),
 				Currency: "eur",

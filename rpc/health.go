@@ -66,7 +66,8 @@ func (h *health) Watch(
 }
 
 func (h *health) state(service string) healthpb.HealthCheckResponse_ServingStatus {
-	serving, isService := false, true
+	serving := false
+	isService := true
 	switch shard, asksLeader := strings.CutPrefix(service, healthLeader); {
 	case service == healthAlive:
 		serving = true
@@ -74,7 +75,8 @@ func (h *health) state(service string) healthpb.HealthCheckResponse_ServingStatu
 		serving = h.node.Ready()
 	case asksLeader:
 		id, err := strconv.ParseUint(shard, 10, 32)
-		serving, isService = h.node.IsLeader(holdfast.ShardID(id)), err == nil
+		serving = h.node.IsLeader(holdfast.ShardID(id))
+		isService = err == nil
 	default:
 		isService = false
 	}

@@ -15,7 +15,8 @@ import (
 
 func TestReceiptsGoOnAfterAMoveAndAnOffload(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		event, orders := soldAndClosed(t, s, c, "acme")
 		soldAndClosed(t, s, c, "other")
 		year := query.PeriodRequest{Period: holdfast.Period(time.Now().UTC().Format("2006")), Organization: "acme"}

@@ -177,7 +177,8 @@ func (l *limitedListener) remove(peer string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.total--
-	if l.open[peer]--; l.open[peer] == 0 {
+	l.open[peer]--
+	if l.open[peer] == 0 {
 		delete(l.open, peer)
 	}
 }

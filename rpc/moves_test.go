@@ -18,7 +18,8 @@ import (
 // once. Clients that still address the old shard must wait, and then reach the new one.
 func TestClientsFollowAnInterruptedMove(t *testing.T) {
 	inCluster(t, 3, 2, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		event := s.onSale(c, concert(10))
 		hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)})
 		must(t, err)

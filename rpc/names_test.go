@@ -30,7 +30,8 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 				Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 9}},
 			}
 		}
-		acme, other := ownerOf("acme"), ownerOf("other")
+		acme := ownerOf("acme")
+		other := ownerOf("other")
 		_, err := eventplan.Put(t.Context(), acme, draft("gala", "acme"))
 		must(t, err)
 		own, err := eventplan.Put(t.Context(), other, draft("own", "other"))
@@ -44,7 +45,8 @@ func TestNameAndOrganizationStayAsRegistered(t *testing.T) {
 		}
 
 		// The other shard does not have the event, just as its own shard does not until its leader has created it.
-		empty, spec := 3-own.Shard, draft("own", "other")
+		empty := 3 - own.Shard
+		spec := draft("own", "other")
 		for field, spec := range map[string]eventspec.Spec{
 			"name": draft("gala", "other"), "organization": draft("own", "acme"), "shard": spec,
 		} {

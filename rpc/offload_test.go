@@ -23,7 +23,8 @@ func soldAndClosed(
 	c *client.Client,
 	organization string,
 ) (holdfast.EventRef, []holdfast.Order) {
-	event, ctx := s.onSale(c, hallOf(organization)), t.Context()
+	event := s.onSale(c, hallOf(organization))
+	ctx := t.Context()
 	var orders []holdfast.Order
 	for i := range byte(2) {
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: [16]byte{i + 1},
@@ -49,7 +50,9 @@ func isOffloaded(t *testing.T, c *client.Client, event holdfast.EventRef) bool {
 
 func TestEveryReadOfAnOffloadedEventIsAnsweredAsBefore(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		c, conn, ctx := s.client(), s.conn("n1"), t.Context()
+		c := s.client()
+		conn := s.conn("n1")
+		ctx := t.Context()
 		event, orders := soldAndClosed(t, s, c, "acme")
 		soldAndClosed(t, s, c, "other")
 		ask := func(read *query.Row) ([]byte, string) {
@@ -63,7 +66,8 @@ func TestEveryReadOfAnOffloadedEventIsAnsweredAsBefore(t *testing.T) {
 			a, err := send(ctx, conn, read.Is(query.Paged), req)
 			return a.GetAnswer(), reasonOf(err)
 		}
-		answers, reasons := map[*query.Row][]byte{}, map[*query.Row]string{}
+		answers := map[*query.Row][]byte{}
+		reasons := map[*query.Row]string{}
 		for _, read := range query.All() {
 			answers[read], reasons[read] = ask(read)
 		}
@@ -142,7 +146,8 @@ func TestClientsDoNotNoticeAnOffload(t *testing.T) {
 		s.stop(s.leader(event.Shard))
 		o, err := c.GetOrder(ctx, event, orders[0].ID)
 		must(t, err)
-		if time.Sleep(5 * time.Second); o.Ledger.ManuallyRefunded != 2500 || !isOffloaded(t, c, event) {
+		time.Sleep(5 * time.Second)
+		if o.Ledger.ManuallyRefunded != 2500 || !isOffloaded(t, c, event) {
 			t.Errorf("the order has the ledger %+v, or a new leader has reloaded the event", o.Ledger)
 		}
 	})

@@ -117,7 +117,8 @@ func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStream
 			part.Erased = append(part.Erased, hold[:])
 		}
 		for i := range keys {
-			if k := &keys[i]; req.GetKeys() {
+			k := &keys[i]
+			if req.GetKeys() {
 				part.Keys = append(
 					part.Keys,
 					&api.PutPersonKeyRequest{

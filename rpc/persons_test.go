@@ -20,7 +20,8 @@ import (
 // complete only when every member has confirmed it.
 func TestPersonKeyIsStoredByMajorityAndErasedByAll(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		k := holdfast.PersonKey{Hold: holdfast.HoldID{7}, Salt: [8]byte{1}, Wrapped: [64]byte{2}}
 		if _, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt); !errors.Is(err, holdfast.NotFound) ||
 			errors.Is(err, holdfast.ErrErased) {
@@ -95,8 +96,10 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 func TestPersonKeyRequestsAreValidated(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		conn := s.conn("n1")
-		persons, ctx := api.NewPersonsClient(conn), t.Context()
-		hold, salt := make([]byte, 16), make([]byte, 8)
+		persons := api.NewPersonsClient(conn)
+		ctx := t.Context()
+		hold := make([]byte, 16)
+		salt := make([]byte, 8)
 		put := func(hold, wrapped []byte) (*api.PersonKeysResponse, error) {
 			return persons.Put(ctx, &api.PutPersonKeysRequest{Keys: []*api.PutPersonKeyRequest{
 				{Hold: hold, Salt: salt, Wrapped: wrapped},
@@ -124,7 +127,8 @@ func TestPersonKeyRequestsAreValidated(t *testing.T) {
 // A buyer's encrypted personal data can be stored with a hold, and the key store then lists that hold.
 func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		event := s.onSale(c, concert(10))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)})
 		must(t, err)

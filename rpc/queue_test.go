@@ -25,7 +25,8 @@ import (
 // help.
 func TestQueueFromOpeningToSession(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 		applied, err := eventplan.Put(ctx, c, eventspec.Spec{
 			Name:     "night",
@@ -96,7 +97,8 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 
 func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		c, conn := s.client(), s.conn("n1")
+		c := s.client()
+		conn := s.conn("n1")
 		event := s.onSale(c, concert(10))
 		try := func(read *query.Row, request fields) error {
 			_, err := rawRead(t.Context(), conn, read, 1, event.ID, request)
@@ -119,7 +121,8 @@ func TestQueueReadsRejectInvalidRequests(t *testing.T) {
 
 func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		applied, err := eventplan.Put(ctx, c, eventspec.Spec{
 			Name:     "night",
 			Title:    "Night",

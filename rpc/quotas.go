@@ -94,7 +94,8 @@ func (s *Server) changesByOrganization(ctx context.Context, batch []byte) (_ map
 		if command.KindOf(cmd) == command.KindFor[command.OffloadEvent]() {
 			weight += holdfast.Quotas{}.WithDefaults().CommandsRate / offloadsPerMinute
 		}
-		if weight += int64(1 + len(cmd)/bytesPerCommand); !usesQuota[command.KindOf(cmd)] {
+		weight += int64(1 + len(cmd)/bytesPerCommand)
+		if !usesQuota[command.KindOf(cmd)] {
 			continue
 		}
 		decoded, err := command.Decode(cmd)
@@ -168,11 +169,14 @@ type heldEvent struct {
 }
 
 func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error) {
-	h, byShard := &holdings{users: map[string]bool{}}, map[holdfast.ShardID][]*heldEvent{}
+	h := &holdings{users: map[string]bool{}}
+	byShard := map[holdfast.ShardID][]*heldEvent{}
 	var assignments []directory.Assignment
 	var users []holdfast.User
 	if _, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
-		h.Organization, assignments, users = m.Organization(name), m.Assignments(), m.Users()
+		h.Organization = m.Organization(name)
+		assignments = m.Assignments()
+		users = m.Users()
 		for _, i := range m.Invitations(name) {
 			h.users[i.User.Mail] = true
 		}
@@ -187,7 +191,8 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 	for _, a := range assignments {
 		if a.Spec.Organization == name {
 			e := &heldEvent{Assignment: a, current: a.Spec}
-			h.events, byShard[a.Shard] = append(h.events, e), append(byShard[a.Shard], e)
+			h.events = append(h.events, e)
+			byShard[a.Shard] = append(byShard[a.Shard], e)
 		}
 	}
 	for shard, events := range byShard {
@@ -195,9 +200,11 @@ func (s *Server) holdingsOf(ctx context.Context, name string) (*holdings, error)
 		_, _ = s.node.Read(ctx, shard, true, func(m *fsm.Machine) {
 			for _, e := range events {
 				if spec := m.Spec(e.Event); spec != nil {
-					e.current, e.codes = spec, m.CodeCount(e.Event)
+					e.current = spec
+					e.codes = m.CodeCount(e.Event)
 				} else if cold := m.Cold(e.Event); cold != nil {
-					e.cold, e.codes = *cold, cold.AccessCodes
+					e.cold = *cold
+					e.codes = cold.AccessCodes
 				}
 			}
 		})
@@ -278,19 +285,24 @@ func (h *holdings) used(withBytes bool) holdfast.Quotas {
 		return len(spec.Append(nil))
 	}
 	for _, e := range h.events {
-		seats, bytes := 0, 0
+		seats := 0
+		bytes := 0
 		for _, spec := range e.proposed {
-			seats, bytes = seats+spec.Units(), bytes+size(spec)
+			seats = seats + spec.Units()
+			bytes = bytes + size(spec)
 			pictures[spec.Details.Picture.Hash] = true
 		}
-		seats, bytes = max(seats, e.current.Units()), max(bytes, size(e.current), size(e.Spec))
-		if seats = max(seats, e.cold.Units); withBytes {
+		seats = max(seats, e.current.Units())
+		bytes = max(bytes, size(e.current), size(e.Spec))
+		seats = max(seats, e.cold.Units)
+		if withBytes {
 			bytes = max(bytes, e.cold.SpecBytes)
 		}
 		if len(e.proposed) == 0 { // otherwise a new picture replaces this one
 			pictures[e.current.Details.Picture.Hash] = true
 		}
-		used.Seats, used.EventBytes = used.Seats+int64(seats), used.EventBytes+int64(bytes)
+		used.Seats = used.Seats + int64(seats)
+		used.EventBytes = used.EventBytes + int64(bytes)
 		used.AccessCodes += int64(e.codes)
 	}
 	delete(pictures, [32]byte{})
@@ -301,7 +313,8 @@ func (h *holdings) used(withBytes bool) holdfast.Quotas {
 // checkAccount returns an error unless the payment account of a description is one of the organization's, or the event has
 // it already, because an operator has set it.
 func (h *holdings) checkAccount(spec *eventspec.Spec) error {
-	account, e := spec.PaymentRules.Account, h.byName(spec.Name)
+	account := spec.PaymentRules.Account
+	e := h.byName(spec.Name)
 	if account == "" || slices.Contains(h.PaymentAccounts, account) ||
 		e != nil && e.current.PaymentRules.Account == account {
 		return nil
@@ -347,12 +360,15 @@ func (s *Server) checkRate(ctx context.Context, name string, commands int64, sca
 	}
 	m := s.meters.of(name)
 	if scans {
-		m, perMinute = s.meters.of(name+"/scans"), max(perMinute, scansPerMinute)
+		m = s.meters.of(name + "/scans")
+		perMinute = max(perMinute, scansPerMinute)
 	}
 	s.meters.mu.Lock()
 	defer s.meters.mu.Unlock()
-	limit, now := float64(perMinute), time.Now()
-	m.level, m.at = max(m.level-now.Sub(m.at).Minutes()*limit, 0), now
+	limit := float64(perMinute)
+	now := time.Now()
+	m.level = max(m.level-now.Sub(m.at).Minutes()*limit, 0)
+	m.at = now
 	if excess := m.level + min(float64(commands), limit) - limit; excess > 0 { // an empty bucket takes any batch
 		return &holdfast.Error{Kind: holdfast.Overloaded, Field: "quota",
 			RetryAfter: time.Duration(excess / limit * float64(time.Minute)),

@@ -33,7 +33,8 @@ func fieldOf(organization, name string, places uint32) eventspec.Spec {
 func TestEveryQuota(t *testing.T) {
 	for _, quota := range holdfast.AllQuotas() {
 		inCluster(t, 1, 2, func(t *testing.T, s *served) {
-			g, ctx := guard(t, s), t.Context()
+			g := guard(t, s)
+			ctx := t.Context()
 			grow := func(organization string) func(n int) error {
 				c := g.staff(holdfast.User{Organization: organization, Mail: owner.Mail, Role: holdfast.RoleOwner})
 				first, err := eventplan.Put(ctx, c, fieldOf(organization, organization, 1))
@@ -61,7 +62,8 @@ func TestEveryQuota(t *testing.T) {
 					return err
 				}
 			}
-			acme, other := grow("acme"), grow("other")
+			acme := grow("acme")
+			other := grow("other")
 			must(t, acme(1))
 			usage, err := admin.Of(g.operator).Organizations(ctx, "acme")
 			must(t, err)
@@ -87,7 +89,8 @@ func TestEveryQuota(t *testing.T) {
 
 func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
-		g, ctx := guard(t, s), t.Context()
+		g := guard(t, s)
+		ctx := t.Context()
 		c := g.staff(owner)
 		if _, err := eventplan.Put(ctx, c, fieldOf("acme", "huge", holdfast.UnitsPerEventMax)); !errors.Is(
 			err,
@@ -123,7 +126,8 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 
 func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, ctx := guard(t, s), t.Context()
+		g := guard(t, s)
+		ctx := t.Context()
 		c := g.staff(owner)
 		must(
 			t,

@@ -20,7 +20,11 @@ import (
 // This test opens and cancels many streams concurrently, mainly for the race detector. Each goroutine holds and
 // releases a seat of its own, so every command must succeed in the end.
 func TestStreamsAreCancelledAndReconnected(t *testing.T) {
-	const submitters, rounds, watchers = 16, 6, 6
+	const (
+		submitters = 16
+		rounds     = 6
+		watchers   = 6
+	)
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		c := s.client()
 		spec := concert(submitters)

@@ -58,7 +58,8 @@ func (s *reads) GetMany(ctx context.Context, req *api.ReadRequests) (_ *api.Read
 	for i, one := range all {
 		code := codes.OK
 		if answers[i], err = s.Get(ctx, one); err != nil {
-			answers[i], code = &api.ReadAnswer{Failure: failureOf(err)}, codesByKind[holdfast.KindOf(err)]
+			answers[i] = &api.ReadAnswer{Failure: failureOf(err)}
+			code = codesByKind[holdfast.KindOf(err)]
 		}
 		s.calls.WithLabelValues("Reads/"+one.GetRead(), code.String()).Inc()
 	}
@@ -94,7 +95,8 @@ func (s *Server) serveRead(ctx context.Context, req *api.ReadRequest, streamed b
 	}
 	r := &reading{Server: s, ctx: node.ForEvent(ctx, c.Event)}
 	// A search pauses for at most one second for each page, because the client waits only 3 s for a page.
-	pagePacer, searchPacer := pace.Pacer{}, pace.Pacer{Limit: time.Second}
+	pagePacer := pace.Pacer{}
+	searchPacer := pace.Pacer{Limit: time.Second}
 	c.Pause = searchPacer.Step
 	return r.answer(c, func(answer any) error {
 		if c.Is(query.Paged) && ctx.Err() != nil {
@@ -124,7 +126,9 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 		if err := permission.CheckRead(caller, c.Row); err != nil {
 			return nil, err
 		}
-		if c.User, c.Role = caller.User, caller.Role(); c.OfEvent() && c.User.Role != holdfast.NoRole {
+		c.User = caller.User
+		c.Role = caller.Role()
+		if c.OfEvent() && c.User.Role != holdfast.NoRole {
 			organization, err := s.organizationOf(ctx, c.Event)
 			if err != nil {
 				return nil, err
@@ -151,7 +155,10 @@ func (s *Server) authorizeRead(ctx context.Context, req *api.ReadRequest, stream
 func (r *reading) answer(c *query.Call, send func(any) error) (err error) {
 	var answer any
 	var answerErr error
-	keep := func(a any) error { answer = a; return nil }
+	keep := func(a any) error {
+		answer = a
+		return nil
+	}
 	switch {
 	case nodeAnswers.Has(c.Row):
 		return nodeAnswers.Run(r, c, send)

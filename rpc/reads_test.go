@@ -89,13 +89,15 @@ func answered(err error) bool { return err == nil || reasonOf(err) == holdfast.N
 
 func hallOf(organization string) eventspec.Spec {
 	spec := concert(10)
-	spec.Name, spec.Organization = "hall-"+organization, organization
+	spec.Name = "hall-" + organization
+	spec.Organization = organization
 	return spec
 }
 
 // asUser gives a user a role, and returns a context whose calls act for that user.
 func (g *guarded) asUser(signer *identity.Identity, organization string, r holdfast.UserRole) context.Context {
-	t, user := g.t, holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r}
+	t := g.t
+	user := holdfast.User{Organization: organization, Mail: "anna@example.org", Role: r}
 	must(t, engine.Of(g.operator).SubmitToDirectory(t.Context(), &command.PutUser{User: user}))
 	token, _, err := signer.SignUser(user)
 	must(t, err)
@@ -104,7 +106,8 @@ func (g *guarded) asUser(signer *identity.Identity, organization string, r holdf
 
 func TestEveryRoleTriesEveryRead(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, event := guard(t, s), s.onSale(s.client(), hallOf("acme"))
+		g := guard(t, s)
+		event := s.onSale(s.client(), hallOf("acme"))
 		try := func(ctx context.Context, conn *grpc.ClientConn, who string, allowed func(permission.Row) bool) {
 			for _, row := range permission.Reads() {
 				read := query.Named(row.Name)
@@ -132,8 +135,11 @@ func TestEveryRoleTriesEveryRead(t *testing.T) {
 // A user names an event of their own organization, and ids of another organization's event on the same shard.
 func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, c, ctx := guard(t, s), s.client(), t.Context()
-		theirs, own := s.onSale(c, hallOf("acme")), s.onSale(c, hallOf("other"))
+		g := guard(t, s)
+		c := s.client()
+		ctx := t.Context()
+		theirs := s.onSale(c, hallOf("acme"))
+		own := s.onSale(c, hallOf("other"))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: theirs, Buyer: anna, Selections: wantSeats(3)})
 		must(t, err)
 		_, err = c.Sell(
@@ -145,8 +151,9 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		must(t, person.StoreOf(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
 		must(t, engine.Of(c).SubmitToDirectory(ctx, &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ben@example.org", Role: holdfast.RoleOwner}}))
 		frontend := g.identity(g.authority, identity.Settlement)
-		conn, user := g.conn(
-			g.options(frontend.ClientCredentials())...), g.asUser(
+		conn := g.conn(
+			g.options(frontend.ClientCredentials())...)
+		user := g.asUser(
 			frontend,
 			"other",
 			holdfast.RoleOwner,
@@ -228,14 +235,17 @@ func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
 
 func TestShortReadsShareACallAndKeepTheirChecks(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		g, own, other := guard(t, s), s.onSale(s.client(), hallOf("acme")), s.onSale(s.client(), hallOf("other"))
+		g := guard(t, s)
+		own := s.onSale(s.client(), hallOf("acme"))
+		other := s.onSale(s.client(), hallOf("other"))
 		frontend := g.identity(g.authority, identity.Settlement)
 		reads := api.NewReadsClient(g.conn(g.options(frontend.ClientCredentials())...))
 		ctx := g.asUser(frontend, "acme", holdfast.RoleOwner)
 		getMany := func(all ...*api.ReadRequest) (*api.ReadAnswers, error) {
 			return reads.GetMany(ctx, &api.ReadRequests{Reads: all})
 		}
-		quote, malformed := validRequest(query.Quote.Row, own), validRequest(query.Order.Row, own)
+		quote := validRequest(query.Quote.Row, own)
+		malformed := validRequest(query.Order.Row, own)
 		malformed.Request = []byte{1}
 		got, err := getMany(validRequest(query.Order.Row, own), validRequest(query.Quote.Row, other), malformed,
 			validRequest(query.Visitor.Row, own), quote)
@@ -265,7 +275,8 @@ func TestShortReadsShareACallAndKeepTheirChecks(t *testing.T) {
 // On a follower, a linearizable read must be redirected to the leader, while a stale read must be served.
 func TestReadsUseRequestedConsistency(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		event, follower := s.onSale(s.client(), concert(10)), 0
+		event := s.onSale(s.client(), concert(10))
+		follower := 0
 		for s.Nodes[follower].IsLeader(0) || s.Nodes[follower].IsLeader(1) {
 			follower++
 		}
@@ -289,7 +300,8 @@ func TestReadsUseRequestedConsistency(t *testing.T) {
 
 func TestEveryReadFollowsAMovedEvent(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
-		c, conn := s.client(), s.conn("n1")
+		c := s.client()
+		conn := s.conn("n1")
 		event := s.onSale(c, concert(10))
 		must(t, engine.Of(c).Send(t.Context(), event, &command.SetSale{State: holdfast.SalePaused}))
 		_, err := admin.Of(c).MoveEvent(t.Context(), event, 3-event.Shard)
@@ -305,7 +317,8 @@ func TestEveryReadFollowsAMovedEvent(t *testing.T) {
 
 func TestBadReadsAreInvalid(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		event, conn := s.onSale(s.client(), concert(10)), s.conn("n1")
+		event := s.onSale(s.client(), concert(10))
+		conn := s.conn("n1")
 		for _, read := range query.All() {
 			for what, spoil := range map[string]func(*api.ReadRequest){
 				"no bytes":         func(r *api.ReadRequest) { r.Request = nil },
@@ -331,12 +344,14 @@ func TestBadReadsAreInvalid(t *testing.T) {
 // Unknown names share one label, so that callers cannot add series to the metric.
 func TestReadsAreCountedByName(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		event, conn := s.onSale(s.client(), concert(10)), s.conn("n1")
+		event := s.onSale(s.client(), concert(10))
+		conn := s.conn("n1")
 		for _, read := range []*query.Row{query.Seats.Row, query.Codes.Row, {Name: "x", Request: query.Seats.Request}} {
 			_, _ = send(t.Context(), conn, read.Is(query.Paged), validRequest(read, event))
 		}
 		time.Sleep(time.Second)
-		registry, counted := prometheus.NewRegistry(), ""
+		registry := prometheus.NewRegistry()
+		counted := ""
 		registry.MustRegister(s.Processes[0].Server.Metrics())
 		families, err := registry.Gather()
 		must(t, err)

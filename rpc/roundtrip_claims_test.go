@@ -138,9 +138,11 @@ func testHolds(t *testing.T, w *wire) {
 	fit := func(q client.SellRequest) client.SellRequest {
 		q.Person = nil
 		if q.SaleKind == holdfast.SoldByPayment {
-			q.Promo, q.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
+			q.Promo = holdfast.PromoCode{}
+			q.MailHash = holdfast.MailHash{}
 		} else {
-			q.Attempt, q.CaptureBefore = 0, time.Time{}
+			q.Attempt = 0
+			q.CaptureBefore = time.Time{}
 		}
 		if q.SaleKind == holdfast.SoldWithoutCharge {
 			q.Payment = ""
@@ -152,9 +154,11 @@ func testHolds(t *testing.T, w *wire) {
 		return c.Sell(ctx, fit(q))
 	}, func(q client.SellRequest) command.Command {
 		q = fit(q)
-		kind, owner := command.KindSell, holdfast.BuyerID(q.Hold)
+		kind := command.KindSell
+		owner := holdfast.BuyerID(q.Hold)
 		if q.IdempotencyScope != (holdfast.BuyerID{}) {
-			kind, owner = command.KindBeginPayment, q.IdempotencyScope
+			kind = command.KindBeginPayment
+			owner = q.IdempotencyScope
 		}
 		captureBefore := int64(0)
 		if q.SaleKind == holdfast.SoldByPayment {

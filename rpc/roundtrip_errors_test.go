@@ -32,9 +32,12 @@ func testRefusals(t *testing.T, w *wire) {
 		}
 		f := &filler{}
 		in := filled[refused](f)
-		r, q := &in.Decided.Result, in.Q
+		r := &in.Decided.Result
+		q := in.Q
 		q.Allocation = ""
-		r.Outcome, in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = outcome, q.Event.Shard, 0
+		r.Outcome = outcome
+		in.Decided.LogPosition.Shard = q.Event.Shard
+		in.Decided.LogPosition.Stale = 0
 		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
 		w.decide(
 			t,
@@ -119,7 +122,8 @@ func testFailures(t *testing.T, w *wire) {
 				holdfast.Error{Kind: e.Kind, Op: "hold", Shard: in.Q.Event.Shard, Command: in.Q.CommandID,
 					Message: got.Message, Err: last},
 			)
-			got, want.Op = last.(*holdfast.Error), ""
+			got = last.(*holdfast.Error)
+			want.Op = ""
 		}
 		w.checked(t, f, *got, want)
 	}
@@ -135,7 +139,8 @@ func testApply(t *testing.T, w *wire) {
 		Changed, Last holdfast.LogPosition
 	}
 	for f, in := range rounds[applied] {
-		in.Last.Shard, in.Last.Stale = in.Shard, 0
+		in.Last.Shard = in.Shard
+		in.Last.Stale = 0
 		steps := []struct {
 			wants command.Command
 			gives decided
@@ -184,16 +189,18 @@ func testBatches(t *testing.T, w *wire) {
 	}
 	for f, in := range rounds[batch] {
 		// Results come from the leader of the event's shard, so they are never stale.
-		in.LogPosition.Shard, in.LogPosition.Stale = in.Event.Shard, 0
+		in.LogPosition.Shard = in.Event.Shard
+		in.LogPosition.Stale = 0
 		possible(&in.Results[0])
 		possible(&in.Results[1])
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)
-			if want := command.Append(
+			want := command.Append(
 				command.Append(nil, &in.First),
 				&in.Second,
-			); !slices.Equal(
+			)
+			if !slices.Equal(
 				want,
 				b.GetCommands(),
 			) ||

@@ -24,7 +24,9 @@ func testMembers(t *testing.T, w *wire) {
 			return statusOf(m), err
 		}, func(n node.Status) node.Status { return n })
 	own := newWire(t) // use a separate client, because the fake routes below would break the shared one
-	own.customRoutes, own.seen, own.traced = true, w.seen, w.traced
+	own.customRoutes = true
+	own.seen = w.seen
+	own.traced = w.traced
 	reads(t, own, func(r node.Routes) []proto.Message { return single(rpc.RoutesMessage(r)) },
 		func(ctx context.Context, c *client.Client, _ node.Routes) (r node.Routes, err error) {
 			m, err := admin.Of(c).Routes(ctx, client.AllowStale())
@@ -33,7 +35,9 @@ func testMembers(t *testing.T, w *wire) {
 				r.Shards = append(r.Shards, node.Route{Shard: holdfast.ShardID(s.Shard), Leader: s.Leader,
 					LeaderAddress: s.LeaderAddress, Term: s.Term, Clock: holdfast.Clock(s.ClockUs)})
 			}
-			r.Cluster, r.Node, r.Members = m.GetCluster(), m.GetNode(), membersOf(m.GetMembers())
+			r.Cluster = m.GetCluster()
+			r.Node = m.GetNode()
+			r.Members = membersOf(m.GetMembers())
 			return r, err
 		}, func(r node.Routes) node.Routes { return r })
 }

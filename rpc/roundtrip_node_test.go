@@ -98,7 +98,8 @@ func (p *shop) create(spec eventspec.Spec) {
 		spec.Name = spec.Title + name
 		applied, err := eventplan.Put(p.Context(), p.c, spec)
 		must(p, err)
-		if p.event = applied.EventRef; p.event.Shard == 2 && p.event.ID > 2 {
+		p.event = applied.EventRef
+		if p.event.Shard == 2 && p.event.ID > 2 {
 			return
 		}
 	}
@@ -131,8 +132,10 @@ func same[T any](p *shop, read func(...client.ReadOption) (T, error), logPositio
 
 // The sale step tests the client calls that sell and refund tickets, and those that read holds, orders and seats.
 func (p *shop) sale() {
-	ctx, c := p.Context(), p.c
-	promo, contact := holdfast.PromoCode{7}, holdfast.MailHash{8}
+	ctx := p.Context()
+	c := p.c
+	promo := holdfast.PromoCode{7}
+	contact := holdfast.MailHash{8}
 	p.create(eventspec.Spec{Title: "sale", Currency: "eur", Tiers: []eventspec.Tier{{Name: "one", PriceMinor: 1000}},
 		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 100}},
 		HoldRules: eventspec.HoldRules{ManyOpenHolds: true, SkipCoolDown: true},
@@ -165,7 +168,8 @@ func (p *shop) sale() {
 	if blob, err := person.StoreOf(c).Person(ctx, p.event, sold[1].ID); err != nil || string(blob) != "sealed" {
 		p.Errorf("what is kept about a person reads %q, %v", blob, err)
 	}
-	open, released := hold(3), hold(1)
+	open := hold(3)
+	released := hold(1)
 	must(p, c.Release(ctx, client.HoldRef{Event: p.event, Buyer: anna, Hold: released.ID}))
 	if _, err := c.GetHold(ctx, p.event, released.ID); !errors.Is(err, holdfast.HoldReleased) {
 		p.Errorf("a released hold reads %v", err)
@@ -174,9 +178,13 @@ func (p *shop) sale() {
 	same(p, func(o ...client.ReadOption) (view.Event, error) { return c.Event(ctx, p.event, o...) },
 		func(e view.Event) holdfast.LogPosition { return e.LogPosition },
 		func(at holdfast.LogPosition) view.Event {
-			e := machine(p, func(m *fsm.Machine) view.Event { v, _ := m.Event(p.event.ID); return v })
+			e := machine(p, func(m *fsm.Machine) view.Event {
+				v, _ := m.Event(p.event.ID)
+				return v
+			})
 			e.Layout, _ = eventspec.NewLayout(&e.Spec, e.GrowthSteps)
-			e.EventRef, e.LogPosition = p.event, at
+			e.EventRef = p.event
+			e.LogPosition = at
 			return e
 		})
 	same(p, func(o ...client.ReadOption) (holdfast.Hold, error) { return c.GetHold(ctx, p.event, open.ID, o...) },
@@ -184,17 +192,24 @@ func (p *shop) sale() {
 		func(at holdfast.LogPosition) holdfast.Hold {
 			h := readAt(
 				p.event,
-				machine(p, func(m *fsm.Machine) holdfast.Hold { v, _ := m.Hold(open.ID); return v }),
+				machine(p, func(m *fsm.Machine) holdfast.Hold {
+					v, _ := m.Hold(open.ID)
+					return v
+				}),
 				at,
 			)
 			quote, err := c.Quote(ctx, p.event, open.ID, holdfast.PromoCode{})
 			if err != nil {
 				p.Errorf("the quote reads %v", err)
 			}
-			h.Quote, quote.LogPosition = &quote, at
+			h.Quote = &quote
+			quote.LogPosition = at
 			return h
 		})
-	order := func(m *fsm.Machine) holdfast.Order { v, _ := m.Order(sold[0].ID.Order()); return v }
+	order := func(m *fsm.Machine) holdfast.Order {
+		v, _ := m.Order(sold[0].ID.Order())
+		return v
+	}
 	same(p, func(o ...client.ReadOption) (holdfast.Order, error) {
 		return c.GetOrder(ctx, p.event, sold[0].ID.Order(), o...)
 	}, func(o holdfast.Order) holdfast.LogPosition { return o.LogPosition }, func(at holdfast.LogPosition) holdfast.Order {
@@ -233,7 +248,10 @@ func (p *shop) sale() {
 	seats := holdfast.SeatMap{Event: p.event, Revision: revision, States: states}
 	same(p, func(o ...client.ReadOption) (holdfast.SeatMap, error) { return c.Seats(ctx, p.event, o...) },
 		func(m holdfast.SeatMap) holdfast.LogPosition { return m.LogPosition },
-		func(at holdfast.LogPosition) holdfast.SeatMap { seats.LogPosition = at; return seats })
+		func(at holdfast.LogPosition) holdfast.SeatMap {
+			seats.LogPosition = at
+			return seats
+		})
 	changes, err := collect(c.Watch(ctx, p.event, revision), 1)
 	must(p, err)
 	if changes[0].Full || changes[0].Revision != revision || len(changes[0].Seats) != 1 {
@@ -250,7 +268,8 @@ func (p *shop) sale() {
 
 // money checks the client's reads of payments, outbox tasks and price quotes against the node's state.
 func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
-	ctx, c := p.Context(), p.c
+	ctx := p.Context()
+	c := p.c
 	view, _, err := p.s.Nodes[0].StateView(ctx, p.event.Shard, false)
 	must(p, err)
 	defer view.Release()
@@ -281,7 +300,10 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 	same(p, func(o ...client.ReadOption) (holdfast.Quote, error) { return c.Quote(ctx, p.event, hold, promo, o...) },
 		func(q holdfast.Quote) holdfast.LogPosition { return q.LogPosition },
 		func(at holdfast.LogPosition) holdfast.Quote {
-			v := machine(p, func(m *fsm.Machine) holdfast.Quote { v, _ := m.Quote(p.event.ID, hold, promo); return v })
+			v := machine(p, func(m *fsm.Machine) holdfast.Quote {
+				v, _ := m.Quote(p.event.ID, hold, promo)
+				return v
+			})
 			q := holdfast.Quote{
 				ClusterIdentity: who,
 				LineItems:       v.LineItems,
@@ -313,7 +335,8 @@ func (p *shop) money(hold holdfast.HoldID, promo holdfast.PromoCode) {
 
 // The queue step tests the client's waiting-room calls: it admits visitors and reads the queue's state.
 func (p *shop) queue() {
-	ctx, c := p.Context(), p.c
+	ctx := p.Context()
+	c := p.c
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
 	p.create(eventspec.Spec{Title: "line", Currency: "eur", Tiers: []eventspec.Tier{{Name: "all"}},
 		Sections: []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Capacity: 10}},
@@ -324,7 +347,8 @@ func (p *shop) queue() {
 	leaves := []draw.Hash{draw.Leaf(p.event.ID, sha256.Sum256([]byte("bob"))), draw.Leaf(p.event.ID, entry.Key)}
 	first, err := conn.Of(c).Submit(ctx, p.event, &command.JoinBatch{Count: 2, Root: draw.Root(leaves)})
 	must(p, err)
-	entry.Number, entry.Path = first.QueueNumber+1, draw.Path(leaves, 1)
+	entry.Number = first.QueueNumber + 1
+	entry.Path = draw.Path(leaves, 1)
 	time.Sleep(20 * time.Second)
 	_, err = queue.StartSession(ctx, c, entry)
 	must(p, err)
@@ -370,7 +394,8 @@ func (p *shop) queue() {
 
 // The persons step tests the client calls that store and erase personal data.
 func (p *shop) persons() {
-	ctx, c := p.Context(), p.c
+	ctx := p.Context()
+	c := p.c
 	k := filled[holdfast.PersonKey](&filler{})
 	must(p, person.StoreOf(c).PutPersonKey(ctx, k))
 	got, err := person.StoreOf(c).PersonKey(ctx, k.Hold, k.Salt)
@@ -385,7 +410,8 @@ func (p *shop) persons() {
 	}
 	for _, erased := range []bool{false, true} {
 		summaries, err := admin.Of(c).PersonsSummaries(ctx)
-		have, me := p.s.Nodes[0].PersonKeys().Status(), p.s.Nodes[0].Status()
+		have := p.s.Nodes[0].PersonKeys().Status()
+		me := p.s.Nodes[0].Status()
 		must(p, err)
 		p.w.checked(p.T, &filler{}, summaries, []admin.PersonsSummary{{ID: me.ID, Name: me.Name, Address: "n1",
 			Keys: have.Keys, Erased: have.Erased, Digest: have.Digest}})
@@ -411,7 +437,8 @@ func (p *shop) persons() {
 
 // The members step tests the client's membership and status calls.
 func (p *shop) members() {
-	ctx, c := p.Context(), p.c
+	ctx := p.Context()
+	c := p.c
 	must(p, admin.Of(c).TransferLeadership(ctx, p.event.Shard, "n1"))
 	must(p, admin.Of(c).ChangeMember(ctx, admin.Promote, p.s.Nodes[0].Status().ID))
 	must(p, admin.Of(c).FinalizeUpgrade(ctx))

@@ -27,12 +27,16 @@ func testReads(t *testing.T, w *wire) {
 	}, func(ctx context.Context, c *client.Client, _ holdfast.LogPosition) (holdfast.LogPosition, error) {
 		seats, err := c.Seats(ctx, holdfast.EventRef{ID: 1, Shard: 1})
 		return seats.LogPosition, err
-	}, func(at holdfast.LogPosition) holdfast.LogPosition { at.Slot = 0; return at })
+	}, func(at holdfast.LogPosition) holdfast.LogPosition {
+		at.Slot = 0
+		return at
+	})
 	for _, read := range query.All() {
 		for round, most := 0, roundsMin; round < most; round++ {
 			f := &filler{round: round}
 			from := filled[query.Origin](f)
-			request, answer := reflect.New(read.Request), reflect.New(read.Answer)
+			request := reflect.New(read.Request)
+			answer := reflect.New(read.Answer)
 			f.fill(request.Elem())
 			f.fill(answer.Elem())
 			if q, ok := request.Interface().(*command.Refund); ok {
@@ -69,7 +73,9 @@ func expect(v reflect.Value, from query.Origin) {
 	case *time.Time:
 		*p = p.UTC()
 	case *holdfast.Hold:
-		p.RemainingLimit, p.Repeated = 0, false // only commands return them
+		// Only commands return them.
+		p.RemainingLimit = 0
+		p.Repeated = false
 	case *query.LeaseRequest:
 		p.Shard = 0
 	case *view.Event:

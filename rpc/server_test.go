@@ -39,7 +39,8 @@ var anna = holdfast.BuyerID{1}
 func TestHoldThroughServerAndLog(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
 		c := s.client()
-		event, ctx := s.onSale(c, concert(10)), t.Context()
+		event := s.onSale(c, concert(10))
+		ctx := t.Context()
 
 		h, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3, 4)})
 		if err != nil || h.LogPosition.Index == 0 || h.LogPosition.Term == 0 {
@@ -49,10 +50,11 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		if !errors.Is(err, holdfast.SeatHeld) {
 			t.Errorf("holding a taken seat returned %v", err)
 		}
-		if h, err = c.BeginPayment(
+		h, err = c.BeginPayment(
 			ctx,
 			client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-		); err != nil {
+		)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := c.Sell(
@@ -99,7 +101,8 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 
 func TestLargestPictureThroughServer(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		c, ctx := s.client(), t.Context()
+		c := s.client()
+		ctx := t.Context()
 		picture := bytes.Repeat([]byte{7}, command.PictureBytesMax)
 		event, err := eventplan.Put(ctx, c, eventspec.Spec{
 			Name:     "show",
@@ -127,8 +130,10 @@ func TestLargestPictureThroughServer(t *testing.T) {
 
 func TestServerErrorsHaveKind(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		c, conn := s.client(), s.conn("n1")
-		event, ctx := s.onSale(c, concert(10)), t.Context()
+		c := s.client()
+		conn := s.conn("n1")
+		event := s.onSale(c, concert(10))
+		ctx := t.Context()
 		if _, err := c.GetHold(ctx, event, holdfast.HoldID{1}); !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("an unknown hold returned %v", err)
 		}
@@ -155,7 +160,8 @@ func TestServerErrorsHaveKind(t *testing.T) {
 // A batch must not reach the Raft log if it is malformed, or has commands of a kind that its shard does not execute.
 func TestServerRejectsInvalidBatches(t *testing.T) {
 	inCluster(t, 1, 1, func(t *testing.T, s *served) {
-		c, conn := s.client(), s.conn("n1")
+		c := s.client()
+		conn := s.conn("n1")
 		s.onSale(c, concert(10))
 		extend := command.Append(nil, &command.Extend{Header: command.Header{Event: 1}})
 		assign := command.Append(
@@ -230,7 +236,8 @@ func TestWatchDeliversChanges(t *testing.T) {
 
 func TestStatusOfNode(t *testing.T) {
 	inCluster(t, 1, 2, func(t *testing.T, s *served) {
-		c, conn := s.client(), s.conn("n1")
+		c := s.client()
+		conn := s.conn("n1")
 		ctx := t.Context()
 		st, err := admin.Of(c).Status(ctx, "n1")
 		if err != nil || st.GetName() != "n1" || st.GetVersion() != "test" || !st.GetReady() ||
@@ -280,7 +287,8 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 		event := s.onSale(c, concert(10))
 		ctx, cancel := context.WithCancel(t.Context())
 		held := make(chan holdfast.SeatIndex, 100)
-		watching, begun := make(chan struct{}), make(chan struct{})
+		watching := make(chan struct{})
+		begun := make(chan struct{})
 		go func() {
 			defer close(watching)
 			revision := holdfast.Revision(0)
@@ -309,10 +317,11 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 			if seat == 4 {
 				go s.stop(s.leader(event.Shard))
 			}
-			if _, err := c.Hold(
+			_, err := c.Hold(
 				t.Context(),
 				client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat), 1}, Selections: wantSeats(seat)},
-			); err != nil {
+			)
+			if err != nil {
 				t.Fatalf("seat %d: %v", seat, err)
 			}
 			time.Sleep(50 * time.Millisecond)

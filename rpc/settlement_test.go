@@ -77,9 +77,10 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		began := time.Now()
 		hold := s.sell(c, event, "pi_1")
 		given := <-waiting
-		if took := time.Since(
+		took := time.Since(
 			began,
-		); took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
+		)
+		if took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
 			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].StartedAt.IsZero() ||
 			given.Cluster == "" {
 			t.Fatalf("after %v the worker got %+v", took, given)
@@ -92,7 +93,9 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		for _, other := range []query.LeaseRequest{{Account: "acct_2", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
 			{Account: "acct_1", Mode: holdfast.ModeLive, Kinds: []holdfast.EffectKind{holdfast.EffectCapture}},
 			{Account: "acct_1", Mode: holdfast.ModeTest, Kinds: []holdfast.EffectKind{holdfast.EffectVoid}}} {
-			other.Shard, other.Worker, other.Max = event.Shard, "c", 10
+			other.Shard = event.Shard
+			other.Worker = "c"
+			other.Max = 10
 			s.sell(c, event, "pi_"+other.Account+other.Mode.String()+other.Kinds[0].String())
 			if l, err := settlement.Lease(t.Context(), c, other); err != nil || len(l.Effects) != 0 {
 				t.Errorf("a worker for other effects got %+v, %v", l.Effects, err)
@@ -158,7 +161,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		// The captures that are pending in the outbox must agree with the event's list of payments.
 		owed := 0
 		for e, err := range conn.Of(c).Effects(t.Context(), event.Shard) {
-			if owed++; err != nil || e.Kind != holdfast.EffectCapture {
+			owed++
+			if err != nil || e.Kind != holdfast.EffectCapture {
 				t.Errorf("%+v, %v", e, err)
 			}
 		}
@@ -176,7 +180,8 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 
 func TestProviderBudgetIsShared(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
-		a, b := s.client(), s.client()
+		a := s.client()
+		b := s.client()
 		ask := func(c *client.Client, want uint32) query.Grant {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

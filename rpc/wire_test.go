@@ -64,7 +64,8 @@ func (w *wire) carry(q proto.Message) ([]proto.Message, error) {
 	answers, err := w.answer(q)
 	w.seen.note(reflect.ValueOf(q))
 	for _, m := range answers {
-		if v := reflect.ValueOf(m); !w.fabricatedAnswer {
+		v := reflect.ValueOf(m)
+		if !w.fabricatedAnswer {
 			w.seen.note(v)
 		} else {
 			for i := range v.Elem().NumField() {
@@ -179,7 +180,8 @@ func rounds[F any](yield func(*filler, F) bool) {
 	for round, most := 0, roundsMin; round < most; round++ {
 		f := &filler{round: round}
 		in := filled[F](f)
-		if most = max(most, f.bools); !yield(f, in) {
+		most = max(most, f.bools)
+		if !yield(f, in) {
 			return
 		}
 	}
@@ -206,10 +208,15 @@ func possible(r *command.Result) {
 	}
 	for i := range r.Tickets { // those of a bill have been at no door, and with no friend
 		b := &r.Tickets[i]
-		b.Door, b.ScannedAt, b.Inside, b.Holder, b.PassedOnVersion = "", time.Time{}, false, holdfast.TransferID{}, 0
+		b.Door = ""
+		b.ScannedAt = time.Time{}
+		b.Inside = false
+		b.Holder = holdfast.TransferID{}
+		b.PassedOnVersion = 0
 	}
 	if r.Scan != nil {
-		r.Scan.At, r.Scan.OtherAt = r.Scan.At.UTC(), r.Scan.OtherAt.UTC()
+		r.Scan.At = r.Scan.At.UTC()
+		r.Scan.OtherAt = r.Scan.OtherAt.UTC()
 	}
 }
 
@@ -230,7 +237,8 @@ func claims[Q, A any](t *testing.T, w *wire, ask func(*client.Client, context.Co
 			in.Decided.Result.Attempt = 0
 		}
 		// Results come from the leader of the request's shard, so they are never stale.
-		in.Decided.LogPosition.Shard, in.Decided.LogPosition.Stale = shardOf(reflect.ValueOf(in.Q)), 0
+		in.Decided.LogPosition.Shard = shardOf(reflect.ValueOf(in.Q))
+		in.Decided.LogPosition.Stale = 0
 		w.decide(t, in.Decided, sent(in.Q))
 		got, err := ask(w.client, t.Context(), in.Q)
 		if err != nil {
@@ -267,7 +275,8 @@ func (w *wire) decide(t *testing.T, d decided, want command.Command) {
 			t.Errorf("%T: %v", want, err)
 			return []proto.Message{rpc.BatchResult(b, d.LogPosition, nil, err)}, nil
 		}
-		if cmd, _, _ := command.Split(b.GetCommands()); want.Head().ID == (holdfast.CommandID{}) {
+		cmd, _, _ := command.Split(b.GetCommands())
+		if want.Head().ID == (holdfast.CommandID{}) {
 			want.Head().ID = command.IDOf(cmd)
 		}
 		w.seen.note(reflect.ValueOf(want))

@@ -86,7 +86,8 @@ func (c *Client) CopyLog(
 			entries = append(entries, LogEntry{Index: part.GetIndex(), Term: part.GetTerm()})
 		}
 		last := &entries[len(entries)-1]
-		last.Data, bytesMax = append(last.Data, part.GetData()...), bytesMax-len(part.GetData())
+		last.Data = append(last.Data, part.GetData()...)
+		bytesMax = bytesMax - len(part.GetData())
 	}
 	return entries, nil
 }

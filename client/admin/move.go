@@ -99,9 +99,13 @@ func (c *Client) checkMoveTarget(ctx context.Context, source query.MoveState, to
 // completeMove copies an event to the target shard and finishes the move. The source shard must already have exported
 // the event. The last argument is the state of the move, as read from the source shard.
 func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, move query.MoveState) (err error) {
-	head, number, to := command.Header{Event: source.ID}, move.Number, move.To
+	head := command.Header{Event: source.ID}
+	number := move.Number
+	to := move.To
 	send := func(shard holdfast.ShardID, step command.MoveEvent) error {
-		step.Header, step.MoveNumber, step.To = head, number, to
+		step.Header = head
+		step.MoveNumber = number
+		step.To = to
 		_, err := c.conn().SubmitToShard(ctx, shard, &step)
 		return err
 	}

@@ -45,7 +45,8 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 			one.Err = conn.WithOp(op, a.Err)
 			continue
 		}
-		one.Keys, one.Erased = int(a.Answer.GetKeys()), int(a.Answer.GetErased())
+		one.Keys = int(a.Answer.GetKeys())
+		one.Erased = int(a.Answer.GetErased())
 		copy(one.Digest[:], a.Answer.GetDigest())
 	}
 	return all, nil
@@ -83,7 +84,8 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 		return all, conn.WithOp(op, err)
 	}
 	all.positions = map[string]uint64{}
-	erased, answered := map[holdfast.HoldID]bool{}, 0
+	erased := map[holdfast.HoldID]bool{}
+	answered := 0
 	err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "most members do not answer"}
 	for i, m := range members {
 		all.positions[m.GetId()] = after[m.GetId()]
@@ -132,7 +134,8 @@ func downloadPersonKeys(
 		position = part.GetPosition()
 		for _, b := range part.GetErased() {
 			var hold holdfast.HoldID
-			if copy(hold[:], b); !erased[hold] {
+			copy(hold[:], b)
+			if !erased[hold] {
 				erased[hold] = true
 				all.Erased = append(all.Erased, hold)
 			}

@@ -31,7 +31,8 @@ var concert = eventspec.Spec{
 func Example() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	ctx, event := context.Background(), cluster.LoadEvent(concert)
+	ctx := context.Background()
+	event := cluster.LoadEvent(concert)
 	pause := func(who string, c *client.Client) {
 		err := conn.Of(c).Send(ctx, event, &command.SetSale{State: holdfast.SalePaused})
 		fmt.Printf("%s: done %t, denied %t\n", who, err == nil, errors.Is(err, holdfast.Denied))
@@ -58,7 +59,9 @@ func TestOnlyAdvanceExpiresHolds(t *testing.T) {
 				t.Error(err)
 			}
 		}()
-		event, c, start := cluster.LoadEvent(concert), cluster.Client(identity.Edge), cluster.Now()
+		event := cluster.LoadEvent(concert)
+		c := cluster.Client(identity.Edge)
+		start := cluster.Now()
 		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1},
 			Selections: []client.Selection{client.General{Count: 2}}})
 		if err != nil {

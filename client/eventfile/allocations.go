@@ -46,7 +46,8 @@ func (f *reader) readAllocations(in []Allocation) {
 		for j := range in[i].Seats {
 			field := fmt.Sprintf("allocations[%d].seats[%d]", i, j)
 			for _, span := range f.readSpans(&in[i].Seats[j], field) {
-				if spans++; spans > eventspec.SpansMax {
+				spans++
+				if spans > eventspec.SpansMax {
 					f.addError(field, "more than %d ranges of seats in all", eventspec.SpansMax)
 					return
 				}
@@ -186,9 +187,11 @@ func (sel *allocationSeats) unitsIn(
 // rowsIn returns the indexes of the section's rows that sel selects. A text such as "A-C" means the row with exactly
 // this label, if there is one, and otherwise the rows A to C.
 func (sel *allocationSeats) rowsIn(sec *eventspec.Section) (rows []int, err error) {
-	at, all := make(map[string]int, len(sec.Rows)), make([]int, len(sec.Rows))
+	at := make(map[string]int, len(sec.Rows))
+	all := make([]int, len(sec.Rows))
 	for i, row := range sec.Rows {
-		at[row.Label], all[i] = i, i
+		at[row.Label] = i
+		all[i] = i
 	}
 	if sel.rows == "" {
 		return all, nil
@@ -222,7 +225,8 @@ func formatAllocations(s *eventspec.Spec) (out []Allocation) {
 
 func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []AllocationSeats) {
 	for from := 0; from < len(spans); {
-		first, sec := spans[from], &s.Sections[spans[from].Section]
+		first := spans[from]
+		sec := &s.Sections[spans[from].Section]
 		if sec.General() {
 			out = append(
 				out,
@@ -243,7 +247,8 @@ func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []AllocationSea
 		n, text := leadingLabelRange(labels)
 		// Do not abbreviate several rows as "A-C" if another row is itself called "A-C": the text would be ambiguous.
 		if n > 1 && slices.ContainsFunc(sec.Rows, func(r eventspec.Row) bool { return r.Label == text }) {
-			n, text = 1, row.Label
+			n = 1
+			text = row.Label
 		}
 		seats := row.SeatList()[first.First : first.Last+1]
 		for i := range seats {

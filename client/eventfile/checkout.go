@@ -89,7 +89,8 @@ func (f *reader) readCheckout(in *Checkout) {
 		return
 	}
 	c := &f.spec.PaymentRules
-	if c.Mode = holdfast.ModeTest; in.Mode == holdfast.ModeLive.String() {
+	c.Mode = holdfast.ModeTest
+	if in.Mode == holdfast.ModeLive.String() {
 		c.Mode = holdfast.ModeLive
 	}
 	seen := map[holdfast.PromoCode]bool{}
@@ -99,7 +100,8 @@ func (f *reader) readCheckout(in *Checkout) {
 		if seen[code] {
 			f.addError(field, "this promotion code is already in the list")
 		}
-		c.Promos[i].Code, seen[code] = code, true
+		c.Promos[i].Code = code
+		seen[code] = true
 	}
 	// The spec requires promotions sorted by code. Sorting loses each promotion's position in the file, so validation
 	// errors point to the list as a whole.

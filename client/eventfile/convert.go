@@ -52,7 +52,8 @@ func (f *reader) readValue(file, spec reflect.Value, tag reflect.StructTag, fiel
 			spec.SetUint(bps)
 		}
 	case string:
-		switch position := slices.Index(enumWords(tag), v); spec.Kind() {
+		position := slices.Index(enumWords(tag), v)
+		switch spec.Kind() {
 		case reflect.String:
 			spec.SetString(v)
 		case reflect.Bool:
@@ -117,7 +118,8 @@ func formatValue(file, spec reflect.Value, tag reflect.StructTag, currency holdf
 		switch file.Kind() {
 		case reflect.Pointer:
 			value := reflect.New(file.Type().Elem())
-			if formatValue(value.Elem(), spec, tag, currency); !value.Elem().IsZero() {
+			formatValue(value.Elem(), spec, tag, currency)
+			if !value.Elem().IsZero() {
 				file.Set(value)
 			}
 		case reflect.Struct:

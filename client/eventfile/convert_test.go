@@ -20,11 +20,12 @@ func TestEveryLinkedFieldIsConvertedBothWays(t *testing.T) {
 		spec := reflect.New(reflect.TypeOf(c.spec).Elem()).Interface()
 		f.readLinked(c.file, spec, "")
 		again := reflect.New(reflect.TypeOf(c.file).Elem())
-		if formatLinked(
+		formatLinked(
 			again.Interface(),
 			spec,
 			"eur",
-		); again.Elem().IsZero() ||
+		)
+		if again.Elem().IsZero() ||
 			!reflect.DeepEqual(again.Interface(), c.file) {
 			t.Errorf("got  %+v\nwant %+v", again, c.file)
 		}

@@ -64,8 +64,11 @@ func (f *File) Events() []eventspec.Spec {
 	var all []eventspec.Spec
 	for _, d := range f.Dates {
 		s := withSeats(f.Spec, d.Allocations)
-		s.Name, s.Details.Show = cmp.Or(d.Name, dateName(&f.Spec, d.Starts)), f.Spec.ShowName()
-		s.Details.Doors, s.Details.Starts, s.Details.Ends = d.Doors, d.Starts, d.Ends
+		s.Name = cmp.Or(d.Name, dateName(&f.Spec, d.Starts))
+		s.Details.Show = f.Spec.ShowName()
+		s.Details.Doors = d.Doors
+		s.Details.Starts = d.Starts
+		s.Details.Ends = d.Ends
 		s.Details.Venue = cmp.Or(d.Venue, s.Details.Venue)
 		all = append(all, s)
 	}
@@ -92,7 +95,8 @@ func withSeats(s eventspec.Spec, further []eventspec.Allocation) eventspec.Spec 
 	if len(further) == 0 {
 		return s
 	}
-	layout, only := s.FreshLayout(), s
+	layout := s.FreshLayout()
+	only := s
 	only.Allocations = make([]eventspec.Allocation, len(s.Allocations))
 	for _, a := range further {
 		if i := slices.IndexFunc(s.Allocations, func(b eventspec.Allocation) bool { return b.Name == a.Name }); i >= 0 {
@@ -128,7 +132,8 @@ func (f *reader) readDates(in *Event) {
 			further := eventspec.Allocation{Name: a.Name}
 			for k := 0; k < len(a.Seats) && spans <= eventspec.SpansMax; k++ {
 				found := f.readSpans(&a.Seats[k], fmt.Sprintf("%s.seats[%d]", field, k))
-				further.Spans, spans = append(further.Spans, found...), spans+len(found)
+				further.Spans = append(further.Spans, found...)
+				spans = spans + len(found)
 			}
 			out.Allocations = append(out.Allocations, further)
 		}
@@ -160,14 +165,19 @@ func (f *reader) checkDates() {
 		}
 		names[s.Name] = true
 	}
-	f.spec.Details.Doors, f.spec.Details.Starts, f.spec.Details.Ends = f.dates[0].Doors, f.dates[0].Starts, f.dates[0].Ends
+	f.spec.Details.Doors = f.dates[0].Doors
+	f.spec.Details.Starts = f.dates[0].Starts
+	f.spec.Details.Ends = f.dates[0].Ends
 }
 
 // Describe is like the function Describe, and includes the dates.
 func (f *File) Describe() Event {
-	out, shared := Describe(&f.Spec), f.Spec.WithoutRemoved()
+	out := Describe(&f.Spec)
+	shared := f.Spec.WithoutRemoved()
 	for _, d := range f.Dates {
-		out.Doors, out.Starts, out.Ends = "", "", ""
+		out.Doors = ""
+		out.Starts = ""
+		out.Ends = ""
 		date := Date{Name: d.Name, Venue: DateVenue(d.Venue), Doors: formatTime(d.Doors), Starts: formatTime(d.Starts),
 			Ends: formatTime(d.Ends)}
 		for _, a := range d.Allocations {
@@ -204,7 +214,8 @@ func ShowOf(dates []eventspec.Spec) (f File, ok bool) {
 		}
 	}
 	if show := asName(shared.ShowName()); show != "" {
-		shared.Name, shared.Details.Show = show, ""
+		shared.Name = show
+		shared.Details.Show = ""
 	}
 	f.Spec = shared
 	for i, s := range f.Events() {

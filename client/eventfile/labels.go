@@ -123,7 +123,8 @@ func numberOfRoman(s string) (n int, ok bool) {
 	rest := s
 	for _, d := range romanDigits {
 		for strings.HasPrefix(rest, d.text) && len(s) < 20 {
-			n, rest = n+d.value, rest[len(d.text):]
+			n = n + d.value
+			rest = rest[len(d.text):]
 		}
 	}
 	return n, n > 0 && romanOf(n) == s
@@ -161,15 +162,17 @@ func leadingLabelRange(labels []string) (n int, text string) {
 			continue
 		}
 		for n = 1; n < min(len(labels), labelsMax); n++ {
-			if number, ok := s.number(
+			number, ok := s.number(
 				labels[n],
-			); !ok || number != first+n ||
+			)
+			if !ok || number != first+n ||
 				labels[n] != s.label(number, len(labels[0])) {
 				break
 			}
 		}
 		if n > 1 {
-			if text = labels[0] + "-" + labels[n-1]; s.word == "roman" || maybeRoman(labels[0], labels[n-1]) {
+			text = labels[0] + "-" + labels[n-1]
+			if s.word == "roman" || maybeRoman(labels[0], labels[n-1]) {
 				text += " " + s.word
 			}
 			return n, text

@@ -70,7 +70,9 @@ const publicAllocation = "public"
 
 func (f *reader) readPhases(in []Phase) {
 	for i := range in {
-		p, out, field := &in[i], &f.spec.Phases[i], fmt.Sprintf("phases[%d]", i)
+		p := &in[i]
+		out := &f.spec.Phases[i]
+		field := fmt.Sprintf("phases[%d]", i)
 		f.fileFields[field+".join"] = field + ".join_before"
 		f.readAudience(p.Audience, out, field+".audience")
 		for _, name := range p.Allocations {
@@ -121,7 +123,8 @@ func (f *reader) allocationNamed(name, field string) holdfast.AllocationIndex {
 
 func formatPhases(out []Phase, s *eventspec.Spec) {
 	for i := range s.Phases {
-		p, file := &s.Phases[i], &out[i]
+		p := &s.Phases[i]
+		file := &out[i]
 		if p.Audience == eventspec.ForCodes {
 			file.Audience = Audience{audienceCodes}
 		}

@@ -133,7 +133,8 @@ func (f *reader) readShapes(in []Shape) {
 	for _, s := range in {
 		points := pointsInTenths(s.Points)
 		if len(points) == 2 { // two points are shorthand for a rectangle with these opposite corners
-			a, b := points[0], points[1]
+			a := points[0]
+			b := points[1]
 			points = []eventspec.Point{a, {X: b.X, Y: a.Y}, b, {X: a.X, Y: b.Y}}
 		}
 		f.spec.Shapes = append(f.spec.Shapes, eventspec.Shape{Text: s.Text, Points: points})
@@ -171,7 +172,8 @@ func accessibleSpans(s *eventspec.Spec) (spans []eventspec.Span) {
 			first := uint32(0)
 			for _, run := range s.Sections[i].Rows[j].Runs {
 				end := first + uint32(run.Seats)
-				if n := len(spans); run.Access == eventspec.OrdinarySeat {
+				n := len(spans)
+				if run.Access == eventspec.OrdinarySeat {
 				} else if n > 0 && int(spans[n-1].Section) == i && int(spans[n-1].Row) == j && spans[n-1].Last+1 == first {
 					spans[n-1].Last = end - 1
 				} else {

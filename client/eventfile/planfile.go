@@ -71,21 +71,24 @@ func ParsePlan(name string, text []byte) (*Plan, error) {
 
 // readPlanFile parses the sections and shapes of a seating plan. If tiers is nil, it uses the tiers listed in the plan.
 func readPlanFile(name string, text []byte, tiers []eventspec.Tier) (*reader, *planFile) {
-	f, in := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}, &planFile{}
+	f := &reader{name: name, root: &yaml.Node{}, fileFields: map[string]string{}}
+	in := &planFile{}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil || len(doc.Content) == 0 {
 		f.addError("", "the file is empty or no YAML: %v", err)
 		return f, in
 	}
 	f.root = doc.Content[0]
-	if f.checkSchema(planSchemaURL); len(f.errs) > 0 {
+	f.checkSchema(planSchemaURL)
+	if len(f.errs) > 0 {
 		return f, in
 	}
 	if err := f.root.Decode(in); err != nil {
 		f.addError("", "%v", err)
 		return f, in
 	}
-	if f.spec.Tiers = tiers; tiers == nil {
+	f.spec.Tiers = tiers
+	if tiers == nil {
 		for _, name := range in.Tiers {
 			f.spec.Tiers = append(f.spec.Tiers, eventspec.Tier{Name: name})
 		}
@@ -107,7 +110,8 @@ func (f *reader) readVenuePlan(name string) {
 	}
 	plan, _ := readPlanFile(name, text, f.spec.Tiers)
 	f.errs = append(f.errs, plan.errs...)
-	f.spec.Sections, f.spec.Shapes = plan.spec.Sections, plan.spec.Shapes
+	f.spec.Sections = plan.spec.Sections
+	f.spec.Shapes = plan.spec.Shapes
 	for i := range f.spec.Sections {
 		f.fileFields[fmt.Sprintf("sections[%d]", i)] = "venue.plan"
 	}

@@ -63,20 +63,28 @@ func (f *reader) readQueue(in *Queue) {
 	}
 	q := &f.spec.Queue
 	q.Enabled = true
-	opens, draw, sale := f.time(in.Opens, "queue.opens"), f.time(in.Draw, "queue.draw"), f.time(in.Sale, "queue.sale")
-	q.OpensMs, q.DrawMs, q.SaleMs = opens.UnixMs, draw.UnixMs, sale.UnixMs
+	opens := f.time(in.Opens, "queue.opens")
+	draw := f.time(in.Draw, "queue.draw")
+	sale := f.time(in.Sale, "queue.sale")
+	q.OpensMs = opens.UnixMs
+	q.DrawMs = draw.UnixMs
+	q.SaleMs = sale.UnixMs
 	z := &f.spec.TimeZone
-	z.QueueOpens, z.QueueDraw, z.QueueSale = opens.Local, draw.Local, sale.Local
+	z.QueueOpens = opens.Local
+	z.QueueDraw = draw.Local
+	z.QueueSale = sale.Local
 	if b := in.Beacon; b != nil {
 		// A beacon is a public source of randomness for the waiting room's lottery. The event file's schema allows only
 		// one beacon, drand's Quicknet, so its name need not be checked here.
-		q.Beacon, q.FallbackMs = holdfast.Quicknet(), uint32(b.Fallback.Milliseconds())
+		q.Beacon = holdfast.Quicknet()
+		q.FallbackMs = uint32(b.Fallback.Milliseconds())
 		f.fileFields["queue.fallback"] = "queue.beacon.fallback"
 	}
 }
 
 func formatQueue(out *Event, s *eventspec.Spec) {
-	q, z := &s.Queue, &s.TimeZone
+	q := &s.Queue
+	z := &s.TimeZone
 	if !q.Enabled {
 		return
 	}

@@ -157,7 +157,8 @@ func (e Event) BuildIn(folder fs.FS) (File, error) {
 // readFile checks and converts a YAML document. name is empty if the document comes from no file.
 func readFile(folder fs.FS, name string, root *yaml.Node) (File, error) {
 	f := &reader{name: name, folder: folder, root: root, fileFields: map[string]string{}}
-	if f.checkSchema(schemaURL); len(f.errs) == 0 {
+	f.checkSchema(schemaURL)
+	if len(f.errs) == 0 {
 		var in Event
 		if err := root.Decode(&in); err != nil {
 			return File{}, invalidFile(fmt.Errorf("%s: %w", cmp.Or(name, "event"), err))
@@ -229,20 +230,24 @@ func (f *reader) addError(field, format string, args ...any) {
 // find walks a path of field names and list indexes through the YAML document. It returns the deepest node that exists,
 // with its line number and path.
 func (f *reader) find(path []string) (n *yaml.Node, line int, field string) {
-	n, line = f.root, f.root.Line
+	n = f.root
+	line = f.root.Line
 	for _, name := range path {
-		at, named := resolve(n), field
+		at := resolve(n)
+		named := field
 		var next *yaml.Node
 		switch at.Kind {
 		case yaml.SequenceNode:
 			if i, err := strconv.Atoi(name); err == nil && i < len(at.Content) {
-				next, named = at.Content[i], field+"["+name+"]"
+				next = at.Content[i]
+				named = field + "[" + name + "]"
 				line = next.Line
 			}
 		case yaml.MappingNode:
 			for i := 0; i+1 < len(at.Content); i += 2 {
 				if key := at.Content[i]; key.Value == name {
-					next, named = at.Content[i+1], join(field, name)
+					next = at.Content[i+1]
+					named = join(field, name)
 					line = key.Line
 					break
 				}
@@ -251,7 +256,8 @@ func (f *reader) find(path []string) (n *yaml.Node, line int, field string) {
 		if next == nil {
 			break
 		}
-		n, field = next, named
+		n = next
+		field = named
 	}
 	return resolve(n), line, field
 }

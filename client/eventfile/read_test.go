@@ -61,7 +61,8 @@ func roundTrip(t *testing.T, spec eventspec.Spec) string {
 
 func TestExampleHasTheDescribedSeats(t *testing.T) {
 	spec := read(t, string(eventexample.Arena))
-	sizes, apart := map[string]int{}, map[string]int{}
+	sizes := map[string]int{}
+	apart := map[string]int{}
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		sizes["all"] += int(sec.Capacity)
@@ -355,7 +356,8 @@ func randomPrices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	for i, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"adult", "child", "2", "Ä: b"}), 0, 3, rapid.ID).Draw(t, "price types") {
 		kind := eventspec.PriceType{Name: name}
 		if i > 0 {
-			kind.PerOrderMax, kind.TierMinor = rapid.Uint8Range(0, 3).Draw(t, "per order"), amounts(tiers)
+			kind.PerOrderMax = rapid.Uint8Range(0, 3).Draw(t, "per order")
+			kind.TierMinor = amounts(tiers)
 		}
 		p.Types = append(p.Types, kind)
 	}
@@ -413,7 +415,8 @@ func randomQueue(t *rapid.T) eventspec.QueueRules {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "bits")
 	}
 	if rapid.Bool().Draw(t, "beacon") {
-		l.Beacon, l.FallbackMs = holdfast.Quicknet(), span.Draw(t, "fallback")
+		l.Beacon = holdfast.Quicknet()
+		l.FallbackMs = span.Draw(t, "fallback")
 	}
 	return l
 }
@@ -466,9 +469,10 @@ func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
 		if got, err := load("events/a.yaml"); err != nil || got.Spec.Details.Description != "Hello" {
 			t.Errorf("the description is %q: %v", got.Spec.Details.Description, err)
 		}
-		if _, err := load(
+		_, err := load(
 			"events/b.yaml",
-		); holdfast.KindOf(err) != holdfast.Invalid ||
+		)
+		if holdfast.KindOf(err) != holdfast.Invalid ||
 			!errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("a missing file: %v", err)
 		}

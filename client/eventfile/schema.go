@@ -27,9 +27,12 @@ var Schema []byte
 
 // formats maps each string format named in the schema to its validation function.
 var formats = map[string]func(text string) error{
-	"time-span":  checkDuration,
-	"percentage": func(text string) error { _, err := Percent(text).bps(); return err },
-	"time":       checkTime,
+	"time-span": checkDuration,
+	"percentage": func(text string) error {
+		_, err := Percent(text).bps()
+		return err
+	},
+	"time": checkTime,
 }
 
 const schemaURL = "holdfast:///event.schema.json"
@@ -78,13 +81,15 @@ func (f *reader) checkSchema(url string) {
 // keys as errors.
 func (f *reader) value(n *yaml.Node, path []string) any {
 	// Limit size and depth, because YAML aliases can expand exponentially or refer to themselves.
-	if f.valueCount++; f.valueCount > valuesMax || len(path) > nestingMax {
+	f.valueCount++
+	if f.valueCount > valuesMax || len(path) > nestingMax {
 		f.tooLarge = true
 		return nil
 	}
 	switch n = resolve(n); n.Kind {
 	case yaml.MappingNode:
-		m, lines := map[string]any{}, map[string]int{}
+		m := map[string]any{}
+		lines := map[string]int{}
 		for i := 0; i+1 < len(n.Content); i += 2 {
 			key := n.Content[i]
 			if line := lines[key.Value]; line != 0 {

@@ -77,7 +77,8 @@ func generateSchema(t *testing.T) *jsonschema.Schema {
 			if !ok {
 				continue
 			}
-			if property.Description = src.comments[name+"."+field.Name]; property.Description == "" {
+			property.Description = src.comments[name+"."+field.Name]
+			if property.Description == "" {
 				t.Errorf("%s.%s needs a comment", name, field.Name)
 			}
 			src.addKeywords(t, property, field)
@@ -92,17 +93,21 @@ func generateSchema(t *testing.T) *jsonschema.Schema {
 		defs[typ.Name()] = &jsonschema.Schema{}
 		must(t, json.Unmarshal([]byte(text), &defs[typ.Name()].Extras))
 	}
-	defs["Picture"].Type, defs["Picture"].Extras = "", map[string]any{"type": []string{"object", "string"}}
+	defs["Picture"].Type = ""
+	defs["Picture"].Extras = map[string]any{"type": []string{"object", "string"}}
 	root := defs["Event"]
 	delete(defs, "Event")
-	root.Version, root.Title, root.Definitions = jsonschema.Version, "Event", defs
+	root.Version = jsonschema.Version
+	root.Title = "Event"
+	root.Definitions = defs
 	return root
 }
 
 // addKeywords adds what the tags enum, max, default and example say.
 func (src source) addKeywords(t *testing.T, s *jsonschema.Schema, field reflect.StructField) {
 	for _, word := range enumWords(field.Tag) {
-		s.Ref, s.Enum = "", append(s.Enum, word)
+		s.Ref = ""
+		s.Enum = append(s.Enum, word)
 	}
 	largest, limited := src.constants[field.Tag.Get("max")]
 	if !limited && field.Tag.Get("max") != "" {
@@ -110,7 +115,8 @@ func (src source) addKeywords(t *testing.T, s *jsonschema.Schema, field reflect.
 	}
 	if s.Type == "integer" {
 		// In Go, 0 means that the field is left out. Only an amount, which is signed, can be 0 in a file.
-		s.Minimum, s.Maximum = "1", json.Number(fmt.Sprint(cmp.Or(largest, 1<<field.Type.Bits()-1)))
+		s.Minimum = "1"
+		s.Maximum = json.Number(fmt.Sprint(cmp.Or(largest, 1<<field.Type.Bits()-1)))
 		if field.Type.Kind() == reflect.Int64 {
 			s.Minimum = "0"
 		}
@@ -153,7 +159,8 @@ type source struct {
 
 // readSource reads the packages in dirs, each of which may import those after it.
 func readSource(t *testing.T, dirs ...string) source {
-	src, fset := source{map[string]string{}, map[string]uint64{}}, token.NewFileSet()
+	src := source{map[string]string{}, map[string]uint64{}}
+	fset := token.NewFileSet()
 	imported := packages{}
 	for i, dir := range slices.Backward(dirs) {
 		var files []*ast.File
@@ -161,7 +168,8 @@ func readSource(t *testing.T, dirs ...string) source {
 		for _, path := range slices.DeleteFunc(paths, func(p string) bool { return strings.HasSuffix(p, "_test.go") }) {
 			file, err := parser.ParseFile(fset, path, nil, parser.ParseComments)
 			must(t, err)
-			if files = append(files, file); i == 0 {
+			files = append(files, file)
+			if i == 0 {
 				src.addComments(file)
 			}
 		}

@@ -174,7 +174,8 @@ func formatSeats(seats []eventspec.Seat) Labels {
 		plain[i] = eventspec.Seat{Label: s.Label, Aisle: s.Aisle && i > 0}
 	}
 	var b strings.Builder
-	row, at := eventspec.NewRow("", eventspec.TierRef{}, plain), 0
+	row := eventspec.NewRow("", eventspec.TierRef{}, plain)
+	at := 0
 	if len(row.Runs) == 0 {
 		row.Runs = []eventspec.SeatRun{{Seats: row.Seats, Step: 1}}
 	}
@@ -184,7 +185,8 @@ func formatSeats(seats []eventspec.Seat) Labels {
 		} else if i > 0 {
 			b.WriteString(", ")
 		}
-		first, last := plain[at].Label, plain[at+int(run.Seats)-1].Label
+		first := plain[at].Label
+		last := plain[at+int(run.Seats)-1].Label
 		at += int(run.Seats)
 		b.WriteString(first)
 		alone := (i == 0 || run.Aisle) && (i == len(row.Runs)-1 || row.Runs[i+1].Aisle)

@@ -94,7 +94,8 @@ func (r Row) MarshalYAML() (any, error) {
 
 func (f *reader) readSections(in []Section) {
 	// A short range can expand to a huge number of rows and seats, so the limits are checked before they are copied.
-	rows, seats := 0, 0
+	rows := 0
+	seats := 0
 	tooLarge := func(field string, sections, rows, seats int) bool {
 		switch {
 		case len(f.spec.Sections)+sections > eventspec.SectionsMax || rows > eventspec.RowsMax:
@@ -129,18 +130,21 @@ func (f *reader) readSections(in []Section) {
 				return
 			}
 		}
-		rows, seats = rows+len(names)*len(sec.Rows), seats+len(names)*own
+		rows = rows + len(names)*len(sec.Rows)
+		seats = seats + len(names)*own
 		if tooLarge(field, len(names), rows, seats) {
 			return
 		}
 		block := floorplan.Block{Turn: in[i].Turn, Radius: in[i].Radius}
 		if at := in[i].At; at != nil {
-			block.X, block.Y = at[0], at[1]
+			block.X = at[0]
+			block.Y = at[1]
 		}
 		rowsOfEntry := sec.Rows
 		for _, name := range names {
 			f.fileFields[fmt.Sprintf("sections[%d]", len(f.spec.Sections))] = field
-			sec.Name, sec.Rows = name, slices.Clone(rowsOfEntry)
+			sec.Name = name
+			sec.Rows = slices.Clone(rowsOfEntry)
 			if in[i].At != nil {
 				block.Place(sec.Rows)
 				block = block.Next(sec.Rows)
@@ -157,7 +161,8 @@ func mergeRows(row, next *eventspec.Row) bool {
 		int(row.Seats)+int(next.Seats) > eventspec.RowSeatsMax {
 		return false
 	}
-	seats, points := append(row.SeatList(), next.SeatList()...), slices.Concat(row.Points, next.Points)
+	seats := append(row.SeatList(), next.SeatList()...)
+	points := slices.Concat(row.Points, next.Points)
 	seats[row.Seats].Aisle = true
 	*row = eventspec.NewRow(row.Label, row.Tier, seats)
 	row.Points = points
@@ -168,7 +173,8 @@ func (f *reader) readRows(in *Row, field string) []eventspec.Row {
 	if in.shorthand != "" {
 		return f.shorthandRows(in.shorthand, field)
 	}
-	tier, labels := holdfast.AnyTier, []string{in.Row}
+	tier := holdfast.AnyTier
+	labels := []string{in.Row}
 	if in.Tier != "" {
 		tier = f.tierNamed(in.Tier, field+".tier")
 	}
@@ -232,7 +238,9 @@ func (f *reader) rowSeats(text, field string) (row eventspec.Row) {
 func makeRows(labels []string, like eventspec.Row, tier holdfast.TierIndex) []eventspec.Row {
 	rows := make([]eventspec.Row, len(labels))
 	for i, label := range labels {
-		rows[i], rows[i].Label, rows[i].Tier = like, label, eventspec.TierOf(tier)
+		rows[i] = like
+		rows[i].Label = label
+		rows[i].Tier = eventspec.TierOf(tier)
 	}
 	return rows
 }
@@ -278,7 +286,8 @@ func formatRows(s *eventspec.Spec, sec *eventspec.Section) (rows Rows) {
 		} else {
 			out.Row = first.Label
 		}
-		rows, from = append(rows, out), from+n
+		rows = append(rows, out)
+		from = from + n
 	}
 	return rows
 }

@@ -13,7 +13,8 @@ import (
 
 const (
 	// Few venues have a section with more rows, or a row with more seats, than this.
-	usualRowsMax, usualRowSeatsMax = 100, 200
+	usualRowsMax     = 100
+	usualRowSeatsMax = 200
 	// surprisesMax limits the list of surprises, because one mistake can repeat in every row.
 	surprisesMax = 10
 )
@@ -128,7 +129,10 @@ func SeatNumbers(a, b string) (low, high int, ok bool) {
 	x, okA := numberIn(a)
 	y, okB := numberIn(b)
 	if !okA && !okB && len(a) == 1 && len(b) == 1 {
-		x, y, okA, okB = int(a[0]), int(b[0]), true, true
+		x = int(a[0])
+		y = int(b[0])
+		okA = true
+		okB = true
 	}
 	return min(x, y), max(x, y), okA && okB
 }

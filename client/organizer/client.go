@@ -94,7 +94,8 @@ func (c *Client) try(ctx context.Context, row *Row, in, out any) error {
 	if json.NewDecoder(io.LimitReader(response.Body, 1<<20)).Decode(&failure) != nil || failure.Error == nil {
 		return noAnswer(fmt.Errorf("%s answers %s", c.URL, response.Status)) // a proxy, in place of the frontend
 	}
-	failure.Error.Status, failure.Error.op = response.StatusCode, row.Command
+	failure.Error.Status = response.StatusCode
+	failure.Error.op = row.Command
 	return failure.Error
 }
 
@@ -109,7 +110,8 @@ func (c *Client) newRequest(ctx context.Context, row *Row, in any) (*http.Reques
 		return invalid("url", "it must be like https://tickets.example.org; without TLS it must be on this machine")
 	}
 	method, path, _ := strings.Cut(row.Pattern(), " ")
-	query, header := url.Values{}, http.Header{"Authorization": {"Bearer " + c.Token}}
+	query := url.Values{}
+	header := http.Header{"Authorization": {"Bearer " + c.Token}}
 	for _, p := range row.Parameters() {
 		value := reflect.ValueOf(in).Elem().FieldByIndex(p.Field.Index)
 		switch text := fmt.Sprint(value); {

@@ -28,12 +28,14 @@ var concert = eventspec.Spec{
 
 // This example refunds one of two tickets, and then 5.00 as goodwill. The other ticket keeps its price and stays valid.
 func Example_refund() {
-	ctx, spec := context.Background(), concert
+	ctx := context.Background()
+	spec := concert
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct_1", AllowInvoices: true,
 		FeePerUnitMinor: 2_00, KeepFees: true}
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client(identity.Operator)
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	if err != nil {
@@ -79,11 +81,13 @@ func Example_refund() {
 
 // This example moves an order to a different seat, postpones the event, and finally cancels it.
 func Example_cancelEvent() {
-	ctx, spec := context.Background(), concert
+	ctx := context.Background()
+	spec := concert
 	spec.Details.Starts.UnixMs = time.Date(2040, 3, 12, 19, 0, 0, 0, time.UTC).UnixMilli()
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(spec), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client(identity.Operator)
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"),
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	if err != nil {
@@ -123,10 +127,13 @@ func Example_cancelEvent() {
 
 // This example moves seats into an allocation during the sale.
 func Example_allocateSeats() {
-	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
+	cluster := clienttest.New(clienttest.Config{})
+	spec := concert
+	ctx := context.Background()
 	defer cluster.Close()
 	spec.Allocations = []eventspec.Allocation{{Name: "press"}}
-	c, ref := cluster.Client(identity.Operator), cluster.LoadEvent(spec)
+	c := cluster.Client(identity.Operator)
+	ref := cluster.LoadEvent(spec)
 	request := organizer.AllocateRequest{Seats: []string{"stalls/A/4", "stalls/A/5"}, To: "press"}
 	request.Event = "concert"
 	if _, err := organizer.AllocateSeats.Call(ctx, cluster.Organizer(), request); err != nil {

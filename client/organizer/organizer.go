@@ -83,7 +83,8 @@ type Operation[In, Out any] struct{ *Row }
 var table []*Row
 
 func define[In, Out any](row Row) Operation[In, Out] {
-	row.Request, row.Response = reflect.TypeFor[In](), reflect.TypeFor[Out]()
+	row.Request = reflect.TypeFor[In]()
+	row.Response = reflect.TypeFor[Out]()
 	table = append(table, &row)
 	return Operation[In, Out]{&row}
 }

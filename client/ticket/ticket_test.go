@@ -67,7 +67,8 @@ func TestSignVerifyRoundTrip(t *testing.T) {
 
 func TestVerifyRefusesForgedCodes(t *testing.T) {
 	s := signer(t, 1)
-	code, d := s.Code(ticketcode.Ticket(example)), newVerifier(t, s)
+	code := s.Code(ticketcode.Ticket(example))
+	d := newVerifier(t, s)
 	if _, err := newVerifier(t, signer(t, 2)).Verify(code); !errors.Is(err, ticket.ErrForged) {
 		t.Errorf("a verifier with another shop's key returned %v", err)
 	}
@@ -91,7 +92,8 @@ func TestVerifyRefusesForgedCodes(t *testing.T) {
 }
 
 func TestReplaceSigningKey(t *testing.T) {
-	old, next := signer(t, 1), signer(t, 2)
+	old := signer(t, 1)
+	next := signer(t, 2)
 	d, err := ticket.NewVerifier(old.Public(), next.Public())
 	if err != nil {
 		t.Fatal(err)
@@ -128,8 +130,10 @@ func TestListRefusesWhatASignatureCannotShow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ofLostOrder, ofOtherEvent := code(3, 0), code(3, 0)
-	ofLostOrder.Check, ofOtherEvent.Event = 8, 8
+	ofLostOrder := code(3, 0)
+	ofOtherEvent := code(3, 0)
+	ofLostOrder.Check = 8
+	ofOtherEvent.Event = 8
 	for i, step := range []struct {
 		code ticket.Ticket
 		out  bool
@@ -165,9 +169,10 @@ func FuzzVerify(f *testing.F) {
 	f.Add(s.Code(ticketcode.Ticket(example)))
 	f.Add("HF")
 	f.Fuzz(func(t *testing.T, code string) {
-		if got, err := d.Verify(
+		got, err := d.Verify(
 			code,
-		); err == nil &&
+		)
+		if err == nil &&
 			s.Code(ticketcode.Ticket(got)) != strings.ToUpper(strings.TrimSpace(code)) {
 			t.Errorf("%q is another valid code of %v", code, got)
 		}

@@ -121,7 +121,8 @@ func (s *mailingShop) checkBooksAndPrivacy() {
 	must(s.t, err)
 	for changes, err := range s.client.Watch(s.t.Context(), event.EventRef, 1) {
 		must(s.t, err)
-		if seen["feed"] += fmt.Sprintf("%+v", changes); changes.Revision >= event.Revision {
+		seen["feed"] += fmt.Sprintf("%+v", changes)
+		if changes.Revision >= event.Revision {
 			break
 		}
 	}
@@ -149,7 +150,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 	must(t, errors.Join(failures...))
 
 	s.exits(exitUsage, "event", "cancel", "gig") // refused without --yes
-	began, limited := time.Now(), s.Sandbox.Counts().Limited
+	began := time.Now()
+	limited := s.Sandbox.Counts().Limited
 	s.must("event", "cancel", "gig", "--yes")
 	var p holdfast.RefundProgress
 	await(t, "the first refunds", patience, func() bool {
@@ -175,10 +177,12 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		}
 	}
 	// Killing the frontend may have caused an email to be sent twice, so count distinct recipients and message ids.
-	informed, ids := map[string]bool{}, map[string]bool{}
+	informed := map[string]bool{}
+	ids := map[string]bool{}
 	for _, mail := range s.mails.Mails() {
 		if header := mail.Message(t).Header; header.Get("Subject") == "Gig is cancelled" {
-			informed[mail.To[0]], ids[header.Get("Message-ID")] = true, true
+			informed[mail.To[0]] = true
+			ids[header.Get("Message-ID")] = true
 		}
 	}
 	if len(s.Sandbox.Payments()) != orders || len(informed) != orders || len(ids) != orders {
@@ -221,7 +225,9 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s := newMailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_refundFail"))
 	awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
-	laptop, phone, buyer := newSurferAt(t, s.Addresses[0]), newSurferAt(t, s.Addresses[1]), newSurferAt(t, s.Addresses[0])
+	laptop := newSurferAt(t, s.Addresses[0])
+	phone := newSurferAt(t, s.Addresses[1])
+	buyer := newSurferAt(t, s.Addresses[0])
 	laptop.awaitText("/e/gig/waitlist", "Sold out")
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax"}}, "Join the waitlist")
 	laptop.submit("/waitlist", url.Values{"count": {"1"}, "mail": {"zorblax1@example.org"}}, "sent you a link")
@@ -234,12 +240,13 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
 	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
 	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
-	if code, _, errs := s.run(
+	code, _, errs := s.run(
 		"event",
 		"apply",
 		"-f",
 		filepath.Join(s.dir, "gig.yaml"),
-	); code == exitOK ||
+	)
+	if code == exitOK ||
 		!strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
 	}
@@ -294,7 +301,8 @@ func TestCorrectedAddressRevokesTheMailedLink(t *testing.T) {
 	s := newMailingShop(t, 1)
 	must(t, s.buy(0, "pm_card_visa"))
 	_, old := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
-	buyer, stranger := newSurferAt(t, s.Addresses[0]), newSurferAt(t, s.Addresses[1])
+	buyer := newSurferAt(t, s.Addresses[0])
+	stranger := newSurferAt(t, s.Addresses[1])
 	buyer.awaitText(old, "QR code of the ticket")
 	buyer.submit("/mail", url.Values{"mail": {"zorblax1@example.org"}}, "only in the browser") // a link is not enough
 	withStdin(t, "zorblax1@example.org\n")

@@ -41,7 +41,8 @@ func init() {
 				// the faultyLog wrapper would hide.
 				disk.Bolt)
 			machine := faultyMachine{folder, node.SystemClock(), c.Name}
-			c.Disk, c.Clock = machine, machine
+			c.Disk = machine
+			c.Clock = machine
 			return err
 		}
 	}
@@ -116,7 +117,8 @@ func (s *liveSale) startPrometheus(config string) (query func(string) []string) 
 				}
 			}
 		}
-		if must(s, json.NewDecoder(res.Body).Decode(&answer)); answer.Error != "" {
+		must(s, json.NewDecoder(res.Body).Decode(&answer))
+		if answer.Error != "" {
 			s.Fatalf("%s: %s", query, answer.Error)
 		}
 		for _, r := range answer.Data.Result {
@@ -134,14 +136,15 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	s := newLiveFolder(t)
 	files, _ := filepath.Glob("../../deploy/grafana/dashboards/*.json")
-	variables, empty := strings.NewReplacer(
+	variables := strings.NewReplacer(
 		"$job",
 		"holdfast",
 		"$event",
 		".*",
 		"$__rate_interval",
 		"10s",
-	), []string(
+	)
+	empty := []string(
 		nil,
 	)
 	for _, file := range files {
@@ -162,7 +165,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 				"group by ($2) ($1)"))
 		}
 	}
-	if t.Logf("%d queries", len(empty)); len(empty) < 40 {
+	t.Logf("%d queries", len(empty))
+	if len(empty) < 40 {
 		t.Fatal("too few")
 	}
 	defer func() {
@@ -257,8 +261,8 @@ func TestAlerts(t *testing.T) {
 	d.self = self
 	d.env = append(d.env, faultsEnv+"=1")
 	d.open(*previousBuild, "", "")
-	rules, changes := readFile(t, "../../deploy/prometheus/alerts.yaml"),
-		[]string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
+	rules := readFile(t, "../../deploy/prometheus/alerts.yaml")
+	changes := []string{"5s", "500ms", "/identity", "ca/monitor-prometheus"}
 	for _, p := range slices.Concat(d.nodes, d.frontends) {
 		changes = append(changes, p.Name+":7500", p.AdminAddress)
 	}
@@ -278,7 +282,8 @@ func TestAlerts(t *testing.T) {
 
 	// No backup was made so far. Then report one from the future, which stays fresh for the rest of the test.
 	d.followRunbook("BackupOld BackupBehind")
-	cluster, later := admin.Of(d.connect()), time.Now().Add(time.Hour)
+	cluster := admin.Of(d.connect())
+	later := time.Now().Add(time.Hour)
 	routes, err := cluster.Routes(t.Context())
 	must(t, err)
 	cluster.NoteBackup(t.Context(), routes.GetMembers(), later, later)
@@ -394,6 +399,9 @@ func (d *alertDrill) outages() {
 	d.do("node drain n3")
 	d.expectWhile("ShardHalted NoFailureTolerance", "n3.damaged")
 	kill := func(p *localcluster.Process) { must(d, p.Kill()) }
-	d.expect("NoLeader ProcessDown RequestsFail", func() { kill(d.nodes[1]); kill(d.nodes[2]) })
+	d.expect("NoLeader ProcessDown RequestsFail", func() {
+		kill(d.nodes[1])
+		kill(d.nodes[2])
+	})
 	d.expect("MetricsMissing", func() { kill(d.nodes[0]) })
 }

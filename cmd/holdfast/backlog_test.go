@@ -42,7 +42,10 @@ func (fakeProvider) Capture(ctx context.Context, act payment.Operation) (payment
 // BenchmarkHoldsBesideABacklog measures hold latency on three nodes in three situations: with no payment work, with a
 // large backlog of captures, and while a worker drains that backlog at realistic provider rate limits.
 func BenchmarkHoldsBesideABacklog(b *testing.B) {
-	const backlog, places = 100_000, 200_000
+	const (
+		backlog = 100_000
+		places  = 200_000
+	)
 	_, c := startCluster(b, localcluster.Config{Nodes: 3})
 	spec := eventspec.Spec{
 		Name:     "backlog",
@@ -96,13 +99,15 @@ func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventR
 		return results
 	}
 	total := holdfast.Money{AmountMinor: 4900, Currency: "eur"}
-	cmds, begins, sells := make(
+	cmds := make(
 		[]command.Command,
 		count,
-	), make(
+	)
+	begins := make(
 		[]command.Command,
 		count,
-	), make(
+	)
+	sells := make(
 		[]command.Command,
 		count,
 	)
@@ -140,7 +145,10 @@ func measureHolds(b *testing.B, c *client.Client, event holdfast.EventRef, what 
 		name = fmt.Sprintf("%s-at-%d", what, rate)
 	}
 	b.Run(name, func(b *testing.B) {
-		const callers, every = 8, 20 * time.Millisecond
+		const (
+			callers = 8
+			every   = 20 * time.Millisecond
+		)
 		var mu sync.Mutex
 		var took []time.Duration
 		var wg sync.WaitGroup

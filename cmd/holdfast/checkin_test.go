@@ -7,7 +7,8 @@ import (
 )
 
 func TestCheckinCommands(t *testing.T) {
-	s, secret := newPaidShell(t), "--secret-file="+secretFile(t, 0o600)
+	s := newPaidShell(t)
+	secret := "--secret-file=" + secretFile(t, 0o600)
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	order := field(t, s.must("order", "invoice", "paid", hold, "-o", "json"), "code")
 	code := regexp.MustCompile(`HF[A-Z2-7]{120}`).FindString(s.must("order", "tickets", "paid", order, secret))

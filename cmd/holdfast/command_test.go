@@ -154,7 +154,8 @@ func TestEventWatchPrintsChanges(t *testing.T) {
 	s.must("event", "apply", "-f", clubFile)
 	s.must("event", "open", "club")
 	ctx, stop := context.WithCancel(t.Context())
-	printed, ended := make(lines, 16), make(chan int, 1)
+	printed := make(lines, 16)
+	ended := make(chan int, 1)
 	go func() {
 		var errs bytes.Buffer
 		ended <- run(ctx, []string{"--endpoints", s.endpoints, "event", "watch", "club", "-o", "json"}, printed, &errs)
@@ -193,11 +194,12 @@ func TestClusterTransfer(t *testing.T) {
 	s := newShellOn(t, 3)
 	for i, address := range s.cluster.Endpoints() {
 		to := fmt.Sprint("n", i+1)
-		if got := field(
+		got := field(
 			t,
 			s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"),
 			"leader",
-		); got != to ||
+		)
+		if got != to ||
 			s.cluster.Leader() != address {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())
 		}

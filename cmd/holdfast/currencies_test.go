@@ -57,7 +57,10 @@ func newBrowserShell(t *testing.T) *browserShell {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- s.worker.Run(ctx) }()
-	t.Cleanup(func() { stop(); <-ended })
+	t.Cleanup(func() {
+		stop()
+		<-ended
+	})
 	jar, _ := cookiejar.New(nil)
 	transport := &http.Transport{}
 	t.Cleanup(transport.CloseIdleConnections)
@@ -119,10 +122,11 @@ func allCurrencies() (all []currencyCase) {
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
 		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Unsupported && rule.Successor == "" {
-			zeros, name := strings.TrimSuffix(
+			zeros := strings.TrimSuffix(
 				"."+strings.Repeat("0", int(rule.Decimals)),
 				".",
-			), " "+strings.ToUpper(
+			)
+			name := " " + strings.ToUpper(
 				code,
 			)
 			unit := int64(math.Pow10(int(rule.Decimals))) * rule.ProviderUnitsPerMinor
@@ -151,7 +155,8 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 		{"twd", "900.00", "15.50", "TWD 915.50", "TWD 1,831.00", "1831.00 TWD", "915.50 TWD", 183100, 91550},
 	}, allCurrencies()...) {
 		t.Run(c.currency, func(t *testing.T) {
-			s.t, s.paidShell.shell.t = t, t
+			s.t = t
+			s.paidShell.shell.t = t
 			name := fmt.Sprint("in-", c.currency, c.bank)
 			text := fmt.Sprintf(
 				dated+"name: %s\ntitle: Evening\ncurrency: %s\ntiers: [{name: stalls, price: %q}]\nsections: [{name: Hall, tier: stalls, rows: \"A x 10\"}]\n"+

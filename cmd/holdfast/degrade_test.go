@@ -139,7 +139,8 @@ func (s *sale) join(event string, crowd int) []*visitor.Visitor {
 	all.Wait()
 	people := make([]*visitor.Visitor, crowd)
 	for n := range people {
-		if people[n] = byNumber[uint32(n)]; people[n] == nil {
+		people[n] = byNumber[uint32(n)]
+		if people[n] == nil {
 			s.t.Fatalf("queue number %d was not given, and %d visitors have joined", n, crowd)
 		}
 	}

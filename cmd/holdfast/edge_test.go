@@ -22,9 +22,14 @@ import (
 // permissions are enough to complete a purchase.
 func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	s := newSite(t)
-	const secret, publishable, webhook = "sk_test_0123456789abcdef", "pk_test_0123456789abcdef", "whsec_0123456789abcdef"
+	const (
+		secret      = "sk_test_0123456789abcdef"
+		publishable = "pk_test_0123456789abcdef"
+		webhook     = "whsec_0123456789abcdef"
+	)
 	free := freeAddresses(t, 2)
-	settlement, edge := free[0], free[1]
+	settlement := free[0]
+	edge := free[1]
 	bank, err := sandbox.New(
 		sandbox.Config{
 			Account:        localcluster.ShopAccount,
@@ -41,7 +46,10 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	served := make(chan error, 1)
 	go func() { served <- bank.Serve(ctx, l) }()
-	t.Cleanup(func() { stop(); <-served })
+	t.Cleanup(func() {
+		stop()
+		<-served
+	})
 	provider := "http://" + l.Addr().String()
 
 	s.write("key", secret)

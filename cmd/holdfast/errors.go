@@ -138,15 +138,18 @@ func (a *app) describeError(err error) errorOutput {
 	e := errorOutput{Code: "failure", Message: err.Error()}
 	switch {
 	case errors.As(err, &usageErr):
-		e.Code, e.Hint = "usage", usageErr.Command+" --help"
+		e.Code = "usage"
+		e.Hint = usageErr.Command + " --help"
 	case errors.As(err, &checkErr):
 		e.Code = "check_failed"
 	case errors.As(err, &refusal):
-		e.Code, e.Command = refusal.Outcome.String(), refusal.Command.String()
+		e.Code = refusal.Outcome.String()
+		e.Command = refusal.Command.String()
 		e.Unavailable = labelled(refusal.Unavailable, err)
 		e.Alternatives = labelled(refusal.Alternatives, err)
 		e.RemainingLimit = refusal.RemainingLimit
-		e.Field, e.RetryAfter = refusal.Field, refusal.RetryAfter.Milliseconds()
+		e.Field = refusal.Field
+		e.RetryAfter = refusal.RetryAfter.Milliseconds()
 		e.Retryable = refusal.RetryAfter > 0 || retryableOutcomes[refusal.Outcome]
 		if refusal.Outcome == holdfast.ConfirmationRequired {
 			e.Hint = "repeat the command with --yes"
@@ -155,9 +158,13 @@ func (a *app) describeError(err error) errorOutput {
 			e.Hold = refusal.Hold.String()
 		}
 	case exitCode(err) == exitInterrupted:
-		e.Code, e.Message = "interrupted", "interrupted"
+		e.Code = "interrupted"
+		e.Message = "interrupted"
 	case errors.As(err, &failure):
-		e.Code, e.Field, e.Shard, e.Leader = failure.Kind.String(), failure.Field, failure.Shard, failure.Leader
+		e.Code = failure.Kind.String()
+		e.Field = failure.Field
+		e.Shard = failure.Shard
+		e.Leader = failure.Leader
 		e.RetryAfter = failure.RetryAfter.Milliseconds()
 		switch failure.Kind {
 		case holdfast.Unknown:
@@ -168,7 +175,8 @@ func (a *app) describeError(err error) errorOutput {
 			e.Command = failure.Command.String()
 			e.Hint = "it may have been executed: repeat it only with --command-id " + e.Command
 		case holdfast.NotLeader, holdfast.Unavailable, holdfast.Overloaded, holdfast.Halted:
-			e.Retryable, e.Hint = true, `nothing was changed; "holdfast cluster status" shows which nodes are reachable`
+			e.Retryable = true
+			e.Hint = `nothing was changed; "holdfast cluster status" shows which nodes are reachable`
 			if failure.Op == "join" || failure.Subcode == holdfast.SubcodeTLS {
 				e.Hint = "" // that command would fail in the same way
 			}

@@ -73,7 +73,8 @@ func (p *schemaPage) fields(at string, object *yaml.Node) {
 	p.WriteString("\n| field | meaning | example |\n|---|---|---|\n")
 	properties := member(object, "properties").Content
 	for i := 0; i < len(properties); i += 2 {
-		name, value := properties[i].Value, properties[i+1]
+		name := properties[i].Value
+		value := properties[i+1]
 		about := memberText(value, "description")
 		if slices.Contains(required, name) {
 			about = strings.TrimSpace("**Required.** " + about)

@@ -105,7 +105,8 @@ sections: [{name: Hall, tier: a, rows: "A-C x 4"}]
 
 // This test runs "event plan", "event apply" and "event publish" for a folder that contains several event files.
 func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
-	s, folder := newShell(t), t.TempDir()
+	s := newShell(t)
+	folder := t.TempDir()
 	write := func(name, text string) { writeFile(t, folder, name, text) }
 	write("hamlet.md", "The *Danish* play.\r\n")
 	write("1.yaml", "name: hamlet-1\n"+season)
@@ -151,7 +152,8 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 }
 
 func TestSeatsMoveBetweenAllocations(t *testing.T) {
-	s, file := newShell(t), paidEvent+"allocations: [{name: press, seats: [{section: Hall, rows: A}]}]\n"
+	s := newShell(t)
+	file := paidEvent + "allocations: [{name: press, seats: [{section: Hall, rows: A}]}]\n"
 	s.applies(file, exitOK, "")
 	s.must("event", "open", "gala")
 	s.must("event", "allocate", "gala", "Hall/B", "--to", "press")
@@ -166,8 +168,12 @@ func TestSeatsMoveBetweenAllocations(t *testing.T) {
 }
 
 func TestFreeSeatsCanChangeDuringTheSale(t *testing.T) {
-	const parking, drink = "{name: Parking, price: 8, stock: 5}", "{name: Drink, price: 3, stock: 5}"
-	s, file := newShell(t), paidEvent+"extras: ["+drink+", "+parking+"]\n"
+	const (
+		parking = "{name: Parking, price: 8, stock: 5}"
+		drink   = "{name: Drink, price: 3, stock: 5}"
+	)
+	s := newShell(t)
+	file := paidEvent + "extras: [" + drink + ", " + parking + "]\n"
 	s.applies(file, exitOK, "")
 	s.must("event", "open", "gala")
 	s.must("hold", "create", "gala", "--seat", "Hall/A/1", "--extra", "Parking=2")
@@ -187,7 +193,8 @@ func TestFreeSeatsCanChangeDuringTheSale(t *testing.T) {
 
 func TestRowsTiersAndPriceTypesChangeDuringTheSale(t *testing.T) {
 	head, _, _ := strings.Cut(paidEvent, "tiers:")
-	s, first := newShell(t), head+`price_types: [{name: adult}, {name: child}, {name: student}]
+	s := newShell(t)
+	first := head + `price_types: [{name: adult}, {name: child}, {name: student}]
 tiers: [{name: old, price: 5}, {name: a, price: 10, prices: {child: 4, student: 7}}]
 sections: [{name: Hall, tier: a, rows: [{row: A, seats: 1-6}, {row: B, seats: 4, tier: old, wheelchair: 1}]}]
 `
@@ -242,7 +249,8 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 }
 
 func TestBlockedSeatsAndCodesFollowTheChangesOfADraft(t *testing.T) {
-	s, file := newShell(t), paidEvent+"allocations: [{name: band}, {name: press}]\n"
+	s := newShell(t)
+	file := paidEvent + "allocations: [{name: band}, {name: press}]\n"
 	s.applies(file, exitOK, "")
 	s.must("code", "create", "gala", "--allocation", "press")
 	s.must("code", "create", "gala", "--allocation", "band", "--count", "3")
@@ -289,7 +297,8 @@ func TestTheatreAsTheCommandLineShowsIt(t *testing.T) {
 // seats must get the right labels.
 func TestRealHallsSellFromTheirFiles(t *testing.T) {
 	head, _, _ := strings.Cut(paidEvent, "sections:")
-	s, file := newShell(t), head+`sections:
+	s := newShell(t)
+	file := head + `sections:
   - name: Block D
     tier: a
     rows: ["14 x 28, 11-13 x 25, 7-10 x 20", {row: 6, seats: 1-11}, {row: 6, seats: 13-19 odd, wheelchair: 13-19 odd}]
@@ -310,7 +319,8 @@ func TestRealHallsSellFromTheirFiles(t *testing.T) {
 // must not count as unsold, or this would never happen.
 func TestWheelchairSpacesAreReleasedAfterSeatsWereRemoved(t *testing.T) {
 	head, _, _ := strings.Cut(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1), "sections:")
-	s, file := newShell(t), head+`sections: [{name: Hall, tier: a, rows: [{row: A, seats: 3, wheelchair: 1}, "B x 2"]}]`
+	s := newShell(t)
+	file := head + `sections: [{name: Hall, tier: a, rows: [{row: A, seats: 3, wheelchair: 1}, "B x 2"]}]`
 	s.applies(file, exitOK, "")
 	s.must("event", "open", "gala")
 	s.applies(strings.NewReplacer("seats: 3", "seats: 2", `, "B x 2"`, "").Replace(file), exitOK, "")
@@ -325,7 +335,8 @@ func TestImportedHallSellsWithItsLabels(t *testing.T) {
 	list := "section,row,seat,tier,access\n" + strings.Repeat("Pit,,,a,\n", 100)
 	for _, row := range "ABCDEFGHIJKL" {
 		for seat := 1; seat <= 24; seat++ {
-			if list += fmt.Sprintf("Stalls,%c,%d,a,", row, seat); row == 'A' && (seat <= 2 || seat >= 23) {
+			list += fmt.Sprintf("Stalls,%c,%d,a,", row, seat)
+			if row == 'A' && (seat <= 2 || seat >= 23) {
 				list += "wheelchair"
 			}
 			list += "\n"
@@ -381,13 +392,14 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 		"1.23457E+11\n":          "format its column as text",
 		"XYZ123\nxyz\u2013123\n": "the same code is in line 1",
 	} {
-		if code, _, said := s.run(
+		code, _, said := s.run(
 			"code",
 			"import",
 			"gala",
 			"-f",
 			tempFile(t, text),
-		); code == exitOK ||
+		)
+		if code == exitOK ||
 			!strings.Contains(said, want) {
 			t.Errorf("%q: exit code %d, %s", text, code, said)
 		}
@@ -396,13 +408,14 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 
 	list := tempFile(t, "ABC123\nDEF456\nGHI789\n")
 	s.must("code", "revoke", "gala", "abc123")
-	if code, _, warning := s.run(
+	code, _, warning := s.run(
 		"code",
 		"import",
 		"gala",
 		"-f",
 		list,
-	); code != exitOK ||
+	)
+	if code != exitOK ||
 		!strings.Contains(warning, "stay revoked: 1") {
 		t.Errorf("importing a revoked code: exit code %d, %s", code, warning)
 	}

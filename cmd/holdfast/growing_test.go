@@ -39,7 +39,8 @@ type guideMachine struct {
 }
 
 func newGuideMachine(t *testing.T) guideMachine {
-	home, free := t.TempDir(), freeAddresses(t, 4)
+	home := t.TempDir()
+	free := freeAddresses(t, 4)
 	return guideMachine{
 		home,
 		servedir.Dir(filepath.Join(home, string(servedir.Default))),
@@ -56,7 +57,9 @@ func newGuideMachine(t *testing.T) guideMachine {
 
 func (m guideMachine) command(t *testing.T, line, input string) *exec.Cmd {
 	cmd := exec.Command(e2e.Binary(t), strings.Fields(line)[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stdin = m.home, m.env, strings.NewReader(input)
+	cmd.Dir = m.home
+	cmd.Env = m.env
+	cmd.Stdin = strings.NewReader(input)
 	return cmd
 }
 
@@ -108,7 +111,8 @@ func ageCertificate(t testing.TB, ca, dir string) {
 	signer, signerErr := x509.ParseCertificate(block.Bytes)
 	keys, keysErr := identity.ParseKeys([]byte(readFile(t, filepath.Join(ca, "ca.key"))))
 	must(t, errors.Join(certErr, signerErr, keysErr))
-	cert.NotBefore, cert.NotAfter = time.Now().AddDate(0, 0, -88), time.Now().AddDate(0, 0, 2)
+	cert.NotBefore = time.Now().AddDate(0, 0, -88)
+	cert.NotAfter = time.Now().AddDate(0, 0, 2)
 	der, err := x509.CreateCertificate(rand.Reader, cert, signer, cert.PublicKey, keys[0])
 	must(t, err)
 	writeFile(t, dir, identity.CertFile, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})))
@@ -125,7 +129,8 @@ func TestGrowingGuide(t *testing.T) {
 		if len(blocks) == 0 || !strings.HasPrefix(blocks[0][1], begins) {
 			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
 		}
-		line, blocks = blocks[0][1], blocks[1:]
+		line = blocks[0][1]
+		blocks = blocks[1:]
 		return line
 	}
 	bank, err := sandbox.New(sandbox.Config{})
@@ -134,7 +139,9 @@ func TestGrowingGuide(t *testing.T) {
 	stripe := httptest.NewServer(bank.Handler())
 	t.Cleanup(stripe.Close)
 	key, publishable := bank.Keys()
-	m1, m2, m3 := newGuideMachine(t), newGuideMachine(t), newGuideMachine(t)
+	m1 := newGuideMachine(t)
+	m2 := newGuideMachine(t)
+	m3 := newGuideMachine(t)
 	must(t, os.Mkdir(string(m1.dir), 0o700))
 	writeFile(t, string(m1.dir), "key", key.Reveal())
 	writeFile(
@@ -186,7 +193,8 @@ func TestGrowingGuide(t *testing.T) {
 	})
 	token3 := m1.output(t, next("holdfast cluster token --node-only"))
 	s3 := watchServe(t, m3.command(t, next("holdfast serve"), token3))
-	health, report := next("holdfast cluster health"), ""
+	health := next("holdfast cluster health")
+	report := ""
 	defer func() { t.Log(report) }()
 	await(t, "three voters", time.Minute, func() bool {
 		out, err := m3.command(t, health, "").CombinedOutput()
@@ -228,7 +236,10 @@ func TestGrowingGuide(t *testing.T) {
 		"",
 	)
 	must(t, restarted.Start())
-	defer func() { _ = restarted.Process.Kill(); _ = restarted.Wait() }()
+	defer func() {
+		_ = restarted.Process.Kill()
+		_ = restarted.Wait()
+	}()
 	s2 = watchServe(t, m2.command(t, start2, ""))
 	await(t, "a renewed certificate", time.Minute, func() bool {
 		cert, err := authority.Installed(m3.dir.Identity(identity.Member))
@@ -243,7 +254,8 @@ func TestGrowingGuide(t *testing.T) {
 // In test mode the second machine uses the sandbox of the first. Until a third one comes, its failure stops no sale.
 func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 	startsProcesses(t)
-	m1, m2 := newGuideMachine(t), newGuideMachine(t)
+	m1 := newGuideMachine(t)
+	m2 := newGuideMachine(t)
 	s1 := watchServe(t, m1.command(t, "holdfast serve", ""))
 	openBigEvent(t, m1)
 	token := strings.TrimSpace(onFolder(t, string(m1.dir), "cluster token"))
@@ -254,14 +266,15 @@ func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 	m2.env = append(m2.env, "HOLDFAST_JOIN_TOKEN="+token)
 	s2 := watchServe(t, m2.command(t, "holdfast serve", ""))
 	s2.buy(http.DefaultClient, "big", "ada@example.org")
-	if code, _, errs := execute(
+	code, _, errs := execute(
 		t,
 		"serve",
 		"--data-dir",
 		t.TempDir(),
 		"--join-token-file",
 		tempFile(t, token),
-	); code != exitDenied {
+	)
+	if code != exitDenied {
 		t.Errorf("a used token: exit code %d, %s", code, errs)
 	}
 	s2.kill()
@@ -272,7 +285,8 @@ func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 
 func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 	startsProcesses(t)
-	m, other := newGuideMachine(t), filepath.Join(t.TempDir(), "ca")
+	m := newGuideMachine(t)
+	other := filepath.Join(t.TempDir(), "ca")
 	watchServe(t, m.command(t, "holdfast serve", ""))
 	state, err := m.dir.State()
 	must(t, err)
@@ -280,7 +294,8 @@ func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 	must(t, err)
 	foreign, err := authority.Create(other, own.Cluster())
 	must(t, err)
-	stranger, unknown := t.TempDir(), t.TempDir()
+	stranger := t.TempDir()
+	unknown := t.TempDir()
 	for _, dir := range []string{stranger, unknown} {
 		_, err = foreign.Issue(identity.Operator, "anna", dir, time.Hour)
 		must(t, err)

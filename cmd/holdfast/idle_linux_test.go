@@ -15,13 +15,15 @@ import (
 // test counts CPU time, which a busy machine hardly changes.
 func TestServeIdlesCheaply(t *testing.T) {
 	soak.Only(t)
-	s, owner := startServe(t, t.TempDir(), "--listen", "127.0.0.1:0"), newSurfer(t)
+	s := startServe(t, t.TempDir(), "--listen", "127.0.0.1:0")
+	owner := newSurfer(t)
 	s.setUp(owner)
 	owner.open(http.StatusOK, s.shop+"/e/"+exampleEvent)
 	s.buy(&owner.Client, exampleEvent, "ada@example.org")
 	time.Sleep(45 * time.Second) // the shard ticks until the ids of the purchase's commands have expired
 	share := percentOfCore(time.Minute, func() time.Duration { return localcluster.CPUTime(s.process.Pid) })
-	if t.Logf("%.2f %% of a core", share); share >= 1 {
+	t.Logf("%.2f %% of a core", share)
+	if share >= 1 {
 		t.Error("that is too much")
 	}
 }
@@ -41,7 +43,8 @@ func BenchmarkIdleCluster(b *testing.B) {
 
 // percentOfCore waits for d, and returns how much CPU time was used meanwhile.
 func percentOfCore(d time.Duration, used func() time.Duration) float64 {
-	before, began := used(), time.Now()
+	before := used()
+	began := time.Now()
 	time.Sleep(d)
 	return 100 * float64(used()-before) / float64(time.Since(began))
 }

@@ -125,7 +125,10 @@ func (s *liveSale) openBank(frontend string) {
 		s.bank.Handler().ServeHTTP(w, r)
 	}))
 	s.bankURL = web.URL
-	s.Cleanup(func() { web.Close(); s.bank.Close() })
+	s.Cleanup(func() {
+		web.Close()
+		s.bank.Close()
+	})
 }
 
 // start starts a program that is no part of the cluster, and runs until the test ends.

@@ -149,7 +149,8 @@ func (s *site) transport() *http.Transport {
 func (s *site) login(name, mail string) error {
 	cmd := s.command(name, "login", s.address, "--mail", mail)
 	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	in, err := cmd.StdinPipe()
 	must(s.t, err)
 	before := len(s.mails.Mails())

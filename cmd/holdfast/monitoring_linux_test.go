@@ -71,7 +71,8 @@ func (tracedBrowser) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestMonitoredSale(t *testing.T) {
-	s, spans := newLiveFolder(t), &spanCollector{spans: map[string]*otlp.Span{}}
+	s := newLiveFolder(t)
+	spans := &spanCollector{spans: map[string]*otlp.Span{}}
 	server := httptest.NewServer(spans)
 	defer server.Close()
 	flags := "--log-level debug --otlp-endpoint " + server.URL

@@ -21,7 +21,8 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	}
 	_, link := awaitMail(t, s.mails, "zorblax0@example.org", "Your tickets")
 	awaitMail(t, s.mails, "zorblax1@example.org", "Your tickets")
-	order, keys := regexp.MustCompile(`ord_\w+`).FindString(link), s.local.SecretFile()
+	order := regexp.MustCompile(`ord_\w+`).FindString(link)
+	keys := s.local.SecretFile()
 	s.prints(exitConflict, "not over", "event", "offload", "gig")
 	s.must("event", "cancel", "gig", "--yes", "--wait")
 	offload := func() {

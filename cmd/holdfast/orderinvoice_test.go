@@ -26,14 +26,15 @@ func TestOrderInvoice(t *testing.T) {
 		!strings.Contains(first, `"amount_minor": 10545`) {
 		t.Errorf("%s", first) // want 105.45: 98.00 for the seats, plus fees of 3.00 + 2.00 + 2.45
 	}
-	if again := s.must(
+	again := s.must(
 		"order",
 		"invoice",
 		"paid",
 		hold,
 		"-o",
 		"json",
-	); field(
+	)
+	if field(
 		t,
 		again,
 		"order",
@@ -118,7 +119,10 @@ func withStdin(t *testing.T, text string) {
 	must(t, err)
 	before := os.Stdin
 	os.Stdin = f
-	t.Cleanup(func() { os.Stdin = before; f.Close() })
+	t.Cleanup(func() {
+		os.Stdin = before
+		f.Close()
+	})
 }
 
 // "order find" must read the email address from standard input, and must not print it.
@@ -152,9 +156,10 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		}
 		return code, out
 	}
-	if code, out := find(
+	code, out := find(
 		"Ann@Example.org\n",
-	); code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 ||
+	)
+	if code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 ||
 		strings.Count(out, "\n") != 1 {
 		t.Errorf("exit %d: %s", code, out)
 	}
@@ -167,7 +172,8 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 }
 
 func TestBoxOfficeAsksTheQuestions(t *testing.T) {
-	s, keys := newShell(t), secretFile(t, 0o600)
+	s := newShell(t)
+	keys := secretFile(t, 0o600)
 	s.applies(strings.Replace(paidEvent, "main}", "main, invoices: true}", 1)+`questions:
   - {name: guest, label: Name, per: ticket, required: true}
   - {name: terms, label: House rules, type: consent, required: true}

@@ -39,17 +39,19 @@ func TestOrderSell(t *testing.T) {
 	soldAt, err := time.Parse(time.RFC3339, field(t, s.must("order", "show", "paid", cash, "-o", "json"), "sold_at"))
 	must(t, err)
 	today := timezone.In(soldAt.UnixMilli(), e.Spec.TimeZone.Name).Format(time.DateOnly)
-	if out := s.must(
+	out := s.must(
 		"order",
 		"takings",
 		"--day",
 		today,
-	); !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).
+	)
+	if !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).
 		MatchString(out) {
 		t.Errorf("the takings:\n%s", out)
 	}
 
-	month, pdf := today[:len(holdfast.MonthLayout)], filepath.Join(t.TempDir(), "receipts.pdf")
+	month := today[:len(holdfast.MonthLayout)]
+	pdf := filepath.Join(t.TempDir(), "receipts.pdf")
 	for want, args := range map[string][]string{
 		`,eur,cash,[\d.]+,105.45,0.00,`:  {"report", "ledger", month, "-o", "csv"},
 		`E1-\d{6},receipt,sale,.*105.45`: {"report", "receipts", month},

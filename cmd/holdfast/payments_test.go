@@ -43,7 +43,8 @@ type paidShell struct {
 func newPaidShell(t *testing.T) *paidShell { return newPaidShellOn(newShell(t)) }
 
 func newPaidShellOn(on *shell) *paidShell {
-	t, s := on.t, &paidShell{shell: on}
+	t := on.t
+	s := &paidShell{shell: on}
 	s.must("event", "apply", "-f", filepath.Join("testdata", "paid.yaml"))
 	s.must("event", "open", "paid")
 	s.client = s.cluster.Client()
@@ -53,7 +54,9 @@ func newPaidShellOn(on *shell) *paidShell {
 	web := httptest.NewServer(bank.Handler())
 	t.Cleanup(web.Close)
 	secret, _ := bank.Keys()
-	s.bank, s.url, s.key = bank, web.URL, secret.Reveal()
+	s.bank = bank
+	s.url = web.URL
+	s.key = secret.Reveal()
 	s.pay, err = stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	must(t, err)
 	s.worker, err = settlement.New(t.Context(), settlement.Config{Client: s.client, Provider: s.pay, Name: "paidShell"})
@@ -151,10 +154,11 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	compareGolden(t, "order-refunded", stable(s.must("order", "show", "paid", order.String())))
 	compareGolden(t, "order-list", stable(s.must("order", "list", "paid", "--state", "paid")))
 	for _, by := range [][]string{{"--contact", holdfast.MailHash{1}.String()}, {"--buyer", "ada"}} {
-		if out := s.must(
+		out := s.must(
 			append(
 				[]string{"order", "find", "paid", "-o", "json"},
-				by...)...); !strings.Contains(out, order.String()) ||
+				by...)...)
+		if !strings.Contains(out, order.String()) ||
 			strings.Count(out, "\n") != 1 {
 			t.Errorf("found by %v: %s", by, out)
 		}
@@ -202,7 +206,8 @@ func TestDeadLetteredEffectsAreShownAndRetried(t *testing.T) {
 	s.buy("ada", "Stalls/A/2")
 	deadLetterCapture(t, s.client, s.event.Shard)
 	code, out, _ := s.run("payments", "status", "paid")
-	if compareGolden(t, "payments-status-dead-lettered", stable(out)); code != exitUnhealthy {
+	compareGolden(t, "payments-status-dead-lettered", stable(out))
+	if code != exitUnhealthy {
 		t.Errorf("with a dead-lettered effect: exit code %d", code)
 	}
 	compareGolden(t, "payments-dead-lettered", stable(s.must("payments", "effects", "--dead-lettered")))
@@ -220,7 +225,8 @@ func deadLetterCapture(t testing.TB, c *client.Client, shard holdfast.ShardID) {
 	for {
 		var capture holdfast.Effect
 		for e, err := range conn.Of(c).Effects(t.Context(), shard) {
-			if must(t, err); e.Kind == holdfast.EffectCapture && capture.ID == 0 {
+			must(t, err)
+			if e.Kind == holdfast.EffectCapture && capture.ID == 0 {
 				capture = e
 			}
 		}
@@ -315,13 +321,14 @@ func TestPaymentsUsageErrors(t *testing.T) {
 	}
 	// A live Stripe API key, which can move real money, must never be sent to the sandbox.
 	t.Setenv(payments.StripeKeyEnv, "sk_live_abcdefghijkl")
-	if code, _, errs := s.run(
+	code, _, errs := s.run(
 		"payments",
 		"reconcile",
 		"paid",
 		"--payments",
 		"sandbox",
-	); code != exitUsage ||
+	)
+	if code != exitUsage ||
 		strings.Contains(errs, "abcdefghijkl") {
 		t.Errorf("a live key for the sandbox: exit code %d: %s", code, errs)
 	}
@@ -331,7 +338,8 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	t.Setenv(payments.StripeKeyEnv, "sk_test_abcdefghijkl")
 	t.Setenv(payments.PublishableEnv, "pk_test_abcdefghijkl")
 	ctx, stop := context.WithCancel(t.Context())
-	output, ended := make(lines, 4), make(chan int, 1)
+	output := make(lines, 4)
+	ended := make(chan int, 1)
 	go func() { ended <- run(ctx, []string{"payments", "sandbox", "--listen", "127.0.0.1:0"}, output, output) }()
 	line := <-output
 	_, rest, _ := strings.Cut(line, "http://")

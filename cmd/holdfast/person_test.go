@@ -23,7 +23,8 @@ func createPerson(
 	buys bool,
 ) holdfast.HoldID {
 	t.Helper()
-	c, ctx := s.cluster.Client(), t.Context()
+	c := s.cluster.Client()
+	ctx := t.Context()
 	event, err := c.Locate(ctx, client.Named("club"))
 	must(t, err)
 	h, err := c.Hold(
@@ -58,21 +59,23 @@ func TestPersonErase(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	v := person.NewVault(masters, person.StoreOf(s.cluster.Client()))
-	anna, ben, anna2 := createPerson(
+	anna := createPerson(
 		t,
 		s,
 		v,
 		0,
 		"anna@example.org",
 		true,
-	), createPerson(
+	)
+	ben := createPerson(
 		t,
 		s,
 		v,
 		1,
 		"ben@example.org",
 		true,
-	), createPerson(
+	)
+	anna2 := createPerson(
 		t,
 		s,
 		v,
@@ -104,9 +107,10 @@ func TestPersonErase(t *testing.T) {
 	// As long as one node does not answer, "person erase" must report that the erasure is incomplete.
 	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
-	if out := decode(
+	out := decode(
 		text,
-	); code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed ||
+	)
+	if code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed ||
 		!out.Members[2].Confirmed {
 		t.Errorf("with a member away: exit %d, %s %s", code, text, errs)
 	}

@@ -55,10 +55,12 @@ func TestBehindProxy(t *testing.T) {
 }
 
 func newProxiedSite(t *testing.T, name string) *proxiedSite {
-	s, proxy := &proxiedSite{site: newSiteWithoutFrontend(t)}, proxytest.New(t)
+	s := &proxiedSite{site: newSiteWithoutFrontend(t)}
+	proxy := proxytest.New(t)
 	cert, _ := proxytest.Certificate()
 	s.write("public.crt", string(cert))
-	s.address, s.browser = proxy.URL, &http.Client{Transport: proxytest.Transport(), Timeout: time.Minute}
+	s.address = proxy.URL
+	s.browser = &http.Client{Transport: proxytest.Transport(), Timeout: time.Minute}
 	listen := freeAddresses(t, 2)
 	for i, f := range []string{"f1", "f2"} {
 		process, err := s.cluster.StartFrontend(localcluster.FrontendConfig{Name: f, Address: listen[i], Flags: []string{
@@ -181,12 +183,13 @@ func (s *proxiedSite) checkPolls() {
 			time.Sleep(5 * time.Millisecond)
 		}
 		reached := s.reached("GET " + route)
-		if s.t.Logf(
+		s.t.Logf(
 			"%s: %d of %d polls reached a frontend",
 			route,
 			reached,
 			polls,
-		); reached == 0 ||
+		)
+		if reached == 0 ||
 			reached > polls/10 {
 			s.t.Error("want at most one in ten")
 		}

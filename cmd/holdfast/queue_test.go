@@ -42,11 +42,12 @@ func (s *shell) queueNow(args ...string) (o organizer.Queue) {
 func TestQueueCommands(t *testing.T) {
 	s := newShell(t)
 	s.withQueue()
-	if o := s.queueNow(
+	o := s.queueNow(
 		"queue",
 		"show",
 		"club",
-	); o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
+	)
+	if o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
 		o.Units.Free != 46 {
 		t.Errorf("before the queue opens: %+v", o)
 	}
@@ -100,10 +101,11 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 		DrawnEntries int `json:"drawn_entries"`
 		Batches      int `json:"headers"`
 	}
-	if err := json.Unmarshal(
+	err := json.Unmarshal(
 		[]byte(s.must("queue", "verify-draw", "club", "-o", "json")),
 		&verified,
-	); err != nil || !verified.Valid || verified.DrawnEntries != 4 ||
+	)
+	if err != nil || !verified.Valid || verified.DrawnEntries != 4 ||
 		verified.Batches != 2 {
 		t.Errorf("%+v, %v", verified, err)
 	}

@@ -39,14 +39,18 @@ func BenchmarkClaimsDuringReports(b *testing.B) {
 	cluster, c := startCluster(b, localcluster.Config{Nodes: 3}, client.WithTimeout(time.Minute))
 	f := newFestival(b, c, keys, *reportOrders+*reportBuyers)
 	f.sellMany(b, cluster, keys)
-	idle := func() error { time.Sleep(5 * time.Second); return nil }
+	idle := func() error {
+		time.Sleep(5 * time.Second)
+		return nil
+	}
 	f.holdTimes(b, idle) // warm up the nodes, which sellMany has just restarted
 	for _, args := range []string{"sales fest", "tickets fest -o csv", "tickets fest -o xlsx"} {
 		b.Run(args, func(b *testing.B) {
 			cmd := exec.Command(e2e.Binary(b), strings.Fields("report "+args+" --endpoints "+cluster.Endpoints()[0])...)
 			cmd.Env = append(os.Environ(), cli.MasterKeysEnv+"="+keys)
 			var addresses addressCounter
-			cmd.Stdout, cmd.Stderr = &addresses, os.Stderr
+			cmd.Stdout = &addresses
+			cmd.Stderr = os.Stderr
 			without := f.holdTimes(b, idle)
 			b.ResetTimer()
 			during := f.holdTimes(b, cmd.Run)

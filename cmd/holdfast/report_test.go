@@ -56,12 +56,13 @@ func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
 	if err == nil {
 		var blob []byte
-		if blob, err = f.vault.Encrypt(
+		blob, err = f.vault.Encrypt(
 			ctx,
 			f.event.ID,
 			h.ID,
 			person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"},
-		); err == nil {
+		)
+		if err == nil {
 			err = person.StoreOf(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}
 	}
@@ -104,7 +105,8 @@ func TestDashboardAndReportsWithCertificates(t *testing.T) {
 	}
 	forged, err := browser.Get(link())
 	must(t, err)
-	if forged.Body.Close(); forged.StatusCode != http.StatusForbidden {
+	forged.Body.Close()
+	if forged.StatusCode != http.StatusForbidden {
 		t.Error("the cluster secret alone, which edge frontends have too, signs a person in:", forged.Status)
 	}
 	form := url.Values{"csrf": {csrfOf(browser.Get(link("--identity", s.file("ca/operator"))))}}

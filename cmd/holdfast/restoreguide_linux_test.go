@@ -189,7 +189,11 @@ func (m *machines) transportOf(machine string) *http.Transport {
 
 // startS3 starts an S3 server with the guide's bucket on the operator's machine.
 func (s *restoreSite) startS3() {
-	const address, user, password = "127.0.0.1:9000", "holdfast", "not-a-secret"
+	const (
+		address  = "127.0.0.1:9000"
+		user     = "holdfast"
+		password = "not-a-secret"
+	)
 	s.env = append(s.env, "AWS_ENDPOINT_URL=http://"+address, "AWS_REGION=us-east-1", "AWS_ACCESS_KEY_ID="+user,
 		"AWS_SECRET_ACCESS_KEY="+password)
 	if *minioProgram == "" {
@@ -200,7 +204,10 @@ func (s *restoreSite) startS3() {
 		server.Env = append(os.Environ(), "MINIO_ROOT_USER="+user, "MINIO_ROOT_PASSWORD="+password, "MINIO_BROWSER=off",
 			"MINIO_UPDATE=off")
 		must(s.t, server.Start())
-		s.t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait() })
+		s.t.Cleanup(func() {
+			_ = server.Process.Kill()
+			_ = server.Wait()
+		})
 	}
 	store, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(user, password, ""),
 		Region: "us-east-1", Transport: s.transportOf("office")})
@@ -233,7 +240,8 @@ func (s *restoreSite) startShop() {
 	s.as("event", "apply", "-f", "gig.yaml")
 	s.as("event", "open", "gig")
 
-	roots, transport := x509.NewCertPool(), s.transportOf("office")
+	roots := x509.NewCertPool()
+	transport := s.transportOf("office")
 	roots.AppendCertsFromPEM([]byte(readFile(s.t, filepath.Join(s.dir, "roots.pem"))))
 	transport.TLSClientConfig = &tls.Config{RootCAs: roots, ServerName: "localhost"}
 	s.browser = &http.Client{Transport: transport, Timeout: patience}

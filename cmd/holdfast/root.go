@@ -92,7 +92,8 @@ Exit codes:         holdfast help exit-codes`,
 	for _, c := range root.Commands() {
 		strictUsage(c)
 	}
-	root.RunE, root.Args = helpOrUsageError, cobra.ArbitraryArgs
+	root.RunE = helpOrUsageError
+	root.Args = cobra.ArbitraryArgs
 	return root
 }
 
@@ -109,7 +110,8 @@ func wantsJSON(args []string) bool {
 // unknown subcommand by printing the help and exiting with 0.
 func strictUsage(c *cobra.Command) {
 	if c.HasSubCommands() && c.RunE == nil {
-		c.RunE, c.Args = helpOrUsageError, cobra.ArbitraryArgs
+		c.RunE = helpOrUsageError
+		c.Args = cobra.ArbitraryArgs
 	}
 	if check := c.Args; check != nil {
 		c.Args = func(cmd *cobra.Command, args []string) error {

@@ -94,11 +94,19 @@ func (m *machines) start(machine string, args ...string) {
 	log, err := os.OpenFile(filepath.Join(m.dir, machine+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must(m.t, err)
 	cmd := m.command(machine, args...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	must(m.t, cmd.Start())
 	ended := make(chan struct{})
-	m.running.Go(func() { _ = cmd.Wait(); log.Close(); close(ended) })
-	kill := sync.OnceFunc(func() { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL); <-ended })
+	m.running.Go(func() {
+		_ = cmd.Wait()
+		log.Close()
+		close(ended)
+	})
+	kill := sync.OnceFunc(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		<-ended
+	})
 	m.t.Cleanup(func() {
 		kill()
 		if m.t.Failed() {
@@ -238,7 +246,8 @@ func newGuidedSite(t *testing.T) *guidedSite {
 
 func TestSecurityGuideOnSeparateMachines(t *testing.T) {
 	m := newGuidedSite(t)
-	nodes, frontends := []string{"n1", "n2", "n3"}, []string{"f1", "f2"}
+	nodes := []string{"n1", "n2", "n3"}
+	frontends := []string{"f1", "f2"}
 	stop := m.startBuyers("https://10.0.0.11:8443,https://10.0.0.12:8443")
 
 	reissue := func() {
@@ -300,7 +309,8 @@ func (m *machines) startBuyers(frontends string) (stop func() int) {
 	cmd := m.commandOf(self, "office")
 	cmd.Env = append(cmd.Env, buyersEnv+"="+frontends)
 	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, os.Stderr
+	cmd.Stdout = &out
+	cmd.Stderr = os.Stderr
 	in, err := cmd.StdinPipe()
 	must(m.t, err)
 	must(m.t, cmd.Start())
@@ -320,7 +330,10 @@ func (m *machines) startBuyers(frontends string) (stop func() int) {
 // input is closed.
 func buyAsChild() int {
 	stopped := make(chan struct{})
-	go func() { _, _ = io.Copy(io.Discard, os.Stdin); close(stopped) }()
+	go func() {
+		_, _ = io.Copy(io.Discard, os.Stdin)
+		close(stopped)
+	}()
 	var mu sync.Mutex
 	var p purchases
 	last := time.Now()
@@ -337,9 +350,11 @@ func buyAsChild() int {
 				mu.Lock()
 				if err == nil {
 					p.Bought++
-					p.LongestGapMs, last = max(p.LongestGapMs, time.Since(last).Milliseconds()), time.Now()
+					p.LongestGapMs = max(p.LongestGapMs, time.Since(last).Milliseconds())
+					last = time.Now()
 				} else {
-					p.Failed, p.Error = p.Failed+1, err.Error()
+					p.Failed = p.Failed + 1
+					p.Error = err.Error()
 				}
 				mu.Unlock()
 			}

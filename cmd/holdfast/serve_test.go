@@ -40,13 +40,18 @@ func startServe(t *testing.T, dir string, flags ...string) *served {
 func watchServe(t *testing.T, cmd *exec.Cmd) *served {
 	t.Helper()
 	s := &served{t: t, out: &syncBuffer{}, log: &syncBuffer{}, wait: sync.OnceValue(cmd.Wait)}
-	cmd.Stdout, cmd.Stderr = s.out, s.log
+	cmd.Stdout = s.out
+	cmd.Stderr = s.log
 	must(t, cmd.Start())
 	s.process = cmd.Process
 	ended := make(chan struct{})
-	go func() { _ = s.wait(); close(ended) }()
+	go func() {
+		_ = s.wait()
+		close(ended)
+	}()
 	t.Cleanup(func() {
-		if s.kill(); t.Failed() {
+		s.kill()
+		if t.Failed() {
 			t.Logf("serve said:\n%s%s", s.out, s.log)
 		}
 	})
@@ -67,7 +72,10 @@ func watchServe(t *testing.T, cmd *exec.Cmd) *served {
 	return s
 }
 
-func (s *served) kill() { _ = s.process.Kill(); _ = s.wait() }
+func (s *served) kill() {
+	_ = s.process.Kill()
+	_ = s.wait()
+}
 
 func (s *served) stop() {
 	s.t.Helper()
@@ -112,7 +120,10 @@ func (s *served) buySeats(with *http.Client, event, mail string, seats visitor.S
 }
 
 // sleep waits, and returns false.
-func sleep(d time.Duration) bool { time.Sleep(d); return false }
+func sleep(d time.Duration) bool {
+	time.Sleep(d)
+	return false
+}
 
 // onFolder runs a command that is told only the folder of serve, and returns its output.
 func onFolder(t *testing.T, dir, line string) string {
@@ -126,11 +137,13 @@ func onFolder(t *testing.T, dir, line string) string {
 
 func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	startsProcesses(t)
-	dir, addresses := filepath.Join(t.TempDir(), "shop"), freeAddresses(t, 3)
+	dir := filepath.Join(t.TempDir(), "shop")
+	addresses := freeAddresses(t, 3)
 	s := startServe(t, dir, "--listen", addresses[0], "--log-level", "debug")
 	mustContain(t, s.out.String(), "TEST MODE")
 
-	owner, stranger := newSurfer(t), newSurfer(t)
+	owner := newSurfer(t)
+	stranger := newSurfer(t)
 	stranger.open(http.StatusForbidden, s.setup+"x", "organization", "thief", "mail", "thief@example.org")
 	mustContain(
 		t,
@@ -208,7 +221,8 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 
 	// The disk is lost. The secrets and the backups are enough to go on, with a new authority and new ports.
 	// The sandbox's journal stands for Stripe, which loses nothing.
-	lost, dir := dir, filepath.Join(t.TempDir(), "shop")
+	lost := dir
+	dir = filepath.Join(t.TempDir(), "shop")
 	must(t, os.Mkdir(dir, 0o700))
 	for _, name := range []string{servedir.Secrets, servedir.SandboxJournal} {
 		must(t, os.Rename(filepath.Join(lost, name), filepath.Join(dir, name)))
@@ -259,7 +273,8 @@ func metricsOf(t *testing.T, dir, address string) string {
 
 func TestServeRemembersItsShardsAndSaysWhyItsNodeFails(t *testing.T) {
 	startsProcesses(t)
-	dir, listen := filepath.Join(t.TempDir(), "shop"), freeAddresses(t, 1)[0]
+	dir := filepath.Join(t.TempDir(), "shop")
+	listen := freeAddresses(t, 1)[0]
 	startServe(t, dir, "--listen", listen, "--shards", "2").kill()
 	startServe(t, dir).kill()
 	if code, _, errs := execute(t, "serve", "--data-dir", dir, "--shards", "3"); code == exitInterrupted ||

@@ -28,8 +28,10 @@ type pebble struct {
 
 // startPebble validates challenges at the ports of the addresses httpAt and httpsAt, and issues certificates for life.
 func startPebble(t *testing.T, httpAt, httpsAt string, life time.Duration) *pebble {
-	dir, at := t.TempDir(), freeAddresses(t, 4)
-	api, management := at[0], at[1]
+	dir := t.TempDir()
+	at := freeAddresses(t, 4)
+	api := at[0]
+	management := at[1]
 	// freeAddresses holds the UDP ports of its addresses, so the DNS server needs another one.
 	socket, err := net.ListenPacket("udp", "127.0.0.1:0")
 	must(t, err)
@@ -44,7 +46,10 @@ func startPebble(t *testing.T, httpAt, httpsAt string, life time.Duration) *pebb
 		return writeFile(t, dir, name, string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
 	}
 	p := &pebble{directory: "https://" + api + "/dir", caFile: save("cert", "CERTIFICATE", donor.Certificate().Raw)}
-	port := func(address string) string { _, port, _ := net.SplitHostPort(address); return port }
+	port := func(address string) string {
+		_, port, _ := net.SplitHostPort(address)
+		return port
+	}
 	config := writeFile(t, dir, "config", fmt.Sprintf(`{"pebble": {"listenAddress": %q, "managementListenAddress": %q,
 		"certificate": %q, "privateKey": %q, "httpPort": %s, "tlsPort": %s, "certificateValidityPeriod": %d}}`,
 		api, management, p.caFile, save("key", "PRIVATE KEY", key), port(httpAt), port(httpsAt), int(life.Seconds())))
@@ -54,12 +59,15 @@ func startPebble(t *testing.T, httpAt, httpsAt string, life time.Duration) *pebb
 		{"pebble-challtestsrv", "-dns01", dns, "-management", at[2], "-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6="},
 		{"pebble", "-config", config, "-dnsserver", dns},
 	} {
-		cmd, said := exec.CommandContext(ctx, args[0], args[1:]...), &syncBuffer{}
+		cmd := exec.CommandContext(ctx, args[0], args[1:]...)
+		said := &syncBuffer{}
 		cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1")
-		cmd.Stdout, cmd.Stderr = said, said
+		cmd.Stdout = said
+		cmd.Stderr = said
 		must(t, cmd.Start())
 		t.Cleanup(func() {
-			if _ = cmd.Wait(); t.Failed() {
+			_ = cmd.Wait()
+			if t.Failed() {
 				t.Logf("%s said:\n%s", args[0], said)
 			}
 		})
@@ -89,8 +97,11 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 	for _, challenge := range []string{"tls-alpn-01", "http-01"} {
 		t.Run(challenge, func(t *testing.T) {
 			t.Parallel()
-			dir, at := t.TempDir(), freeAddresses(t, 3)
-			https, plain, closed := at[0], at[1], at[2]
+			dir := t.TempDir()
+			at := freeAddresses(t, 3)
+			https := at[0]
+			plain := at[1]
+			closed := at[2]
 			// The authority reaches only the port of one challenge. With the other one, the certificate lasts.
 			renews := challenge == "tls-alpn-01"
 			var ca *pebble
@@ -111,7 +122,10 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 				return conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
 			}
 			var first string
-			await(t, "a certificate", time.Minute, func() bool { first = serial(domain); return first != "" })
+			await(t, "a certificate", time.Minute, func() bool {
+				first = serial(domain)
+				return first != ""
+			})
 			if serial("other.example.org") != "" {
 				t.Error("got a certificate for another name")
 			}
@@ -143,7 +157,8 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 			}
 			ca.stop()
 			s.kill()
-			if startServe(t, dir, flags...); serial(domain) != first {
+			startServe(t, dir, flags...)
+			if serial(domain) != first {
 				t.Error("the certificate did not survive a restart")
 			}
 		})

@@ -29,11 +29,14 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 		requests <- request{r.Header, body}
 	}))
 	defer receiver.Close()
-	dir, settings := filepath.Join(t.TempDir(), "shop"), filepath.Join(t.TempDir(), "notify.yaml")
+	dir := filepath.Join(t.TempDir(), "shop")
+	settings := filepath.Join(t.TempDir(), "notify.yaml")
 	must(t, os.WriteFile(settings, []byte("allow_private: true\n"), 0o600))
-	s, owner := startServe(t, dir, "--listen", freeAddresses(t, 1)[0], "--notify-config", settings), newSurfer(t)
+	s := startServe(t, dir, "--listen", freeAddresses(t, 1)[0], "--notify-config", settings)
+	owner := newSurfer(t)
 	s.setUp(owner)
-	ctx, key := t.Context(), strings.TrimSpace(onFolder(t, dir, "api-key create theatre-d-ete shop owner"))
+	ctx := t.Context()
+	key := strings.TrimSpace(onFolder(t, dir, "api-key create theatre-d-ete shop owner"))
 	site := &organizer.Client{URL: s.shop, Token: key}
 
 	hook, err := organizer.CreateWebhook.Call(

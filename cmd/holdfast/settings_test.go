@@ -66,12 +66,13 @@ theme: {name: Town Hall} # hunter2
 		t.Errorf("a secret was printed:\n%s", printed)
 	}
 	// What is printed is a settings file with the same meaning.
-	before, after := showSettings(
+	before := showSettings(
 		t,
 		"frontend",
 		"--drain",
 		"3s",
-	), showSettings(
+	)
+	after := showSettings(
 		t,
 		"frontend",
 		"--settings",
@@ -169,7 +170,8 @@ func TestSettingsCheckTriesTheServices(t *testing.T) {
 	defer web.Close()
 	secret, publishable := bank.Keys()
 	smtp := mailtest.New(t)
-	smtp.Username, smtp.Password = "tickets", "right-password"
+	smtp.Username = "tickets"
+	smtp.Password = "right-password"
 	dir := t.TempDir()
 	writeFile(t, dir, "webhook", "whsec_0123456789abcdef")
 	writeFile(t, dir, "holdfast.yaml", fmt.Sprintf(`

@@ -90,7 +90,10 @@ func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	for _, date := range []string{"first", "second", "third", "south-2"} {
 		s.must("event", "open", date)
 	}
-	const ann, bob = 1, 2
+	const (
+		ann = 1
+		bob = 2
+	)
 	hold := func(date string, buyer byte, count int, code string) error {
 		_, err := s.cluster.Client().Hold(t.Context(), client.HoldRequest{
 			Event: holdfast.EventRef{Name: date}, Buyer: holdfast.BuyerID{buyer},

@@ -40,15 +40,18 @@ func TestStartGuide(t *testing.T) {
 		if len(blocks) == 0 || !strings.HasPrefix(blocks[0], begins) {
 			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
 		}
-		block, blocks = strings.ReplaceAll(blocks[0], "/mnt/", mnt+"/"), blocks[1:]
+		block = strings.ReplaceAll(blocks[0], "/mnt/", mnt+"/")
+		blocks = blocks[1:]
 		return block
 	}
-	home, bin := t.TempDir(), t.TempDir()
+	home := t.TempDir()
+	bin := t.TempDir()
 	env := append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "GOBIN="+bin,
 		"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"))
 	shell := func(script string) *exec.Cmd {
 		cmd := exec.Command(bash, "-ec", script)
-		cmd.Dir, cmd.Env = home, env
+		cmd.Dir = home
+		cmd.Env = env
 		return cmd
 	}
 	run := func(cmd *exec.Cmd) string {
@@ -61,14 +64,16 @@ func TestStartGuide(t *testing.T) {
 	}
 	save := func(name string) { writeFile(t, home, name, next("# "+name)) }
 
-	if install := shell(next("go install")); soak.Enabled() {
+	install := shell(next("go install"))
+	if soak.Enabled() {
 		install.Dir = "../.."
 		run(install)
 	} else {
 		must(t, os.Symlink(e2e.Binary(t), filepath.Join(bin, "holdfast")))
 	}
 
-	s, owner := watchServe(t, shell("exec "+next("holdfast serve"))), newSurfer(t)
+	s := watchServe(t, shell("exec "+next("holdfast serve")))
+	owner := newSurfer(t)
 	s.setUp(owner)
 	s.buy(&owner.Client, exampleEvent, "ada@example.org")
 	s.stop()
@@ -91,7 +96,8 @@ func TestStartGuide(t *testing.T) {
 	defer stripe.Close()
 	key, publishable := bank.Keys()
 	smtp := mailtest.New(t)
-	smtp.Username, smtp.Password = "tickets@example.org", "the-password"
+	smtp.Username = "tickets@example.org"
+	smtp.Password = "the-password"
 	secrets := shell(next("mv holdfast-data"))
 	secrets.Stdin = strings.NewReader(key.Reveal() + "\nwhsec_0123456789abcdef\nthe-password\n")
 	run(secrets)

@@ -42,7 +42,9 @@ import (
 func TestTheatreSellsByItself(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := openTheatre(t)
-		member, wheelchair, public := w.patron(), w.patron(), w.patron()
+		member := w.patron()
+		wheelchair := w.patron()
+		public := w.patron()
 		two := url.Values{"count": {"2"}}
 
 		w.until("2027-09-14T09:25:00+02:00")
@@ -77,7 +79,10 @@ func TestTheatreSellsByItself(t *testing.T) {
 		w.until("2027-09-17T10:00:00+02:00")
 		public.open("").sees("On sale").submit("/hold", url.Values{"count": {"5"}}).pay(url.Values{})
 
-		const accessible, sponsor = 24, 20
+		const (
+			accessible = 24
+			sponsor    = 20
+		)
 		w.has(11, 1200-accessible-sponsor-7)
 		w.until("2027-12-01T10:00:00+01:00")
 		w.has(11, 1200-accessible-7)
@@ -168,7 +173,11 @@ func openTheatre(t *testing.T) *theatreWorld {
 	)
 	must(t, err)
 	must(t, shop.Open(ctx))
-	t.Cleanup(func() { shop.Close(); worker.Close(); w.bank.Close() })
+	t.Cleanup(func() {
+		shop.Close()
+		worker.Close()
+		w.bank.Close()
+	})
 	return w
 }
 
@@ -251,9 +260,10 @@ func (p *patron) sees(texts ...string) *patron {
 // isRefused checks that the page shows a warning with this text.
 func (p *patron) isRefused(text string) {
 	p.t.Helper()
-	if warning := html.UnescapeString(
+	warning := html.UnescapeString(
 		p.find(`(?s)class="notice (?:bad|warn)" role="\w+">(.*?)</div>`),
-	); !strings.Contains(
+	)
+	if !strings.Contains(
 		warning,
 		text,
 	) {
@@ -264,7 +274,9 @@ func (p *patron) isRefused(text string) {
 // pay completes the checkout form, pays by card, and ends on the page with the tickets.
 func (p *patron) pay(form url.Values) *patron {
 	p.t.Helper()
-	form["mail"], form["name"], form["answers.terms"] = []string{"ada@example.org"}, []string{"Ada"}, []string{"yes"}
+	form["mail"] = []string{"ada@example.org"}
+	form["name"] = []string{"Ada"}
+	form["answers.terms"] = []string{"yes"}
 	p.submit("/checkout", form)
 	card := url.Values{"payment_method": {"pm_card_visa"}}
 	for _, name := range []string{"key", "client_secret"} {

@@ -170,7 +170,8 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 			voters = append(voters, m.Name)
 		}
 	}
-	if c.kill(voters[:tolerance]...); tolerance > 0 {
+	c.kill(voters[:tolerance]...)
+	if tolerance > 0 {
 		c.awaitHealth(0, false)
 	}
 	if err := c.sell(10 * time.Second); err != nil {

@@ -30,13 +30,15 @@ func newGuideReader(t *testing.T, programs ...string) *guideReader {
 			t.Skipf("%v: see .ci/install guides", err)
 		}
 	}
-	r, bin := &guideReader{home: t.TempDir()}, t.TempDir()
+	r := &guideReader{home: t.TempDir()}
+	bin := t.TempDir()
 	self := e2e.Binary(t)
 	must(t, os.Symlink(self, filepath.Join(bin, "holdfast")))
 	r.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "no_proxy=127.0.0.1",
 		"HOLDFAST_SESSION_FILE="+filepath.Join(r.home, "no-session"))
 	serve := exec.Command(self, "serve", "--listen", freeAddresses(t, 1)[0])
-	serve.Dir, serve.Env = r.home, r.env
+	serve.Dir = r.home
+	serve.Env = r.env
 	r.served = watchServe(t, serve)
 	return r
 }
@@ -54,7 +56,9 @@ func (r *guideReader) run(script string) string {
 		"-c",
 		`trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script,
 	)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = r.home, r.env, time.Second
+	cmd.Dir = r.home
+	cmd.Env = r.env
+	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		r.t.Fatalf("%v\n%s", err, out)
@@ -70,7 +74,9 @@ func (r *guideReader) follow(page string, oldNew ...string) {
 	var expected []string
 	text := strings.NewReplacer(oldNew...).Replace(readFile(r.t, "../../docs/"+page))
 	for _, block := range regexp.MustCompile("(?s)```(\\w*)\n(.*?)```").FindAllStringSubmatch(text, -1) {
-		switch language, code := block[1], block[2]; language {
+		language := block[1]
+		code := block[2]
+		switch language {
 		case "sh":
 			script.WriteString(code)
 		case "yaml":
@@ -104,7 +110,8 @@ func TestBoxOfficeGuide(t *testing.T) {
 
 // The guides begin where docs/start.md ends, with an order of three seats for Hamlet.
 func TestOrganizerGuides(t *testing.T) {
-	r, owner := newGuideReader(t), newSurfer(t)
+	r := newGuideReader(t)
+	owner := newSurfer(t)
 	r.setUp(owner)
 	writeFile(t, r.home, "hamlet.yaml", find(t, "(?s)(# hamlet.yaml.*?)```", readFile(t, "../../docs/start.md")))
 	r.run("holdfast event apply -f hamlet.yaml; holdfast event open hamlet")

@@ -67,7 +67,8 @@ func Root(leaves []Hash) Hash {
 		return leaves[0]
 	}
 	k := leftSubtreeSize(len(leaves))
-	left, right := Root(leaves[:k]), Root(leaves[k:])
+	left := Root(leaves[:k])
+	right := Root(leaves[k:])
 	return innerNode(&left, &right)
 }
 
@@ -93,7 +94,9 @@ func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 		return false
 	}
 	hash := leaf
-	at, last := index, count-1 // indexes of the current node and of the last node on its level
+	// Indexes of the current node and of the last node on its level.
+	at := index
+	last := count - 1
 	for i := range path {
 		if last == 0 {
 			return false // the root is reached, but the path has hashes left
@@ -101,12 +104,14 @@ func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 		if at&1 == 1 || at == last {
 			hash = innerNode(&path[i], &hash)
 			for at&1 == 0 && at != 0 { // skip the levels on which the rightmost node has no sibling
-				at, last = at>>1, last>>1
+				at = at >> 1
+				last = last >> 1
 			}
 		} else {
 			hash = innerNode(&hash, &path[i])
 		}
-		at, last = at>>1, last>>1
+		at = at >> 1
+		last = last >> 1
 	}
 	return last == 0 && hash == root
 }
@@ -114,7 +119,8 @@ func VerifyPath(root Hash, count, index uint32, leaf Hash, path []Hash) bool {
 // PathRoot returns the root to which a Merkle proof leads from the leaf at the given index. It needs no count of leaves:
 // near the right edge of a tree, a path has only as many hashes left as the index has set bits, and all are on the left.
 func PathRoot(index uint32, leaf Hash, path []Hash) Hash {
-	hash, onEdge := leaf, false
+	hash := leaf
+	onEdge := false
 	for i := range path {
 		if onEdge = onEdge || bits.OnesCount32(index) >= len(path)-i; onEdge || index&1 == 1 {
 			hash = innerNode(&path[i], &hash)

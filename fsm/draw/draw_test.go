@@ -48,9 +48,11 @@ func leaves(keys []holdfast.QueueKey) (leaves []draw.Hash) {
 // TestHashesAreWhatTheDocumentationSays builds the input of each hash by hand, as the documentation specifies it, and
 // compares the result with the package's hash.
 func TestHashesAreWhatTheDocumentationSays(t *testing.T) {
-	k, k2 := key(1), key(2)
+	k := key(1)
+	k2 := key(2)
 	sum := func(parts ...[]byte) draw.Hash { return sha256.Sum256(bytes.Join(parts, nil)) }
-	leaf, leaf2 := sum([]byte{0, 0, 0, 0, 7}, k[:]), sum([]byte{0, 0, 0, 0, 7}, k2[:])
+	leaf := sum([]byte{0, 0, 0, 0, 7}, k[:])
+	leaf2 := sum([]byte{0, 0, 0, 0, 7}, k2[:])
 	if draw.Leaf(event, k) != leaf {
 		t.Error("the leaf hash differs")
 	}
@@ -151,7 +153,11 @@ func TestANodeIsNoLeaf(t *testing.T) {
 // distribution. A fair draw exceeds the threshold of 103.4 (for 63 degrees of freedom) with a probability of 0.1 %. The
 // seeds are fixed, so the test is not flaky.
 func TestPositionsAreUniform(t *testing.T) {
-	const cohort, people, bins = 50_000, 20_000, 64
+	const (
+		cohort = 50_000
+		people = 20_000
+		bins   = 64
+	)
 	for s := range 12 {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))
 		var count [bins]float64
@@ -162,7 +168,8 @@ func TestPositionsAreUniform(t *testing.T) {
 			}
 			count[uint64(p)*bins/cohort]++
 		}
-		chi, mean := 0.0, float64(people)/bins
+		chi := 0.0
+		mean := float64(people) / bins
 		for _, n := range count {
 			chi += (n - mean) * (n - mean) / mean
 		}
@@ -175,8 +182,12 @@ func TestPositionsAreUniform(t *testing.T) {
 // TestArrivalDoesNotHelp: among the visitors who join before the draw's cut-off time, early arrivals get no better
 // positions than late ones.
 func TestArrivalDoesNotHelp(t *testing.T) {
-	const cohort, seeds = 2_000, 100
-	first, last := 0.0, 0.0
+	const (
+		cohort = 2_000
+		seeds  = 100
+	)
+	first := 0.0
+	last := 0.0
 	for s := range seeds {
 		seed := sha256.Sum256(fmt.Appendf(nil, "seed %d", s))
 		for i := range 100 {
@@ -219,7 +230,8 @@ func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]d
 	for _, n := range sizes {
 		block := leaves(keys(len(people), n))
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(len(people)), Count: uint32(n), Root: draw.Root(block)}
-		r.Batches, r.Chain = append(r.Batches, h), draw.ExtendChain(r.Chain, &h)
+		r.Batches = append(r.Batches, h)
+		r.Chain = draw.ExtendChain(r.Chain, &h)
 		for i := range n {
 			people = append(people, entry{Number: holdfast.QueueNumber(len(people)), Key: key(len(people))})
 			paths = append(paths, draw.Path(block, i))
@@ -227,7 +239,8 @@ func drawn(t testing.TB, sizes []int, beacon bool) (*draw.Record, []entry, [][]d
 	}
 	r.Participants = uint32(len(people))
 	if beacon {
-		r.Beacon, r.FallbackMs = chainOf(t), 600
+		r.Beacon = chainOf(t)
+		r.FallbackMs = 600
 		r.Round = signed(draw.RoundFor(&r.Beacon, r.FrozenMs))
 		r.DrawnMs = r.Beacon.RoundTimeMs(r.Round.Round)
 	}
@@ -298,9 +311,12 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 			r.Secret = draw.RevealedSecret(other)
 			r.Seed = draw.Seed(other, r.Chain, r.Participants, r.Round)
 		}},
-		"another seed":                           {"seed", func(r *draw.Record) { r.Seed[0]++ }},
-		"a batch removed":                        {"cohort", func(r *draw.Record) { r.Batches = r.Batches[:2] }},
-		"a batch removed, with a smaller cohort": {"chain", func(r *draw.Record) { r.Batches, r.Participants = r.Batches[:2], 4 }},
+		"another seed":    {"seed", func(r *draw.Record) { r.Seed[0]++ }},
+		"a batch removed": {"cohort", func(r *draw.Record) { r.Batches = r.Batches[:2] }},
+		"a batch removed, with a smaller cohort": {"chain", func(r *draw.Record) {
+			r.Batches = r.Batches[:2]
+			r.Participants = 4
+		}},
 		"a batch added": {"chain", func(r *draw.Record) {
 			r.Batches = append(r.Batches, draw.JoinBatch{Base: 21, Count: 1})
 			r.Participants++
@@ -322,11 +338,17 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 		"a later round":                               {"round", func(r *draw.Record) { r.Round = signed(r.Round.Round + 1) }},
 		"a round without a valid signature":           {"round", func(r *draw.Record) { r.Round.Signature[5]++ }},
 		"a round after another":                       {"round", func(r *draw.Record) { r.Round.Previous[5]++ }},
-		"drawn without the beacon too early":          {"fallback", func(r *draw.Record) { r.Round, r.Fallback = nil, true }},
-		"both a round and the fallback":               {"fallback", func(r *draw.Record) { r.Fallback = true }},
-		"an unknown beacon kind":                      {"beacon", func(r *draw.Record) { r.Beacon.Kind = 9 }},
-		"a round, but the rules have no beacon":       {"round", func(r *draw.Record) { r.Beacon = holdfast.Beacon{} }},
-		"a freeze time that allows an older round":    {"round", func(r *draw.Record) { r.FrozenMs += 1000; r.DrawnMs += 9000 }},
+		"drawn without the beacon too early": {"fallback", func(r *draw.Record) {
+			r.Round = nil
+			r.Fallback = true
+		}},
+		"both a round and the fallback":         {"fallback", func(r *draw.Record) { r.Fallback = true }},
+		"an unknown beacon kind":                {"beacon", func(r *draw.Record) { r.Beacon.Kind = 9 }},
+		"a round, but the rules have no beacon": {"round", func(r *draw.Record) { r.Beacon = holdfast.Beacon{} }},
+		"a freeze time that allows an older round": {"round", func(r *draw.Record) {
+			r.FrozenMs += 1000
+			r.DrawnMs += 9000
+		}},
 	} {
 		r, _, _ := drawn(t, []int{3, 1, 17}, true)
 		must(t, draw.Verify(r))
@@ -341,7 +363,8 @@ func TestForgedRecordsAreRefused(t *testing.T) {
 func TestMissingBeaconRoundIsRecordedAsFallback(t *testing.T) {
 	r, _, _ := drawn(t, []int{3}, true)
 	round := r.Round.Round
-	r.Round, r.Fallback = nil, true
+	r.Round = nil
+	r.Fallback = true
 	r.DrawnMs = r.Beacon.RoundTimeMs(round) + int64(r.FallbackMs)
 	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, nil)
 	must(t, draw.Verify(r))
@@ -485,7 +508,8 @@ func FuzzIncludes(f *testing.F) {
 
 func BenchmarkIncludes(b *testing.B) {
 	all := leaves(keys(0, 1000))
-	root, path := draw.Root(all), draw.Path(all, 500)
+	root := draw.Root(all)
+	path := draw.Path(all, 500)
 	for b.Loop() {
 		if !draw.VerifyPath(root, 1000, 500, all[500], path) {
 			b.Fatal("not found")

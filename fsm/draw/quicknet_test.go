@@ -42,7 +42,8 @@ func TestRecordedRoundsOfQuicknetAreValid(t *testing.T) {
 // The draw is seeded with a signature from a public randomness beacon. Only the exact published bytes may be accepted.
 // Otherwise the sender could influence the draw by choosing among several variants.
 func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
-	b, right := holdfast.Quicknet(), quicknetRounds[1000]
+	b := holdfast.Quicknet()
+	right := quicknetRounds[1000]
 	for name, change := range map[string]func(*holdfast.BeaconRound){
 		"another round":         func(r *holdfast.BeaconRound) { r.Round++ },
 		"no round":              func(r *holdfast.BeaconRound) { r.Round = 0 },
@@ -54,7 +55,8 @@ func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 		"no signature":          func(r *holdfast.BeaconRound) { r.Signature = [64]byte{} },
 	} {
 		r := quicknetRound(t, 1000, right)
-		if change(r); draw.ValidRound(&b, r) {
+		change(r)
+		if draw.ValidRound(&b, r) {
 			t.Errorf("%s is accepted", name)
 		}
 	}
@@ -86,7 +88,8 @@ func TestPointsHaveOneEncoding(t *testing.T) {
 
 func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	// Entries to the draw close one second before the beacon publishes round 1000, so the draw must use that round.
-	secret, at := holdfast.QueueSecret{1, 2, 3}, int64(1_692_806_363_000)
+	secret := holdfast.QueueSecret{1, 2, 3}
+	at := int64(1_692_806_363_000)
 	round := quicknetRound(t, 1000, quicknetRounds[1000])
 	r := &draw.Record{
 		Format:     draw.Format,
@@ -114,7 +117,8 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 		t.Errorf("read again as %+v, %v", again, err)
 	}
 	r.Round = quicknetRound(t, 1001, quicknetRounds[1001])
-	if r.Seed = draw.Seed(secret, r.Chain, 0, r.Round); draw.Verify(r) == nil {
+	r.Seed = draw.Seed(secret, r.Chain, 0, r.Round)
+	if draw.Verify(r) == nil {
 		t.Error("a later round is accepted")
 	}
 	// The draw must use the beacon's first round after entries closed. Shift the start time to make that round 1001.
@@ -125,7 +129,8 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 }
 
 func BenchmarkQuicknetRound(b *testing.B) {
-	beacon, r := holdfast.Quicknet(), quicknetRound(b, 1000, quicknetRounds[1000])
+	beacon := holdfast.Quicknet()
+	r := quicknetRound(b, 1000, quicknetRounds[1000])
 	for b.Loop() {
 		draw.ValidRound(&beacon, r)
 	}

@@ -97,7 +97,8 @@ func verifyParticipants(r *Record) error {
 	case r.FrozenMs < r.OpenedMs:
 		return recordError("frozen_ms", "frozen before it was opened")
 	}
-	chain, next := EmptyChain(r.Event), uint64(0)
+	chain := EmptyChain(r.Event)
+	next := uint64(0)
 	for i := range r.Batches {
 		batch := &r.Batches[i]
 		if uint64(batch.Base) != next || batch.Count == 0 || batch.Count > holdfast.JoinBatchEntriesMax {
@@ -258,11 +259,14 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 		j.Batches = append(j.Batches, batchJSON{uint32(h.Base), h.Count, hex.EncodeToString(h.Root[:])})
 	}
 	if r.Drawn {
-		j.DrawnMs, j.Secret, j.Seed, j.Fallback = r.DrawnMs, hex.EncodeToString(
+		j.DrawnMs = r.DrawnMs
+		j.Secret = hex.EncodeToString(
 			r.Secret[:],
-		), hex.EncodeToString(
+		)
+		j.Seed = hex.EncodeToString(
 			r.Seed[:],
-		), r.Fallback
+		)
+		j.Fallback = r.Fallback
 		if r.Round != nil {
 			j.Round = &roundJSON{
 				r.Round.Round,
@@ -272,7 +276,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 			if r.Beacon.Kind == holdfast.BeaconQuicknet {
 				// Use the format of the randomness service drand, which omits the previous signature and the zero
 				// padding.
-				j.Round.Previous, j.Round.Signature = "", j.Round.Signature[:2*QuicknetSignatureBytes]
+				j.Round.Previous = ""
+				j.Round.Signature = j.Round.Signature[:2*QuicknetSignatureBytes]
 			}
 		}
 	}

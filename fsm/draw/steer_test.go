@@ -68,7 +68,8 @@ func TestSecretHolderCanSteerDrawWithoutBeacon(t *testing.T) {
 // the first position. But the draw's seed also depends on a value that a public randomness beacon publishes only after
 // the last visitor joined. The attacker can only guess that value, so the chosen key gets a random position.
 func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
-	secret, guess := holdfast.QueueSecret{7}, signed(100)
+	secret := holdfast.QueueSecret{7}
+	guess := signed(100)
 	sum := 0
 	const rounds = 60
 	for round := range uint64(rounds) {
@@ -79,7 +80,8 @@ func TestBeaconPreventsSteeringTheDraw(t *testing.T) {
 		for try := range 200 {
 			k := key(int(round)*1000 + try)
 			if p := draw.Position(draw.Seed(secret, lastJoiner(k), 1000, guess), 1000, 999, k); p < at {
-				best, at = k, p
+				best = k
+				at = p
 			}
 		}
 		sum += int(draw.Position(draw.Seed(secret, lastJoiner(best), 1000, signed(200+round)), 1000, 999, best))
@@ -128,7 +130,8 @@ func TestADroppedVisitorHasTheProof(t *testing.T) {
 		forged.Batches = append([]draw.JoinBatch{}, honest.Batches...)
 		drop(&forged)
 		// The cheating operator recomputes the rest of the record, so that the forgery is consistent.
-		forged.Chain, forged.Participants = draw.EmptyChain(event), 0
+		forged.Chain = draw.EmptyChain(event)
+		forged.Participants = 0
 		for i := range forged.Batches {
 			forged.Chain = draw.ExtendChain(forged.Chain, &forged.Batches[i])
 			forged.Participants += forged.Batches[i].Count

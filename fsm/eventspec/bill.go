@@ -35,7 +35,8 @@ type Basket struct {
 
 // Add adds a ticket or an extra.
 func (b *Basket) Add(priceMinor int64, extra bool) {
-	if b.PriceMinor += priceMinor; extra {
+	b.PriceMinor += priceMinor
+	if extra {
 		b.ExtrasMinor += priceMinor
 	} else if priceMinor > 0 {
 		b.PricedTickets++
@@ -56,7 +57,8 @@ func (c *PaymentRules) Quote(b Basket, promo *Promo) Quote {
 	}
 	discounted := q.SeatsMinor - q.DiscountMinor
 	if discounted > 0 {
-		q.SeatFeesMinor, q.OrderFeeMinor = c.FeePerUnitMinor*int64(b.PricedTickets), c.FeePerOrderMinor
+		q.SeatFeesMinor = c.FeePerUnitMinor * int64(b.PricedTickets)
+		q.OrderFeeMinor = c.FeePerOrderMinor
 		q.FeeMinor = q.SeatFeesMinor + q.OrderFeeMinor + share(discounted, int64(c.FeeBps), BpsMax)
 	}
 	for _, tax := range q.taxes(c.TaxIncluded) {
@@ -123,7 +125,8 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 		return
 	}
 	// A ticket's total must be an amount that can be refunded, so the discount is divided in the currency's steps.
-	step, seatFees := stepOf(currency, q.DiscountMinor, q.ExtrasDiscountMinor), spreader{amount: q.SeatFeesMinor}
+	step := stepOf(currency, q.DiscountMinor, q.ExtrasDiscountMinor)
+	seatFees := spreader{amount: q.SeatFeesMinor}
 	paysSeatFee := func(i int) bool { return lines[i].PriceMinor > 0 && extras>>i&1 == 0 }
 	for i := range lines {
 		if paysSeatFee(i) {
@@ -143,7 +146,8 @@ func (q *Quote) Split(lines []Line, extras uint64, currency holdfast.Currency) {
 	}
 	taxes := q.fixedTaxes()
 	for i := range lines {
-		l, class := &lines[i], TaxClassOf(extras>>i&1 != 0)
+		l := &lines[i]
+		class := TaxClassOf(extras>>i&1 != 0)
 		l.DiscountMinor = discounts[class].next(l.PriceMinor) * step
 		l.FeeMinor = percentFee.next(l.PriceMinor - l.DiscountMinor)
 		if paysSeatFee(i) {
@@ -171,7 +175,9 @@ func (q *Quote) Amounts() holdfast.Amounts {
 // AmountsOf returns the amounts of one of the order's lines.
 func (q *Quote) AmountsOf(l Line) holdfast.Amounts {
 	a := q.Tax(l.TaxMinor)
-	a.PriceMinor, a.DiscountMinor, a.FeesMinor = l.PriceMinor, -l.DiscountMinor, l.FeeMinor
+	a.PriceMinor = l.PriceMinor
+	a.DiscountMinor = -l.DiscountMinor
+	a.FeesMinor = l.FeeMinor
 	return a
 }
 

@@ -14,7 +14,8 @@ import (
 func bill(rules eventspec.PaymentRules, promo *eventspec.Promo, currency holdfast.Currency, extras uint64,
 	prices ...int64,
 ) (eventspec.Quote, []eventspec.Line) {
-	lines, basket := make([]eventspec.Line, len(prices)), eventspec.Basket{Currency: currency}
+	lines := make([]eventspec.Line, len(prices))
+	basket := eventspec.Basket{Currency: currency}
 	for i, price := range prices {
 		lines[i].PriceMinor = price
 		basket.Add(price, extras>>i&1 != 0)
@@ -76,7 +77,8 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 		}
 		promo := &eventspec.Promo{AmountMinor: amount.Draw(t, "discount")}
 		if rule.ChargeStep == 1 {
-			rules.FeeBps, rules.TaxIncluded = bps.Draw(t, "fee"), rapid.Bool().Draw(t, "included")
+			rules.FeeBps = bps.Draw(t, "fee")
+			rules.TaxIncluded = rapid.Bool().Draw(t, "included")
 			promo.Bps = bps.Draw(t, "percent off")
 		}
 		extras := rapid.Uint64().Draw(t, "extras")

@@ -46,7 +46,8 @@ func TestMissingFieldsBeforePublishing(t *testing.T) {
 	if got := s.MissingFields(); !slices.Equal(got, []string{"venue.time_zone", "starts"}) {
 		t.Errorf("missing: %q", got)
 	}
-	s.TimeZone.Name, s.Details.Starts = "Europe/Berlin", eventspec.LocalTime{UnixMs: 1}
+	s.TimeZone.Name = "Europe/Berlin"
+	s.Details.Starts = eventspec.LocalTime{UnixMs: 1}
 	if got := s.MissingFields(); got != nil {
 		t.Errorf("missing: %q", got)
 	}

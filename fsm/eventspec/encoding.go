@@ -83,7 +83,8 @@ func (points Points) MarshalBinary() ([]byte, error) {
 		next := Point{p.X - last.X, p.Y - last.Y}
 		b = binary.AppendVarint(b, int64(next.X-step.X))
 		b = binary.AppendVarint(b, int64(next.Y-step.Y))
-		last, step = p, next
+		last = p
+		step = next
 	}
 	return b, nil
 }
@@ -98,7 +99,8 @@ func (points *Points) UnmarshalBinary(b []byte) error {
 			if n <= 0 || v != int64(int32(v)) {
 				return errors.New("the distance between two points is incomplete or too long")
 			}
-			*axis, b = *axis+int32(v), b[n:]
+			*axis = *axis + int32(v)
+			b = b[n:]
 		}
 		last = Point{last.X + step.X, last.Y + step.Y}
 		all = append(all, last)

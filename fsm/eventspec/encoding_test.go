@@ -127,7 +127,8 @@ func TestNilAndEmptyAreAlike(t *testing.T) {
 func TestAClonesSlicesAreItsOwn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := spectest.Any(t)
-		want, clone := s.Append(nil), s.Clone()
+		want := s.Append(nil)
+		clone := s.Clone()
 		if !reflect.DeepEqual(clone, s) {
 			t.Fatal("the clone differs")
 		}
@@ -157,7 +158,8 @@ func TestOtherEncodingsAreRefused(t *testing.T) {
 }
 
 func FuzzDecodeSpec(f *testing.F) {
-	general, reserved := spectest.Wide(0, 1), spectest.Wide(2, 2)
+	general := spectest.Wide(0, 1)
+	reserved := spectest.Wide(2, 2)
 	general.Sections = append(general.Sections, eventspec.Section{Name: "g", Tier: eventspec.TierOf(0), Capacity: 100})
 	f.Add(general.Append(nil))
 	f.Add(reserved.Append(nil))

@@ -165,10 +165,11 @@ func (s *Spec) validateQuestions() error {
 			clear(names) // a spec that was read and edited may ask a removed question again
 		}
 		field := fmt.Sprintf("questions[%d]", i)
-		if err := cmp.Or(
+		err := cmp.Or(
 			validName(field+".name", q.Name, true),
 			validUnique(field+".name", q.Name, names),
-		); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 		switch {

@@ -22,7 +22,13 @@ func list(n int, element ...byte) []byte {
 func object(field byte, value []byte) []byte { return append([]byte{0xa1, field}, value...) }
 
 func TestHostileDescriptionTakesLimitedMemory(t *testing.T) {
-	const empty, phases, sections, rows, allocatedMax = 0xa0, 9, 6, 3, 48 << 20
+	const (
+		empty        = 0xa0
+		phases       = 9
+		sections     = 6
+		rows         = 3
+		allocatedMax = 48 << 20
+	)
 	rowsOf := func(n int, row ...byte) []byte {
 		return object(sections, list(n, object(rows, list(eventspec.RowsMax, row...))...))
 	}

@@ -40,7 +40,8 @@ func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 		if int(g.Section) >= len(spec.Sections) {
 			return nil, invalid("grown", "section %d of %d", g.Section, len(spec.Sections))
 		}
-		sec, from := &spec.Sections[g.Section], numbered[g.Section]
+		sec := &spec.Sections[g.Section]
+		from := numbered[g.Section]
 		size := uint32(len(sec.Rows))
 		if sec.General() {
 			size = sec.Capacity

@@ -76,7 +76,9 @@ type TimeField struct {
 // TimeFields returns pointers to all times in the event's schedule, so that they can be recomputed when a time zone's
 // rules change.
 func (s *Spec) TimeFields() []TimeField {
-	q, z, d := &s.Queue, &s.TimeZone, &s.Details
+	q := &s.Queue
+	z := &s.TimeZone
+	d := &s.Details
 	fields := []TimeField{
 		{
 			"doors",

@@ -20,14 +20,17 @@ func (s Spec) MergedInto(old *Spec) Spec {
 	s.mergeTiers(old)
 	s.mergePriceTypes(old)
 	out := s
-	out.Sections, out.Removed = nil, nil
+	out.Sections = nil
+	out.Removed = nil
 	sections := make([]holdfast.SectionIndex, len(s.Sections)) // for each section of s, its index in the result
 	seats := make([]map[int][]SeatLocation, len(s.Sections))   // for each seat of s, its location in the result
 	for i := range holdfast.SectionIndex(len(old.Sections)) {
 		before := &old.Sections[i]
-		after, at := Section{Name: before.Name, Tier: before.Tier}, indexOf(s.Sections, before.Name)
+		after := Section{Name: before.Name, Tier: before.Tier}
+		at := indexOf(s.Sections, before.Name)
 		if at >= 0 {
-			after, sections[at] = s.Sections[at], i
+			after = s.Sections[at]
+			sections[at] = i
 		}
 		switch {
 		// A section that changes between numbered seats and general admission needs no merging: the update is refused
@@ -38,7 +41,8 @@ func (s Spec) MergedInto(old *Spec) Spec {
 			after.Capacity = before.Capacity
 		case !before.General():
 			var moved map[int][]SeatLocation
-			if after.Rows, moved = out.mergeRows(i, before.Rows, after.Rows); at >= 0 {
+			after.Rows, moved = out.mergeRows(i, before.Rows, after.Rows)
+			if at >= 0 {
 				seats[at] = moved
 			}
 		}
@@ -63,13 +67,16 @@ func (s Spec) MergedInto(old *Spec) Spec {
 // mergeRows updates a section's stored rows (old) to match the rows in the organizer's file (written), and adds dropped
 // rows to s.Removed. It returns the updated rows, and the place where each seat from the file is now stored.
 func (s *Spec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]Row, map[int][]SeatLocation) {
-	rows, parts, moved := slices.Clone(old), rowsByLabel(old), map[int][]SeatLocation{}
+	rows := slices.Clone(old)
+	parts := rowsByLabel(old)
+	moved := map[int][]SeatLocation{}
 	for i, row := range written {
 		same := parts[row.Label]
 		delete(parts, row.Label)
 		switch {
 		case same == nil:
-			same, rows = []int{len(rows)}, append(rows, row)
+			same = []int{len(rows)}
+			rows = append(rows, row)
 		case len(old[same[0]].Placements) == 0 && old[same[0]].Seats == row.Seats:
 			rows[same[0]] = row // the seats keep their positions, but their labels may change
 		default:
@@ -87,10 +94,11 @@ func (s *Spec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]R
 	for j := range old {
 		if row := &rows[j]; parts[row.Label] != nil {
 			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
-			if row.Placements = edited(
+			row.Placements = edited(
 				row.Placements,
 				func(p *Placement) { *p = Placement{Removed: true} },
-			); len(
+			)
+			if len(
 				row.Placements,
 			) == 0 {
 				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
@@ -110,15 +118,19 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 		unassigned[seat.Label] = position
 	}
 	part := func(list []Seat) Row {
-		places, points := make([]Placement, len(list)), []Point(nil)
+		places := make([]Placement, len(list))
+		points := []Point(nil)
 		for i := range list {
 			position, kept := unassigned[list[i].Label]
 			delete(unassigned, list[i].Label)
-			if places[i], list[i].Access = (Placement{Removed: true}), OrdinarySeat; kept {
-				places[i], list[i] = Placement{
+			places[i] = (Placement{Removed: true})
+			list[i].Access = OrdinarySeat
+			if kept {
+				places[i] = Placement{
 					Position: uint16(position),
 					Aisle:    seats[position].Aisle,
-				}, seats[position]
+				}
+				list[i] = seats[position]
 			}
 			// If two consecutive entries of the list are no longer side by side in the venue, mark an aisle between
 			// them. Otherwise the shard would sell them as adjacent seats.
@@ -128,7 +140,8 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 			}
 		}
 		row := NewRow(written.Label, written.Tier, list)
-		row.Placements, row.Points = places, points
+		row.Placements = places
+		row.Points = points
 		return row
 	}
 	for _, j := range parts {
@@ -139,7 +152,10 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	}
 	added := slices.DeleteFunc(
 		slices.Clone(seats),
-		func(s Seat) bool { _, isNew := unassigned[s.Label]; return !isNew },
+		func(s Seat) bool {
+			_, isNew := unassigned[s.Label]
+			return !isNew
+		},
 	)
 	return append(rows, part(added)), append(parts, len(rows))
 }
@@ -152,13 +168,16 @@ func (p Placement) follows(other Placement) bool {
 // mergeTiers reorders the price tiers of s so that each keeps its index from the old spec. A new tier at the index of a
 // dropped one is treated as the same tier under a new name.
 func (s *Spec) mergeTiers(old *Spec) {
-	tiers, indexes := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra }), make([]int, len(s.Tiers))
+	tiers := edited(old.Tiers, func(t *Tier) { t.Removed = !t.Extra })
+	indexes := make([]int, len(s.Tiers))
 	for i, t := range s.Tiers {
 		at := matchingIndex(s.Tiers, old.Tiers, i, func(a, b Tier) bool { return !a.Extra && !b.Extra && !b.Removed })
 		if at < 0 {
-			at, tiers = len(tiers), append(tiers, t)
+			at = len(tiers)
+			tiers = append(tiers, t)
 		}
-		tiers[at], indexes[i] = t, at
+		tiers[at] = t
+		indexes[i] = at
 	}
 	s.setTiers(tiers, indexes)
 
@@ -205,11 +224,13 @@ func (s *Spec) editTiers(edit func(*TierRef)) {
 // mergePriceTypes reorders the price types of s so that each keeps its index from the old spec. It does nothing if the
 // default price type has changed, because such an update is refused anyway.
 func (s *Spec) mergePriceTypes(old *Spec) {
-	before, written := old.Prices.Types, s.Prices.Types
+	before := old.Prices.Types
+	written := s.Prices.Types
 	if len(before) == 0 || len(written) > 0 && !keepsDefault(before, written) {
 		return
 	}
-	types, indexes := []PriceType{{Name: before[0].Name, Removed: true}}, make([]int, s.PriceTypes())
+	types := []PriceType{{Name: before[0].Name, Removed: true}}
+	indexes := make([]int, s.PriceTypes())
 	for _, t := range before[1:] {
 		t = PriceType{Name: t.Name, TierMinor: make([]int64, len(s.Tiers)), NeedsCode: true, Removed: true}
 		types = append(types, t)
@@ -219,7 +240,8 @@ func (s *Spec) mergePriceTypes(old *Spec) {
 			indexes[i] = indexOf(types, t.Name)
 		}
 		if indexes[i] < 0 {
-			indexes[i], types = len(types), append(types, t)
+			indexes[i] = len(types)
+			types = append(types, t)
 		}
 		types[indexes[i]] = t
 	}
@@ -266,12 +288,15 @@ func (s *Spec) WithoutRemoved() Spec {
 	if s.IsAsWritten() {
 		return *s
 	}
-	out, removed := *s, s.RemovedUnits()
-	out.Sections, out.Removed = slices.Clone(s.Sections), nil
+	out := *s
+	removed := s.RemovedUnits()
+	out.Sections = slices.Clone(s.Sections)
+	out.Removed = nil
 	rows := make([][]int, len(s.Sections))
 	for i := range holdfast.SectionIndex(len(s.Sections)) {
 		if sec := &out.Sections[i]; sec.General() {
-			sec.Capacity, rows[i] = sec.Capacity-uint32(removed[SeatLocation{Section: i}]), []int{0}
+			sec.Capacity = sec.Capacity - uint32(removed[SeatLocation{Section: i}])
+			rows[i] = []int{0}
 		} else {
 			sec.Rows, rows[i] = s.WrittenRows(i)
 		}
@@ -279,7 +304,9 @@ func (s *Spec) WithoutRemoved() Spec {
 	var sections []int
 	out.Sections, sections = without(out.Sections, func(sec Section) bool { return sec.General() && sec.Capacity == 0 })
 	out.copyAllocations(s, func(at SeatLocation) (SeatLocation, bool) {
-		section, row, kept := sections[at.Section], rows[at.Section][at.Row], true
+		section := sections[at.Section]
+		row := rows[at.Section][at.Row]
+		kept := true
 		if sec := &s.Sections[at.Section]; !sec.General() {
 			at.Seat, kept = sec.Rows[at.Row].Position(at.Seat)
 		}
@@ -340,8 +367,10 @@ func edited[T any](list []T, edit func(*T)) []T {
 // -1 if the element was dropped.
 func without[T any](list []T, gone func(T) bool) (kept []T, indexes []int) {
 	for i, element := range list {
-		if indexes = append(indexes, -1); !gone(element) {
-			indexes[i], kept = len(kept), append(kept, element)
+		indexes = append(indexes, -1)
+		if !gone(element) {
+			indexes[i] = len(kept)
+			kept = append(kept, element)
 		}
 	}
 	return kept, indexes

@@ -10,7 +10,9 @@ func TestMoreTicketsCome(t *testing.T) {
 	const hour = 3_600_000
 	at := func(h int64) LocalTime { return LocalTime{UnixMs: h * hour} }
 	only := func(a holdfast.AllocationIndex) []holdfast.AllocationIndex { return []holdfast.AllocationIndex{a} }
-	free, held, gone := holdfast.Counts{Free: 1}, holdfast.Counts{Held: 1}, holdfast.Counts{Sold: 1, Blocked: 1}
+	free := holdfast.Counts{Free: 1}
+	held := holdfast.Counts{Held: 1}
+	gone := holdfast.Counts{Sold: 1, Blocked: 1}
 	waves := []Phase{
 		{Opens: at(1), Allocations: only(1)},
 		{Opens: at(4), Allocations: only(2)},

@@ -97,13 +97,16 @@ func find[T named](noun, name string, list []T, eligible func(int) bool) (int, e
 	}
 	field := cmp.Or(fieldsByNoun[noun], noun)
 	var names, listed, fitting []string
-	folded, found := FoldName(name), 0
+	folded := FoldName(name)
+	found := 0
 	for i := range list {
 		if eligible != nil && !eligible(i) {
 			continue
 		}
-		if names = append(names, list[i].name()); FoldName(list[i].name()) == folded {
-			found, fitting = i, append(fitting, list[i].name())
+		names = append(names, list[i].name())
+		if FoldName(list[i].name()) == folded {
+			found = i
+			fitting = append(fitting, list[i].name())
 		}
 	}
 	if len(fitting) == 1 {

@@ -125,7 +125,8 @@ func (c *PaymentRules) validatePromos() error {
 		return invalid("checkout.promos", "%d, at most %d", len(c.Promos), PromosMax)
 	}
 	for i := range c.Promos {
-		p, field := &c.Promos[i], fmt.Sprintf("checkout.promos[%d]", i)
+		p := &c.Promos[i]
+		field := fmt.Sprintf("checkout.promos[%d]", i)
 		switch {
 		case p.Code == (holdfast.PromoCode{}):
 			return invalid(field, "a promotion has no code")
@@ -169,8 +170,12 @@ func (s *Spec) ValidateNew() error {
 // smallest.
 func (s *Spec) validateChargeLimits() error {
 	rule, _ := s.Currency.Rule()
-	seats, highestMinor := int64(s.HoldRules.WithDefaults().SeatsPerHold), int64(0)
-	_ = s.eachPrice(func(_ string, minor int64) error { highestMinor = max(highestMinor, minor); return nil })
+	seats := int64(s.HoldRules.WithDefaults().SeatsPerHold)
+	highestMinor := int64(0)
+	_ = s.eachPrice(func(_ string, minor int64) error {
+		highestMinor = max(highestMinor, minor)
+		return nil
+	})
 	text := func(minor int64) string { return holdfast.Money{AmountMinor: minor, Currency: s.Currency}.Decimal() }
 	return s.eachPrice(func(field string, minor int64) error {
 		if minor == 0 {

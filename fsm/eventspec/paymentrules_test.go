@@ -47,7 +47,8 @@ func TestPaymentRulesAreRefused(t *testing.T) {
 // TestQuotesRoundEachLineItemHalfUp checks the line items of orders in currencies with 0, 2 and 3 decimals. All amounts
 // are in minor units.
 func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
-	half, tenEuro := &eventspec.Promo{Bps: 5000}, &eventspec.Promo{AmountMinor: 1000}
+	half := &eventspec.Promo{Bps: 5000}
+	tenEuro := &eventspec.Promo{AmountMinor: 1000}
 	for _, c := range []struct {
 		name  string
 		rules eventspec.PaymentRules
@@ -94,11 +95,12 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 			)
 		}
 	}
-	if d := fmt.Sprint(
+	d := fmt.Sprint(
 		holdfast.CurrencyDecimals("jpy"),
 		holdfast.CurrencyDecimals("eur"),
 		holdfast.CurrencyDecimals("kwd"),
-	); d != "0 2 3" {
+	)
+	if d != "0 2 3" {
 		t.Errorf("decimals of yen, euro and dinar: %s", d)
 	}
 }

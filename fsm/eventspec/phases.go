@@ -86,7 +86,8 @@ func (s *Spec) PhaseAt(ms int64) int {
 // queue rules are disabled but keep their Identity field: the ticket limit per person works only if all phases identify
 // buyers in the same way.
 func (s *Spec) RulesIn(phase int) (HoldRules, QueueRules) {
-	rules, queue := s.HoldRules, s.Queue
+	rules := s.HoldRules
+	queue := s.Queue
 	if len(s.Phases) == 0 {
 		return rules, queue
 	}
@@ -102,7 +103,9 @@ func (s *Spec) RulesIn(phase int) (HoldRules, QueueRules) {
 		rules.SeatsPerBuyer = p.SeatsPerPerson
 	}
 	if p.WaitingRoom {
-		queue.Enabled, queue.OpensMs, queue.DrawMs = true, p.BeginsMs(), p.Opens.UnixMs
+		queue.Enabled = true
+		queue.OpensMs = p.BeginsMs()
+		queue.DrawMs = p.Opens.UnixMs
 	}
 	return rules, queue
 }
@@ -126,18 +129,23 @@ func (s *Spec) AllocationsAt(ms int64) []holdfast.AllocationIndex {
 	if phase := s.PhaseAt(ms); phase < len(s.Phases) && len(s.Phases[phase].Allocations) > 0 {
 		offered = s.Phases[phase].Allocations
 	}
-	public, changed := holdfast.Public, false
+	public := holdfast.Public
+	changed := false
 	if !slices.Contains(offered, holdfast.Public) {
-		public, changed = holdfast.AllocationIndex(len(s.Allocations)+1), true
+		public = holdfast.AllocationIndex(len(s.Allocations) + 1)
+		changed = true
 	}
 	soldAs := []holdfast.AllocationIndex{public}
 	for i := range s.Allocations {
-		as, released := holdfast.AllocationIndex(i+1), s.Allocations[i].Release.UnixMs
+		as := holdfast.AllocationIndex(i + 1)
+		released := s.Allocations[i].Release.UnixMs
 		switch {
 		case slices.Contains(offered, as):
-			as, changed = holdfast.Public, true
+			as = holdfast.Public
+			changed = true
 		case released != 0 && released <= ms:
-			as, changed = public, true
+			as = public
+			changed = true
 		}
 		soldAs = append(soldAs, as)
 	}
@@ -194,7 +202,8 @@ func (s *Spec) validatePhases() error {
 	if len(s.Phases) > 0 && (s.Queue.OpensMs != 0 || s.Queue.DrawMs != 0 || s.Queue.SaleMs != 0) {
 		return invalid("queue", "the phases open the sale and the waiting room: remove the times of the queue")
 	}
-	names, addresses := map[string]bool{}, 0
+	names := map[string]bool{}
+	addresses := 0
 	for i := range s.Phases {
 		field := fmt.Sprintf("phases[%d]", i)
 		if err := validUnique(field+".name", s.Phases[i].Name, names); err != nil {

@@ -11,7 +11,8 @@ import (
 
 // The hashes of access codes and mail addresses must never change, because shards have stored them.
 func TestCodesAreStable(t *testing.T) {
-	code, address := eventspec.AccessCodeOf("gold-2027 ab"), eventspec.AddressCodeOf(" Ann@Example.org")
+	code := eventspec.AccessCodeOf("gold-2027 ab")
+	address := eventspec.AddressCodeOf(" Ann@Example.org")
 	if code != eventspec.AccessCodeOf("GOLD2027AB") || code.String() != "code_ef9760cd73a57f1ff25b0188609f4c92" {
 		t.Errorf("the access code is %s", code)
 	}
@@ -48,7 +49,9 @@ func twoPhases() eventspec.Spec {
 		},
 		{Name: "general", SeatsPerPerson: 4, WaitingRoom: true, JoinLeadMs: 3_000},
 	}
-	s.Phases[0].Opens.UnixMs, s.Phases[0].Closes.UnixMs, s.Phases[1].Opens.UnixMs = 10_000, 20_000, 30_000
+	s.Phases[0].Opens.UnixMs = 10_000
+	s.Phases[0].Closes.UnixMs = 20_000
+	s.Phases[1].Opens.UnixMs = 30_000
 	return s
 }
 
@@ -72,13 +75,16 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		{27_000, 30_000, 1, nil},
 		{40_000, 0, 1, []holdfast.AllocationIndex{0, 1, 0}},
 	} {
-		if phase, next, soldAs := s.PhaseAt(
+		phase := s.PhaseAt(
 			c.ms,
-		), s.NextChangeMs(
+		)
+		next := s.NextChangeMs(
 			c.ms,
-		), s.AllocationsAt(
+		)
+		soldAs := s.AllocationsAt(
 			c.ms,
-		); phase != c.phase || next != c.next ||
+		)
+		if phase != c.phase || next != c.next ||
 			!slices.Equal(soldAs, c.soldAs) {
 			t.Errorf("at %d: phase %d, next change %d, allocations %v; want %+v", c.ms, phase, next, soldAs, c)
 		}
@@ -112,7 +118,9 @@ func TestPhasesNameTheField(t *testing.T) {
 		{"phases[0].allocations", func(s *eventspec.Spec) { s.Phases[0].Allocations[0] = 3 }},
 		{"phases[0].audience", func(s *eventspec.Spec) { s.Phases[0].Audience = eventspec.ForAddresses }},
 		{"phases[0].audience", func(s *eventspec.Spec) {
-			s.Phases[0].Audience, s.Phases[0].Addresses, s.Queue.Identity = eventspec.ForAddresses, []holdfast.AccessCode{{1}}, eventspec.Anonymous
+			s.Phases[0].Audience = eventspec.ForAddresses
+			s.Phases[0].Addresses = []holdfast.AccessCode{{1}}
+			s.Queue.Identity = eventspec.Anonymous
 		}},
 		{"phases[0].join", func(s *eventspec.Spec) { s.Phases[0].WaitingRoom = false }},
 		{"queue", func(s *eventspec.Spec) { s.Queue = eventspec.QueueRules{} }},

@@ -125,7 +125,8 @@ func NewRow(label string, tier TierRef, seats []Seat) Row {
 	}
 	if r := &row.Runs[0]; len(row.Runs) == 1 && r.Prefix == "" && r.Step == 1 && r.Access == OrdinarySeat &&
 		!r.Tier.IsSet() {
-		row.First, row.Runs = r.First, nil
+		row.First = r.First
+		row.Runs = nil
 	}
 	return row
 }
@@ -301,7 +302,8 @@ func (s *Spec) validatePlan() error {
 		return invalid("shapes", "%d shapes, at most %d", len(s.Shapes), ShapesMax)
 	}
 	for i := range s.Shapes {
-		shape, field := &s.Shapes[i], fmt.Sprintf("shapes[%d]", i)
+		shape := &s.Shapes[i]
+		field := fmt.Sprintf("shapes[%d]", i)
 		if len(shape.Points) == 0 || len(shape.Points) > ShapePointsMax {
 			return invalid(field+".points", "%d points, 1 to %d", len(shape.Points), ShapePointsMax)
 		}
@@ -341,7 +343,8 @@ func (s *Spec) validateAccessible() error {
 	}
 	for i := range s.Sections {
 		for j := range s.Sections[i].Rows {
-			row, position := &s.Sections[i].Rows[j], uint32(0)
+			row := &s.Sections[i].Rows[j]
+			position := uint32(0)
 			for k := range row.Runs {
 				r := &row.Runs[k]
 				for n := uint32(0); n < uint32(r.Seats) && r.Access != OrdinarySeat; n++ {

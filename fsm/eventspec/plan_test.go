@@ -66,7 +66,8 @@ func TestPlansRefuseWhatCannotBeSold(t *testing.T) {
 		"sections[0].rows[0].seats":  func(s *Spec) { s.Sections[0].Rows[0] = NewRow("A", TierRef{}, seatsOf("1 2 | 2 3")) },
 		"sections[0].rows[0].points": func(s *Spec) { s.Sections[0].Rows[0].Points = make([]Point, 3) },
 		"sections[0].rows[0]": func(s *Spec) {
-			s.Sections[0].Rows[0].Runs, s.Sections[0].Rows[0].First = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace}}, 0
+			s.Sections[0].Rows[0].Runs = []SeatRun{{Seats: 2, First: 1, Step: 1, Access: WheelchairSpace}}
+			s.Sections[0].Rows[0].First = 0
 		},
 		"shapes[0].points": func(s *Spec) { s.Shapes = []Shape{{Text: "Stage"}} },
 		"accessible":       func(s *Spec) { s.Accessible.Allocation = 1 },

@@ -79,7 +79,8 @@ func (s *Spec) NormalPrice(tier holdfast.TierIndex, t holdfast.PriceTypeIndex) i
 func (s *Spec) PriceList(wallMs int64, taken func(holdfast.TierIndex) uint32) []int64 {
 	list := make([]int64, 0, len(s.Tiers)*s.PriceTypes())
 	for i := range s.Tiers {
-		tier, count := holdfast.TierIndex(i), uint32(0)
+		tier := holdfast.TierIndex(i)
+		count := uint32(0)
 		if len(s.Prices.Steps) > 0 {
 			count = taken(tier)
 		}
@@ -155,10 +156,11 @@ func (s *Spec) validatePrices() error {
 	}
 	for i, step := range p.Steps {
 		field := fmt.Sprintf("price_steps[%d]", i)
-		if err := cmp.Or(
+		err := cmp.Or(
 			validName(field+".name", step.Name, false),
 			step.Tier.validateRequired(field+".tier", len(s.Tiers)),
-		); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 		switch {

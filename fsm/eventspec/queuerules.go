@@ -147,7 +147,8 @@ func (q *QueueRules) validateBeacon() error {
 		return nil
 	case holdfast.BeaconQuicknet:
 		fixed := holdfast.Quicknet()
-		if fixed.Round = b.Round; *b != fixed {
+		fixed.Round = b.Round
+		if *b != fixed {
 			return invalid("queue.beacon", "quicknet's key and times are fixed")
 		}
 	case holdfast.BeaconChain:

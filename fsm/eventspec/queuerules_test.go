@@ -18,7 +18,10 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.opens", func(l *eventspec.QueueRules) { l.OpensMs = -1 }},
 		{"queue.draw", func(l *eventspec.QueueRules) { l.DrawMs = l.OpensMs - 1 }},
 		{"queue.sale", func(l *eventspec.QueueRules) { l.SaleMs = l.DrawMs - 1 }},
-		{"", func(l *eventspec.QueueRules) { l.OpensMs, l.DrawMs = 0, 0 }},
+		{"", func(l *eventspec.QueueRules) {
+			l.OpensMs = 0
+			l.DrawMs = 0
+		}},
 		{"queue.ceiling", func(l *eventspec.QueueRules) { l.Ceiling = eventspec.CeilingMax + 1 }},
 		{"queue.rate", func(l *eventspec.QueueRules) { l.RatePerSecond = eventspec.RateMax + 1 }},
 		{"queue.session", func(l *eventspec.QueueRules) { l.SessionMs = eventspec.DurationMsMax + 1 }},
@@ -30,10 +33,16 @@ func TestQueueRuleErrorsNameTheField(t *testing.T) {
 		{"queue.challenge", func(l *eventspec.QueueRules) { l.Challenge = 3 }},
 		{"queue.work_bits", func(l *eventspec.QueueRules) { l.WorkBits = 1 }},
 		{"queue.work_bits", func(l *eventspec.QueueRules) { l.Challenge = eventspec.ChallengeWork }},
-		{"queue.work_bits", func(l *eventspec.QueueRules) { l.Challenge, l.WorkBits = eventspec.ChallengeWork, 33 }},
+		{"queue.work_bits", func(l *eventspec.QueueRules) {
+			l.Challenge = eventspec.ChallengeWork
+			l.WorkBits = 33
+		}},
 		{"queue.beacon", func(l *eventspec.QueueRules) { l.Beacon.Kind = 2 }},
 		{"queue.beacon", func(l *eventspec.QueueRules) { l.Beacon.Kind = holdfast.BeaconNone }},
-		{"queue.beacon", func(l *eventspec.QueueRules) { l.Beacon = holdfast.Beacon{}; l.FallbackMs = 1 }},
+		{"queue.beacon", func(l *eventspec.QueueRules) {
+			l.Beacon = holdfast.Beacon{}
+			l.FallbackMs = 1
+		}},
 		{"queue.beacon.key", func(l *eventspec.QueueRules) { l.Beacon.PublicKey = [32]byte{} }},
 		{"queue.beacon.genesis", func(l *eventspec.QueueRules) { l.Beacon.GenesisMs = 0 }},
 		{"queue.beacon.period", func(l *eventspec.QueueRules) { l.Beacon.PeriodMs = eventspec.BeaconPeriodMsMin - 1 }},
@@ -104,7 +113,9 @@ func TestSameDrawComparesEveryCommittedField(t *testing.T) {
 		}
 	}
 	other := l
-	other.Ceiling, other.SaleMs, other.RatePerSecond = 1, 2, 3
+	other.Ceiling = 1
+	other.SaleMs = 2
+	other.RatePerSecond = 3
 	if !l.SameDrawSettings(&other) {
 		t.Error("SameDrawSettings must ignore the rate at which visitors are called")
 	}
@@ -127,7 +138,8 @@ func TestQuicknetHasFixedTimes(t *testing.T) {
 	}
 	for _, change := range []func(*holdfast.Beacon){func(b *holdfast.Beacon) { b.GenesisMs-- }, func(b *holdfast.Beacon) { b.PeriodMs++ }, func(b *holdfast.Beacon) { b.PublicKey[0] = 1 }} {
 		spec.Queue.Beacon = holdfast.Quicknet()
-		if change(&spec.Queue.Beacon); spec.Validate() == nil {
+		change(&spec.Queue.Beacon)
+		if spec.Validate() == nil {
 			t.Errorf("%+v is accepted", spec.Queue.Beacon)
 		}
 	}

@@ -127,19 +127,22 @@ func joinRows(stored []Row, parts []int) (row Row, ok bool) {
 				continue
 			}
 			for len(seats) <= int(p.Position) {
-				seats, points = append(seats, Seat{}), append(points, Point{})
+				seats = append(seats, Seat{})
+				points = append(points, Point{})
 			}
 			if seats[p.Position].Label != "" || p.Position >= RowSeatsMax {
 				return Row{}, false
 			}
 			seat.Aisle = p.Aisle
-			if seats[p.Position] = seat; len(part.Points) > 0 {
+			seats[p.Position] = seat
+			if len(part.Points) > 0 {
 				points[p.Position] = part.Points[i]
 			}
 		}
 	}
 	if len(seats) > 0 {
-		if row = NewRow(first.Label, first.Tier, seats); len(first.Points) > 0 {
+		row = NewRow(first.Label, first.Tier, seats)
+		if len(first.Points) > 0 {
 			row.Points = points
 		}
 	}
@@ -178,17 +181,19 @@ func (s *Spec) validateRemoved() error {
 		if int(r.Section) >= len(s.Sections) {
 			return invalid("removed", "section %d of %d", r.Section, len(s.Sections))
 		}
-		sec, valid := &s.Sections[r.Section], false
+		sec := &s.Sections[r.Section]
+		valid := false
 		if sec.General() {
 			valid = r.Row == 0 && r.Units > 0 && r.Units <= sec.Capacity
 		} else {
 			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) &&
 				len(sec.Rows[r.Row].Placements) == 0
 		}
-		if last := max(
+		last := max(
 			i-1,
 			0,
-		); !valid ||
+		)
+		if !valid ||
 			i > 0 &&
 				(r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {
 			return invalid("removed", "%d units of row %d in section %q", r.Units, r.Row, sec.Name)

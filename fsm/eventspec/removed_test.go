@@ -140,7 +140,8 @@ func anyHouse(t *rapid.T) eventspec.Spec {
 					Tier: eventspec.TierOf(holdfast.TierIndex(number(len(s.Tiers)))),
 				})
 				points = append(points, eventspec.Point{X: int32(number(99))})
-				if a := &s.Allocations[0]; seats[n].Access != eventspec.OrdinarySeat {
+				a := &s.Allocations[0]
+				if seats[n].Access != eventspec.OrdinarySeat {
 					a.Spans = append(
 						a.Spans,
 						eventspec.Span{
@@ -152,7 +153,8 @@ func anyHouse(t *rapid.T) eventspec.Spec {
 					)
 				}
 			}
-			if sec.Rows = append(sec.Rows, eventspec.NewRow(label, eventspec.TierRef{}, seats)); number(2) == 1 {
+			sec.Rows = append(sec.Rows, eventspec.NewRow(label, eventspec.TierRef{}, seats))
+			if number(2) == 1 {
 				sec.Rows[j].Points = points
 			}
 		}
@@ -235,7 +237,8 @@ func TestAnyPlanFollowsAnyOther(t *testing.T) {
 // later, and the buyer may then swap to seats of that tier. So a removed tier must keep a price, or those seats would
 // cost nothing.
 func TestRemovedTierIsNotFree(t *testing.T) {
-	old, next := venueSpec(), venueSpec()
+	old := venueSpec()
+	next := venueSpec()
 	old.Tiers = append(old.Tiers, eventspec.Tier{Name: "box", PriceMinor: 9000})
 	old.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0, 4500}}}
 	next.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "child", TierMinor: []int64{0}}}

@@ -74,18 +74,21 @@ func (l *Layout) Label(seat holdfast.SeatIndex) string {
 // Labels lists seats grouped by row: "Stalls, row C, seat 11, 12; 2 × Parking".
 func (l *Layout) Labels(seats []holdfast.SeatIndex) string {
 	var groups []string
-	last, count := SeatName{}, 0
+	last := SeatName{}
+	count := 0
 	for _, seat := range slices.Sorted(slices.Values(seats)) {
 		name, _ := l.SeatName(seat)
 		switch {
 		case count == 0 || name.Section != last.Section || name.Row != last.Row:
-			groups, count = append(groups, l.Label(seat)), 0
+			groups = append(groups, l.Label(seat))
+			count = 0
 		case name.Row == "":
 			groups[len(groups)-1] = fmt.Sprint(count+1, " × ", name.Section)
 		default:
 			groups[len(groups)-1] += ", " + name.Number
 		}
-		last, count = name, count+1
+		last = name
+		count = count + 1
 	}
 	return strings.Join(groups, "; ")
 }
@@ -130,7 +133,8 @@ func (l *Layout) PickSeats(names []string, fits func(place holdfast.SeatIndex, p
 				if part.places == 0 {
 					break
 				} else if !slices.Contains(seats, place) && fits(place, part.priceType) {
-					seats, part.places = append(seats, place), part.places-1
+					seats = append(seats, place)
+					part.places = part.places - 1
 				}
 			}
 			if part.places > 0 {
@@ -178,7 +182,8 @@ type seatParser struct {
 }
 
 func (p seatParser) parse(text string) ([]namePart, error) {
-	if p.group(text, nil); len(p.meanings) == 0 {
+	p.group(text, nil)
+	if len(p.meanings) == 0 {
 		p.folded = true
 		p.group(FoldName(text), nil)
 	}
@@ -204,7 +209,8 @@ func (p seatParser) parse(text string) ([]namePart, error) {
 func describe(parts []namePart, w seatWords) string {
 	names := make([]string, len(parts))
 	for i, part := range parts {
-		if names[i] = part.name.join(w); part.places > 1 {
+		names[i] = part.name.join(w)
+		if part.places > 1 {
 			names[i] = fmt.Sprint(part.places, " × ", names[i])
 		}
 		if part.priceType != "" {
@@ -217,7 +223,8 @@ func describe(parts []namePart, w seatWords) string {
 // label returns the text after a label at its start.
 func (p *seatParser) label(text, label string) (rest string, ok bool) {
 	if p.folded {
-		text, label = strings.TrimLeft(text, " "), FoldName(label)
+		text = strings.TrimLeft(text, " ")
+		label = FoldName(label)
 	}
 	return strings.CutPrefix(text, label)
 }
@@ -259,7 +266,8 @@ func (p *seatParser) group(text string, before []namePart) {
 				}
 			}
 		case sec.General() && p.places:
-			if part.places = 1; named {
+			part.places = 1
+			if named {
 				p.priceType(rest, before, part)
 			}
 			if rest, ok := p.label(counted, sec.Name); ok && count > 0 {
@@ -295,7 +303,8 @@ func (p *seatParser) row(text string, before []namePart, part namePart, words se
 		if rest, ok := p.separator(rest, words.seat); ok {
 			p.seat(rest, before, part)
 		}
-		if whole := part; p.rows {
+		whole := part
+		if p.rows {
 			for seat := range p.rowSeats(part) {
 				whole.seats = append(whole.seats, seat)
 			}
@@ -334,7 +343,8 @@ func (p *seatParser) seat(text string, before []namePart, part namePart) {
 		if !ok {
 			continue
 		}
-		part.name.Number, part.seats = label, []holdfast.SeatIndex{seat}
+		part.name.Number = label
+		part.seats = []holdfast.SeatIndex{seat}
 		p.priceType(rest, before, part)
 		if rest, ok := p.separator(rest, ", "); ok && p.lists {
 			p.seat(rest, append(slices.Clip(before), part), part)

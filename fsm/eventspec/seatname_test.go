@@ -106,7 +106,8 @@ func TestEveryPrintedSeatIsReadBack(t *testing.T) {
 			sections = append(sections, sec)
 		}
 		l := layoutOf(t, sections...)
-		forms, printedFor := make([][]string, l.spec.Units()), map[string][]int{}
+		forms := make([][]string, l.spec.Units())
+		printedFor := map[string][]int{}
 		// lookalikes groups the seats by a cruder key than the parser's: a text that is alone in its group has one meaning.
 		lookalikes := map[string]map[int]bool{}
 		crude := func(text string) string { return strings.ReplaceAll(FoldName(text), " ", "") }
@@ -115,7 +116,8 @@ func TestEveryPrintedSeatIsReadBack(t *testing.T) {
 			german := n.Section + ", Reihe " + n.Row + ", Platz " + n.Number
 			for _, form := range []string{n.String(), l.Label(holdfast.SeatIndex(seat)), german} {
 				for _, text := range []string{form, form + " (child)"} {
-					forms[seat], printedFor[text] = append(forms[seat], text), append(printedFor[text], seat)
+					forms[seat] = append(forms[seat], text)
+					printedFor[text] = append(printedFor[text], seat)
 					if lookalikes[crude(text)] == nil {
 						lookalikes[crude(text)] = map[int]bool{}
 					}

@@ -253,7 +253,7 @@ func (s *Spec) validateFields() error {
 		s.Transfers.validate("transfers"), s.Resale.validate("resale")); err != nil {
 		return err
 	}
-	if err := cmp.Or(
+	err := cmp.Or(
 		s.validatePrices(),
 		s.Queue.validate(),
 		s.validatePhases(),
@@ -263,7 +263,8 @@ func (s *Spec) validateFields() error {
 		s.validateEmbed(),
 		s.Details.validate(),
 		s.Seller.validate(),
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	return cmp.Or(s.validateExtras(), s.validateQuestions(), s.validateChargeStep())
@@ -288,9 +289,11 @@ func (s *Spec) validateSections() error {
 	if len(s.Sections) == 0 || len(s.Sections) > SectionsMax {
 		return invalid("sections", "%d sections, 1 to %d", len(s.Sections), SectionsMax)
 	}
-	names, rows := map[string]bool{}, 0
+	names := map[string]bool{}
+	rows := 0
 	for i := range s.Sections {
-		sec, field := &s.Sections[i], fmt.Sprintf("sections[%d]", i)
+		sec := &s.Sections[i]
+		field := fmt.Sprintf("sections[%d]", i)
 		if err := validUnique(field+".name", sec.Name, names); err != nil {
 			return err
 		}
@@ -335,7 +338,8 @@ func (s *Spec) validateAllocations() error {
 	if len(s.Allocations) > AllocationsMax {
 		return invalid("allocations", "%d, at most %d", len(s.Allocations), AllocationsMax)
 	}
-	names, spans := map[string]bool{"public": true}, 0
+	names := map[string]bool{"public": true}
+	spans := 0
 	for i, a := range s.Allocations {
 		field := fmt.Sprintf("allocations[%d]", i)
 		if err := validUnique(field+".name", a.Name, names); err != nil {
@@ -346,7 +350,8 @@ func (s *Spec) validateAllocations() error {
 			if int(sp.Section) >= len(s.Sections) {
 				return invalid(field+".section", "section %d of %d", sp.Section, len(s.Sections))
 			}
-			sec, size := &s.Sections[sp.Section], uint32(0)
+			sec := &s.Sections[sp.Section]
+			size := uint32(0)
 			switch {
 			case sec.General() && sp.Row == 0:
 				size = sec.Capacity
@@ -359,7 +364,8 @@ func (s *Spec) validateAllocations() error {
 				return invalid(field, "%d to %d of %d", sp.First, sp.Last, size)
 			}
 		}
-		if spans += len(a.Spans); spans > SpansMax {
+		spans += len(a.Spans)
+		if spans > SpansMax {
 			return invalid("allocations", "more than %d runs of seats in all", SpansMax)
 		}
 	}

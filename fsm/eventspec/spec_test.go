@@ -73,7 +73,8 @@ func TestValidateNamesTheField(t *testing.T) {
 		}},
 		{"queue.sale", func(s *eventspec.Spec) {
 			// Invalid: there is a local time, but no time zone.
-			s.Queue, s.TimeZone.QueueSale = eventspec.QueueRules{Enabled: true, SaleMs: 1}, "2026-12-15 10:00"
+			s.Queue = eventspec.QueueRules{Enabled: true, SaleMs: 1}
+			s.TimeZone.QueueSale = "2026-12-15 10:00"
 		}},
 		{"rules.hold_ttl", func(s *eventspec.Spec) { s.HoldRules.HoldTTLMs = eventspec.DurationMsMax + 1 }},
 		{"rules.pay_window", func(s *eventspec.Spec) { s.HoldRules.PayWindowMs = eventspec.DurationMsMax + 1 }},
@@ -90,9 +91,15 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"tiers[1].price", func(s *eventspec.Spec) { s.Tiers[1].PriceMinor = -1 }},
 		{"", func(s *eventspec.Spec) { s.Tiers[1].PriceMinor = eventspec.PriceMinorMax }},
 		{"tiers[1].price", func(s *eventspec.Spec) { s.Tiers[1].PriceMinor = eventspec.PriceMinorMax + 1 }},
-		{"sections", func(s *eventspec.Spec) { s.Sections, s.Allocations = nil, nil }},
+		{"sections", func(s *eventspec.Spec) {
+			s.Sections = nil
+			s.Allocations = nil
+		}},
 		{"sections", func(s *eventspec.Spec) { s.Sections = sections(eventspec.SectionsMax + 1) }},
-		{"", func(s *eventspec.Spec) { s.Sections, s.Allocations = sections(eventspec.SectionsMax), nil }},
+		{"", func(s *eventspec.Spec) {
+			s.Sections = sections(eventspec.SectionsMax)
+			s.Allocations = nil
+		}},
 		{"sections[1].name", func(s *eventspec.Spec) { s.Sections[1].Name = s.Sections[0].Name }},
 		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = eventspec.TierOf(2) }},
 		{"sections[1].tier", func(s *eventspec.Spec) { s.Sections[1].Tier = eventspec.TierRef{} }},
@@ -124,7 +131,8 @@ func TestValidateNamesTheField(t *testing.T) {
 		{"", func(s *eventspec.Spec) { s.Allocations[0].Spans[1].Last = 99 }},
 		{"allocations[0].seats[1]", func(s *eventspec.Spec) { s.Allocations[0].Spans[1].Last = 100 }},
 		{"allocations", func(s *eventspec.Spec) {
-			s.Allocations[0].Spans[1].First, s.Allocations = 0, append(s.Allocations, s.Allocations[0])
+			s.Allocations[0].Spans[1].First = 0
+			s.Allocations = append(s.Allocations, s.Allocations[0])
 			s.Allocations[1].Name = "artist"
 		}},
 		{"allocations", func(s *eventspec.Spec) {

@@ -35,7 +35,9 @@ func (s *Spec) Deleted() Spec {
 // so it is a draft unless its status is unset.
 func (s *Spec) AsNew() Spec {
 	next := *s
-	if next.Postponed, next.RemovedQuestions = (Postponement{}), nil; next.Status != StatusUnset {
+	next.Postponed = (Postponement{})
+	next.RemovedQuestions = nil
+	if next.Status != StatusUnset {
 		next.Status = StatusDraft
 	}
 	return next

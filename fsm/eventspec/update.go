@@ -89,9 +89,10 @@ func (l *Layout) Conflict(
 	after := &Layout{spec: next, ranges: l.ranges}
 	for u := range holdfast.SeatIndex(s.Units()) {
 		if len(blockingUnits) < holdfast.UnitsPerHoldMax && taken(u) {
-			if t := l.Tier(
+			t := l.Tier(
 				u,
-			); after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name ||
+			)
+			if after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name ||
 				after.Label(u) != l.Label(u) {
 				blockingUnits = append(blockingUnits, u)
 			}
@@ -105,7 +106,8 @@ func (l *Layout) Conflict(
 
 // relabelled returns a copy of s with the tier names, seat labels and seat tiers taken from the spec `next`.
 func (s Spec) relabelled(next *Spec) *Spec {
-	s.Tiers, s.Sections = slices.Clone(s.Tiers), slices.Clone(s.Sections)
+	s.Tiers = slices.Clone(s.Tiers)
+	s.Sections = slices.Clone(s.Sections)
 	for i := range min(len(s.Tiers), len(next.Tiers)) {
 		s.Tiers[i].Name = next.Tiers[i].Name
 	}
@@ -113,8 +115,10 @@ func (s Spec) relabelled(next *Spec) *Spec {
 		s.Prices.Types = slices.Concat(types[:1], old[1:])
 	}
 	for i := range min(len(s.Sections), len(next.Sections)) {
-		sec, rows := &s.Sections[i], next.Sections[i].Rows
-		sec.Tier, sec.Rows = next.Sections[i].Tier, slices.Clone(sec.Rows)
+		sec := &s.Sections[i]
+		rows := next.Sections[i].Rows
+		sec.Tier = next.Sections[i].Tier
+		sec.Rows = slices.Clone(sec.Rows)
 		for j := range min(len(sec.Rows), len(rows)) {
 			if rows[j].Label == sec.Rows[j].Label && rows[j].Seats == sec.Rows[j].Seats {
 				sec.Rows[j] = rows[j]
@@ -127,7 +131,8 @@ func (s Spec) relabelled(next *Spec) *Spec {
 // Allocations returns each seat's allocation according to spec, indexed by seat. spec must contain every seat of the
 // layout.
 func (l *Layout) Allocations(spec *Spec) []holdfast.AllocationIndex {
-	allocationOf, runs := make([]holdfast.AllocationIndex, l.spec.Units()), map[[2]int][]indexRange{}
+	allocationOf := make([]holdfast.AllocationIndex, l.spec.Units())
+	runs := map[[2]int][]indexRange{}
 	for _, r := range l.ranges {
 		at := [2]int{int(r.section), r.row}
 		runs[at] = append(runs[at], r)
@@ -147,15 +152,19 @@ func (l *Layout) Allocations(spec *Spec) []holdfast.AllocationIndex {
 // WithAllocations is the inverse of Allocations: it returns a copy of the spec in which seat i belongs to
 // allocationOf[i]. Allocations that neither gain nor lose seats keep their Spans unchanged.
 func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
-	next, before := *l.spec, l.Allocations(l.spec)
-	spans, changed := map[holdfast.AllocationIndex][]Span{}, map[holdfast.AllocationIndex]bool{}
+	next := *l.spec
+	before := l.Allocations(l.spec)
+	spans := map[holdfast.AllocationIndex][]Span{}
+	changed := map[holdfast.AllocationIndex]bool{}
 	for _, r := range l.ranges {
 		for i := range r.count {
 			u := uint32(r.first) + i
 			if allocationOf[u] != before[u] {
-				changed[allocationOf[u]], changed[before[u]] = true, true
+				changed[allocationOf[u]] = true
+				changed[before[u]] = true
 			}
-			if list := spans[allocationOf[u]]; i > 0 && allocationOf[u-1] == allocationOf[u] {
+			list := spans[allocationOf[u]]
+			if i > 0 && allocationOf[u-1] == allocationOf[u] {
 				list[len(list)-1].Last++
 			} else {
 				spans[allocationOf[u]] = append(
@@ -177,7 +186,8 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 // Reallocated returns the held and sold seats that the updated spec `next` would move to a different allocation (a pool
 // of seats, such as "press"). Allocations are matched by name. `next` must contain every existing seat.
 func (l *Layout) Reallocated(next *Spec, taken func(holdfast.SeatIndex) bool) (units []holdfast.SeatIndex) {
-	before, after := l.Allocations(l.spec), l.Allocations(next)
+	before := l.Allocations(l.spec)
+	after := l.Allocations(next)
 	for u := range holdfast.SeatIndex(len(before)) {
 		if taken(u) && l.spec.AllocationName(before[u]) != next.AllocationName(after[u]) {
 			units = append(units, u)
@@ -248,7 +258,8 @@ func (r *Renumbering) Unit(unit holdfast.SeatIndex) (holdfast.SeatIndex, bool) {
 // findRow takes the location of a row in the event's old spec, and returns the new index of each of its seats, by
 // label. For a general-admission section, the map has only the key "", with the index of the first place.
 func (r *Renumbering) findRow(at SeatLocation) map[string]holdfast.SeatIndex {
-	units, old := map[string]holdfast.SeatIndex{}, &r.from.spec.Sections[at.Section]
+	units := map[string]holdfast.SeatIndex{}
+	old := &r.from.spec.Sections[at.Section]
 	section := matchingIndex(r.from.spec.Sections, r.next.Sections, int(at.Section), func(a, b Section) bool {
 		return len(a.Rows) == len(b.Rows) && a.Capacity == b.Capacity
 	})
@@ -279,7 +290,8 @@ func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms
 	s := r.from.spec
 	if i := int(t.Phase) - 1; i >= 0 && i < len(s.Phases) {
 		alike := func(a, b Phase) bool { return a.Opens.UnixMs == b.Opens.UnixMs }
-		if t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike)); t.Phase == 0 {
+		t.Phase = uint8(1 + matchingIndex(s.Phases, r.next.Phases, i, alike))
+		if t.Phase == 0 {
 			return holdfast.CodeTerms{}, "phases", s.Phases[i].Name
 		}
 	}
@@ -287,7 +299,8 @@ func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms
 		at := matchingIndex(s.Allocations, r.next.Allocations, i, func(a, b Allocation) bool {
 			return slices.Equal(a.Spans, b.Spans)
 		})
-		if t.Allocation = holdfast.AllocationIndex(1 + at); at < 0 {
+		t.Allocation = holdfast.AllocationIndex(1 + at)
+		if at < 0 {
 			return holdfast.CodeTerms{}, "allocations", s.Allocations[i].Name
 		}
 	}
@@ -295,7 +308,8 @@ func (r *Renumbering) Terms(t holdfast.CodeTerms) (translated holdfast.CodeTerms
 		at := matchingIndex(s.Prices.Types, r.next.Prices.Types, i, func(a, b PriceType) bool {
 			return slices.Equal(a.TierMinor, b.TierMinor)
 		})
-		if t.PriceType = holdfast.PriceTypeIndex(at); at < 0 || r.next.Prices.Types[at].Removed {
+		t.PriceType = holdfast.PriceTypeIndex(at)
+		if at < 0 || r.next.Prices.Types[at].Removed {
 			return holdfast.CodeTerms{}, "price_types", s.Prices.Types[i].Name
 		}
 	}

@@ -113,9 +113,11 @@ func MoneyFromProvider(amount int64, c Currency) Money {
 
 // Decimal formats the amount without its currency: 49.00 for eur, 4900 for isk, 4.900 for kwd.
 func (m Money) Decimal() string {
-	sign, digits := "", strconv.FormatInt(m.AmountMinor, 10)
+	sign := ""
+	digits := strconv.FormatInt(m.AmountMinor, 10)
 	if m.AmountMinor < 0 {
-		sign, digits = "-", digits[1:]
+		sign = "-"
+		digits = digits[1:]
 	}
 	n := CurrencyDecimals(m.Currency)
 	if n == 0 {

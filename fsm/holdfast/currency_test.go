@@ -18,14 +18,22 @@ func TestCurrenciesMatchStripe(t *testing.T) {
 			t.Errorf("%s is in the table twice", code)
 		}
 		seen[code] = true
-		text, minor, charged := "7.00", int64(700), int64(700)
+		text := "7.00"
+		minor := int64(700)
+		charged := int64(700)
 		switch code {
 		case "bif", "clp", "djf", "gnf", "jpy", "kmf", "krw", "mga", "pyg", "rwf", "vnd", "vuv", "xaf", "xof", "xpf":
-			text, minor, charged = "7", 7, 7
+			text = "7"
+			minor = 7
+			charged = 7
 		case "isk", "ugx":
-			text, minor, charged = "7", 7, 700
+			text = "7"
+			minor = 7
+			charged = 700
 		case "bhd", "iqd", "jod", "kwd", "lyd", "omr", "tnd":
-			text, minor, charged = "7.000", 7000, 7000
+			text = "7.000"
+			minor = 7000
+			charged = 7000
 		}
 		m := Money{AmountMinor: minor, Currency: Currency(code)}
 		if got := m.Decimal(); got != text {

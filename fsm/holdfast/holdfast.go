@@ -101,8 +101,12 @@ type CommandID [16]byte
 func NewCommandID(validUntil Clock, random [10]byte) CommandID {
 	var id CommandID
 	ms := uint64(validUntil / 1000)
-	id[0], id[1], id[2] = byte(ms>>40), byte(ms>>32), byte(ms>>24)
-	id[3], id[4], id[5] = byte(ms>>16), byte(ms>>8), byte(ms)
+	id[0] = byte(ms >> 40)
+	id[1] = byte(ms >> 32)
+	id[2] = byte(ms >> 24)
+	id[3] = byte(ms >> 16)
+	id[4] = byte(ms >> 8)
+	id[5] = byte(ms)
 	copy(id[6:], random[:])
 	return id
 }
@@ -140,7 +144,9 @@ func (id CommandID) Shard() ShardID { return ShardID(id[6]) }
 // ForEvent returns a copy of id whose three bytes after the shard's are replaced by the event's number. The id of a
 // command that creates a hold needs this, so that the ids of the hold and its order say where to find them.
 func (id CommandID) ForEvent(event EventID) CommandID {
-	id[7], id[8], id[9] = byte(event>>16), byte(event>>8), byte(event)
+	id[7] = byte(event >> 16)
+	id[8] = byte(event >> 8)
+	id[9] = byte(event)
 	return id
 }
 

@@ -45,7 +45,10 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 		texts []string
 	}{
 		{
-			func(s string) error { _, err := holdfast.ParseEventID(s); return err },
+			func(s string) error {
+				_, err := holdfast.ParseEventID(s)
+				return err
+			},
 			[]string{
 				"",
 				"7",
@@ -61,7 +64,10 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 			},
 		},
 		{
-			func(s string) error { _, err := holdfast.ParseHoldID(s); return err },
+			func(s string) error {
+				_, err := holdfast.ParseHoldID(s)
+				return err
+			},
 			[]string{
 				"",
 				"hold_",
@@ -76,15 +82,24 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 			},
 		},
 		{
-			func(s string) error { _, err := holdfast.ParseOrderID(s); return err },
+			func(s string) error {
+				_, err := holdfast.ParseOrderID(s)
+				return err
+			},
 			[]string{"", "hold_" + hex, "ord_" + hex[2:]},
 		},
 		{
-			func(s string) error { _, err := holdfast.ParseBuyerID(s); return err },
+			func(s string) error {
+				_, err := holdfast.ParseBuyerID(s)
+				return err
+			},
 			[]string{"", "ord_" + hex, "buyer_" + hex[2:]},
 		},
 		{
-			func(s string) error { _, err := holdfast.ParseCommandID(s); return err },
+			func(s string) error {
+				_, err := holdfast.ParseCommandID(s)
+				return err
+			},
 			[]string{"", "ord_" + hex, "cmd_" + hex[2:]},
 		},
 	}

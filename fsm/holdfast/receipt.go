@@ -82,7 +82,8 @@ func (all *Taxes) Add(t Taxed) {
 // Sum returns the sum over all rates. Its TaxBps is 0.
 func (all Taxes) Sum() (sum Taxed) {
 	for _, t := range all {
-		sum.GrossMinor, sum.TaxMinor = sum.GrossMinor+t.GrossMinor, sum.TaxMinor+t.TaxMinor
+		sum.GrossMinor = sum.GrossMinor + t.GrossMinor
+		sum.TaxMinor = sum.TaxMinor + t.TaxMinor
 	}
 	return sum
 }

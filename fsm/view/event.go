@@ -70,7 +70,8 @@ func (e *Event) Price(tier holdfast.TierIndex, kind holdfast.PriceTypeIndex) int
 // if the tier has its normal prices.
 func (e *Event) PriceStep(tier holdfast.TierIndex) *eventspec.PriceStep {
 	types := e.Spec.PriceTypes()
-	now, normal := e.Prices[int(tier)*types:][:types], e.Spec.NormalPrices()[int(tier)*types:][:types]
+	now := e.Prices[int(tier)*types:][:types]
+	normal := e.Spec.NormalPrices()[int(tier)*types:][:types]
 	for i := range e.Spec.Prices.Steps {
 		if step := &e.Spec.Prices.Steps[i]; step.Tier.Index() == tier && slices.Equal(step.TypeMinor, now) &&
 			!slices.Equal(now, normal) {

@@ -117,7 +117,8 @@ type Problem struct {
 // Add counts one occurrence of the problem. The argument is the affected order, or zero if there is none.
 func (p *Problem) Add(order holdfast.OrderID) {
 	const ordersMax = 5
-	if p.Count++; len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
+	p.Count++
+	if len(p.Orders) < ordersMax && !order.Hold().IsZero() && !slices.Contains(p.Orders, order.String()) {
 		p.Orders = append(p.Orders, order.String())
 	}
 }
@@ -143,7 +144,8 @@ var stepFactors = map[int64]int{1000: 5, 5000: 3, minuteMs: 5, 5 * minuteMs: 3, 
 // wider ones.
 func (s *Series) add(ms int64, seats int) {
 	if s.StepMs == 0 {
-		s.FromMs, s.StepMs = ms/1000*1000, 1000
+		s.FromMs = ms / 1000 * 1000
+		s.StepMs = 1000
 	}
 	for (ms-s.FromMs)/s.StepMs >= intervalsMax {
 		factor := max(stepFactors[s.StepMs], 2)
@@ -151,7 +153,8 @@ func (s *Series) add(ms int64, seats int) {
 		for i, n := range s.Sold {
 			merged[i/factor] += n
 		}
-		s.Sold, s.StepMs = merged, s.StepMs*int64(factor)
+		s.Sold = merged
+		s.StepMs = s.StepMs * int64(factor)
 	}
 	at := int(max(ms-s.FromMs, 0) / s.StepMs)
 	for len(s.Sold) <= at {
@@ -197,7 +200,8 @@ type Tally struct {
 // unit; the tally keeps that slice as its Seats field and modifies it.
 func NewTally(spec *eventspec.Spec, layout *eventspec.Layout, states []byte, nowMs int64) *Tally {
 	t := &Tally{spec: spec, layout: layout, Seats: states}
-	t.AtMs, t.LastHour = nowMs, Series{
+	t.AtMs = nowMs
+	t.LastHour = Series{
 		FromMs: (nowMs/minuteMs - 59) * minuteMs,
 		StepMs: minuteMs,
 		Sold:   make([]int, 60),
@@ -232,7 +236,8 @@ func (t *Tally) AddHold(seats []holdfast.SeatIndex, prices []holdfast.SeatPrice)
 // AddOrder counts an order's tickets and ledger. dayOf returns the date of a time in Unix milliseconds. Orders must be
 // added oldest first.
 func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
-	soldAtMs, sold := holdfast.WallMs(o.SoldAt), 0
+	soldAtMs := holdfast.WallMs(o.SoldAt)
+	sold := 0
 	saleKind := groupNamed(&t.SaleKinds, o.SaleKind.String())
 	for _, entry := range o.Entries {
 		if len(entry.Parts) == 0 {
@@ -269,7 +274,8 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 			t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1),
 		)
 		if !ticket.Extra {
-			t.ticketsSeen, sold = t.ticketsSeen+1, sold+1
+			t.ticketsSeen = t.ticketsSeen + 1
+			sold = sold + 1
 		}
 	}
 	t.Timeline.add(soldAtMs, sold)

@@ -26,8 +26,10 @@ type LedgerTotal struct {
 
 // AddAmounts adds the amounts of other to those of t.
 func (t *LedgerTotal) AddAmounts(other LedgerTotal) {
-	t.SalesMinor, t.CreditsMinor = t.SalesMinor+other.SalesMinor, t.CreditsMinor+other.CreditsMinor
-	t.NetMinor, t.TaxMinor = t.NetMinor+other.NetMinor, t.TaxMinor+other.TaxMinor
+	t.SalesMinor = t.SalesMinor + other.SalesMinor
+	t.CreditsMinor = t.CreditsMinor + other.CreditsMinor
+	t.NetMinor = t.NetMinor + other.NetMinor
+	t.TaxMinor = t.TaxMinor + other.TaxMinor
 	t.GrossMinor += other.GrossMinor
 }
 
@@ -59,7 +61,8 @@ func (all *LedgerTotals) AddReceipt(month holdfast.Period, r *holdfast.Receipt) 
 		t := LedgerTotal{Month: month, Test: r.Test, Currency: r.Currency, By: r.SaleKind.String(), TaxBps: sum.TaxBps,
 			SalesMinor: sum.GrossMinor, NetMinor: sum.NetMinor(), TaxMinor: sum.TaxMinor, GrossMinor: sum.GrossMinor}
 		if r.IsCreditNote() {
-			t.SalesMinor, t.CreditsMinor = 0, sum.GrossMinor
+			t.SalesMinor = 0
+			t.CreditsMinor = sum.GrossMinor
 		}
 		all.Add(t)
 	}

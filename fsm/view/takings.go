@@ -37,6 +37,8 @@ func (all *Takings) Add(t CashierTotal) {
 		return
 	}
 	sum := &(*all)[at]
-	sum.Orders, sum.Tickets = sum.Orders+t.Orders, sum.Tickets+t.Tickets
-	sum.SoldMinor, sum.RefundedMinor = sum.SoldMinor+t.SoldMinor, sum.RefundedMinor+t.RefundedMinor
+	sum.Orders = sum.Orders + t.Orders
+	sum.Tickets = sum.Tickets + t.Tickets
+	sum.SoldMinor = sum.SoldMinor + t.SoldMinor
+	sum.RefundedMinor = sum.RefundedMinor + t.RefundedMinor
 }

@@ -92,7 +92,8 @@ func (l RateLimits) WithDefaults() RateLimits {
 
 // Lower returns the lower of each limit.
 func (l RateLimits) Lower(other RateLimits) RateLimits {
-	l, other = l.WithDefaults(), other.WithDefaults()
+	l = l.WithDefaults()
+	other = other.WithDefaults()
 	return RateLimits{min(l.ReadsPerSecond, other.ReadsPerSecond), min(l.WritesPerSecond, other.WritesPerSecond),
 		min(l.TotalPerSecond, other.TotalPerSecond)}
 }
@@ -121,10 +122,15 @@ const (
 	burstMin      = 2    // requests; with fewer, a class that leaves half could never spend one
 
 	// After a 429 a bucket's rate falls by slowDown, at most once a second. It then grows by speedUp each second.
-	slowDown, speedUp, speedMin = 0.8, 1.06, 1. / 16
+	slowDown = 0.8
+	speedUp  = 1.06
+	speedMin = 1. / 16
 
 	// The reads for each payment are averaged over readsSeconds. The guess counts as readsGuessWeight payments.
-	readsSeconds, readsGuess, readsGuessWeight, readsMax = 120, 1.05, 100, 3
+	readsSeconds     = 120
+	readsGuess       = 1.05
+	readsGuessWeight = 100
+	readsMax         = 3
 )
 
 // RateBudget divides the payment provider's rate limits among the priority classes, with token buckets. A call needs a
@@ -171,7 +177,8 @@ func (b *bucket) capacity() float64 { return max(b.rate()*burstSeconds, burstMin
 func (b *RateBudget) Refill(d time.Duration) {
 	seconds := max(d.Seconds(), 0)
 	keep := math.Exp(-seconds / readsSeconds)
-	b.creates, b.fetches = b.creates*keep, b.fetches*keep
+	b.creates = b.creates * keep
+	b.fetches = b.fetches * keep
 	for i := range b.buckets {
 		k := &b.buckets[i]
 		if k.speed < 1 {
@@ -207,7 +214,8 @@ func (b *bucket) take(c PriorityClass, tokens float64) {
 // priority order.
 func (b *RateBudget) Grant(want Permits) (granted Permits) {
 	for c := range PriorityClass(NumPriorityClasses) {
-		endpoint, total := &b.buckets[classes[c].endpoint], &b.buckets[bucketTotal]
+		endpoint := &b.buckets[classes[c].endpoint]
+		total := &b.buckets[bucketTotal]
 		n := math.Floor(min(float64(want[c]), endpoint.spendable(c), total.spendable(c)) + 1e-9)
 		endpoint.take(c, n)
 		total.take(c, n)
@@ -239,7 +247,8 @@ func (b *RateBudget) ReportRateLimited(exceeded Exceeded) {
 		}
 		k.shared = 0
 		if k.slowFor == 0 {
-			k.speed, k.slowFor = max(k.speed*slowDown, speedMin), 1
+			k.speed = max(k.speed*slowDown, speedMin)
+			k.slowFor = 1
 		}
 	}
 }

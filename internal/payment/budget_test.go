@@ -117,7 +117,9 @@ func TestLimitsHoldForAnySchedule(t *testing.T) {
 				want[c] = rapid.Uint32Range(0, 400).Draw(t, "want")
 			}
 			for c, n := range b.Grant(want) {
-				if sum[c], total = sum[c]+n, total+n; n > want[c] {
+				sum[c] = sum[c] + n
+				total = total + n
+				if n > want[c] {
 					t.Fatalf("%v got %d permits, but requested %d", payment.PriorityClass(c), n, want[c])
 				}
 			}

@@ -41,9 +41,10 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 
 func TestUnsuitableMethodsAreRefused(t *testing.T) {
 	for list, want := range map[string]string{"card boleto": "after days", "card,ideal": "is not one of", "apple_pay": "is not one of", "card card": "twice"} {
-		if _, err := ParseMethods(
+		_, err := ParseMethods(
 			strings.Fields(list),
-		); KindOf(err) != Invalid ||
+		)
+		if KindOf(err) != Invalid ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", list, err)
 		}

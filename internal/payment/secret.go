@@ -64,7 +64,8 @@ func ReadSecrets(file, variable string) ([]Secret, error) {
 	fail := func(message string, err error) ([]Secret, error) {
 		return nil, &Error{Kind: Invalid, Op: "read secret", Message: message, Err: err}
 	}
-	from, text := "the variable "+variable, os.Getenv(variable)
+	from := "the variable " + variable
+	text := os.Getenv(variable)
 	if file != "" {
 		from = file
 		info, err := os.Stat(file)

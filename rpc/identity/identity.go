@@ -171,7 +171,8 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 			}
 			i.mu.Lock()
 			defer i.mu.Unlock()
-			c.peer, c.verifiedAt = state.PeerCertificates, time.Now()
+			c.peer = state.PeerCertificates
+			c.verifiedAt = time.Now()
 			i.conns[c] = struct{}{}
 			return nil
 		},

@@ -66,7 +66,10 @@ func echo(t *testing.T, server *identity.Identity) string {
 			if err != nil {
 				return
 			}
-			go func() { defer conn.Close(); io.Copy(conn, conn) }()
+			go func() {
+				defer conn.Close()
+				io.Copy(conn, conn)
+			}()
 		}
 	}()
 	return l.Addr().String()
@@ -92,7 +95,8 @@ func visit(i *identity.Identity, address string) error {
 }
 
 func TestOnlyMembersOfTheClusterConnect(t *testing.T) {
-	site, other := newSite(t, "tickets.example.org"), newSite(t, "tickets.example.org")
+	site := newSite(t, "tickets.example.org")
+	other := newSite(t, "tickets.example.org")
 	n1, _ := site.issue(identity.Member, "n1", time.Hour)
 	address := echo(t, load(t, n1))
 	n2, _ := site.issue(identity.Member, "n2", time.Hour)
@@ -124,7 +128,8 @@ func TestRenewAndRevoke(t *testing.T) {
 	site := newSite(t, "tickets.example.org")
 	n1, _ := site.issue(identity.Member, "n1", time.Hour)
 	n2, first := site.issue(identity.Member, "n2", time.Hour)
-	address, client := echo(t, load(t, n1)), load(t, n2)
+	address := echo(t, load(t, n1))
+	client := load(t, n2)
 	conn, err := identity.Network{Identity: client}.Dial(address, 20*time.Second)
 	must(t, err)
 	defer conn.Close()
@@ -190,10 +195,11 @@ func TestRotateAuthority(t *testing.T) {
 			connect(fmt.Sprintf("step %d, after %s got its files", step, name))
 		}
 	}
-	if last := read(
+	last := read(
 		t,
 		filepath.Join(site.dir, identity.CAFile),
-	); strings.Contains(last, first) ||
+	)
+	if strings.Contains(last, first) ||
 		strings.Count(last, "BEGIN") != 1 {
 		t.Error("the old authority is still trusted")
 	}
@@ -240,7 +246,8 @@ func await(t *testing.T, what string, condition func() bool) {
 }
 
 func TestOnlySettlementFrontendsAndOperatorsSignStaffTokens(t *testing.T) {
-	own, other := newSite(t, "tickets"), newSite(t, "tickets")
+	own := newSite(t, "tickets")
+	other := newSite(t, "tickets")
 	dir, _ := own.issue(identity.Settlement, "verifier", time.Hour)
 	verifier := load(t, dir)
 	for _, s := range []site{own, other} {

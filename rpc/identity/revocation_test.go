@@ -29,7 +29,8 @@ func TestRevocationAtEachStepOfARotation(t *testing.T) {
 		for range count {
 			p := &program{name: fmt.Sprint("f", len(programs)), oldKey: oldKey}
 			dir, serial := site.issue(identity.Settlement, p.name, time.Hour)
-			p.Identity, p.serial = load(t, dir), serial
+			p.Identity = load(t, dir)
+			p.serial = serial
 			var err error
 			p.token, _, err = p.SignUser(holdfast.User{Organization: "acme", Mail: "anna@example.org"})
 			must(t, err)
@@ -77,7 +78,8 @@ func TestRevocationAtEachStepOfARotation(t *testing.T) {
 		for _, p := range programs {
 			if !p.revoked && !done[p.oldKey] {
 				must(t, site.Revoke(p.serial))
-				p.revoked, done[p.oldKey] = true, true
+				p.revoked = true
+				done[p.oldKey] = true
 			}
 		}
 		give(identity.RevokedFile)

@@ -29,7 +29,8 @@ func (s *staffToken) signingInput() string { return fmt.Sprintf("holdfast staff 
 // SignStaffToken returns a token that contains the payload text, this program's signature, and its certificate chain.
 // It returns an error if the program's key type is not supported.
 func (i *Identity) SignStaffToken(text []byte) ([]byte, error) {
-	own, s := i.current.Load().svid, staffToken{Text: text, At: time.Now().Unix()}
+	own := i.current.Load().svid
+	s := staffToken{Text: text, At: time.Now().Unix()}
 	for _, c := range own.Certificates {
 		s.Chain = append(s.Chain, c.Raw...)
 	}

@@ -31,7 +31,8 @@ type userClaims struct {
 // SignUser returns a signed token that names the organization and the address of u. It fails unless this program has
 // the certificate of a settlement frontend (one that has the payment provider's secret key).
 func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, err error) {
-	now, own := time.Now(), i.current.Load()
+	now := time.Now()
+	own := i.current.Load()
 	if own.name.Role != Settlement {
 		return "", expires, fmt.Errorf("%s may not sign in users: only settlement frontends may", own.name)
 	}

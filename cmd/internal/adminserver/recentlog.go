@@ -8,7 +8,10 @@ import (
 	"sync"
 )
 
-const recentLines, lineBytesMax = 2000, 4 << 10
+const (
+	recentLines  = 2000
+	lineBytesMax = 4 << 10
+)
 
 // RecentLog keeps the last 2,000 lines of a log, each cut at 4 KiB. The zero value is ready to use. It is safe for
 // concurrent use.
@@ -23,7 +26,8 @@ func (l *RecentLog) Write(line []byte) (int, error) {
 	text := strings.TrimSuffix(string(line[:min(len(line), lineBytesMax)]), "\n") + "\n"
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lines[l.next], l.next = text, (l.next+1)%recentLines
+	l.lines[l.next] = text
+	l.next = (l.next + 1) % recentLines
 	return len(line), nil
 }
 

@@ -152,9 +152,11 @@ func (r *checkoutReport) perOrder(total float64) float64 {
 
 func (r checkoutReport) Table(w io.Writer) {
 	console.Row(w, "ORDERS/S", "ORDERS", "ERRORS", "ORDER P50", "ORDER P99", "HOLD P99", "CEILING/S", "RATIO")
-	ceiling, ratio := "-", "-"
+	ceiling := "-"
+	ratio := "-"
 	if r.CeilingPerS > 0 {
-		ceiling, ratio = fmt.Sprintf("%.0f", r.CeilingPerS), fmt.Sprintf("%.2f", r.CeilingRatio)
+		ceiling = fmt.Sprintf("%.0f", r.CeilingPerS)
+		ratio = fmt.Sprintf("%.2f", r.CeilingRatio)
 	}
 	ms := func(v float64) string { return fmt.Sprintf("%.1f ms", v) }
 	console.Row(w, fmt.Sprintf("%.0f", r.OrdersPerS), r.Orders, r.Errors, ms(r.OrderP50Ms), ms(r.OrderP99Ms),
@@ -220,7 +222,8 @@ func benchCheckout(ctx context.Context, out *console.Console, f checkoutFlags) (
 		if err != nil {
 			return fmt.Errorf("the ceiling: %w", err)
 		}
-		report.CeilingPerS, report.CeilingRatio = bare.OrdersPerS, report.OrdersPerS/bare.OrdersPerS
+		report.CeilingPerS = bare.OrdersPerS
+		report.CeilingRatio = report.OrdersPerS / bare.OrdersPerS
 		report.CeilingCPUMs = bare.GeneratorCPUMs
 	}
 	problem := report.problem(f.ratioMin)
@@ -229,14 +232,18 @@ func benchCheckout(ctx context.Context, out *console.Console, f checkoutFlags) (
 
 func checkoutProvider() sandbox.Config {
 	cfg := localcluster.SandboxConfig(1, checkoutProviderLimit)
-	cfg.Latency, cfg.Webhooks = sandbox.Latency{}, sandbox.Webhooks{}
+	cfg.Latency = sandbox.Latency{}
+	cfg.Webhooks = sandbox.Webhooks{}
 	return cfg
 }
 
 // checkoutEventFile returns an event with fees and tax that has seats for 5,000 orders a second, or as many as a large
 // stadium.
 func checkoutEventFile(duration time.Duration) []byte {
-	const sectionSeats, sectionsMax = 1000, 400
+	const (
+		sectionSeats = 1000
+		sectionsMax  = 400
+	)
 	text := `name: ` + checkoutEvent + `
 title: Checkout
 venue: {name: Arena, address: Hamburg, time_zone: Europe/Berlin}
@@ -341,7 +348,10 @@ func (f checkoutFlags) measureShop(ctx context.Context, shopURL string, cfg sand
 	serving, stop := context.WithCancel(ctx)
 	served := make(chan error, 1)
 	go func() { served <- provider.Serve(serving, l) }()
-	defer func() { stop(); err = errors.Join(err, <-served) }()
+	defer func() {
+		stop()
+		err = errors.Join(err, <-served)
+	}()
 	load := f.newLoad([]string{shopURL}, provider, "http://"+l.Addr().String())
 	if err := load.warmUp(ctx); err != nil {
 		return r, err

@@ -62,8 +62,14 @@ func (l *checkoutLoad) warmUp(ctx context.Context) error {
 // measure lets the buyers start orders for the given time. It returns when the shop has no work left: each confirmed
 // order is captured, and each webhook accepted. A buyer whose order fails stops.
 func (l *checkoutLoad) measure(ctx context.Context, duration time.Duration) (checkoutReport, error) {
-	l.report, l.orders, l.holds, l.checkouts, l.finals = checkoutReport{}, nil, nil, nil, nil
-	before, cpu, began := l.provider.Counts(), localcluster.CPUTime(os.Getpid()), time.Now()
+	l.report = checkoutReport{}
+	l.orders = nil
+	l.holds = nil
+	l.checkouts = nil
+	l.finals = nil
+	before := l.provider.Counts()
+	cpu := localcluster.CPUTime(os.Getpid())
+	began := time.Now()
 	var buying sync.WaitGroup
 	for buyer := range l.buyers {
 		buying.Go(func() {
@@ -72,14 +78,17 @@ func (l *checkoutLoad) measure(ctx context.Context, duration time.Duration) (che
 		})
 	}
 	buying.Wait()
-	r, confirmedAt := l.report, time.Now()
+	r := l.report
+	confirmedAt := time.Now()
 	capturedAt := l.awaitZero(ctx, func(c sandbox.Counts) int { return r.Confirmed - int(c.Captures-before.Captures) })
 	deliveredAt := l.awaitZero(ctx, func(c sandbox.Counts) int {
 		return c.WebhooksWaiting - int(c.WebhooksRepeated) // those that the shop has refused may take hours
 	})
 	after := l.provider.Counts()
 
-	r.Orders, r.Buyers, r.Cores = int(after.Captures-before.Captures), l.buyers, runtime.NumCPU()
+	r.Orders = int(after.Captures - before.Captures)
+	r.Buyers = l.buyers
+	r.Cores = runtime.NumCPU()
 	r.Seconds = capturedAt.Sub(began).Seconds()
 	r.OrdersPerS = math.Round(float64(r.Orders)/r.Seconds*10) / 10
 	r.LastCaptureMs = capturedAt.Sub(confirmedAt).Milliseconds()
@@ -102,7 +111,8 @@ func (l *checkoutLoad) measure(ctx context.Context, duration time.Duration) (che
 func (l *checkoutLoad) awaitZero(ctx context.Context, left func(sandbox.Counts) int) time.Time {
 	for least, fellAt := math.MaxInt, time.Now(); ; {
 		if n := left(l.provider.Counts()); n < least {
-			least, fellAt = n, time.Now()
+			least = n
+			fellAt = time.Now()
 		}
 		if least <= 0 || time.Since(fellAt) > l.settleTimeout || !timing.Sleep(ctx, 5*time.Millisecond) {
 			return time.Now()
@@ -190,8 +200,10 @@ func readClusterMeters(ctx context.Context, c *localcluster.Cluster) (clusterMet
 }
 
 func (r *checkoutReport) setClusterCosts(before, after clusterMeters) {
-	nodes, frontends := after.nodeCPU-before.nodeCPU, after.frontendCPU-before.frontendCPU
-	r.CPUMs, r.NodeCPUMs = r.perOrder((nodes+frontends).Seconds()*1000), r.perOrder(nodes.Seconds()*1000)
+	nodes := after.nodeCPU - before.nodeCPU
+	frontends := after.frontendCPU - before.frontendCPU
+	r.CPUMs = r.perOrder((nodes + frontends).Seconds() * 1000)
+	r.NodeCPUMs = r.perOrder(nodes.Seconds() * 1000)
 	r.Entries = r.perOrder(after.entries - before.entries)
 	growth := func(before, after map[string]float64) map[string]float64 {
 		grown := map[string]float64{}
@@ -202,5 +214,6 @@ func (r *checkoutReport) setClusterCosts(before, after clusterMeters) {
 		}
 		return grown
 	}
-	r.Commands, r.NodeCalls = growth(before.commands, after.commands), growth(before.calls, after.calls)
+	r.Commands = growth(before.commands, after.commands)
+	r.NodeCalls = growth(before.calls, after.calls)
 }

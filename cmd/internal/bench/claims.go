@@ -158,9 +158,11 @@ func (o claimsReport) Table(w io.Writer) {
 		"PLAIN RAFT OPS/S",
 		"RATIO",
 	)
-	plainRaft, ratio := "-", "-"
+	plainRaft := "-"
+	ratio := "-"
 	if o.PlainRaftOps > 0 {
-		plainRaft, ratio = fmt.Sprintf("%.0f", o.PlainRaftOps), fmt.Sprintf("%.2f", o.PlainRaftRatio)
+		plainRaft = fmt.Sprintf("%.0f", o.PlainRaftOps)
+		ratio = fmt.Sprintf("%.2f", o.PlainRaftRatio)
 	}
 	console.Row(
 		w,
@@ -202,8 +204,10 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 		if err != nil {
 			return err
 		}
-		out.PlainRaftOps, out.PlainRaftEntryP50 = c.EntriesPerS*out.CommandsPerEntry, c.EntryP50Ms
-		out.PlainRaftRatio, out.PlainRaftIdleMs = out.OpsPerS/out.PlainRaftOps, c.idleMs
+		out.PlainRaftOps = c.EntriesPerS * out.CommandsPerEntry
+		out.PlainRaftEntryP50 = c.EntryP50Ms
+		out.PlainRaftRatio = out.OpsPerS / out.PlainRaftOps
+		out.PlainRaftIdleMs = c.idleMs
 	}
 	if err := con.Print(out); err != nil {
 		return err
@@ -257,11 +261,12 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	out = b.report()
 	out.IdleMs = idleMs
 	ops := out.OpsPerS * out.Seconds
-	out.CPUClientUs, out.CPUMembersUs = float64(
-		(after.client-before.client).Microseconds(),
-	)/ops, float64(
-		(after.members-before.members).Microseconds(),
-	)/ops
+	out.CPUClientUs = float64(
+		(after.client - before.client).Microseconds(),
+	) / ops
+	out.CPUMembersUs = float64(
+		(after.members - before.members).Microseconds(),
+	) / ops
 	out.LogSyncs = after.syncs - before.syncs
 	out.Entries = after.entries - before.entries
 	out.CommandsPerEntry = float64(after.commands-before.commands) / float64(max(out.Entries, 1))
@@ -281,9 +286,11 @@ func (b *claimsLoad) measureUsage(ctx context.Context, cluster *localcluster.Clu
 	for _, m := range clusterstatus.Survey(ctx, b.client, cluster.Endpoints()) {
 		s := shardStatus(m.Status, b.events[0].ref.Shard)
 		t.syncs += s.GetSyncs()
-		t.entries, t.commands = max(t.entries, s.GetEntries()), max(t.commands, s.GetCommands())
+		t.entries = max(t.entries, s.GetEntries())
+		t.commands = max(t.commands, s.GetCommands())
 	}
-	t.client, t.members = localcluster.CPUTime(os.Getpid()), localcluster.TotalCPUTime(cluster.Members)
+	t.client = localcluster.CPUTime(os.Getpid())
+	t.members = localcluster.TotalCPUTime(cluster.Members)
 	return t
 }
 
@@ -306,7 +313,8 @@ func (b *claimsLoad) bytesPerCommand() float64 {
 	if b.pay {
 		sell += len("1abcde-bench-1")
 	}
-	n, bytes := 0, 0
+	n := 0
+	bytes := 0
 	for _, r := range b.results {
 		n += r.holdsTried + r.paymentsBegun + r.sold
 		bytes += r.holdsTried*hold + r.paymentsBegun*begin + r.sold*sell
@@ -336,8 +344,10 @@ func (b *claimsLoad) report() claimsReport {
 		o.firstError = cmp.Or(o.firstError, r.firstError)
 		took = append(took, r.holdLatencies...)
 	}
-	o.OpsPerS, o.ClaimsPerS = float64(ops)/seconds, float64(o.Sold)/seconds
-	o.HoldP50Ms, o.HoldP99Ms = timing.Percentile(took, 50), timing.Percentile(took, 99)
+	o.OpsPerS = float64(ops) / seconds
+	o.ClaimsPerS = float64(o.Sold) / seconds
+	o.HoldP50Ms = timing.Percentile(took, 50)
+	o.HoldP99Ms = timing.Percentile(took, 99)
 	return o
 }
 

@@ -136,16 +136,19 @@ func (b *claimsLoad) nextBatch(
 	defer b.mu.Unlock()
 	if b.handedOut == len(b.contestedSeats) {
 		b.handedOut = 0
-		if b.round++; b.round >= b.buyersPerSeat || len(b.contestedSeats) == 0 {
+		b.round++
+		if b.round >= b.buyersPerSeat || len(b.contestedSeats) == 0 {
 			size := max(1, b.callers/b.buyersPerSeat) * b.batchSize
-			if b.round = 0; b.err == nil && len(b.seats) < size {
+			b.round = 0
+			if b.err == nil && len(b.seats) < size {
 				b.err = b.nextEvent(ctx)
 			}
 			if b.err != nil {
 				b.contestedSeats = nil
 				return nil, nil, 0, b.err
 			}
-			b.contestedSeats, b.seats = b.seats[:size], b.seats[size:]
+			b.contestedSeats = b.seats[:size]
+			b.seats = b.seats[size:]
 		}
 		b.rng.Shuffle(
 			len(b.contestedSeats),
@@ -218,7 +221,8 @@ func (c *caller) claim(ctx context.Context, event *benchEvent, buyer uint32) err
 	c.commands = c.commands[:0]
 	for i, seat := range c.seats {
 		h := &c.holds[i]
-		h.Header, h.Buyer = command.Header{}, benchBuyer(buyer+uint32(i))
+		h.Header = command.Header{}
+		h.Buyer = benchBuyer(buyer + uint32(i))
 		h.Selections[0].Seats[0] = holdfast.SeatIndex(seat)
 		c.commands = append(c.commands, h)
 	}
@@ -275,7 +279,8 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 	c.commands = c.commands[:0]
 	for i, at := range c.won {
 		c.commands = append(c.commands, &c.begins[i])
-		c.sells[i].SaleKind, c.sells[i].Attempt = holdfast.SoldByPayment, 1
+		c.sells[i].SaleKind = holdfast.SoldByPayment
+		c.sells[i].Attempt = 1
 		c.sells[i].Payment = strconv.FormatUint(
 			uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])),
 			36,

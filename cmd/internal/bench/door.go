@@ -167,7 +167,8 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 	if err != nil {
 		return err
 	}
-	r.Tickets, r.OrdersPerS = f.tickets, orders.OrdersPerS
+	r.Tickets = f.tickets
+	r.OrdersPerS = orders.OrdersPerS
 	if r.OrdersPerS > 0 {
 		r.Ratio = r.ScansPerS / r.OrdersPerS
 	}
@@ -181,7 +182,10 @@ func sellStadium(
 	c *client.Client,
 	tickets int,
 ) (e view.Event, orders []holdfast.Order, err error) {
-	const sectionSeats, cashiers = 1000, 64
+	const (
+		sectionSeats = 1000
+		cashiers     = 64
+	)
 	text := `name: stadium
 title: Stadium
 organization: arena
@@ -226,7 +230,8 @@ sections:
 			}
 		})
 	}
-	if selling.Wait(); cmp.Or(errs[:]...) != nil {
+	selling.Wait()
+	if cmp.Or(errs[:]...) != nil {
 		return e, nil, cmp.Or(errs[:]...)
 	}
 	for o, err := range c.Orders(ctx, e.EventRef) {
@@ -242,7 +247,8 @@ sections:
 func measureDoors(ctx context.Context, cluster *localcluster.Cluster, doors *crowd.Doors, event string,
 	codes []string) (r doorReport, err error) {
 	rand.Shuffle(len(codes), func(i, j int) { codes[i], codes[j] = codes[j], codes[i] })
-	cpu, began := localcluster.TotalCPUTime(cluster.Processes()), time.Now()
+	cpu := localcluster.TotalCPUTime(cluster.Processes())
+	began := time.Now()
 	scans, err := doors.Scan(ctx, codes, 0)
 	if err != nil {
 		return r, err
@@ -271,7 +277,8 @@ func measureDoors(ctx context.Context, cluster *localcluster.Cluster, doors *cro
 	if err == nil {
 		err = file.Write(&packed)
 	}
-	if r.ListBytes = packed.Len(); err != nil {
+	r.ListBytes = packed.Len()
+	if err != nil {
 		return r, err
 	}
 	list, err := organizer.ReadDoorList(organizer.File{Write: func(w io.Writer) error {

@@ -81,7 +81,8 @@ func (f claimsFlags) plainRaft(ctx context.Context, dir string, run claimsReport
 // measureIdle returns the CPU time that all members together use without requests, in milliseconds per second.
 func measureIdle(ctx context.Context, cluster *localcluster.Cluster) float64 {
 	timing.Sleep(ctx, 500*time.Millisecond) // give the followers time to catch up and become idle
-	before, began := localcluster.TotalCPUTime(cluster.Members), time.Now()
+	before := localcluster.TotalCPUTime(cluster.Members)
+	began := time.Now()
 	timing.Sleep(ctx, time.Second)
 	return 1000 * (localcluster.TotalCPUTime(cluster.Members) - before).Seconds() / time.Since(began).Seconds()
 }
@@ -169,8 +170,10 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 	// The Raft library's default timeouts are longer than holdfast's. That lowers idle CPU use, but does not affect
 	// throughput.
 	cfg := raft.DefaultConfig()
-	cfg.LocalID, cfg.Logger = raft.ServerID(m.address), log
-	cfg.SnapshotThreshold, cfg.SnapshotInterval = 1<<62, 24*time.Hour
+	cfg.LocalID = raft.ServerID(m.address)
+	cfg.Logger = log
+	cfg.SnapshotThreshold = 1 << 62
+	cfg.SnapshotInterval = 24 * time.Hour
 	var servers []raft.Server
 	for _, p := range m.peers {
 		servers = append(servers, raft.Server{ID: raft.ServerID(p), Address: raft.ServerAddress(p)})

@@ -148,7 +148,8 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.samples = append(s.samples, samples...)
-	if s.errors += len(errs); s.firstError == nil && len(errs) > 0 {
+	s.errors += len(errs)
+	if s.firstError == nil && len(errs) > 0 {
 		s.firstError = errs[0]
 	}
 }
@@ -159,10 +160,12 @@ func (s *steadyLoad) report(periods []snapshotPeriod, out *snapshotsReport) {
 	var outside, during, duringLeaders []time.Duration
 	for _, hold := range s.samples {
 		took := hold.to.Sub(hold.from)
-		overlaps, leader := false, false
+		overlaps := false
+		leader := false
 		for _, w := range periods {
 			if hold.from.Before(w.to) && hold.to.After(w.from) {
-				overlaps, leader = true, leader || w.leader
+				overlaps = true
+				leader = leader || w.leader
 			}
 		}
 		if overlaps {
@@ -174,14 +177,19 @@ func (s *steadyLoad) report(periods []snapshotPeriod, out *snapshotsReport) {
 			duringLeaders = append(duringLeaders, took)
 		}
 	}
-	out.HoldP50Ms, out.HoldP99Ms = timing.Percentile(outside, 50), timing.Percentile(outside, 99)
-	out.HoldP50SnapshotMs, out.HoldP99SnapshotMs = timing.Percentile(during, 50), timing.Percentile(during, 99)
+	out.HoldP50Ms = timing.Percentile(outside, 50)
+	out.HoldP99Ms = timing.Percentile(outside, 99)
+	out.HoldP50SnapshotMs = timing.Percentile(during, 50)
+	out.HoldP99SnapshotMs = timing.Percentile(during, 99)
 	out.HoldP99LeaderMs = timing.Percentile(duringLeaders, 99)
 	out.HoldMaxMs = max(timing.Percentile(outside, 100), timing.Percentile(during, 100))
 	if out.HoldP99Ms > 0 {
 		out.Ratio = out.HoldP99SnapshotMs / out.HoldP99Ms
 	}
-	out.Claims, out.ClaimsSnapshot, out.Errors, out.firstError = len(s.samples), len(during), s.errors, s.firstError
+	out.Claims = len(s.samples)
+	out.ClaimsSnapshot = len(during)
+	out.Errors = s.errors
+	out.firstError = s.firstError
 	out.Snapshots = len(periods)
 	for _, w := range periods {
 		out.SnapshotMs += milliseconds(w.to.Sub(w.from)) / float64(len(periods))
@@ -224,7 +232,8 @@ func (w *snapshotWatch) start(ctx context.Context, endpoints []string) (stop fun
 func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 	var period snapshotPeriod
 	var before *api.ShardStatus
-	previousPoll, inPeriod := time.Now(), false
+	previousPoll := time.Now()
+	inPeriod := false
 	for timing.Sleep(ctx, statusInterval) {
 		polledAt := time.Now()
 		status, err := admin.Of(w.client).Status(ctx, address)
@@ -235,13 +244,15 @@ func (w *snapshotWatch) watchMember(ctx context.Context, address string) {
 		snapshotting := now.GetSnapshotting() || before != nil && now.GetSnapshotIndex() != before.GetSnapshotIndex()
 		switch {
 		case snapshotting && !inPeriod:
-			period, inPeriod = snapshotPeriod{from: previousPoll, leader: now.GetRole() == "leader"}, true
+			period = snapshotPeriod{from: previousPoll, leader: now.GetRole() == "leader"}
+			inPeriod = true
 		case !snapshotting && inPeriod:
 			inPeriod = false
 			w.add(period)
 		}
 		period.to = time.Now() // extend the period of the snapshot in progress, if any
-		previousPoll, before = polledAt, now
+		previousPoll = polledAt
+		before = now
 	}
 	if inPeriod {
 		w.add(period)

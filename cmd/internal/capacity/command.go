@@ -40,7 +40,9 @@ docs/operating/capacity.md.`,
 			if err != nil {
 				return err
 			}
-			s.Tickets, s.Queue, s.CDN = cmp.Or(s.Tickets, file.Spec.Capacity()), file.Spec.Queue, !noCDN
+			s.Tickets = cmp.Or(s.Tickets, file.Spec.Capacity())
+			s.Queue = file.Spec.Queue
+			s.CDN = !noCDN
 			if err := s.check(); err != nil {
 				return console.Usage(cmd, "%v", err)
 			}

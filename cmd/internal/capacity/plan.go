@@ -112,7 +112,8 @@ func New(s Sale, c Costs) Plan {
 	// Use enough shards that each shard's leader needs at most one core. After a failure, one node may lead all shards,
 	// so warn if their total load exceeds one machine.
 	leaderMs := p.OrdersPerS * c.NodeOrderMs * leaderShare
-	p.Nodes, p.Shards = nodesMin, min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
+	p.Nodes = nodesMin
+	p.Shards = min(ceil(leaderMs/1000), s.Dates, holdfast.ShardsMax)
 	if leaderMs > machineMs {
 		p.warn("nodes need %d cores, because every node applies every order", ceil(leaderMs/1000/cpuShare))
 	}
@@ -156,7 +157,8 @@ func (p *Plan) planAdmission(s *Sale, orders float64) {
 		if limit.have == 0 { // 0 means unlimited
 			continue
 		}
-		if speed = min(speed, limit.have/limit.need); limit.have < limit.need {
+		speed = min(speed, limit.have/limit.need)
+		if limit.have < limit.need {
 			p.warn("%s is %.0f, too low to sell within %v", limit.name, limit.have, s.SellWithin)
 		}
 	}

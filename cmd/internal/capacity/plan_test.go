@@ -44,7 +44,8 @@ func TestPlanOfATour(t *testing.T) {
 	if got := New(s, c); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
-	if s.CDN = false; New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
+	s.CDN = false
+	if New(s, c).Frontends != 18 { // serving the CDN's 550,000 requests/s takes 27.5 more cores
 		t.Errorf("without a CDN: %+v", New(s, c))
 	}
 }
@@ -53,12 +54,16 @@ func TestPlanWarnsOfLimits(t *testing.T) {
 	for want, change := range map[string]func(*Sale){
 		"no waiting room":  func(s *Sale) { s.Queue = eventspec.QueueRules{} },
 		"queue.ceiling is": func(s *Sale) { s.Queue.Ceiling = 239 },
-		"queue.rate is":    func(s *Sale) { s.Queue.RatePerSecond, s.SellWithin = 1, time.Hour },
-		"would be full":    func(s *Sale) { s.ArriveWithin = 24 * time.Hour },
-		"need 16 cores":    func(s *Sale) { s.SellWithin = 10 * time.Minute },
+		"queue.rate is": func(s *Sale) {
+			s.Queue.RatePerSecond = 1
+			s.SellWithin = time.Hour
+		},
+		"would be full": func(s *Sale) { s.ArriveWithin = 24 * time.Hour },
+		"need 16 cores": func(s *Sale) { s.SellWithin = 10 * time.Minute },
 	} {
 		s, c := tour()
-		if change(&s); !strings.Contains(fmt.Sprint(New(s, c).Warnings), want) {
+		change(&s)
+		if !strings.Contains(fmt.Sprint(New(s, c).Warnings), want) {
 			t.Errorf("no warning %q: %q", want, New(s, c).Warnings)
 		}
 	}
@@ -74,7 +79,8 @@ func TestCommandPlansAFileAndNamesWrongFlags(t *testing.T) {
 		var out bytes.Buffer
 		c := Command(&console.Console{Out: &out, Err: &out})
 		c.SetArgs(strings.Fields("../../../internal/office/eventexample/event.yaml " + args))
-		c.SilenceErrors, c.SilenceUsage = true, true
+		c.SilenceErrors = true
+		c.SilenceUsage = true
 		if err := c.Execute(); !strings.Contains(fmt.Sprint(err, &out), want) {
 			t.Errorf("%q: %v\n%s", args, err, &out)
 		}

@@ -34,8 +34,10 @@ func (a *App) UseServeDir(cmd *cobra.Command, named string) error {
 	case state.ClientAddress == "":
 		return nil // the environment may name the folder of "node run"
 	}
-	a.Served, a.ConnectDirectly = &state, true
-	a.Endpoints, a.IdentityDir = []string{state.ClientAddress}, dir.Identity(identity.Operator)
+	a.Served = &state
+	a.ConnectDirectly = true
+	a.Endpoints = []string{state.ClientAddress}
+	a.IdentityDir = dir.Identity(identity.Operator)
 	// The provider's key and address belong together: use them only if the command needs a provider and names no other.
 	provider := cmd.Flags().Lookup("payments")
 	ownProvider := provider == nil || provider.Changed && provider.Value.String() != state.Flags["payments"]

@@ -60,7 +60,9 @@ func SaveSession(s SavedSession) error {
 // Session returns the session saved by "holdfast login", or one that has the API key of the environment. It returns
 // nil if there is none, or if the command must connect straight to the cluster (a.ConnectDirectly).
 func (a *App) Session() (*SavedSession, error) {
-	if key, site := os.Getenv(APIKeyEnv), os.Getenv(SiteEnv); key != "" && !a.ConnectDirectly {
+	key := os.Getenv(APIKeyEnv)
+	site := os.Getenv(SiteEnv)
+	if key != "" && !a.ConnectDirectly {
 		organization, _, ok := apikey.Parse(key)
 		if !ok || site == "" {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "login", Field: APIKeyEnv,

@@ -54,8 +54,10 @@ func MembersOf(s Status) MemberList {
 	for i, shard := range s.Shards {
 		for _, id := range slices.Concat(shard.voterIDs, shard.learnerIDs) {
 			m := add(Member{ID: id, Name: nameOf(id)})
-			voter, healthy := slices.Contains(shard.voterIDs, id), slices.Contains(shard.HealthyVoters, id)
-			m.Voter, m.CaughtUp = voter && (i == 0 || m.Voter), healthy && (i == 0 || m.CaughtUp)
+			voter := slices.Contains(shard.voterIDs, id)
+			healthy := slices.Contains(shard.HealthyVoters, id)
+			m.Voter = voter && (i == 0 || m.Voter)
+			m.CaughtUp = healthy && (i == 0 || m.CaughtUp)
 		}
 	}
 	list := MemberList{Items: []Member{}}
@@ -67,7 +69,8 @@ func MembersOf(s Status) MemberList {
 
 // String describes the member, such as "n1-5f3a9c01 (voter, answers)".
 func (m Member) String() string {
-	part, state := "learner", "does not answer"
+	part := "learner"
+	state := "does not answer"
 	if m.Voter {
 		part = "voter"
 	}
@@ -115,9 +118,11 @@ func sameName(members []Member) string {
 func (l MemberList) Table(w io.Writer) {
 	console.Row(w, "MEMBER", "ID", "CLIENT ADDRESS", "ZONE", "ANSWERS", "PART", "CAUGHT UP")
 	for _, m := range l.Items {
-		part, caughtUp := "learner", "-"
+		part := "learner"
+		caughtUp := "-"
 		if m.Voter {
-			part, caughtUp = "voter", console.YesNo(m.CaughtUp)
+			part = "voter"
+			caughtUp = console.YesNo(m.CaughtUp)
 		}
 		console.Row(w, m.Name, m.ID, m.ClientAddress, m.Zone, console.YesNo(m.Reachable), part, caughtUp)
 	}

@@ -13,12 +13,14 @@ func TestNameOfTwoMembers(t *testing.T) {
 		shard.Learners = []string{"n1-stray"}
 	}
 	status := New(mergeMembers(nodes))
-	list, all := MembersOf(status), func(Member) bool { return true }
+	list := MembersOf(status)
+	all := func(Member) bool { return true }
 	const both = "n1-a (voter, answers) and n1-stray (learner, does not answer)"
-	if _, err := list.Find(
+	_, err := list.Find(
 		"n1",
 		all,
-	); holdfast.KindOf(err) != holdfast.Invalid ||
+	)
+	if holdfast.KindOf(err) != holdfast.Invalid ||
 		!strings.Contains(err.Error(), both) {
 		t.Errorf("a name that fits both: %v", err)
 	}

@@ -50,7 +50,8 @@ func Survey(ctx context.Context, c *client.Client, endpoints []string) []memberS
 			})
 		}
 		wg.Wait()
-		all, ask = append(all, found...), nil
+		all = append(all, found...)
+		ask = nil
 		for _, m := range all {
 			for _, peer := range m.Status.GetMembers() {
 				if address := peer.GetClientAddress(); address != "" && !asked[address] &&
@@ -69,7 +70,8 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 	seen := map[string]bool{}
 	for _, m := range all {
 		if m.Status != nil {
-			m.id, m.name = m.Status.GetId(), m.Status.GetName()
+			m.id = m.Status.GetId()
+			m.name = m.Status.GetName()
 			if seen[m.id] {
 				continue
 			}
@@ -90,7 +92,8 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 		if m := &members[i]; m.Status == nil {
 			for _, peer := range known {
 				if peer.GetClientAddress() == m.address {
-					m.id, m.name = peer.GetId(), peer.GetName()
+					m.id = peer.GetId()
+					m.name = peer.GetName()
 				}
 			}
 			seen[m.id] = true
@@ -185,9 +188,16 @@ func New(members []memberStatus) Status {
 		one := memberOutput{ID: m.id, Name: m.name, ClientAddress: m.address}
 		if s := m.Status; s != nil {
 			out.Cluster = s.GetCluster()
-			one.Reachable, one.Ready, one.Version, one.ZoneData, one.UptimeMs = true, s.GetReady(), s.GetVersion(), s.GetZoneData(), s.GetUptimeMs()
+			one.Reachable = true
+			one.Ready = s.GetReady()
+			one.Version = s.GetVersion()
+			one.ZoneData = s.GetZoneData()
+			one.UptimeMs = s.GetUptimeMs()
 			one.Standalone = s.GetStandalone()
-			one.DiskFreeBytes, one.DiskLow, one.LastAppendUs, one.WallOffsetMs = s.GetDiskFreeBytes(), s.GetDiskLow(), s.GetLastAppendUs(), s.GetWallMs()-median
+			one.DiskFreeBytes = s.GetDiskFreeBytes()
+			one.DiskLow = s.GetDiskLow()
+			one.LastAppendUs = s.GetLastAppendUs()
+			one.WallOffsetMs = s.GetWallMs() - median
 		} else {
 			one.Error = m.err.Error()
 		}
@@ -229,11 +239,16 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	shard := &o.Shards[i]
 	leads := s.GetRole() == "leader"
 	if s.GetTerm() > shard.Term {
-		shard.Term, shard.Leader, shard.HealthyVoters = s.GetTerm(), "", nil
+		shard.Term = s.GetTerm()
+		shard.Leader = ""
+		shard.HealthyVoters = nil
 	}
 	if leads && s.GetTerm() == shard.Term {
-		shard.Leader, shard.Holds, shard.HealthyVoters = m.name, s.GetHolds(), s.GetHealthyVoters()
-		shard.voterIDs, shard.learnerIDs = s.GetVoters(), s.GetLearners()
+		shard.Leader = m.name
+		shard.Holds = s.GetHolds()
+		shard.HealthyVoters = s.GetHealthyVoters()
+		shard.voterIDs = s.GetVoters()
+		shard.learnerIDs = s.GetLearners()
 		shard.Suspended = s.GetSuspended()
 	}
 	shard.Commit = max(shard.Commit, s.GetCommitIndex())

@@ -50,7 +50,11 @@ func threeMembers() []memberStatus {
 				Syncs:         5,
 			}
 			if p.Name == "n2" {
-				one.Role, one.CommitIndex, one.AppliedIndex, one.LastContactMs, one.Holds = "leader", 101, 101, 0, 3
+				one.Role = "leader"
+				one.CommitIndex = 101
+				one.AppliedIndex = 101
+				one.LastContactMs = 0
+				one.Holds = 3
 				one.HealthyVoters = voters
 			}
 			s.Shards = append(s.Shards, one)
@@ -72,12 +76,15 @@ func TestStatusOfHealthyCluster(t *testing.T) {
 
 func TestStatusOfClusterWithProblems(t *testing.T) {
 	members := threeMembers()
-	members[0].Status.DiskLow, members[0].Status.Shards[1].Halted = true, "assertion failed: an example"
+	members[0].Status.DiskLow = true
+	members[0].Status.Shards[1].Halted = "assertion failed: an example"
 	members[1].Status.LastAppendUs = 1_234_567
 	for _, s := range members[1].Status.Shards {
-		s.HealthyVoters, s.Learners = s.Voters[:2], []string{"n3-d"}
+		s.HealthyVoters = s.Voters[:2]
+		s.Learners = []string{"n3-d"}
 	}
-	members[2].Status, members[2].err = nil, &holdfast.Error{
+	members[2].Status = nil
+	members[2].err = &holdfast.Error{
 		Kind:    holdfast.Unavailable,
 		Op:      "status",
 		Message: "connection refused",
@@ -106,7 +113,8 @@ func TestLossOfAZoneThatHasTheMajorityIsAProblem(t *testing.T) {
 
 func TestHigherTermOfCandidateMeansNoLeader(t *testing.T) {
 	members := threeMembers()
-	members[2].Status.Shards[1].Role, members[2].Status.Shards[1].Term = "candidate", 8
+	members[2].Status.Shards[1].Role = "candidate"
+	members[2].Status.Shards[1].Term = 8
 	health := NewHealth(New(mergeMembers(members)))
 	if health.Serving || holdfast.KindOf(health.ToError()) != holdfast.Unavailable {
 		t.Errorf("%+v", health)
@@ -118,7 +126,8 @@ func TestNodeWithTwoAddressesIsListedOnce(t *testing.T) {
 	twice := members[1]
 	twice.address = "localhost:7402"
 	silent := members[0]
-	silent.Status, silent.err = nil, errNoAddress
+	silent.Status = nil
+	silent.err = errNoAddress
 	for _, m := range members[1:] {
 		m.Status.Members[0].ClientAddress = "" // no node knows the address of n1
 	}
@@ -129,7 +138,8 @@ func TestNodeWithTwoAddressesIsListedOnce(t *testing.T) {
 }
 
 func TestHashesOfEqualSilentAndDifferentNodes(t *testing.T) {
-	a, b := strings.Repeat("ab", 32), strings.Repeat("cd", 32)
+	a := strings.Repeat("ab", 32)
+	b := strings.Repeat("cd", 32)
 	goldenAnswer(t, "hashes", Hashes{Shards: []shardHashes{
 		{Shard: 0, Index: 5, Equal: true, Members: []memberHash{{Member: "n1", Hash: a}, {Member: "n2", Hash: a}}},
 		{

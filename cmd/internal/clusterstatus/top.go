@@ -36,14 +36,16 @@ func NewTop(before, now []memberStatus) Top {
 	for _, s := range status.Shards {
 		one := shardActivity{Shard: s.Shard, Leader: s.Leader, Holds: s.Holds}
 		for _, r := range s.Replicas {
-			one.Queued, one.Behind = one.Queued+r.Queued, max(one.Behind, r.Behind)
+			one.Queued = one.Queued + r.Queued
+			one.Behind = max(one.Behind, r.Behind)
 		}
 		for _, m := range now {
 			i := slices.IndexFunc(before, func(b memberStatus) bool { return b.id == m.id })
 			if i < 0 || int(s.Shard) >= min(len(m.Status.GetShards()), len(before[i].Status.GetShards())) {
 				continue
 			}
-			is, was := m.Status.GetShards()[s.Shard], before[i].Status.GetShards()[s.Shard]
+			is := m.Status.GetShards()[s.Shard]
+			was := before[i].Status.GetShards()[s.Shard]
 			seconds := float64(m.Status.GetUptimeMs()-before[i].Status.GetUptimeMs()) / 1000
 			if seconds <= 0 || is.GetAnswered() < was.GetAnswered() || is.GetEntries() < was.GetEntries() {
 				continue

@@ -62,7 +62,10 @@ func (c *cdn) get(path string, combine bool, fetch func() (*resource, error)) (r
 // fetch loads a path from a frontend.
 func (b *buyer) fetch(ctx context.Context, path string) (*resource, error) {
 	r := &resource{}
-	err := b.request(ctx, func(ctx context.Context) (err error) { r.Resource, err = b.Get(ctx, path); return err })
+	err := b.request(ctx, func(ctx context.Context) (err error) {
+		r.Resource, err = b.Get(ctx, path)
+		return err
+	})
 	r.expires = time.Now().Add(r.SharedFor)
 	r.document = sync.OnceValues(func() (*queue.StatusDocument, error) {
 		d := &queue.StatusDocument{}

@@ -64,7 +64,8 @@ type buyer struct {
 
 // newBuyer creates a buyer from its saved state and cookies, to start or resume a visit.
 func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
-	b, n := &buyer{Crowd: crowd, waiter: state}, state.buyerNumber
+	b := &buyer{Crowd: crowd, waiter: state}
+	n := state.buyerNumber
 	b.rng = rand.New(&b.random)
 	b.Visitor = visitor.New(
 		visitor.Config{Frontends: crowd.frontends[n%len(crowd.frontends)], Event: crowd.cfg.Event.Spec.Name,
@@ -77,7 +78,8 @@ func (crowd *Crowd) newBuyer(state waiter, cookies string) *buyer {
 // end records the outcome of the visit.
 func (b *buyer) end(result outcome) {
 	b.updateRecord(func(r *Record) {
-		if r.outcomes[result]++; b.joined {
+		r.outcomes[result]++
+		if b.joined {
 			r.Visits = append(r.Visits, Visit{Buyer: b.key.Buyer(), Number: b.queueNumber, Admitted: b.admitted,
 				Bought: result == bought, Left: b.left})
 		}
@@ -110,7 +112,8 @@ func (b *buyer) think(ctx context.Context) {
 // takeClickTime returns the start time for measuring the next request's latency: the planned click time if set,
 // otherwise now.
 func (b *buyer) takeClickTime() (at time.Time) {
-	at, b.plannedClick = cmp.Or(b.plannedClick, time.Now()), time.Time{}
+	at = cmp.Or(b.plannedClick, time.Now())
+	b.plannedClick = time.Time{}
 	return at
 }
 
@@ -119,7 +122,8 @@ func (b *buyer) shop(ctx context.Context) outcome {
 	b.Live.Shopping.Add(1)
 	defer b.Live.Shopping.Add(-1)
 	hold, result := b.reachCheckout(ctx)
-	if b.Live.SeatRequests.Add(b.sent); result != ongoing {
+	b.Live.SeatRequests.Add(b.sent)
+	if result != ongoing {
 		return result
 	}
 	b.think(ctx)
@@ -143,7 +147,8 @@ func (b *buyer) reachCheckout(ctx context.Context) (hold buyerHold, result outco
 		}
 		b.think(ctx)
 		hold, result = b.findSeats(ctx)
-		if closeMap(); result != ongoing {
+		closeMap()
+		if result != ongoing {
 			return hold, result
 		}
 	}
@@ -163,7 +168,8 @@ func (b *buyer) outcomeOfError(err error, ifRefused outcome) outcome {
 }
 
 func (b *buyer) hold(ctx context.Context, want visitor.SeatSelection) (hold buyerHold, err error) {
-	asked, key := b.takeClickTime(), visitor.NewKey()
+	asked := b.takeClickTime()
+	key := visitor.NewKey()
 	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
 		sent := time.Now()
 		hold.Hold, err = b.Hold(ctx, key, want)

@@ -180,7 +180,9 @@ func (crowd *Crowd) Record() Record {
 	crowd.mu.Lock()
 	defer crowd.mu.Unlock()
 	r := crowd.record
-	r.Unconfirmed, r.Refused, r.Retried = maps.Clone(r.Unconfirmed), maps.Clone(r.Refused), maps.Clone(r.Retried)
+	r.Unconfirmed = maps.Clone(r.Unconfirmed)
+	r.Refused = maps.Clone(r.Refused)
+	r.Retried = maps.Clone(r.Retried)
 	r.QueueNumbers = len(crowd.queueNumbers)
 	return r
 }

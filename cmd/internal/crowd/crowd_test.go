@@ -20,22 +20,25 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	b := &buyer{Crowd: w}
 	held := func(left time.Duration) buyerHold { return buyerHold{earliestExpiry: time.Now().Add(left)} }
 	expired := &visitor.APIError{Code: holdfast.HoldExpired.String()}
-	if how := b.checkRefusal(
+	how := b.checkRefusal(
 		"sell",
 		held(-time.Second),
 		expired,
-	); how != paidTooLate ||
+	)
+	if how != paidTooLate ||
 		len(w.record.HoldViolations) != 0 {
 		t.Errorf("a hold that expired in time was reported: %s, %v", how, w.record.HoldViolations)
 	}
-	if b.checkRefusal("sell", held(time.Hour), expired); len(w.record.HoldViolations) != 1 {
+	b.checkRefusal("sell", held(time.Hour), expired)
+	if len(w.record.HoldViolations) != 1 {
 		t.Error("a hold that expired early was not reported")
 	}
-	if b.checkRefusal(
+	b.checkRefusal(
 		"sell",
 		held(-time.Second),
 		&visitor.APIError{Code: "not_found"},
-	); len(
+	)
+	if len(
 		w.record.HoldViolations,
 	) != 2 {
 		t.Error("a missing hold was not reported")
@@ -88,9 +91,10 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 		{"never again", ms(10, 20), 25, 0},
 	} {
 		w := &Record{acks: c.acks}
-		if got := w.WriteGap(
+		got := w.WriteGap(
 			epoch.Add(time.Duration(c.at) * time.Millisecond),
-		); got != time.Duration(
+		)
+		if got != time.Duration(
 			c.want,
 		)*time.Millisecond {
 			t.Errorf("%s: %v, want %d ms", c.name, got, c.want)
@@ -116,7 +120,10 @@ func testCrowd(t *testing.T, serve http.HandlerFunc) *Crowd {
 // Buyers must arrive on schedule without waiting for earlier requests. The fake frontend withholds its responses until
 // the last buyer has arrived, so the test would hang if they did wait.
 func TestArrivalsDoNotWaitForTheShop(t *testing.T) {
-	const buyers, window = 300, 600 * time.Millisecond
+	const (
+		buyers = 300
+		window = 600 * time.Millisecond
+	)
 	var arrived atomic.Int64
 	all := make(chan struct{})
 	w := testCrowd(t, func(http.ResponseWriter, *http.Request) {
@@ -149,7 +156,8 @@ func TestWaitingBuyersHaveNoGoroutine(t *testing.T) {
 	defer cancel()
 	w.Arrive(ctx, buyers, 500*time.Millisecond)
 	for w.Live.FromCDN.Load() == 0 || runtime.NumGoroutine() > buyers/20 || w.Live.InQueue.Load() != buyers {
-		if w.Disconnect(); !timing.Sleep(ctx, 50*time.Millisecond) {
+		w.Disconnect()
+		if !timing.Sleep(ctx, 50*time.Millisecond) {
 			t.Fatalf("%d goroutines for %d waiting buyers", runtime.NumGoroutine(), w.Live.InQueue.Load())
 		}
 	}

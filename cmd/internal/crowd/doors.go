@@ -90,12 +90,15 @@ func (s Scans) Count(v holdfast.Verdict) int { return s.Verdicts[v.String()] }
 func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (Scans, error) {
 	var next atomic.Int64
 	var working sync.WaitGroup
-	verdicts, took := make([]string, len(codes)), make([]time.Duration, len(codes))
-	errs, began := make([]error, len(d.Scanners)), time.Now()
+	verdicts := make([]string, len(codes))
+	took := make([]time.Duration, len(codes))
+	errs := make([]error, len(d.Scanners))
+	began := time.Now()
 	for door, scanner := range d.Scanners {
 		working.Go(func() {
 			for errs[door] == nil && (limit == 0 || time.Since(began) < limit) {
-				guest, start := int(next.Add(1))-1, time.Now()
+				guest := int(next.Add(1)) - 1
+				start := time.Now()
 				if guest >= len(codes) {
 					return
 				}
@@ -106,7 +109,9 @@ func (d *Doors) Scan(ctx context.Context, codes []string, limit time.Duration) (
 					Code:        codes[guest],
 					Door:        fmt.Sprint("Gate ", door+1),
 				})
-				if verdicts[guest], took[guest] = scan.Verdict, time.Since(start); scan.Passes {
+				verdicts[guest] = scan.Verdict
+				took[guest] = time.Since(start)
+				if scan.Passes {
 					d.Admitted.Add(1)
 				} else {
 					d.Refused.Add(1)

@@ -17,7 +17,9 @@ import (
 func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 	var c visitor.Checkout
 	who := visitor.NumberedBuyer(b.buyerNumber)
-	asked, sent, err := b.takeClickTime(), time.Now(), error(nil)
+	asked := b.takeClickTime()
+	sent := time.Now()
+	err := error(nil)
 	for again := true; again; {
 		key := visitor.NewKey() // each click on the pay button gets a new idempotency key
 		err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
@@ -60,7 +62,8 @@ func (b *buyer) pay(ctx context.Context, hold buyerHold) outcome {
 // in which case the buyer leaves.
 func (b *buyer) answerBankChallenge(ctx context.Context, c visitor.Checkout) (gone bool) {
 	timing.Sleep(ctx, b.between(b.cfg.PayMin, b.cfg.PayMax))
-	answer, gone := "yes", b.chance(refuseShare)
+	answer := "yes"
+	gone = b.chance(refuseShare)
 	if gone {
 		answer = "no"
 	}

@@ -129,7 +129,8 @@ func (r *Record) WriteGap(fault time.Time) (longest time.Duration) {
 	at := fault.Sub(epoch)
 	var acks, ofNewWrites []time.Duration
 	for _, s := range r.acks {
-		if acks = append(acks, s.at+s.took); s.at >= at {
+		acks = append(acks, s.at+s.took)
+		if s.at >= at {
 			ofNewWrites = append(ofNewWrites, s.at+s.took)
 		}
 	}

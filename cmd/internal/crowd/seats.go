@@ -64,7 +64,10 @@ type availability struct {
 
 func (b *buyer) fetchAvailability(ctx context.Context) (sale availability, err error) {
 	var doc json.RawMessage
-	if err = b.request(ctx, func(ctx context.Context) (err error) { doc, err = b.Event(ctx); return err }); err == nil {
+	if err = b.request(ctx, func(ctx context.Context) (err error) {
+		doc, err = b.Event(ctx)
+		return err
+	}); err == nil {
 		err = json.Unmarshal(doc, &sale)
 	}
 	return sale, err
@@ -157,7 +160,8 @@ type frontRow struct {
 func (crowd *Crowd) findGoodSeats() {
 	event := &crowd.cfg.Event
 	for i := range event.Spec.Sections {
-		sec, index := &event.Spec.Sections[i], holdfast.SectionIndex(i)
+		sec := &event.Spec.Sections[i]
+		index := holdfast.SectionIndex(i)
 		if sec.General() {
 			crowd.general = append(crowd.general, index)
 			continue

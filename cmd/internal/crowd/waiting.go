@@ -65,7 +65,10 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 		return
 	}
 	var entry visitor.QueueEntry
-	err = b.requestWrite(ctx, func(ctx context.Context) (err error) { entry, err = b.Join(ctx); return err })
+	err = b.requestWrite(ctx, func(ctx context.Context) (err error) {
+		entry, err = b.Join(ctx)
+		return err
+	})
 	if err != nil {
 		b.end(b.outcomeOfError(err, joinRefused))
 		return
@@ -76,7 +79,8 @@ func (b *buyer) arrive(ctx context.Context, due time.Time) {
 	if page.SharedFor == 0 && b.open(ctx, "/queue") == nil {
 		b.screen = newScreen(entry.Page, entry.Sale, false, false)
 	}
-	if b.queueMovedAt = time.Since(epoch); b.chance(impatientShare) {
+	b.queueMovedAt = time.Since(epoch)
+	if b.chance(impatientShare) {
 		b.leaveAt = b.queueMovedAt + b.between(impatientWaitMin, impatientWaitMax)
 	}
 	b.Live.InQueue.Add(1)
@@ -87,7 +91,8 @@ func (b *buyer) recordEntry(entry visitor.QueueEntry, due time.Time) {
 	// The error is ignored, because the checks after the sale would detect an invalid key.
 	key, _ := hex.DecodeString(entry.Key)
 	copy(b.key[:], key)
-	b.queueNumber, b.joined = holdfast.QueueNumber(entry.Number), true
+	b.queueNumber = holdfast.QueueNumber(entry.Number)
+	b.joined = true
 	b.updateRecord(func(r *Record) {
 		if _, taken := b.queueNumbers[entry.Number]; taken {
 			r.DuplicateNumbers++
@@ -120,7 +125,8 @@ func (b *buyer) sleep(ctx context.Context, d time.Duration) {
 		slot = &pollSlot{timer: time.AfterFunc(d, func() { crowd.wakeSlot(ctx, due) })}
 		crowd.pollSlots[due] = slot
 	}
-	slot.waiters, slot.cookies = append(slot.waiters, b.waiter), append(slot.cookies, b.Cookies())
+	slot.waiters = append(slot.waiters, b.waiter)
+	slot.cookies = append(slot.cookies, b.Cookies())
 }
 
 func (crowd *Crowd) wakeSlot(ctx context.Context, due time.Duration) {
@@ -158,13 +164,15 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 	o, err := b.readDocument(ctx)
 	b.sent = 0
 	if err == nil && o.TurnHasCome && b.wishes() && !b.called {
-		if b.called = true; b.sendWish(ctx) {
+		b.called = true
+		if b.sendWish(ctx) {
 			return 0, ongoing
 		}
 	}
 	eager := b.cfg.EagerPolling && o.Ahead >= 0 && o.Ahead < eagerAhead
 	if err == nil && (o.TurnHasCome || eager) {
-		if o, err = b.askFrontend(ctx); eager {
+		o, err = b.askFrontend(ctx)
+		if eager {
 			o.NextPoll = eagerPoll
 		}
 	}
@@ -182,7 +190,8 @@ func (b *buyer) poll(ctx context.Context) (next time.Duration, result outcome) {
 		return 0, b.leaveQueue(ctx, leftQueue)
 	}
 	if o.Ahead != b.visitorsAhead || o.Ahead < 0 {
-		b.visitorsAhead, b.queueMovedAt = o.Ahead, time.Since(epoch)
+		b.visitorsAhead = o.Ahead
+		b.queueMovedAt = time.Since(epoch)
 	}
 	return queue.Jitter(max(o.NextPoll, retryDelayMin), b.rng.Uint32()), ongoing
 }
@@ -248,7 +257,8 @@ func (b *buyer) askFrontend(ctx context.Context) (queue.Outlook, error) {
 // leaveQueue leaves the queue and then loads the event's page, as a browser would.
 func (b *buyer) leaveQueue(ctx context.Context, result outcome) outcome {
 	err := b.request(ctx, b.Leave)
-	if b.left = err == nil; b.left {
+	b.left = err == nil
+	if b.left {
 		_, err = b.fetch(ctx, b.pagePath(""))
 	}
 	if err != nil {

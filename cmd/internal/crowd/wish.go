@@ -17,7 +17,8 @@ func (b *buyer) wishes() bool { return b.buyerNumber*b.cfg.WishPercent%100 < b.c
 // wish returns what the buyer would try first on the map, as a wish. Like a buyer without one, who takes other seats if
 // the first are gone, the buyer accepts other sections. The price of the preferred tier is a limit, though.
 func (b *buyer) wish() *visitor.Wish {
-	event, count := &b.cfg.Event, b.ticketCount()
+	event := &b.cfg.Event
+	count := b.ticketCount()
 	w := &visitor.Wish{Count: count, OrAnywhere: true}
 	switch first := b.firstChoice(count); {
 	case first.General != nil:
@@ -46,10 +47,11 @@ func (b *buyer) sendWish(ctx context.Context) bool {
 		b.random = random // the next try draws the same wish
 		return false
 	}
-	b.answer, b.admitted = &wishAnswer{
+	b.answer = &wishAnswer{
 		hold,
 		err,
-	}, b.admitted || err == nil ||
+	}
+	b.admitted = b.admitted || err == nil ||
 		refused && apiErr.Code == holdfast.WishUnmet.String()
 	return true
 }

@@ -135,8 +135,11 @@ func auditSale(e evidence) auditReport {
 	for _, s := range e.seats {
 		states[s]++
 	}
-	r.Free, r.Held, r.Paying, r.Sold, r.Blocked =
-		states[holdfast.Free], states[holdfast.Held], states[holdfast.Paying], states[holdfast.Sold], states[holdfast.Blocked]
+	r.Free = states[holdfast.Free]
+	r.Held = states[holdfast.Held]
+	r.Paying = states[holdfast.Paying]
+	r.Sold = states[holdfast.Sold]
+	r.Blocked = states[holdfast.Blocked]
 
 	r.checkOwners(e)
 	r.checkConfirmedSales(e)
@@ -157,7 +160,9 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 		orders[o.Buyer]++
 	}
 	var wrong []string
-	ended, left, recorded := map[holdfast.QueueNumber]bool{}, 0, 0
+	ended := map[holdfast.QueueNumber]bool{}
+	left := 0
+	recorded := 0
 	for _, v := range e.visits {
 		problem := ""
 		switch n := orders[v.Buyer]; {
@@ -172,11 +177,13 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 		case n == 1 && !v.Admitted:
 			problem = "has an order, but had no turn"
 		}
-		if ended[v.Number] = true; problem != "" {
+		ended[v.Number] = true
+		if problem != "" {
 			wrong = append(wrong, fmt.Sprint("entry ", v.Number, " ", problem))
 		}
 		if v.Admitted { // a visitor who leaves before the turn sends no command, so the shard has no record
-			if recorded++; v.Left {
+			recorded++
+			if v.Left {
 				left++
 			}
 		}
@@ -218,7 +225,9 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 
 // checkQueue checks that no queue number was issued twice or lost, and verifies the draw.
 func (r *auditReport) checkQueue(e evidence) {
-	r.Joined, r.QueueEntriesLost, r.DrawVerified = int(e.queue.Joined), e.lostEntries, e.drawError == nil
+	r.Joined = int(e.queue.Joined)
+	r.QueueEntriesLost = e.lostEntries
+	r.DrawVerified = e.drawError == nil
 	// Count the visitors who were ever admitted. The count may be too high, because EntryLeft also includes visitors
 	// who left before their turn.
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
@@ -261,10 +270,12 @@ func (r *auditReport) checkMoney(e evidence) {
 			r.Refunded++
 		}
 	}
-	r.CapturedMinor, r.PaymentDifferences = e.reconciliation.CapturedMinor-e.reconciliation.RefundedMinor, len(
+	r.CapturedMinor = e.reconciliation.CapturedMinor - e.reconciliation.RefundedMinor
+	r.PaymentDifferences = len(
 		e.reconciliation.Differences,
 	)
-	currency, example := e.event.Spec.Currency, ""
+	currency := e.event.Spec.Currency
+	example := ""
 	if r.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
@@ -290,7 +301,8 @@ func (r *auditReport) checkMoney(e evidence) {
 // checkOwners looks for seats sold to two buyers, in both the cluster's orders and the confirmations that buyers
 // received.
 func (r *auditReport) checkOwners(e evidence) {
-	soldTwice, owner := map[holdfast.SeatIndex]bool{}, map[holdfast.SeatIndex]holdfast.BuyerID{}
+	soldTwice := map[holdfast.SeatIndex]bool{}
+	owner := map[holdfast.SeatIndex]holdfast.BuyerID{}
 	claim := func(seat holdfast.SeatIndex, buyer holdfast.BuyerID) {
 		if other, taken := owner[seat]; taken && other != buyer {
 			soldTwice[seat] = true
@@ -329,7 +341,8 @@ func (r *auditReport) checkConfirmedSales(e evidence) {
 	for _, o := range e.orders {
 		orders[o.ID] = o
 	}
-	confirmed, lost := map[holdfast.OrderID]bool{}, 0
+	confirmed := map[holdfast.OrderID]bool{}
+	lost := 0
 	var toldMinor, ordersMinor int64
 	for _, sale := range e.confirmed {
 		confirmed[sale.Order] = true
@@ -423,10 +436,12 @@ func (r *auditReport) checkSections(e evidence) {
 
 // checkSeatMap compares the state of every seat with the orders and the counters.
 func (r *auditReport) checkSeatMap(e evidence) {
-	differ, sold := 0, 0
+	differ := 0
+	sold := 0
 	for _, o := range e.orders {
 		for _, s := range o.Seats {
-			if sold++; int(s) >= len(e.seats) || e.seats[s] != holdfast.Sold {
+			sold++
+			if int(s) >= len(e.seats) || e.seats[s] != holdfast.Sold {
 				differ++
 			}
 		}

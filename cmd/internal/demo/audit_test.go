@@ -68,10 +68,13 @@ func saleEvidence(t *testing.T) evidence {
 				Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor},
 			},
 		)
-		e.reconciliation.CapturedMinor, e.reconciliation.PaymentsInShard = e.reconciliation.CapturedMinor+h.Amount.AmountMinor, e.reconciliation.PaymentsInShard+1
+		e.reconciliation.CapturedMinor = e.reconciliation.CapturedMinor + h.Amount.AmountMinor
+		e.reconciliation.PaymentsInShard = e.reconciliation.PaymentsInShard + 1
 	}
 	cluster.Advance(2 * time.Second) // let the abandoned holds expire
-	e.queue.Counts[holdfast.EntryFinished], e.queue.Counts[holdfast.EntrySessionExpired], e.queue.Counts[holdfast.EntryWaiting] = 8, 3, 1
+	e.queue.Counts[holdfast.EntryFinished] = 8
+	e.queue.Counts[holdfast.EntrySessionExpired] = 3
+	e.queue.Counts[holdfast.EntryWaiting] = 1
 	e.queue.Counts[holdfast.EntryLeft] = 1
 	if err := e.read(t.Context(), c, ref); err != nil {
 		t.Fatal(err)
@@ -98,7 +101,10 @@ func TestAuditDetectsEachError(t *testing.T) {
 	stranger := holdfast.BuyerID{0xFF}
 	const oneOutcome = "every queue entry has exactly one outcome"
 	recount := func(from, to holdfast.QueueEntryState) func(*evidence) {
-		return func(e *evidence) { e.queue.Counts[from]--; e.queue.Counts[to]++ }
+		return func(e *evidence) {
+			e.queue.Counts[from]--
+			e.queue.Counts[to]++
+		}
 	}
 	seenToFail := map[string]bool{}
 	for _, c := range []struct {
@@ -120,7 +126,10 @@ func TestAuditDetectsEachError(t *testing.T) {
 			}
 		}, "no section is oversold"},
 		{"an order for a seat that does not exist", func(e *evidence) { e.orders[0].Seats[0] = 50 }, "no section is oversold"},
-		{"a counter is wrong", func(e *evidence) { e.event.Sections[0].Sold++; e.event.Sections[0].Free-- }, "the section counters are correct"},
+		{"a counter is wrong", func(e *evidence) {
+			e.event.Sections[0].Sold++
+			e.event.Sections[0].Free--
+		}, "the section counters are correct"},
 		{"the map lacks a sale", func(e *evidence) { e.seats[e.orders[0].Seats[0]] = holdfast.Free }, "the seat map matches the orders"},
 		{"a unit is missing", func(e *evidence) { e.seats = e.seats[:len(e.seats)-1] }, "seats by state add up to the capacity"},
 		{"a hold did not expire", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Held }, "abandoned seats are back on sale"},
@@ -128,7 +137,10 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a visit ended twice", func(e *evidence) { e.visits = append(e.visits, crowd.Visit{Number: 5}) }, oneOutcome},
 		{"an entry has two orders", func(e *evidence) { e.orders = append(e.orders, e.orders[0]) }, oneOutcome},
 		{"an entry bought without an order", func(e *evidence) { e.visits[5].Bought = true }, oneOutcome},
-		{"an entry left and bought", func(e *evidence) { e.visits[0].Left, e.visits[2].Left = true, false }, oneOutcome},
+		{"an entry left and bought", func(e *evidence) {
+			e.visits[0].Left = true
+			e.visits[2].Left = false
+		}, oneOutcome},
 		{"an entry bought without a turn", func(e *evidence) { e.visits[0].Admitted = false }, oneOutcome},
 		{"the shard has lost a purchase", recount(holdfast.EntryFinished, holdfast.EntrySessionExpired), oneOutcome},
 		{"the shard has lost a departure", recount(holdfast.EntryLeft, holdfast.EntrySessionExpired), oneOutcome},
@@ -144,14 +156,17 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {
 		e := whole
-		e.confirmed, e.orders, e.seats = slices.Clone(
+		e.confirmed = slices.Clone(
 			whole.confirmed,
-		), slices.Clone(
+		)
+		e.orders = slices.Clone(
 			whole.orders,
-		), slices.Clone(
+		)
+		e.seats = slices.Clone(
 			whole.seats,
 		)
-		e.event.Sections, e.visits = slices.Clone(whole.event.Sections), slices.Clone(whole.visits)
+		e.event.Sections = slices.Clone(whole.event.Sections)
+		e.visits = slices.Clone(whole.visits)
 		for i := range e.confirmed {
 			e.confirmed[i].Seats = slices.Clone(e.confirmed[i].Seats)
 		}
@@ -177,8 +192,12 @@ func TestAuditDetectsEachError(t *testing.T) {
 		"product_cpu_ms_per_order has not grown":          func(r *MinuteReport) { r.CPUPerOrderMs *= 2 },
 	} {
 		r := MinuteReport{ProviderLimit: 100, CPUPerBuyerMs: 1, CPUPerOrderMs: 1}
-		r.Buyers, r.BuyersAnswered, r.Capacity, r.Sold = 20, 20, 10, 10
-		r.StateHashEqual, r.Faults = true, []faultReport{{WriteGapMs: 500}}
+		r.Buyers = 20
+		r.BuyersAnswered = 20
+		r.Capacity = 10
+		r.Sold = 10
+		r.StateHashEqual = true
+		r.Faults = []faultReport{{WriteGapMs: 500}}
 		before := r
 		plant(&r)
 		r.checkRun()

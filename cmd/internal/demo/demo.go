@@ -235,7 +235,8 @@ func (f demoFlags) spec() (eventspec.Spec, error) {
 	if !spec.PaymentRules.Enabled() {
 		spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest}
 	}
-	spec.PaymentRules.Account, spec.Organization = localcluster.ShopAccount, cmp.Or(spec.Organization, demoOrganization)
+	spec.PaymentRules.Account = localcluster.ShopAccount
+	spec.Organization = cmp.Or(spec.Organization, demoOrganization)
 	if f.noCrowd {
 		if !spec.Queue.Enabled {
 			spec.Queue = eventspec.QueueRules{Enabled: true, Ceiling: demoCeiling}
@@ -245,7 +246,8 @@ func (f demoFlags) spec() (eventspec.Spec, error) {
 	if f.eventFile == "" {
 		// Make all seats public so that the event can sell out: simulated buyers use no access codes or wheelchair
 		// spaces.
-		spec.Allocations, spec.Accessible = nil, eventspec.Accessible{}
+		spec.Allocations = nil
+		spec.Accessible = eventspec.Accessible{}
 	}
 	spec.HoldRules.HoldTTLMs = uint32(demoHoldTTL / time.Millisecond)
 	spec.HoldRules.PayWindowMs = uint32(demoPayWindow / time.Millisecond)
@@ -332,9 +334,10 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 		}
 		var seats []holdfast.SeatIndex
 		for i := range min(int(rows[len(rows)-1].Seats), 10) {
-			if u, ok := d.event.Layout.Unit(
+			u, ok := d.event.Layout.Unit(
 				eventspec.SeatLocation{Section: holdfast.SectionIndex(s), Row: len(rows) - 1, Seat: uint32(i)},
-			); ok {
+			)
+			if ok {
 				seats = append(seats, u)
 			}
 		}

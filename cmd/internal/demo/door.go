@@ -59,7 +59,8 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 	d.doors.Store(doors)
 	d.screen.log("the evening has come: %d doors scan tickets; one of them was refunded", demoDoors)
 
-	began, valid := time.Now(), codes[1:]
+	began := time.Now()
+	valid := codes[1:]
 	guests, err := doors.Scan(ctx, valid, doorTime)
 	if err != nil {
 		return err

@@ -21,7 +21,8 @@ func fitCapacity(spec eventspec.Spec, units int) (eventspec.Spec, error) {
 		return spec, fmt.Errorf("an event without general admission cannot be scaled to %d seats", units)
 	}
 	plan := floorplan.New(&spec, spec.FreshLayout())
-	spec.Sections, spec.Shapes = slices.Clone(spec.Sections), slices.Clone(spec.Shapes)
+	spec.Sections = slices.Clone(spec.Sections)
+	spec.Shapes = slices.Clone(spec.Shapes)
 	if units < had {
 		for i := range spec.Sections {
 			sec := &spec.Sections[i]
@@ -67,7 +68,8 @@ func clipSpans(spec *eventspec.Spec, spans []eventspec.Span) (kept []eventspec.S
 		} else if s.Row > 0 {
 			continue
 		}
-		if s.Last = min(s.Last, size-1); s.First <= s.Last {
+		s.Last = min(s.Last, size-1)
+		if s.First <= s.Last {
 			kept = append(kept, s)
 		}
 	}

@@ -75,7 +75,8 @@ func (d *demonstration) measureWhenMostlySold(ctx context.Context, m *measuremen
 		q, err := d.client.Queue(ctx, d.event.EventRef, client.AllowStale())
 		if err == nil && q.Units.Sold*100 >= d.seats*95 {
 			m.mostlySoldAfter = time.Since(d.saleOpenedAt)
-			m.atMostlySold, m.mostlySoldOrders = d.readMeters(), int(q.Counts[holdfast.EntryFinished])
+			m.atMostlySold = d.readMeters()
+			m.mostlySoldOrders = int(q.Counts[holdfast.EntryFinished])
 			return
 		}
 	}
@@ -97,10 +98,11 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
 		// freed.
 		for range 3 {
-			if text, err = localcluster.Download(
+			text, err = localcluster.Download(
 				ctx,
 				"http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1",
-			); err != nil {
+			)
+			if err != nil {
 				return m, err
 			}
 		}
@@ -186,7 +188,8 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 		return per(ms(cpu(d.readMeters())-before), times)
 	}
 	nodes := func(m meters) time.Duration { return m.nodes }
-	idle, began := d.readMeters().serverCPU(), time.Now()
+	idle := d.readMeters().serverCPU()
+	began := time.Now()
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
 	b.EntryMs = cpuPerCall(nodes, func() error { // the cheapest command: a release of a hold that does not exist
@@ -245,5 +248,8 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 			)
 		})
 	}
-	return func() error { wg.Wait(); return errors.Join(errs...) }
+	return func() error {
+		wg.Wait()
+		return errors.Join(errs...)
+	}
 }

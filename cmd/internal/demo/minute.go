@@ -155,7 +155,10 @@ checkout: {mode: test, account: ` + localcluster.ShopAccount + `}
 tiers: [{name: front, price: "129.00"}, {name: back, price: "69.00"}]
 sections:
 `
-	const rowSeats, sectionRows = 20, 25
+	const (
+		rowSeats    = 20
+		sectionRows = 25
+	)
 	rows := seats * 4 / 5 / rowSeats
 	text += fmt.Sprintf("  - {name: Floor, tier: front, capacity: %d}\n", seats-rows*rowSeats)
 	for i := 0; rows > 0; i, rows = i+1, rows-sectionRows {
@@ -184,13 +187,20 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 	if err != nil {
 		return nil, err
 	}
-	defer func() { d.screen.release(); err = errors.Join(err, d.close(), cleanUp()) }()
+	defer func() {
+		d.screen.release()
+		err = errors.Join(err, d.close(), cleanUp())
+	}()
 	if err := d.open(ctx); err != nil {
 		return nil, err
 	}
 	cfg := d.crowdConfig()
-	cfg.CDN, cfg.PayMin, cfg.PayMax, cfg.AbandonPercent = !f.noCDN, time.Second, 3*time.Second, 10
-	cfg.EagerPolling, cfg.WishPercent = false, f.wishPercent
+	cfg.CDN = !f.noCDN
+	cfg.PayMin = time.Second
+	cfg.PayMax = 3 * time.Second
+	cfg.AbandonPercent = 10
+	cfg.EagerPolling = false
+	cfg.WishPercent = f.wishPercent
 	d.crowd = crowd.New(cfg)
 	r = &MinuteReport{CDN: cfg.CDN, WishPercent: f.wishPercent, ProviderLimit: f.providerLimit, Cores: runtime.NumCPU()}
 	if r.BasicCosts, err = d.measureBasicCosts(ctx); err != nil {
@@ -208,7 +218,8 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 		return nil, err
 	}
 	record := d.crowd.Record()
-	r.demoReport, r.HoldsExpiredPaying = d.report, record.PaidTooLate()
+	r.demoReport = d.report
+	r.HoldsExpiredPaying = record.PaidTooLate()
 	r.JoinP50Ms, r.JoinP99Ms = d.outsideFaults(record.Joins).Percentiles()
 	r.CheckoutP50Ms, r.CheckoutP99Ms = d.outsideFaults(record.Checkouts).Percentiles()
 	_, r.BasicCosts.RequestP99Ms = d.outsideFaults(m.livezLatencies).Percentiles()
@@ -238,7 +249,8 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 		if m.memoryAtDraw, err = d.readMemory(ctx); err != nil {
 			return err
 		}
-		m.atOpening, profiled = d.readMeters(), d.profile(
+		m.atOpening = d.readMeters()
+		profiled = d.profile(
 			ctx,
 			f.profileDir,
 			"sale",
@@ -248,7 +260,8 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 			return err
 		}
 		watcher.Go(func() {
-			if d.measureWhenMostlySold(watching, m); f.short && m.mostlySoldOrders > 0 {
+			d.measureWhenMostlySold(watching, m)
+			if f.short && m.mostlySoldOrders > 0 {
 				// With --short, the run ends once 95% of the seats are sold, so close the queue. If that fails, the
 				// sale simply runs to its end.
 				_ = conn.Of(d.client).Send(watching, d.event.EventRef, &command.SetQueue{Change: holdfast.QueueClose})

@@ -28,7 +28,8 @@ func TestAStepBackFailsTheComparison(t *testing.T) {
 		ok           bool
 	}{{0.1, 3, true}, {0.12, 2, true}, {0.2, 3, false}, {0.1, 4.5, false}, {0, 0, false}} {
 		r := MinuteReport{CPUPerBuyerMs: c.buyer, CPUPerOrderMs: c.order}
-		if r.compare(&MinuteReport{CPUPerBuyerMs: 0.1, CPUPerOrderMs: 3}, 1.3); r.OK != c.ok {
+		r.compare(&MinuteReport{CPUPerBuyerMs: 0.1, CPUPerOrderMs: 3}, 1.3)
+		if r.OK != c.ok {
 			t.Errorf("%+v: %v", c, r.Checks)
 		}
 	}
@@ -48,8 +49,11 @@ func TestUnsoldSeatsAndExpiredHoldsFailTheMinute(t *testing.T) {
 		short, ok     bool
 	}{{100, 0, false, true}, {99, 0, false, false}, {99, 0, true, true}, {100, 1, false, false}} {
 		r := MinuteReport{ProviderLimit: 100, HoldsExpiredPaying: c.expired}
-		r.Buyers, r.Capacity, r.Sold = 1000, 100, c.sold
-		if r.checkSale(c.short); r.OK != c.ok {
+		r.Buyers = 1000
+		r.Capacity = 100
+		r.Sold = c.sold
+		r.checkSale(c.short)
+		if r.OK != c.ok {
 			t.Errorf("%+v: failed checks: %q", c, r.failedChecks())
 		}
 	}

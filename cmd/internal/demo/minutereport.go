@@ -68,12 +68,16 @@ func per[A, B int | int64 | uint64 | float64](sum A, count B) float64 {
 // until then is attributed to waiting visitors. Visitors who join later are assumed to cost the same, and all remaining
 // usage is attributed to orders.
 func (r *MinuteReport) setCosts(m *measurements) {
-	last, orders := m.end, float64(r.Orders)
+	last := m.end
+	orders := float64(r.Orders)
 	if m.mostlySoldOrders > 0 {
-		last, orders = m.atMostlySold, float64(m.mostlySoldOrders)
-		r.Sold95Ms, r.OrdersPerS = m.mostlySoldAfter.Milliseconds(), per(orders, m.mostlySoldAfter.Seconds())
+		last = m.atMostlySold
+		orders = float64(m.mostlySoldOrders)
+		r.Sold95Ms = m.mostlySoldAfter.Milliseconds()
+		r.OrdersPerS = per(orders, m.mostlySoldAfter.Seconds())
 	}
-	early, late := m.atDraw.joined, float64(last.joined-m.atDraw.joined)
+	early := m.atDraw.joined
+	late := float64(last.joined - m.atDraw.joined)
 	split := func(read func(meters) float64) (perVisitor, perOrder float64) {
 		perVisitor = per(read(m.atDraw)-read(m.start), early)
 		return perVisitor, per(read(last)-read(m.atOpening)-late*perVisitor, orders)
@@ -81,14 +85,19 @@ func (r *MinuteReport) setCosts(m *measurements) {
 	r.CPUPerBuyerMs, r.CPUPerOrderMs = split(func(m meters) float64 { return ms(m.serverCPU()) })
 	_, r.NodeCPUPerOrderMs = split(func(m meters) float64 { return ms(m.nodes) })
 	r.RequestsPerBuyer, r.RequestsPerOrder = split(func(m meters) float64 { return float64(m.requests) })
-	r.SeatRequestsPerOrder, r.RefusedHoldsPerOrder = per(last.seatRequests, orders), per(last.refusedHolds, orders)
-	product, generator := ms(m.end.serverCPU()-m.start.serverCPU()), ms(m.end.generator-m.start.generator)
-	r.CPUSeconds, r.GeneratorShare = per(product, 1000), per(generator, product+generator)
+	r.SeatRequestsPerOrder = per(last.seatRequests, orders)
+	r.RefusedHoldsPerOrder = per(last.refusedHolds, orders)
+	product := ms(m.end.serverCPU() - m.start.serverCPU())
+	generator := ms(m.end.generator - m.start.generator)
+	r.CPUSeconds = per(product, 1000)
+	r.GeneratorShare = per(generator, product+generator)
 	r.BytesPerVisitor = per(m.memoryAtDraw.frontends-m.memoryAtStart.frontends, early)
 	r.ClusterBytesPerVisitor = per(m.memoryAtDraw.state-m.memoryAtStart.state, early)
-	r.CDNRequests, r.ProviderLimited = m.end.cdn, m.end.provider.Limited
+	r.CDNRequests = m.end.cdn
+	r.ProviderLimited = m.end.provider.Limited
 	r.ProviderPerOrder = per(m.end.provider.Requests-m.atOpening.provider.Requests, r.Orders)
-	r.EntriesPerOrder, r.CommandsPerOrder = per(m.entries, r.Orders), map[string]float64{}
+	r.EntriesPerOrder = per(m.entries, r.Orders)
+	r.CommandsPerOrder = map[string]float64{}
 	for kind, n := range m.commands {
 		r.CommandsPerOrder[kind] = per(n, r.Orders)
 	}
@@ -151,10 +160,12 @@ func (r *MinuteReport) figures() []figure {
 // compare stores in r how its measurements relate to those of another build, as ratios. If ratioMax is positive, it
 // also adds checks that fail if a CPU time ratio exceeds ratioMax or could not be measured.
 func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
-	r.Against, r.Ratios = other, map[string]float64{}
+	r.Against = other
+	r.Ratios = map[string]float64{}
 	for i, f := range r.figures() {
 		ratio := per(f.value, other.figures()[i].value)
-		if r.Ratios[f.name] = ratio; f.hasRatioLimit && ratioMax > 0 {
+		r.Ratios[f.name] = ratio
+		if f.hasRatioLimit && ratioMax > 0 {
 			r.check(
 				f.name+" has not grown",
 				ratio > 0 && ratio <= ratioMax,

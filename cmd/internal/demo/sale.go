@@ -65,7 +65,10 @@ func (d *demonstration) sendBuyers(ctx context.Context, open, faults func(contex
 		}
 	}
 	var watching sync.WaitGroup
-	defer func() { stop(nil); watching.Wait() }()
+	defer func() {
+		stop(nil)
+		watching.Wait()
+	}()
 	watching.Go(func() {
 		if err := d.shop.WatchFrontends(ctx, localcluster.StartTimeout); err != nil {
 			d.keepDir = true
@@ -200,9 +203,15 @@ func (d *demonstration) audit(ctx context.Context) error {
 	}
 	o := &d.report
 	o.auditReport = auditSale(found)
-	o.Event, o.Nodes, o.Seed, o.Buyers = d.event.ID.String(), d.nodes, d.seed, d.buyers
+	o.Event = d.event.ID.String()
+	o.Nodes = d.nodes
+	o.Seed = d.seed
+	o.Buyers = d.buyers
 	o.BuyersAnswered, o.BuyersUnanswered = record.Answered()
-	o.VisitOutcomes, o.Refused, o.Retried, o.JoinsRefused = record.Outcomes(), record.Refused, record.Retried, record.JoinsRefused()
+	o.VisitOutcomes = record.Outcomes()
+	o.Refused = record.Refused
+	o.Retried = record.Retried
+	o.JoinsRefused = record.JoinsRefused()
 	o.Claims = int64(record.Writes())
 	o.ClaimsPerS = float64(o.Claims) / (float64(o.SaleMs) / 1000)
 	o.HoldP50Ms, o.HoldP99Ms = d.outsideFaults(record.Holds).Percentiles()

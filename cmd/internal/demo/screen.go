@@ -61,11 +61,15 @@ func newScreen(a *console.Console, quit func()) *screen {
 	if err != nil {
 		return s // the full-screen view needs raw mode, so fall back to plain lines
 	}
-	out, errs := a.Out, a.Err
-	a.Out, a.Err = crlfWriter{out}, crlfWriter{errs}
-	s.terminal, s.out = true, a.Err
+	out := a.Out
+	errs := a.Err
+	a.Out = crlfWriter{out}
+	a.Err = crlfWriter{errs}
+	s.terminal = true
+	s.out = a.Err
 	s.restore = func() {
-		a.Out, a.Err = out, errs
+		a.Out = out
+		a.Err = errs
 		_ = term.Restore(int(os.Stdin.Fd()), before) // nothing can be done about a terminal that cannot be reset
 	}
 	// Watch the keyboard for q or Ctrl-C. This goroutine is never stopped, because a read from a terminal cannot be
@@ -101,7 +105,8 @@ func (s *screen) log(format string, args ...any) {
 	line := fmt.Sprintf("%6.1fs  %s", time.Since(s.began).Seconds(), fmt.Sprintf(format, args...))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.messages = append(s.messages, line); len(s.messages) > messagesMax {
+	s.messages = append(s.messages, line)
+	if len(s.messages) > messagesMax {
 		s.messages = s.messages[1:]
 	}
 	if !s.hasFrame || s.closed {
@@ -117,7 +122,8 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 		every = frameInterval
 	}
 	s.wg.Go(func() {
-		before, latest := int64(0), holdfast.Revision(0)
+		before := int64(0)
+		latest := holdfast.Revision(0)
 		for timing.Sleep(ctx, every) {
 			acked := d.crowd.Live.Answers.Load()
 			rate := float64(acked-before) / every.Seconds()
@@ -133,7 +139,8 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 			} else if d.doors.Load() != nil {
 				s.log("%s", d.doorLine())
 			} else {
-				live, limit := &d.crowd.Live, holdfast.LimitedByNone
+				live := &d.crowd.Live
+				limit := holdfast.LimitedByNone
 				if e.Queue != nil {
 					limit = e.Queue.LimitedBy
 				}
@@ -225,7 +232,12 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 		fmt.Fprintln(&b, line)
 	}
 	fmt.Fprintf(&b, "\nwatch it in a browser: %s\npress q to quit\n", d.dashboardLink)
-	const clear, home, clearLine, clearBelow = "\x1b[2J", "\x1b[H", "\x1b[K\n", "\x1b[J"
+	const (
+		clear      = "\x1b[2J"
+		home       = "\x1b[H"
+		clearLine  = "\x1b[K\n"
+		clearBelow = "\x1b[J"
+	)
 	frame := home + strings.ReplaceAll(b.String(), "\n", clearLine) + clearBelow
 	if !s.hasFrame {
 		frame = clear + frame

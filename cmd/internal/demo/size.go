@@ -65,7 +65,8 @@ func (f *demoFlags) chooseSize(ctx context.Context) error {
 // seats in the event file. One buyer per seat is enough to sell out: about half of the buyers place an order, and an
 // order has 2.5 seats on average.
 func defaultSize(f demoFlags, fileSeats int, requestsPerSecond float64) (seats, buyers int) {
-	seats, buyers = f.seats, f.buyers
+	seats = f.seats
+	buyers = f.buyers
 	if seats == 0 {
 		seats = fileSeats
 		if f.eventFile == "" { // only the built-in event is resized
@@ -97,7 +98,8 @@ func measureMachine(ctx context.Context) (float64, error) {
 	defer server.Close()
 	transport := &http.Transport{MaxIdleConnsPerHost: 4 * runtime.NumCPU()}
 	defer transport.CloseIdleConnections()
-	began, answered := time.Now(), atomic.Int64{}
+	began := time.Now()
+	answered := atomic.Int64{}
 	ctx, cancel := context.WithTimeout(ctx, measureTime)
 	defer cancel()
 	for range 4 * runtime.NumCPU() {

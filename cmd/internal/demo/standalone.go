@@ -119,7 +119,8 @@ func (d *demonstration) describeProcess(m *localcluster.Process) processOutput {
 	p := processOutput{Name: m.Name, Role: "member", Address: m.ClientAddress, PID: m.PID()}
 	for i, f := range d.shop.Frontends {
 		if f == m {
-			p.Role, p.Address = "frontend", strings.TrimPrefix(d.shop.Addresses[i], "http://")
+			p.Role = "frontend"
+			p.Address = strings.TrimPrefix(d.shop.Addresses[i], "http://")
 		}
 	}
 	return p

@@ -89,12 +89,13 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 		}
 	}
 	for _, role := range servedir.Roles(answer.Membership.NodeOnly) {
-		if err := authority.Install(
+		err := authority.Install(
 			dir.Identity(role),
 			answer.Trust,
 			keys[role],
 			answer.Certificates[role],
-		); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 	}

@@ -75,10 +75,14 @@ func newToken(t *testing.T, dir servedir.Dir, life time.Duration, nodeOnly bool)
 }
 
 func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
-	first, other, ctx := firstMachine(t), firstMachine(t), t.Context()
+	first := firstMachine(t)
+	other := firstMachine(t)
+	ctx := t.Context()
 	token := newToken(t, first, time.Hour, false)
-	diverted, guessed := token, token
-	diverted.Address, guessed.secret = newToken(t, other, time.Hour, false).Address, "x"
+	diverted := token
+	guessed := token
+	diverted.Address = newToken(t, other, time.Hour, false).Address
+	guessed.secret = "x"
 	refused(t, Join(ctx, newDir(t), diverted, ""), holdfast.Denied, "was not sent")
 	refused(t, Join(ctx, newDir(t), guessed, ""), holdfast.Denied, "expired")
 	refused(t, Join(ctx, newDir(t), newToken(t, first, -time.Second, false), ""), holdfast.Denied, "expired")
@@ -87,7 +91,8 @@ func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
 	refused(t, Join(ctx, other, token, ""), holdfast.Invalid, "empty folder")
 
 	var racing sync.WaitGroup
-	dirs, joined := []servedir.Dir{newDir(t), newDir(t), newDir(t)}, 0
+	dirs := []servedir.Dir{newDir(t), newDir(t), newDir(t)}
+	joined := 0
 	for _, dir := range dirs {
 		racing.Go(func() { _ = Join(ctx, dir, token, "") })
 	}
@@ -110,14 +115,17 @@ func TestATokenWorksOnceAndOnlyWithItsMachine(t *testing.T) {
 	for _, path := range []string{"/renew", "/v1/payment_intents"} {
 		res, err := web.Client().Post("https://"+token.Address+path, "", strings.NewReader("{}"))
 		must(t, err)
-		if res.Body.Close(); res.StatusCode != http.StatusForbidden {
+		res.Body.Close()
+		if res.StatusCode != http.StatusForbidden {
 			t.Errorf("%s without a certificate: %s", path, res.Status)
 		}
 	}
 }
 
 func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
-	first, dir, ctx := firstMachine(t), newDir(t), t.Context()
+	first := firstMachine(t)
+	dir := newDir(t)
+	ctx := t.Context()
 	token := newToken(t, first, time.Hour, true)
 	must(t, Join(ctx, dir, token, ""))
 	if _, err := os.Stat(dir.Identity(identity.Settlement)); err == nil {

@@ -164,7 +164,9 @@ func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (
 	if err := errors.Join(os.Remove(file), atomicfile.SyncFolder(s.Dir.Path(servedir.Tokens))); err != nil {
 		return out, err
 	}
-	m.Peers, m.NodeOnly, out.Certificates = peers, g.NodeOnly, map[identity.Role][]byte{}
+	m.Peers = peers
+	m.NodeOnly = g.NodeOnly
+	out.Certificates = map[identity.Role][]byte{}
 	for role, key := range keys {
 		cert, err := ca.Sign(role, m.Name, key, servedir.CertificateLife)
 		if err != nil {

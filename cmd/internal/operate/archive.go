@@ -56,7 +56,8 @@ func (a *app) verifyArchives(path string) error {
 			archives = found
 		}
 	}
-	out, failed := verifyOutput{OK: true, Archives: []archiveOutput{}}, 0
+	out := verifyOutput{OK: true, Archives: []archiveOutput{}}
+	failed := 0
 	for _, dir := range archives {
 		report, err := archive.Verify(dir, func(r archive.Report) {
 			if a.Format != console.FormatJSON {
@@ -69,7 +70,8 @@ func (a *app) verifyArchives(path string) error {
 		}
 		one := newArchiveOutput(dir, report)
 		if invalid != nil {
-			one.Error, out.OK = invalid.Error(), false
+			one.Error = invalid.Error()
+			out.OK = false
 			failed++
 		}
 		out.Archives = append(out.Archives, one)

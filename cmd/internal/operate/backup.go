@@ -134,7 +134,8 @@ seconds, so that a restore loses only those seconds. It names each old backup be
 				return nil
 			}
 			opts.OnMemberSkipped = func(member string, err error) { a.Progress("warning: not copied from %s: %v", member, err) }
-			opts.OnUnreadable, opts.OnDelete = a.warn, func(what string) { a.Progress("deleting %s", what) }
+			opts.OnUnreadable = a.warn
+			opts.OnDelete = func(what string) { a.Progress("deleting %s", what) }
 			m, err := backup.Create(cmd.Context(), cluster, to, opts)
 			if err != nil {
 				return err

@@ -66,7 +66,8 @@ func votes(m clusterstatus.Member) bool   { return m.Voter }
 // leaders because only they report which members are voters.
 func (a *app) surveyLeaders(cmd *cobra.Command, c *client.Client) (status clusterstatus.Status, err error) {
 	for deadline := time.Now().Add(a.Timeout); ; time.Sleep(200 * time.Millisecond) {
-		status, err = a.status(cmd, c), nil
+		status = a.status(cmd, c)
+		err = nil
 		if len(status.Shards) == 0 {
 			err = &holdfast.Error{Kind: holdfast.Unavailable, Op: "cluster members",
 				Message: "no member answers; nothing was changed: try again"}

@@ -26,7 +26,8 @@ no buyers' names; it has host names and the ids of events, holds and payments.`,
 			if cfg.Client, err = a.Connect(); err != nil {
 				return err
 			}
-			cfg.Endpoints, cfg.Identity = a.Endpoints, a.Identity
+			cfg.Endpoints = a.Endpoints
+			cfg.Identity = a.Identity
 			file, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return console.Usage(cmd, "%v", err)

@@ -60,9 +60,12 @@ var unsafeName = regexp.MustCompile(`[^\w.-]`)
 // listed in bundleReport.Missing; writeBundle fails if none responds.
 func writeBundle(ctx context.Context, w io.Writer, cfg bundleConfig) (r bundleReport, err error) {
 	members := clusterstatus.Survey(ctx, cfg.Client, cfg.Endpoints)
-	status, targets := clusterstatus.New(members), map[string]string{}
+	status := clusterstatus.New(members)
+	targets := map[string]string{}
 	for i, m := range members {
-		if name, address := "node-"+status.Members[i].Name, m.Status.GetAdminAddress(); address != "" {
+		name := "node-" + status.Members[i].Name
+		address := m.Status.GetAdminAddress()
+		if address != "" {
 			targets[name] = address
 		} else {
 			r.Missing = append(r.Missing, name+": it does not answer, or has no --listen-admin")
@@ -107,7 +110,8 @@ func (cfg bundleConfig) fetchAll(ctx context.Context, targets map[string]string,
 	if cfg.CPUSeconds > 0 {
 		paths["cpu.pprof"] = fmt.Sprint("/debug/pprof/profile?seconds=", cfg.CPUSeconds)
 	}
-	transport, scheme := &http.Transport{ForceAttemptHTTP2: true}, "http://"
+	transport := &http.Transport{ForceAttemptHTTP2: true}
+	scheme := "http://"
 	defer transport.CloseIdleConnections()
 	if cfg.Identity != nil {
 		scheme = "https://"
@@ -126,7 +130,8 @@ func (cfg bundleConfig) fetchAll(ctx context.Context, targets map[string]string,
 				data, err := fetch(ctx, transport, scheme+address+path)
 				mu.Lock()
 				defer mu.Unlock()
-				if name := unsafeName.ReplaceAllString(process, "-") + "/" + file; err != nil {
+				name := unsafeName.ReplaceAllString(process, "-") + "/" + file
+				if err != nil {
 					r.Missing = append(r.Missing, name+": "+err.Error())
 				} else {
 					files[name] = data

@@ -39,7 +39,8 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 			}
 			for _, q := range holdfast.AllQuotas() {
 				if cmd.Flags().Changed(q.Name) {
-					if *q.Of(&o.Quotas) = *q.Of(&given.Quotas); *q.Of(&o.Quotas) < 1 {
+					*q.Of(&o.Quotas) = *q.Of(&given.Quotas)
+					if *q.Of(&o.Quotas) < 1 {
 						return console.Usage(cmd, "--%s must be at least 1", q.Name)
 					}
 				}

@@ -94,7 +94,8 @@ func (f eraseFlags) find(
 			selectors++
 		}
 	}
-	switch ctx := cmd.Context(); {
+	ctx := cmd.Context()
+	switch {
 	case selectors != 1:
 		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
 	case f.mail:
@@ -222,7 +223,8 @@ func (o *erasedOutput) addBatch(erasure person.Erasure) {
 			o.Members = append(o.Members, erasedMember{Member: m.Name, Address: m.Address, Confirmed: true})
 		}
 		if m.Err != nil {
-			o.Members[i].Confirmed, o.Members[i].Error = false, m.Err.Error()
+			o.Members[i].Confirmed = false
+			o.Members[i].Error = m.Err.Error()
 		}
 	}
 }
@@ -265,7 +267,8 @@ a node that still differs after that is not reachable for the others. Exit code 
 					Digest:  fmt.Sprintf("%x", m.Digest[:8]),
 				}
 				if m.Err != nil {
-					one.Error, one.Digest = m.Err.Error(), ""
+					one.Error = m.Err.Error()
+					one.Digest = ""
 				}
 				out.Members = append(out.Members, one)
 				out.Agree = out.Agree && m.Err == nil && m.Digest == all[0].Digest

@@ -170,7 +170,8 @@ func drawPhases(w io.Writer, phases []organizer.Phase, zone string) {
 	console.Row(w)
 	console.Row(w, "PHASE", "OPENS", "CLOSES", "FOR", "")
 	for _, p := range phases {
-		closes, open := "", ""
+		closes := ""
+		open := ""
 		if p.ClosesAt != nil {
 			closes = local(*p.ClosesAt)
 		}

@@ -154,7 +154,10 @@ func (f *ProviderFlags) Open(cmd *cobra.Command, webhooks bool, log *slog.Logger
 		return nil, console.Usage(cmd, "%v", err)
 	}
 	cfg.APIKey = keys.Get().key
-	cfg.CurrentKeys = func() (payment.Secret, []payment.Secret) { now := keys.Get(); return now.key, now.webhooks }
+	cfg.CurrentKeys = func() (payment.Secret, []payment.Secret) {
+		now := keys.Get()
+		return now.key, now.webhooks
+	}
 	p, err := stripe.New(cfg)
 	if err != nil {
 		return nil, console.Usage(cmd, "--payments %s: %v", f.Name, err)
@@ -188,7 +191,9 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 				Latency:  sandbox.Latency{Mean: latency, Max: 20 * latency},
 				Webhooks: sandbox.Webhooks{Spread: spread, DuplicatesPerMille: duplicates, LostPerMille: lost},
 			}
-			cfg.ReadsPerSecond, cfg.WritesPerSecond, cfg.TotalPerSecond = rateLimit, rateLimit, rateLimit
+			cfg.ReadsPerSecond = rateLimit
+			cfg.WritesPerSecond = rateLimit
+			cfg.TotalPerSecond = rateLimit
 			var err error
 			if cfg.SecretKey, err = payment.ReadSecret(keyFile, StripeKeyEnv); err != nil {
 				return console.Usage(cmd, "the secret key: %v", err)

@@ -55,7 +55,8 @@ func TestProviderKeyIsReplacedWithoutARestart(t *testing.T) {
 		}
 	}
 	time.Sleep(1100 * time.Millisecond) // wait for the file to be reloaded
-	if _, _ = p.Fetch(t.Context(), "pi_1"); sent.Load() != "Bearer sk_test_newer" {
+	_, _ = p.Fetch(t.Context(), "pi_1")
+	if sent.Load() != "Bearer sk_test_newer" {
 		t.Errorf("a key for real money was sent: %v", sent.Load())
 	}
 }

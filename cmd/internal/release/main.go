@@ -64,9 +64,11 @@ func release(version, out string, targets []string) error {
 			return err
 		}
 		folder := "holdfast_" + version[1:] + "_" + strings.ReplaceAll(target, "/", "_")
-		name, write := folder+".tar.gz", writeTarGz
+		name := folder + ".tar.gz"
+		write := writeTarGz
 		if strings.HasPrefix(target, "windows/") {
-			name, write = folder+".zip", writeZip
+			name = folder + ".zip"
+			write = writeZip
 		}
 		var archive bytes.Buffer
 		files := append([]file{binary, {"THIRD_PARTY_NOTICES.txt", 0o644, notices}}, common...)

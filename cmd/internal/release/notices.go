@@ -40,7 +40,8 @@ func notices(packages string) ([]byte, error) {
 		if len(fields) != 3 {
 			continue
 		}
-		module, root := fields[0], fields[1]
+		module := fields[0]
+		root := fields[1]
 		if paths[module] == nil {
 			paths[module] = map[string]string{}
 		}
@@ -50,7 +51,8 @@ func notices(packages string) ([]byte, error) {
 				return nil, err
 			}
 			for _, e := range entries {
-				if path := filepath.Join(dir, e.Name()); !e.IsDir() && noticeName.MatchString(e.Name()) {
+				path := filepath.Join(dir, e.Name())
+				if !e.IsDir() && noticeName.MatchString(e.Name()) {
 					paths[module][filepath.ToSlash(path[len(root)+1:])] = path
 				}
 			}

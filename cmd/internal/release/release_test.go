@@ -21,7 +21,8 @@ func TestNoticesCoverModulesAndTheCodeTheyBringAlong(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a, b := filepath.Join(dir, "a"), filepath.Join(dir, "b")
+	a := filepath.Join(dir, "a")
+	b := filepath.Join(dir, "b")
 	got, err := notices("a v1|" + a + "|" + filepath.Join(a, "used") + "\na v1|" + a + "|" + a + "\n")
 	want := "holdfast contains the following software of others.\n\n======== a v1: LICENSE\n\nterms of a\n" +
 		"\n======== a v1: NOTICE.txt\n\nnotice of a\n\n======== a v1: used/COPYING\n\nterms of used\n"

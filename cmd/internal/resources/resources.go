@@ -65,9 +65,12 @@ const connsMin = 64
 // holdfast.Invalid if an explicit limit (n.Conns) is too high, or if fewer than 64 connections fit.
 func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 	want := cmp.Or(n.Conns, n.ConnsDefault)
-	conns, field, advice := want, "", ""
+	conns = want
+	field := ""
+	advice := ""
 	if fit := l.Files - n.Files; l.Files > 0 && fit < conns {
-		conns, field = fit, "open files"
+		conns = fit
+		field = "open files"
 		advice = fmt.Sprintf(
 			"%d connections need %d open files, but the limit is %d: raise it (ulimit -n, LimitNOFILE)",
 			want,
@@ -76,7 +79,8 @@ func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 		)
 	}
 	if fit := (l.MemoryBytes - n.MemoryBytes) / n.ConnBytes; l.MemoryBytes > 0 && fit < int64(conns) {
-		conns, field = int(fit), "memory"
+		conns = int(fit)
+		field = "memory"
 		advice = fmt.Sprintf("this configuration with %d connections needs %d MiB, but the limit is %d MiB: raise it",
 			want, (n.MemoryBytes+int64(want)*n.ConnBytes)>>20, l.MemoryBytes>>20)
 	}

@@ -95,12 +95,13 @@ func (b *backupFlags) start(
 	}
 	cfg := backup.Config{Client: operator, Every: b.every, Log: log,
 		Options: backup.Options{KeepCount: b.keep, PersonalRetention: retention}}
-	if cfg.Options.Recipient, err = recipientOf(
+	cfg.Options.Recipient, err = recipientOf(
 		cmd,
 		"backup-recipient",
 		b.recipient,
 		dir.Path(servedir.BackupKey),
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	if cfg.Options.PersonalRecipient, err = recipientOf(cmd, "backup-personal-recipient", b.personalRecipient,

@@ -38,7 +38,8 @@ func describeServeDefaults(flags *pflag.FlagSet) {
 		settingsFlag:       "settings file; default: " + servedir.Settings + " in the data folder",
 	} {
 		f := flags.Lookup(name)
-		f.Usage, f.DefValue = usage, ""
+		f.Usage = usage
+		f.DefValue = ""
 		_ = f.Value.Set("") // all are strings
 	}
 	level := flags.Lookup("log-level") // so that the link is not lost among the messages of a normal start
@@ -72,7 +73,10 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 		s.Default("authority", f.membership.Authority, byJoining)
 		s.Default("backup-to", settings.None, byJoining)
 	}
-	const byServe, byLastStart = "default of serve", "as at the last start"
+	const (
+		byServe     = "default of serve"
+		byLastStart = "as at the last start"
+	)
 	if f.advertise != "" {
 		s.Default("listen-raft", net.JoinHostPort(f.advertise, "7300"), "from advertise")
 		s.Default("listen-client", net.JoinHostPort(f.advertise, "7400"), "from advertise")
@@ -101,7 +105,8 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	s.Default("master-keys-file", f.dir.Path(servedir.MasterKeys), byServe)
 	s.Default("backup-to", f.dir.Path(servedir.Backups), byServe)
 	f.builtInSandbox = front.provider.Name == payments.ProviderSandbox && front.provider.SandboxURL == ""
-	front.plainHTTP, front.PublicURL = f.inTestMode(), strings.TrimSuffix(front.PublicURL, "/")
+	front.plainHTTP = f.inTestMode()
+	front.PublicURL = strings.TrimSuffix(front.PublicURL, "/")
 	return s, front.readSectionFiles()
 }
 
@@ -161,7 +166,8 @@ func (f *serveFlags) chooseAddresses(s *settings.Settings) error {
 		return nil
 	}
 	if front.listen == "" {
-		if front.listen = "127.0.0.1:8080"; front.openListener() != nil {
+		front.listen = "127.0.0.1:8080"
+		if front.openListener() != nil {
 			front.listen = "127.0.0.1:0"
 		}
 	}

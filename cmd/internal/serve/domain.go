@@ -140,7 +140,10 @@ func (d *domainFlags) redirectToHTTPS(
 	handler := manager.HTTPHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, site+"/"+strings.TrimPrefix(r.URL.RequestURI(), "/"), http.StatusPermanentRedirect)
 	}))
-	const timeout, connsMax = 5 * time.Second, 128
+	const (
+		timeout  = 5 * time.Second
+		connsMax = 128
+	)
 	server := &http.Server{ReadTimeout: timeout, WriteTimeout: timeout, MaxHeaderBytes: 16 << 10,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if host, _, err := net.SplitHostPort(r.Host); err == nil {

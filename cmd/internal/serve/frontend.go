@@ -78,7 +78,9 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 				return err
 			}
 			defer f.monitoring.close()
-			f.Logger, f.Tracer, a.Tracer = f.monitoring.log, f.monitoring.tracer, f.monitoring.tracer
+			f.Logger = f.monitoring.log
+			f.Tracer = f.monitoring.tracer
+			a.Tracer = f.monitoring.tracer
 			return a.runFrontend(cmd, f)
 		},
 	}
@@ -197,7 +199,9 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err != nil {
 		return err
 	}
-	f.Client, f.endpoints, f.CPUBusy = c, a.Endpoints, new(resources.CPUMeter).Busy
+	f.Client = c
+	f.endpoints = a.Endpoints
+	f.CPUBusy = new(resources.CPUMeter).Busy
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err
 	}

@@ -132,7 +132,12 @@ func (f *frontendFlags) startWorker(
 	watcher := eventcheck.Watcher{Client: c, Endpoints: f.endpoints, Sender: sender, Logger: f.Logger,
 		Brands: brand.NewCache(c, f.Theme), PublicURL: f.PublicURL}
 	running.Go(func() { watcher.Run(ctx) })
-	return func() { cancel(); running.Wait(); worker.Close(); closeHandlers() }, nil
+	return func() {
+		cancel()
+		running.Wait()
+		worker.Close()
+		closeHandlers()
+	}, nil
 }
 
 // useSettlementFrontends makes this frontend forward payment requests to other frontends, so that it does not need the
@@ -150,7 +155,8 @@ func (f *frontendFlags) useSettlementFrontends(cmd *cobra.Command) error {
 	if err != nil {
 		return console.Usage(cmd, "--settlement: %v", err)
 	}
-	if f.Settlement = settlementClient; f.provider.Name != paymentsNone {
+	f.Settlement = settlementClient
+	if f.provider.Name != paymentsNone {
 		f.Payments = settlementClient
 	}
 	return nil

@@ -29,7 +29,8 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 		if err != nil {
 			return console.Usage(cmd, "--tls-cert: %v", err)
 		}
-		scheme, f.monitoring.publicCertificate = "https", pair.Get
+		scheme = "https"
+		f.monitoring.publicCertificate = pair.Get
 		f.TLS = &tls.Config{
 			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return pair.Get(), nil },
 			MinVersion:     tls.VersionTLS12,

@@ -69,7 +69,8 @@ func TestPublicAddressWithoutTLSIsReported(t *testing.T) {
 		if c.public != "" {
 			f.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}
 		}
-		f.PublicURL, f.Logger = c.public, slog.New(slog.NewTextHandler(&output, nil))
+		f.PublicURL = c.public
+		f.Logger = slog.New(slog.NewTextHandler(&output, nil))
 		err := f.setUpTLS(&cobra.Command{})
 		if (err != nil) != c.refused || strings.Contains(output.String(), "without TLS") != c.warns {
 			t.Errorf("listening on %s with the address %q: %v; %s", c.listen, c.public, err, output.String())

@@ -100,10 +100,16 @@ func (a *app) readJoinToken(cmd *cobra.Command, file string) (join.Token, error)
 	read := func() (string, error) { return bufio.NewReader(io.LimitReader(from, 1<<10)).ReadString('\n') }
 	if fd := int(from.Fd()); term.IsTerminal(fd) {
 		if echoing, err := term.GetState(fd); err == nil {
-			defer func() { _ = term.Restore(fd, echoing); fmt.Fprintln(a.Err) }() // also after Ctrl-C
+			defer func() {
+				_ = term.Restore(fd, echoing)
+				fmt.Fprintln(a.Err)
+			}() // also after Ctrl-C
 		}
 		fmt.Fprint(a.Err, "Join token: ")
-		read = func() (string, error) { line, err := term.ReadPassword(fd); return string(line), err }
+		read = func() (string, error) {
+			line, err := term.ReadPassword(fd)
+			return string(line), err
+		}
 	}
 	line := make(chan string, 1)
 	go func() { // a read cannot be interrupted
@@ -140,9 +146,10 @@ func (f *serveFlags) sharedFiles(s *settings.Settings) (func(nodeOnly bool) (map
 	fromEnvironment := map[string][]byte{}
 	for flag, variable := range map[string]string{"secret-file": clustersecret.Env,
 		"payments-key-file": payments.StripeKeyEnv, "payments-webhook-file": payments.StripeWebhookEnv} {
-		if value := os.Getenv(
+		value := os.Getenv(
 			variable,
-		); value != "" && !s.Flags.Changed(flag) &&
+		)
+		if value != "" && !s.Flags.Changed(flag) &&
 			(flag == "secret-file" || !f.builtInSandbox) {
 			name := path.Join(servedir.Secrets, variable)
 			fromEnvironment[name] = []byte(value)
@@ -195,14 +202,16 @@ func (f *serveFlags) admitMachines(
 	if err != nil {
 		return fmt.Errorf("cannot listen for machines that join; choose another port with --listen-join: %w", err)
 	}
-	server.Dir, server.Log = f.dir, f.frontend.monitoring.log
+	server.Dir = f.dir
+	server.Log = f.frontend.monitoring.log
 	if server.Self, err = identity.Load(f.dir.Identity(identity.Member), nil); err != nil {
 		return errors.Join(err, listener.Close())
 	}
 	server.Members = func(ctx context.Context) (names, addresses []string, err error) {
 		routes, err := admin.Of(c).Routes(ctx)
 		for _, m := range routes.GetMembers() {
-			if names = append(names, m.GetName()); m.GetReachable() {
+			names = append(names, m.GetName())
+			if m.GetReachable() {
 				addresses = append(addresses, m.GetRaftAddress())
 			}
 		}
@@ -232,10 +241,12 @@ func (f *serveFlags) renewCertificates(ctx context.Context, operator *identity.I
 			err = f.firstMachine(operator).Renew(ctx)
 		}
 		if err == nil {
-			pause, retry = renewEvery, time.Second
+			pause = renewEvery
+			retry = time.Second
 			continue
 		}
-		pause, retry = retry, min(2*retry, renewEvery)
+		pause = retry
+		retry = min(2*retry, renewEvery)
 		if pause == renewEvery && ctx.Err() == nil && time.Since(loggedAt) > time.Hour {
 			loggedAt = time.Now()
 			f.frontend.monitoring.log.Warn("this machine's TLS certificates cannot be renewed now, and it cannot sell "+
@@ -247,7 +258,9 @@ func (f *serveFlags) renewCertificates(ctx context.Context, operator *identity.I
 // keepMembership gives a machine that has joined its vote as soon as that is safe. Until ctx ends, it also saves the
 // addresses of the other members for the next start.
 func (f *serveFlags) keepMembership(ctx context.Context, c *client.Client) {
-	m, log, began := f.membership, f.frontend.monitoring.log, time.Now()
+	m := f.membership
+	log := f.frontend.monitoring.log
+	began := time.Now()
 	for pause, warned := time.Duration(0), false; timing.Sleep(ctx, pause); {
 		pause = time.Second
 		own, err := admin.Of(c).Status(ctx, f.node.listenClient)
@@ -256,7 +269,8 @@ func (f *serveFlags) keepMembership(ctx context.Context, c *client.Client) {
 		}
 		status := clusterstatus.New(clusterstatus.Survey(ctx, c, []string{f.node.listenClient}))
 		next := m
-		if next.Voted = m.Voted || status.Votes(own.GetId()); !next.Voted {
+		next.Voted = m.Voted || status.Votes(own.GetId())
+		if !next.Voted {
 			for _, id := range status.SafePromotions(own.GetId()) {
 				if err = admin.Of(c).ChangeMember(ctx, admin.Promote, id); err != nil {
 					break
@@ -312,7 +326,8 @@ func onlyNodes(files func(bool) (map[string][]byte, error)) func(bool) (map[stri
 // serveNodeOnly takes the place of the frontend until ctx ends.
 func (a *app) serveNodeOnly(ctx context.Context, f *serveFlags, port *sharedMonitoring) error {
 	err := port.add(adminserver.Config{Metrics: prometheus.NewRegistry(), Ready: func() error { return nil }})
-	if out := (nodeOutput{f.frontend.Name, f.dataDir}); err == nil && a.Format == console.FormatJSON {
+	out := (nodeOutput{f.frontend.Name, f.dataDir})
+	if err == nil && a.Format == console.FormatJSON {
 		err = console.PrintLine(a.Out, out)
 	} else if err == nil {
 		err = a.Print(out)

@@ -40,7 +40,8 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	all.MustRegister(append((&settlement.Worker{}).Collectors(), nodeCollector{}, server.Metrics())...)
 	(&monitoring{}).register(all, nil)
 
-	described, rows := make(chan *prometheus.Desc, 1000), map[string]bool{}
+	described := make(chan *prometheus.Desc, 1000)
+	rows := map[string]bool{}
 	all.Describe(described)
 	close(described)
 	parts := regexp.MustCompile(`fqName: "(\w+)", help: "(.*?)",.* constLabels: {(.*)}, variableLabels: {(.*)}}`)

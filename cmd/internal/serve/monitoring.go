@@ -69,7 +69,9 @@ func (m *monitoring) addFlags(c *cobra.Command) {
 // open creates the log and the tracer. If it succeeds, close must be called.
 func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, version, role, name string) (err error) {
 	m.version = version
-	m.role, m.recent, m.limits = role, &adminserver.RecentLog{}, resources.Read()
+	m.role = role
+	m.recent = &adminserver.RecentLog{}
+	m.limits = resources.Read()
 	if m.log, err = newLogger(cmd, io.MultiWriter(m.recent, stderr), m.logFormat, m.logLevel); err != nil {
 		return err
 	}
@@ -107,14 +109,17 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, version, role, n
 // tracesURL returns the address to which spans are sent, or "" for none. Without the flag, it follows the variables of
 // the OpenTelemetry specification ("OTLP Exporter Configuration").
 func (m *monitoring) tracesURL(cmd *cobra.Command) (string, error) {
-	source, address, path := "--otlp-endpoint", m.otlpEndpoint, "v1/traces"
+	source := "--otlp-endpoint"
+	address := m.otlpEndpoint
+	path := "v1/traces"
 	if address == "" {
 		if strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" {
 			return "", nil
 		}
 		source = "OTEL_EXPORTER_OTLP_ENDPOINT"
 		if complete := "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"; os.Getenv(complete) != "" {
-			source, path = complete, "/"
+			source = complete
+			path = "/"
 		}
 		if address = os.Getenv(source); address == "" {
 			return "", nil
@@ -185,7 +190,9 @@ func (m *monitoring) serve(cfg adminserver.Config) (err error) {
 		return nil
 	}
 	m.register(cfg.Metrics, cfg.Identity)
-	cfg.Address, cfg.Log, cfg.Recent = m.listenAdmin, m.log, m.recent
+	cfg.Address = m.listenAdmin
+	cfg.Log = m.log
+	cfg.Recent = m.recent
 	m.server, err = adminserver.Serve(cfg)
 	return err
 }

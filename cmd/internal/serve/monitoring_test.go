@@ -9,7 +9,10 @@ import (
 )
 
 func TestTracesFollowTheStandardVariables(t *testing.T) {
-	const base, complete = "OTEL_EXPORTER_OTLP_ENDPOINT=", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT="
+	const (
+		base     = "OTEL_EXPORTER_OTLP_ENDPOINT="
+		complete = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT="
+	)
 	for _, c := range []struct{ flag, env, want string }{
 		{"", "", ""},
 		{"", base + "http://a:4318", "http://a:4318/v1/traces"},

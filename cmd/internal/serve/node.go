@@ -53,7 +53,8 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 				return err
 			}
 			defer f.monitoring.close()
-			f.Logger, f.Version = f.monitoring.log, a.build.Version
+			f.Logger = f.monitoring.log
+			f.Version = a.build.Version
 			self, err := a.OpenIdentity(f.Logger)
 			if err != nil {
 				return err
@@ -116,7 +117,8 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen for clients: %w", err)
 	}
-	f.ClientAddress, f.AdminAddress = listener.Addr().String(), f.monitoring.listenAdmin
+	f.ClientAddress = listener.Addr().String()
+	f.AdminAddress = f.monitoring.listenAdmin
 	if f.bind != "" {
 		f.ClientAddress = f.listenClient
 	}

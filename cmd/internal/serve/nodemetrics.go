@@ -110,7 +110,8 @@ func (nodeCollector) Describe(to chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c nodeCollector) Collect(to chan<- prometheus.Metric) {
-	out, status := scrape(to), c.Node.Status()
+	out := scrape(to)
+	status := c.Node.Status()
 	out.add(diskFree, float64(status.DiskFreeBytes))
 	out.addBool(diskLow, status.DiskLow)
 	out.add(lastSync, status.LastAppend.Seconds())
@@ -160,9 +161,11 @@ func (out scrape) addBool(m metric, set bool, labels ...string) {
 // addHistogram exports the buckets of h whose upper bounds range from 2^first to 2^last. All values are divided by
 // divisor, for example by 1e6 to convert microseconds to seconds.
 func (out scrape) addHistogram(m metric, h *tally.Histogram, first, last int, divisor float64, shard string) {
-	buckets, total := map[float64]uint64{}, uint64(0)
+	buckets := map[float64]uint64{}
+	total := uint64(0)
 	for i, n := range h.Buckets[:last+1] {
-		if total += n; i >= first {
+		total += n
+		if i >= first {
 			buckets[float64(uint64(1)<<i)/divisor] = total
 		}
 	}
@@ -206,8 +209,10 @@ func (out scrape) addStateMachine(shard string, s node.ShardStatus, n *node.Node
 	var isSuspended bool
 	// Keep this callback short: the shard cannot apply commands while it runs.
 	if _, err := n.Read(ctx, s.Shard, true, func(m *fsm.Machine) {
-		stats, expiredHolds = m.Stats(), m.ExpiredHolds()
-		if _, isSuspended = m.RestoreEpoch(); s.Role != "leader" {
+		stats = m.Stats()
+		expiredHolds = m.ExpiredHolds()
+		_, isSuspended = m.RestoreEpoch()
+		if s.Role != "leader" {
 			return
 		}
 		for _, e := range slices.Backward(m.Events()) {

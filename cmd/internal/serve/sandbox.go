@@ -40,7 +40,8 @@ func (f *serveFlags) startSandbox(
 	if err != nil {
 		return err
 	}
-	front.publishableKey, front.provider.SandboxURL = publishable.Reveal(), "http://"+listener.Addr().String()
+	front.publishableKey = publishable.Reveal()
+	front.provider.SandboxURL = "http://" + listener.Addr().String()
 	s.Default("payments-key-file", f.dir.Path(servedir.SandboxKey), "")
 	s.Default("payments-webhook-file", f.dir.Path(servedir.SandboxWebhook), "")
 	if f.joined() && !f.dir.Has(servedir.Authority) {

@@ -116,7 +116,8 @@ Other commands find the shop by its folder: run them in the same place, or give 
 
 // serve starts the parts in the order node, backups, sandbox, frontend, and stops them in the opposite order.
 func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (err error) {
-	front, m := &f.frontend, &f.frontend.monitoring
+	front := &f.frontend
+	m := &f.frontend.monitoring
 	if err := m.open(cmd, a.Err, a.build.Version, "serve", front.Name); err != nil {
 		return err
 	}
@@ -161,7 +162,8 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		return err
 	}
 	defer func() { err = errors.Join(ignoreCancelled(err), stopNode()) }()
-	operator, settlement := a.as(f, identity.Operator), a.as(f, identity.Settlement)
+	operator := a.as(f, identity.Operator)
+	settlement := a.as(f, identity.Settlement)
 	defer operator.close()
 	defer settlement.close()
 	c, err := operator.Connect()
@@ -215,7 +217,10 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err := f.dir.Save(f.state(cmd)); err != nil {
 		return err
 	}
-	if front.Logger, front.Tracer, settlement.Tracer = log, m.tracer, m.tracer; f.keepsMail() {
+	front.Logger = log
+	front.Tracer = m.tracer
+	settlement.Tracer = m.tracer
+	if f.keepsMail() {
 		front.Mailbox = &mail.Mailbox{}
 	}
 	if len(users) == 0 && !f.joined() {
@@ -256,7 +261,10 @@ func (a *app) close() {
 // ends it, and returns its error.
 func (a *app) startNode(ctx context.Context, f *serveFlags, failed func()) (stop func() error, err error) {
 	n := &f.node
-	n.Name, n.Dir, n.Logger, n.Version = f.frontend.Name, f.dir.Path(servedir.Node), n.monitoring.log, a.build.Version
+	n.Name = f.frontend.Name
+	n.Dir = f.dir.Path(servedir.Node)
+	n.Logger = n.monitoring.log
+	n.Version = a.build.Version
 	if len(n.Peers) == 0 {
 		n.BootstrapExpect = 1
 	}
@@ -266,7 +274,8 @@ func (a *app) startNode(ctx context.Context, f *serveFlags, failed func()) (stop
 	} else if err != nil {
 		return nil, err
 	}
-	opened, ended := make(chan struct{}), make(chan error, 1)
+	opened := make(chan struct{})
+	ended := make(chan error, 1)
 	n.opened = func() { close(opened) }
 	// The node outlives ctx, because the frontend needs it to finish its requests.
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -275,7 +284,10 @@ func (a *app) startNode(ctx context.Context, f *serveFlags, failed func()) (stop
 		ended <- a.runNode(running, n, self)
 		failed()
 	}()
-	stop = func() error { cancel(); return <-ended }
+	stop = func() error {
+		cancel()
+		return <-ended
+	}
 	select {
 	case <-opened:
 		return stop, nil
@@ -309,7 +321,8 @@ type sharedMonitoring struct {
 
 // shareMonitoring makes the node log like the frontend, and open the port for both.
 func (f *serveFlags) shareMonitoring() *sharedMonitoring {
-	shared, process := &sharedMonitoring{}, &f.frontend.monitoring
+	shared := &sharedMonitoring{}
+	process := &f.frontend.monitoring
 	f.node.monitoring = *process
 	f.node.monitoring.join = func(cfg adminserver.Config) error {
 		shared.metrics = cfg.Metrics
@@ -359,7 +372,8 @@ func (a *app) announce(f *serveFlags, operator *identity.Identity, users []holdf
 		out.Backups = "not on this machine, which has joined as " + front.Name
 	}
 	file, isFile := a.Out.(*os.File)
-	if owner := operate.OnlyOwner(users); front.Setup != nil {
+	owner := operate.OnlyOwner(users)
+	if front.Setup != nil {
 		out.Setup = front.PublicURL + dashboard.SetupPath(front.Setup)
 	} else if owner != "" && out.keepsMail && isFile && term.IsTerminal(int(file.Fd())) {
 		// Unlike the setup link, this one signs in to a shop with data, so it stays out of logs.

@@ -119,7 +119,8 @@ func spareRoot() *cobra.Command {
 func (a *app) loadSettings(cmd *cobra.Command, to *sections, defaultFile func() string) (*settings.Settings, error) {
 	s := &settings.Settings{Flags: settingsOf(cmd), Sections: to, Choices: choices, Formats: formats}
 	if to == nil {
-		s.Sections, s.IgnoresSections = &sections{}, true
+		s.Sections = &sections{}
+		s.IgnoresSections = true
 	}
 	if err := cmp.Or(s.ReadEnvironment(), s.CheckFlags()); err != nil {
 		return nil, err
@@ -161,10 +162,12 @@ func (a *app) loadServer(cmd *cobra.Command, args []string) (s *server, err erro
 	}
 	s = &server{name: "serve"}
 	if len(args) > 0 && servers[args[0]] != nil {
-		s.name, args = args[0], args[1:]
+		s.name = args[0]
+		args = args[1:]
 	}
 	// The server's command gets a tree of its own, with the same global flags.
-	root, group := &cobra.Command{Use: cmd.Root().Use}, &cobra.Command{Use: s.name}
+	root := &cobra.Command{Use: cmd.Root().Use}
+	group := &cobra.Command{Use: s.name}
 	root.PersistentFlags().AddFlagSet(cmd.Root().PersistentFlags())
 	root.AddCommand(group)
 	switch s.name {
@@ -173,7 +176,8 @@ func (a *app) loadServer(cmd *cobra.Command, args []string) (s *server, err erro
 	case "frontend":
 		s.cmd = a.frontendRun(&s.frontend)
 	default:
-		s.cmd, group = a.serveCommand(&s.serveFlags), root
+		s.cmd = a.serveCommand(&s.serveFlags)
+		group = root
 	}
 	group.AddCommand(s.cmd)
 	s.cmd.SetContext(cmd.Context())

@@ -39,9 +39,10 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	defer s.frontend.Listener.Close()
 	must(t, s.chooseAddresses(s.settings))
 	must(t, s.frontend.setUpTLS(s.cmd))
-	if got := s.state(
+	got := s.state(
 		s.cmd,
-	); !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") ||
+	)
+	if !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") ||
 		got.RaftAddress != "192.0.2.7:7300" {
 		t.Errorf("%+v", got)
 	}

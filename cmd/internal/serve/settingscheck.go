@@ -53,7 +53,8 @@ command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 			defer cancel()
 			result, err := check(ctx)
 			if err != nil {
-				result, failed = err.Error(), failed+1
+				result = err.Error()
+				failed = failed + 1
 			}
 			out.Checks = append(out.Checks, settingsCheck{Check: name, OK: err == nil, Result: result})
 		}

@@ -245,9 +245,10 @@ func (d Dir) RenewCertificates(name string) error {
 		}
 		if have, err := identity.Load(d.Identity(role), nil); err == nil {
 			have.Close()
-			if cert, err := authority.Installed(
+			cert, err := authority.Installed(
 				d.Identity(role),
-			); err == nil && have.Name().Instance == name &&
+			)
+			if err == nil && have.Name().Instance == name &&
 				!trust.IsDue(cert) {
 				continue
 			}

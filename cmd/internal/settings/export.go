@@ -33,7 +33,8 @@ func (s *Settings) Export(
 		for i := 2; files[name] != "" && files[name] != n.Value; i++ {
 			name = path.Join(folder, fmt.Sprint(i, "-", filepath.Base(n.Value)))
 		}
-		files[name], n.Value = n.Value, name
+		files[name] = n.Value
+		n.Value = name
 	}
 	document := &yaml.Node{Kind: yaml.MappingNode}
 	add := func(key string, value *yaml.Node) {

@@ -117,7 +117,8 @@ func (s *Settings) record(f *pflag.Flag, source string) {
 	if s.sources == nil {
 		s.sources = map[string]string{}
 	}
-	f.Changed, s.sources[keyOf(f.Name)] = true, source
+	f.Changed = true
+	s.sources[keyOf(f.Name)] = source
 }
 
 func (s *Settings) describe(f *pflag.Flag) string {
@@ -202,7 +203,8 @@ func resolvePaths(file *yamlfile.File, folder string, e yamlfile.Entry, mustExis
 	case namesFile(e.Key), namesFolder(e.Key) && n.Value != None && !strings.Contains(n.Value, "://"):
 		if !filepath.IsAbs(n.Value) {
 			absolute, _ := filepath.Abs(filepath.Join(folder, n.Value))
-			n.Value, n.Tag = cmp.Or(absolute, n.Value), "!!str"
+			n.Value = cmp.Or(absolute, n.Value)
+			n.Tag = "!!str"
 		}
 		if _, err := os.Stat(n.Value); mustExist && namesFile(e.Key) && errors.Is(err, os.ErrNotExist) {
 			file.Report(n, e.Path, "there is no such file; the value is a path, not the file's content")

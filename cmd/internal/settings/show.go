@@ -24,7 +24,8 @@ func (s *Settings) Document() *yaml.Node {
 			return
 		}
 		value := valueOf(f)
-		if value.LineComment = s.sources[keyOf(f.Name)]; f.Changed && value.LineComment == "" {
+		value.LineComment = s.sources[keyOf(f.Name)]
+		if f.Changed && value.LineComment == "" {
 			value.LineComment = "--" + f.Name
 		}
 		add(keyOf(f.Name), value)

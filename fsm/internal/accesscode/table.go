@@ -63,7 +63,8 @@ func (t *Table) dropUnusedTerms() {
 	for slot, r := range t.codes.All() {
 		index, known := indexes[r.Terms]
 		if !known {
-			index, kept = uint32(len(kept)), append(kept, t.terms[r.Terms])
+			index = uint32(len(kept))
+			kept = append(kept, t.terms[r.Terms])
 			indexes[r.Terms] = index
 		}
 		t.codes.Edit(slot).Terms = index
@@ -140,7 +141,8 @@ func (t *Table) Put(event uint16, terms holdfast.CodeTerms, codes []holdfast.Acc
 			t.addToIndex(slot)
 		}
 		r := t.codes.Edit(slot)
-		r.Terms, r.Revoked = uint32(len(t.terms)-1), false
+		r.Terms = uint32(len(t.terms) - 1)
+		r.Revoked = false
 	}
 	t.dropUnusedTerms()
 	return true
@@ -179,8 +181,10 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (comm
 		c, known := changes[r.Terms]
 		if !known {
 			next, missing, name := renumbering.Terms(t.terms[r.Terms])
-			if c = (change{r.Terms, missing != "", missing, name}); !sameTerms(&next, &t.terms[r.Terms]) {
-				c.terms, added = uint32(len(t.terms)+len(added)), append(added, next)
+			c = (change{r.Terms, missing != "", missing, name})
+			if !sameTerms(&next, &t.terms[r.Terms]) {
+				c.terms = uint32(len(t.terms) + len(added))
+				added = append(added, next)
 			}
 			changes[r.Terms] = c
 		}
@@ -193,7 +197,8 @@ func (t *Table) Renumber(event uint16, renumbering *eventspec.Renumbering) (comm
 		for slot, r := range t.codes.All() {
 			if c := changes[r.Terms]; r.Event == event && c.terms != r.Terms {
 				changed := t.codes.Edit(slot)
-				changed.Terms, changed.Revoked = c.terms, changed.Revoked || c.revoke
+				changed.Terms = c.terms
+				changed.Revoked = changed.Revoked || c.revoke
 			}
 		}
 		t.dropUnusedTerms()
@@ -341,7 +346,8 @@ func (t *Table) Write(f *frame.Writer) {
 func (t *Table) Read(f *frame.Reader) {
 	for range f.Count("terms of codes", termsMax) {
 		terms := holdfast.CodeTerms{UsesMax: f.U32(), Phase: f.U8(), Allocation: holdfast.AllocationIndex(f.U8())}
-		seats, priceType := f.U8(), f.U8()
+		seats := f.U8()
+		priceType := f.U8()
 		if seats > holdfast.UnitsPerHoldMax || priceType >= eventspec.PriceTypesMax {
 			f.Fail("a code has %d seats and price type %d", seats, priceType)
 			return
@@ -356,9 +362,16 @@ func (t *Table) Read(f *frame.Reader) {
 		t.terms = append(t.terms, terms)
 	}
 	t.codes.Read(f, func(r *record, f *frame.Reader) {
-		r.Code, r.Uses, r.Terms, r.Event, r.Revoked = f.ID(), f.U32(), f.U32(), f.U16(), f.Bool()
+		r.Code = f.ID()
+		r.Uses = f.U32()
+		r.Terms = f.U32()
+		r.Event = f.U16()
+		r.Revoked = f.Bool()
 	})
-	t.uses.Read(f, func(u *use, f *frame.Reader) { u.Hold, u.Code = f.ID(), f.U32() })
+	t.uses.Read(f, func(u *use, f *frame.Reader) {
+		u.Hold = f.ID()
+		u.Code = f.U32()
+	})
 }
 
 // Validate checks the references in a table that was read from a snapshot. The units callback returns an event's number
@@ -385,7 +398,9 @@ func (t *Table) Validate(units func(event uint16) int) error {
 
 // Rebuild recomputes the indexes and counts, which Write does not store.
 func (t *Table) Rebuild() {
-	t.byCode, t.byHold, t.counts = container.NewIndex(t.codes.Len(), nil), container.NewIndex(t.uses.Len(), nil), nil
+	t.byCode = container.NewIndex(t.codes.Len(), nil)
+	t.byHold = container.NewIndex(t.uses.Len(), nil)
+	t.counts = nil
 	for slot := range t.codes.All() {
 		t.addToIndex(slot)
 	}

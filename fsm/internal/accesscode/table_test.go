@@ -14,17 +14,19 @@ func holdNo(n int) holdfast.HoldID     { return holdfast.HoldID{byte(n), 2} }
 
 func TestUsesAreCounted(t *testing.T) {
 	table := &Table{}
-	one, all := holdfast.CodeTerms{
+	one := holdfast.CodeTerms{
 		UsesMax: 1,
 		Seats:   []holdfast.SeatIndex{3},
-	}, []holdfast.AccessCode{
+	}
+	all := []holdfast.AccessCode{
 		codeNo(1),
 		codeNo(2),
 	}
 	if !table.Put(7, one, all) || table.Revoke(7, []holdfast.AccessCode{codeNo(1), codeNo(3)}) {
 		t.Fatal("codes were not created, or an unknown one was revoked")
 	}
-	first, second := table.Find(7, codeNo(1)), table.Find(7, codeNo(2))
+	first := table.Find(7, codeNo(1))
+	second := table.Find(7, codeNo(2))
 	if first == 0 || second == 0 || table.Find(8, codeNo(1)) != 0 || table.Len(7) != 2 || table.Len(8) != 0 {
 		t.Fatalf("codes in slots %d and %d, %d of event 7", first, second, table.Len(7))
 	}
@@ -56,16 +58,18 @@ func TestUsesAreCounted(t *testing.T) {
 	if _, err := w.Finish(); err != nil {
 		t.Fatal(err)
 	}
-	r, again := frame.NewReader(&b, func(uint8) string { return "codes" }), &Table{}
+	r := frame.NewReader(&b, func(uint8) string { return "codes" })
+	again := &Table{}
 	r.Begin(1)
 	again.Read(r)
 	if err := r.Finish(); err != nil {
 		t.Fatal(err)
 	}
 	again.Rebuild()
-	if wrong := again.Check(
+	wrong := again.Check(
 		func(id holdfast.HoldID) bool { return id == holdNo(1) },
-	); len(wrong) > 0 ||
+	)
+	if len(wrong) > 0 ||
 		again.Validate(func(uint16) int { return 4 }) != nil {
 		t.Errorf("restored: %v", wrong)
 	}

@@ -8,7 +8,8 @@ import (
 
 func TestChangesOfOneCodeDoNotFillTheTable(t *testing.T) {
 	var table Table
-	changed, other := holdfast.AccessCode{1}, holdfast.AccessCode{2}
+	changed := holdfast.AccessCode{1}
+	other := holdfast.AccessCode{2}
 	for n := uint32(1); n <= 3*unusedTermsMin; n++ {
 		table.Put(0, holdfast.CodeTerms{UsesMax: n}, []holdfast.AccessCode{changed})
 		if n == 7 {

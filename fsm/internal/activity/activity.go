@@ -60,7 +60,8 @@ func (a *Activity) Samples() []view.Sample {
 // Write writes the queue's statistics to a snapshot.
 func (a *Activity) Write(f *frame.Writer) {
 	f.Record()
-	d, samples := a.DropOuts, a.Samples()
+	d := a.DropOuts
+	samples := a.Samples()
 	for _, n := range []uint64{d.Released, d.Expired, d.Cancelled, d.NotPaid} {
 		f.U64(n)
 	}

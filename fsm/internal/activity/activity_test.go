@@ -12,12 +12,17 @@ import (
 )
 
 func TestHistoryIsBoundedAndEven(t *testing.T) {
-	const minuteMs, hourMs = 60_000, 3_600_000
+	const (
+		minuteMs = 60_000
+		hourMs   = 3_600_000
+	)
 	var a, copied Activity
 	var before []view.Sample
 	for ms := int64(250); ms <= hourMs; ms += 250 {
-		if a.Record(view.Sample{AtMs: ms, Tail: uint32(ms)}); ms == hourMs/2 {
-			copied, before = a, a.Samples()
+		a.Record(view.Sample{AtMs: ms, Tail: uint32(ms)})
+		if ms == hourMs/2 {
+			copied = a
+			before = a.Samples()
 		}
 	}
 	all := a.Samples()
@@ -35,10 +40,11 @@ func TestHistoryIsBoundedAndEven(t *testing.T) {
 }
 
 func TestActivitySurvivesASnapshot(t *testing.T) {
-	a, read := Activity{
+	a := Activity{
 		DropOuts: view.DropOuts{Released: 1, Expired: 2, Cancelled: 3, NotPaid: 4},
 		Message:  "Türen auf",
-	}, Activity{}
+	}
+	read := Activity{}
 	a.Record(view.Sample{AtMs: 1000, Tail: 9, Called: 5, Admitted: 3})
 	a.Record(view.Sample{AtMs: 2000, Tail: 19, Called: 15, Admitted: 13})
 	var snapshot bytes.Buffer

@@ -53,7 +53,8 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 	part := &e.indexes[e.next/holdsPerPart]
 	if e.next%holdsPerPart == 0 {
 		e.oldIndex.Discard()
-		e.oldIndex, *part = *part, container.NewIndex(holdsPerPart, e.pool)
+		e.oldIndex = *part
+		*part = container.NewIndex(holdsPerPart, e.pool)
 	}
 	if int(e.next) == e.ring.Len() {
 		e.ring.Grow(e.ring.Len() + 1)
@@ -65,7 +66,8 @@ func (e *EndedHolds) Add(id holdfast.HoldID, outcome holdfast.Outcome) {
 
 // Find returns how a hold ended, if it is still known.
 func (e *EndedHolds) Find(id holdfast.HoldID) (holdfast.Outcome, bool) {
-	hash, same := container.HashID(e.seed, id), func(position uint32) bool { return e.ring.At(position-1).id == id }
+	hash := container.HashID(e.seed, id)
+	same := func(position uint32) bool { return e.ring.At(position-1).id == id }
 	position := e.oldIndex.Find(hash, same)
 	for i := 0; i < ringParts && position == 0; i++ {
 		position = e.indexes[i].Find(hash, same)
@@ -100,7 +102,8 @@ func (e *EndedHolds) Write(f *frame.Writer) {
 // Read restores the ended holds from a snapshot.
 func (e *EndedHolds) Read(f *frame.Reader) {
 	for range f.Count("ended holds", EndedHoldsMax) {
-		id, outcome := f.ID(), holdfast.Outcome(f.U8())
+		id := f.ID()
+		outcome := holdfast.Outcome(f.U8())
 		if outcome != holdfast.HoldExpired && outcome != holdfast.HoldReleased {
 			f.Fail("a hold with the unknown end %s", outcome)
 		}

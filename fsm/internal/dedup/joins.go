@@ -35,7 +35,8 @@ func (j *Joins) Missing(leaves []draw.Hash) (missing []draw.Hash) {
 	seen := make(map[draw.Hash]bool, len(leaves))
 	for _, leaf := range leaves {
 		if _, known := j.slotByLeaf[leaf]; !known && !seen[leaf] {
-			missing, seen[leaf] = append(missing, leaf), true
+			missing = append(missing, leaf)
+			seen[leaf] = true
 		}
 	}
 	return missing
@@ -81,7 +82,8 @@ func (j *Joins) SetCode(leaf draw.Hash, code holdfast.AccessCode) {
 	if v.code != (holdfast.AccessCode{}) {
 		j.countByCode[v.code]--
 	}
-	if v.code = code; code != (holdfast.AccessCode{}) {
+	v.code = code
+	if code != (holdfast.AccessCode{}) {
 		j.countByCode[code]++
 	}
 }
@@ -114,11 +116,13 @@ func (j *Joins) batchAt(slot uint32) []draw.Hash {
 // Entries returns the queue entry of each visitor, given the hashes (leaves) that identify them. For the i-th
 // visitor, if not in the table, it calls refusal; if that gives OK, Entries returns nil.
 func (j *Joins) Entries(leaves []draw.Hash, refusal func(i int) holdfast.Outcome) []command.JoinedEntry {
-	entries, trees := make([]command.JoinedEntry, len(leaves)), map[uint32]*draw.Tree{}
+	entries := make([]command.JoinedEntry, len(leaves))
+	trees := map[uint32]*draw.Tree{}
 	for i, leaf := range leaves {
 		slot, known := j.slotByLeaf[leaf]
 		if !known {
-			if entries[i].Refusal = refusal(i); entries[i].Refusal == holdfast.OK {
+			entries[i].Refusal = refusal(i)
+			if entries[i].Refusal == holdfast.OK {
 				return nil
 			}
 			continue

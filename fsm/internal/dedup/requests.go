@@ -113,7 +113,8 @@ func (t *Requests) insert(r Request) {
 func (t *Requests) dropOldest(list *requestList) {
 	slot := list.oldest
 	r := *t.records.At(slot)
-	if list.oldest = r.nextSlot; list.oldest == 0 {
+	list.oldest = r.nextSlot
+	if list.oldest == 0 {
 		list.newest = 0
 	}
 	list.count--

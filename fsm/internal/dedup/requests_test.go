@@ -23,7 +23,9 @@ func TestRequestsAgainstAMap(t *testing.T) {
 	}
 	capacity := [classCount]int{3, 5, 1}
 	rapid.Check(t, func(t *rapid.T) {
-		q, clock, want := NewRequests(), holdfast.Clock(0), map[holdfast.IdempotencyKey]known{}
+		q := NewRequests()
+		clock := holdfast.Clock(0)
+		want := map[holdfast.IdempotencyKey]known{}
 		added := 0
 		q.Capacity = capacity
 		t.Repeat(map[string]func(*rapid.T){
@@ -43,10 +45,12 @@ func TestRequestsAgainstAMap(t *testing.T) {
 				q.Add(r, clock)
 				added++
 				want[r.Key] = known{r, clock, added}
-				oldest, ofClass := want[r.Key], 0
+				oldest := want[r.Key]
+				ofClass := 0
 				for _, one := range want {
 					if one.Class == r.Class {
-						if ofClass++; one.number < oldest.number {
+						ofClass++
+						if one.number < oldest.number {
 							oldest = one
 						}
 					}
@@ -85,10 +89,11 @@ func TestRequestsAgainstAMap(t *testing.T) {
 					t.Fatalf("%d requests, want %d: %v %v", q.Len(), len(want), stale, lost)
 				}
 				for key, one := range want {
-					if r := q.Find(
+					r := q.Find(
 						key,
 						7,
-					); r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint ||
+					)
+					if r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint ||
 						r.Outcome != one.Outcome {
 						t.Fatalf("%+v, want %+v", r, one)
 					}

@@ -211,7 +211,8 @@ func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 	t.oldestSpan = spanAt(clock)
 	total := f.Count("outcomes", t.Capacity)
 	for from := t.oldestSpan; t.count < total && !f.Failed(); {
-		span, n := f.U64(), f.Count("outcomes of one span", total-t.count)
+		span := f.U64()
+		n := f.Count("outcomes of one span", total-t.count)
 		if span < from || span-t.oldestSpan >= windowsMax || n == 0 {
 			f.Fail("%d outcomes of span %d after span %d", n, span, from)
 			return
@@ -238,11 +239,14 @@ func (t *Table) Read(f *frame.Reader, clock holdfast.Clock) {
 // Check verifies the table and describes each problem that it finds. The first result lists wrong counters, and
 // outcomes whose command ids are not valid at the given time. The second lists stored outcomes that Find misses.
 func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
-	count, first, last := 0, spanAt(clock), spanAt(clock.Add(holdfast.CommandValidityMax))
+	count := 0
+	first := spanAt(clock)
+	last := spanAt(clock.Add(holdfast.CommandValidityMax))
 	for i := range t.windows {
 		w := &t.windows[i]
 		n := w.entries.Len()
-		if count += n; n == 0 {
+		count += n
+		if n == 0 {
 			continue
 		}
 		if w.span < first || w.span > last {
@@ -256,10 +260,11 @@ func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 		}
 		for at := range uint32(n) {
 			e := w.entries.At(at)
-			if outcome, found, same := t.Find(
+			outcome, found, same := t.Find(
 				entryID(w.span, e),
 				e.fingerprint,
-			); !found || !same ||
+			)
+			if !found || !same ||
 				outcome != e.outcome {
 				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, w.span))
 			}

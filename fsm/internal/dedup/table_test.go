@@ -105,7 +105,10 @@ func TestTableAgainstAMap(t *testing.T) {
 // outcome must stay in the table until its command ID expires. The table must reuse the memory of deleted outcomes, and
 // shrink when the load drops.
 func TestTableKeepsEveryValidOutcome(t *testing.T) {
-	const perSpan, spans = 20_000, 8
+	const (
+		perSpan = 20_000
+		spans   = 8
+	)
 	m := NewTable(10_000_000)
 	id := func(span, i int) holdfast.CommandID {
 		var random [10]byte
@@ -127,7 +130,8 @@ func TestTableKeepsEveryValidOutcome(t *testing.T) {
 			t.Fatalf("period %d is still remembered in period %d", span-1, span)
 		}
 	}
-	endings, places := 0, 0
+	endings := 0
+	places := 0
 	for i := range m.windows {
 		endings += (m.windows[i].entries.Len()*entryBytes + container.PageBytes - 1) / container.PageBytes
 		places += m.windows[i].index.Bytes()

@@ -57,7 +57,8 @@ func (t Table) With(m Move) Table {
 // sum over all events: an event contributes 2n during its n-th move, and 2n+1 after that move.
 func (t Table) Progress() (n uint64) {
 	for _, m := range t {
-		if n += 2 * uint64(m.Number); len(m.Data) == 0 {
+		n += 2 * uint64(m.Number)
+		if len(m.Data) == 0 {
 			n++
 		}
 	}

@@ -31,7 +31,8 @@ const (
 
 	cpuGoal = 0.9 // share of time in which the frontends' machines should work
 	// However busy they are, the gain and the arrivals a second stay above these, since other programs may be the cause.
-	busyGain, busyFloor = 0.7, 8
+	busyGain  = 0.7
+	busyFloor = 8
 
 	initialRate = 100 // arrivals a second that are allowed before the servers have shown what they can do
 	gainMax     = 2   // the rate is at most this multiple of the throughput
@@ -83,7 +84,8 @@ func Resume(in Inputs, from Handover) *Controller {
 		last:   in,
 	}
 	if from.Rate > 0 {
-		c.floor, c.throughput = min(from.Rate, initialRate), from.Rate/gain(from.HoldLatency, 0, in.FastestHold)
+		c.floor = min(from.Rate, initialRate)
+		c.throughput = from.Rate / gain(from.HoldLatency, 0, in.FastestHold)
 	}
 	// The sale so far counts as at most resumeWeight visitors, so that it does not outweigh what happens next.
 	const resumeWeight = 500
@@ -116,7 +118,8 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	}
 	c.showUp.add(float64(in.ArrivedTotal)-float64(c.last.ArrivedTotal), in.due()-c.last.due(), dt)
 	c.pay.add(float64(in.PaymentsTotal)-float64(c.last.PaymentsTotal), in.ended()-c.last.ended(), dt)
-	c.last, c.HoldLatency = in, c.holds.median(in.HoldLatency)
+	c.last = in
+	c.HoldLatency = c.holds.median(in.HoldLatency)
 
 	g := gain(c.HoldLatency, c.checkouts.median(in.CheckoutLatency), in.FastestHold)
 	// The floor gets a sale going, whose throughput is still 0. It falls quickly on servers that are too weak for it.
@@ -134,12 +137,14 @@ func (c *Controller) Step(in Inputs, elapsed time.Duration) (count int, limitedB
 	}
 	c.Rate = max(c.throughput*g, floor)
 
-	rate, limitedBy := c.Rate, holdfast.LimitedByLatency
+	rate := c.Rate
+	limitedBy = holdfast.LimitedByLatency
 	if g > rampUpGain {
 		limitedBy = holdfast.LimitedByRampUp
 	}
 	if allowed := in.OrdersPerSecondMax / c.pay.value(); allowed > 0 && allowed < rate {
-		rate, limitedBy = allowed, holdfast.LimitedByProvider
+		rate = allowed
+		limitedBy = holdfast.LimitedByProvider
 	}
 	whole, rest := math.Modf(c.carry + rate/c.showUp.value())
 	c.carry = rest
@@ -190,7 +195,8 @@ type share struct{ part, whole, prior, priorWeight, max float64 }
 
 func (s *share) add(part, whole, seconds float64) {
 	keep := math.Exp(-seconds / estimateSeconds)
-	s.part, s.whole = s.part*keep+part, s.whole*keep+whole
+	s.part = s.part*keep + part
+	s.whole = s.whole*keep + whole
 }
 
 // value is between 1/16 and s.max.

@@ -59,11 +59,14 @@ func TestRateFollowsLatency(t *testing.T) {
 // Visitors who give up while they pay, or pay twice, use the provider's limit too.
 func TestProviderLimitsPaymentsBegun(t *testing.T) {
 	for _, perSession := range []float64{0.5, 1.25} {
-		c, in, called := Resume(Inputs{}, Handover{}), Inputs{Report: Report{OrdersPerSecondMax: 25}}, 0
+		c := Resume(Inputs{}, Handover{})
+		in := Inputs{Report: Report{OrdersPerSecondMax: 25}}
+		called := 0
 		for range 120 {
 			called, _ = c.Step(in, time.Second)
 			in.CalledTotal += uint64(called)
-			in.ArrivedTotal, in.PaymentsTotal = in.CalledTotal, uint64(perSession*float64(in.CalledTotal))
+			in.ArrivedTotal = in.CalledTotal
+			in.PaymentsTotal = uint64(perSession * float64(in.CalledTotal))
 		}
 		if begun := perSession * float64(called); math.Abs(begun-25) > 1.5 {
 			t.Errorf("with %v payments for each session, %v begin in a second", perSession, begun)

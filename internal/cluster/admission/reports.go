@@ -60,7 +60,8 @@ func (r *Reports) Merged(now time.Duration, event holdfast.EventID) (merged Repo
 			holdSum += float64(report.HoldLatency) * float64(report.HoldCount)
 			checkoutSum += float64(report.CheckoutLatency) * float64(report.CheckoutCount)
 			if report.CPUBusy > 0 {
-				merged.CPUBusy, machines = merged.CPUBusy+report.CPUBusy, machines+1
+				merged.CPUBusy = merged.CPUBusy + report.CPUBusy
+				machines = machines + 1
 			}
 			merged.FastestHold = max(merged.FastestHold, report.FastestHold)
 			merged.OrdersPerSecondMax = LowerLimit(merged.OrdersPerSecondMax, report.OrdersPerSecondMax)

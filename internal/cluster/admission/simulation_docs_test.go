@@ -33,7 +33,8 @@ func TestManualShowsTheResults(t *testing.T) {
 	}
 	var rows strings.Builder
 	for _, sc := range Scenarios() {
-		f, afterFault := reportOf[sc.Name]().Figures, "|"
+		f := reportOf[sc.Name]().Figures
+		afterFault := "|"
 		if len(sc.Faults) > 0 {
 			afterFault = fmt.Sprintf("%d s | %.2f", f.RecoveryS, f.Burst)
 		}

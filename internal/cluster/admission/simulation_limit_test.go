@@ -35,10 +35,12 @@ func (r *run) limitCalls(n int, by holdfast.LimitedBy) (int, holdfast.LimitedBy)
 		stock *= 1.2
 	}
 	if calls := int(float64(max(int(stock)-r.browsing-expected, 0)) / show); calls < n {
-		n, by = calls, holdfast.LimitedByStock
+		n = calls
+		by = holdfast.LimitedByStock
 	}
 	if calls := int(float64(max(r.Ceiling-r.active-expected, 0)) / show); calls < n {
-		n, by = calls, holdfast.LimitedByCeiling
+		n = calls
+		by = holdfast.LimitedByCeiling
 	}
 	if n == 0 && r.free > 0 && r.browsing+expected == 0 && r.active < r.Ceiling {
 		n = 1

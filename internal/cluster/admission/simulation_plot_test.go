@@ -102,7 +102,8 @@ func (p *plot) x(second float64) float64 {
 }
 
 func (p *plot) panel(panel panel, top float64, faults []Fault) {
-	bottom, most := top+panelHeight, panel.targetLine*1.2
+	bottom := top + panelHeight
+	most := panel.targetLine * 1.2
 	lines := make([][]float64, len(panel.curves))
 	for i, c := range panel.curves {
 		lines[i] = p.points(c)
@@ -179,7 +180,8 @@ func (p *plot) points(c curve) []float64 {
 	for i := range values {
 		part := p.samples[i*len(p.samples)/n : (i+1)*len(p.samples)/n]
 		for _, s := range part {
-			if v := c.value(s); c.peak {
+			v := c.value(s)
+			if c.peak {
 				values[i] = max(values[i], v)
 			} else {
 				values[i] += v / float64(len(part))

@@ -65,7 +65,9 @@ func (r *run) report() Report {
 			latencies = append(latencies, h.ms)
 		}
 	}
-	f.HoldP50, f.HoldP99, f.HoldMax = quantile(latencies, 0.5), quantile(latencies, 0.99), quantile(latencies, 1)
+	f.HoldP50 = quantile(latencies, 0.5)
+	f.HoldP99 = quantile(latencies, 0.99)
+	f.HoldMax = quantile(latencies, 1)
 	for i, s := range r.samples {
 		f.ActiveMax = max(f.ActiveMax, s.Active)
 		f.CalledMax = max(f.CalledMax, s.Called)
@@ -108,10 +110,14 @@ func (r *run) soldAfter(share float64) int {
 // admission controller's target, the session limit or the payment provider. If that part is shorter than three minutes,
 // swing returns 0.
 func (r *run) swing() float64 {
-	const half, from = 60, 240
+	const (
+		half = 60
+		from = 240
+	)
 	var deviations []float64
 	for i := from; i+half < len(r.samples); i++ {
-		sum, steady := 0, true
+		sum := 0
+		steady := true
 		for _, s := range r.samples[i-half : i+half+1] {
 			sum += s.Browsing
 			steady = steady && s.controllerRan && s.LimitedBy != "stock" && s.LimitedBy != "queue" &&

@@ -247,22 +247,30 @@ func (r *run) tick() {
 	if !r.leaderless() {
 		elapsed := time.Second
 		if r.controller == nil {
-			r.controller, elapsed = admission.Resume(inputs, r.handover), 0
+			r.controller = admission.Resume(inputs, r.handover)
+			elapsed = 0
 		}
 		count, why := r.controller.Step(inputs, elapsed)
 		if r.calls != nil {
 			count = *r.calls
 		}
 		count, why = r.limitCalls(count, why)
-		s.Called, s.LimitedBy, s.controllerRan = r.call(count), why.String(), true
+		s.Called = r.call(count)
+		s.LimitedBy = why.String()
+		s.controllerRan = true
 		r.limit.addTurn(r.now, s.Called)
 		r.handover.Rate = math.Round(r.controller.Rate)
 		r.handover.HoldLatency = r.controller.HoldLatency.Truncate(time.Millisecond)
 	}
 	s.Target = r.handover.Rate
-	s.Active, s.Browsing, s.Waiting = r.active, r.browsing, len(r.queue)+len(r.requeued)
-	s.Free, s.Held, s.Sold = r.free, r.held, r.sold
-	s.Arrived, r.arrivedBefore = int(r.arrivedTotal-r.arrivedBefore), r.arrivedTotal
+	s.Active = r.active
+	s.Browsing = r.browsing
+	s.Waiting = len(r.queue) + len(r.requeued)
+	s.Free = r.free
+	s.Held = r.held
+	s.Sold = r.sold
+	s.Arrived = int(r.arrivedTotal - r.arrivedBefore)
+	r.arrivedBefore = r.arrivedTotal
 	s.Orders = r.ordersSince(r.now - 1)
 	s.HoldP99 = quantile(r.latenciesThisSecond, 0.99)
 	r.latenciesThisSecond = r.latenciesThisSecond[:0]
@@ -283,9 +291,11 @@ func (r *run) call(count int) (called int) {
 		var number int
 		switch {
 		case len(r.requeued) > 0 && (r.requeued[0].dueAt <= r.served || len(r.queue) == 0):
-			number, r.requeued = r.requeued[0].number, r.requeued[1:]
+			number = r.requeued[0].number
+			r.requeued = r.requeued[1:]
 		case len(r.queue) > 0:
-			number, r.queue = r.queue[0], r.queue[1:]
+			number = r.queue[0]
+			r.queue = r.queue[1:]
 			r.served++
 			r.callOrder = append(r.callOrder, number)
 		default:

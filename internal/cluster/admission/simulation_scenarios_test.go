@@ -32,23 +32,31 @@ func baseScenario() Scenario {
 func Scenarios() []Scenario {
 	named := func(name, title string, change func(*Scenario)) Scenario {
 		sc := baseScenario()
-		sc.Name, sc.Title = name, title
+		sc.Name = name
+		sc.Title = title
 		change(&sc)
 		return sc
 	}
 	return []Scenario{
 		named("step", "a few people a second, and from second 120 on many", func(sc *Scenario) {
-			sc.WaitingAtStart, sc.Units, sc.Arrivals = 200, 12000, []Flow{{0, 120, 3, 3}, {120, 1200, 30, 30}}
+			sc.WaitingAtStart = 200
+			sc.Units = 12000
+			sc.Arrivals = []Flow{{0, 120, 3, 3}, {120, 1200, 30, 30}}
 		}),
 		named("ramp", "arrivals grow evenly from one to sixty a second", func(sc *Scenario) {
-			sc.WaitingAtStart, sc.Units, sc.Arrivals = 0, 12000, []Flow{{0, 600, 1, 60}}
+			sc.WaitingAtStart = 0
+			sc.Units = 12000
+			sc.Arrivals = []Flow{{0, 600, 1, 60}}
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
 		named(
 			"weak",
 			"a herd, a provider without limits, and a shard that cannot serve the ceiling",
 			func(sc *Scenario) {
-				sc.WaitingAtStart, sc.Units, sc.Ceiling, sc.OrdersPerSecondMax = 160000, 100000, 16000, 0
+				sc.WaitingAtStart = 160000
+				sc.Units = 100000
+				sc.Ceiling = 16000
+				sc.OrdersPerSecondMax = 0
 				sc.CommandLatency = 2500 * time.Microsecond
 			},
 		),
@@ -56,16 +64,23 @@ func Scenarios() []Scenario {
 			"rush",
 			"a herd of buyers who take a second to choose and two to pay, and no limit but the shard",
 			func(sc *Scenario) {
-				sc.Units, sc.Ceiling, sc.OrdersPerSecondMax, sc.CommandLatency = 60000, 8000, 0, 500*time.Microsecond
-				sc.ShowDelay, sc.BrowseTime, sc.PayTime = time.Second/2, time.Second, 2*time.Second
-				sc.TurnLength, sc.HoldTTL = 24*time.Second, 10*time.Second
+				sc.Units = 60000
+				sc.Ceiling = 8000
+				sc.OrdersPerSecondMax = 0
+				sc.CommandLatency = 500 * time.Microsecond
+				sc.ShowDelay = time.Second / 2
+				sc.BrowseTime = time.Second
+				sc.PayTime = 2 * time.Second
+				sc.TurnLength = 24 * time.Second
+				sc.HoldTTL = 10 * time.Second
 			},
 		),
 		named(
 			"frontends",
 			"a herd, an idle shard, and frontends with a seventh of the initial rate; without the first two minutes",
 			func(sc *Scenario) {
-				sc.FrontendCapacity, sc.OverloadedS = 400, 120
+				sc.FrontendCapacity = 400
+				sc.OverloadedS = 120
 			},
 		),
 		named("slow", "a herd, and the shard becomes ten times slower for a minute", func(sc *Scenario) {
@@ -95,14 +110,18 @@ func Scenarios() []Scenario {
 			"payers",
 			"a herd; people take three minutes to pay, and every third hold is not paid",
 			func(sc *Scenario) {
-				sc.PayTime, sc.PayShare, sc.Units = 180*time.Second, 0.67, 12000
+				sc.PayTime = 180 * time.Second
+				sc.PayShare = 0.67
+				sc.Units = 12000
 			},
 		),
 		named(
 			"returns",
 			"a herd; every second hold is released or expires, so that most of the stock comes back at least once",
 			func(sc *Scenario) {
-				sc.PayShare, sc.ReleaseShare, sc.Units = 0.5, 0.3, 12000
+				sc.PayShare = 0.5
+				sc.ReleaseShare = 0.3
+				sc.Units = 12000
 				// Allow more time, because the last ticket may be held and abandoned many times, for eight minutes each,
 				// before it is sold.
 				sc.SecondsMax *= 2

@@ -28,7 +28,10 @@ func (s *shard) commitNext() {
 	if f, ok := s.run.currentFault(); ok {
 		if f.LatencyFactor == 0 {
 			s.blocked = true
-			s.run.at(f.To, func() { s.blocked = false; s.commitNext() })
+			s.run.at(f.To, func() {
+				s.blocked = false
+				s.commitNext()
+			})
 			return
 		}
 		slower = f.LatencyFactor

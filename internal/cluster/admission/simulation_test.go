@@ -64,7 +64,8 @@ func scenarioNamed(name string) Scenario {
 
 func TestEverySurgeKeepsTheBounds(t *testing.T) {
 	eachScenario(t, func(t *testing.T, r Report) {
-		f, sc := r.Figures, r.Scenario
+		f := r.Figures
+		sc := r.Scenario
 		if f.Sold != f.Units || f.StillWaiting == 0 {
 			t.Errorf(
 				"seed %d: %d of %d units were sold while %d visitors waited",
@@ -111,7 +112,8 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 func TestNothingIsLeftUnused(t *testing.T) {
 	for _, sc := range []Scenario{scenarioNamed("herd"), scenarioNamed("noshow")} {
 		r := reportOf[sc.Name]()
-		used, n := 0.0, 0
+		used := 0.0
+		n := 0
 		for _, s := range r.Samples {
 			if s.Second >= 120 && s.Sold < sc.Units/2 {
 				used += float64(s.Active) / float64(sc.Ceiling)
@@ -165,7 +167,8 @@ func TestWorseControllersViolateTheLimits(t *testing.T) {
 
 func TestSimulationIsDeterministic(t *testing.T) {
 	sc := Scenarios()[0]
-	one, two := reportOf[sc.Name](), Run(sc)
+	one := reportOf[sc.Name]()
+	two := Run(sc)
 	if !reflect.DeepEqual(one.Samples, two.Samples) {
 		t.Error("two runs with the same seed differ")
 	}

@@ -198,11 +198,12 @@ func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
 		return err
 	}
-	if err := atomicfile.Write(
+	err := atomicfile.Write(
 		filepath.Join(a.dir, identity.CAFile),
 		0o644,
 		bytes.NewReader(certs.Bytes()),
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	return a.writeRevoked(revoked)

@@ -10,7 +10,8 @@ import (
 func TestStepsAddUpToTheTimeThatPassed(t *testing.T) {
 	var s Stopwatch
 	s.Start(time.Hour)
-	sum, now := time.Duration(0), time.Hour
+	sum := time.Duration(0)
+	now := time.Hour
 	for i := range 1000 {
 		now += time.Duration(i) * 777 * time.Nanosecond
 		sum += time.Duration(s.NextDelta(now)) * time.Microsecond

@@ -65,7 +65,8 @@ func (b *Budgets) Grant(now time.Duration, request PermitRequest) PermitGrant {
 	g := PermitGrant{Permits: a.budget.Grant(request.Want), ValidFor: PermitTTL}
 	g.PaymentsPerSecond = a.budget.PaymentsPerSecond()
 	if g.Permits == (payment.Permits{}) && request.Want != (payment.Permits{}) {
-		g.ValidFor, g.RetryAfter = 0, grantRetryDelay
+		g.ValidFor = 0
+		g.RetryAfter = grantRetryDelay
 	}
 	return g
 }

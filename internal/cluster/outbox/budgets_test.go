@@ -58,7 +58,9 @@ func TestLowestReportedLimitsApply(t *testing.T) {
 func TestUnusedPermitsAndRateLimitsAdjustTheBudget(t *testing.T) {
 	var b Budgets
 	ask := func(at time.Duration, q PermitRequest) uint32 {
-		q.Account, q.Limits, q.Want = "acct", all, payment.Permits{payment.PriorityCapture: 1000}
+		q.Account = "acct"
+		q.Limits = all
+		q.Want = payment.Permits{payment.PriorityCapture: 1000}
 		return b.Grant(at, q).Permits[payment.PriorityCapture]
 	}
 	ask(0, PermitRequest{})
@@ -84,7 +86,8 @@ func TestBudgetsAreBounded(t *testing.T) {
 	if len(b.accounts) != AccountsMax {
 		t.Errorf("%d accounts", len(b.accounts))
 	}
-	if b.Grant(time.Hour, PermitRequest{Account: "new", Limits: all}); len(b.accounts) != 1 {
+	b.Grant(time.Hour, PermitRequest{Account: "new", Limits: all})
+	if len(b.accounts) != 1 {
 		t.Errorf("%d accounts are kept after an hour", len(b.accounts))
 	}
 }

@@ -14,27 +14,32 @@ func TestLeaseIsExclusiveUntilItExpires(t *testing.T) {
 	if !l.Acquire(0, 1, "a") || l.Acquire(0, 1, "b") || l.Acquire(LeaseTTL-1, 1, "a") {
 		t.Error("a leased effect was given to a worker again")
 	}
-	if l.ReleaseFinished("b", nil); l.Acquire(1, 1, "b") {
+	l.ReleaseFinished("b", nil)
+	if l.Acquire(1, 1, "b") {
 		t.Error("a worker returned the lease of another one")
 	}
 	if !l.Acquire(LeaseTTL, 1, "b") {
 		t.Error("an effect whose lease had expired was not given to a worker")
 	}
-	if l.ReleaseFinished("a", nil); l.Acquire(LeaseTTL, 1, "a") {
+	l.ReleaseFinished("a", nil)
+	if l.Acquire(LeaseTTL, 1, "a") {
 		t.Error("the first worker returned a lease that now belongs to the second")
 	}
 	l.Acquire(LeaseTTL, 2, "b")
-	if l.ReleaseFinished("b", []holdfast.EffectID{2}); !l.Acquire(LeaseTTL, 1, "a") || l.Acquire(LeaseTTL, 2, "a") {
+	l.ReleaseFinished("b", []holdfast.EffectID{2})
+	if !l.Acquire(LeaseTTL, 1, "a") || l.Acquire(LeaseTTL, 2, "a") {
 		t.Error("the effect that was kept was given to another worker, or the one that was returned was not")
 	}
-	if l.Clear(); !l.Acquire(LeaseTTL, 1, "b") {
+	l.Clear()
+	if !l.Acquire(LeaseTTL, 1, "b") {
 		t.Error("a new leader kept a lease of the old one")
 	}
 }
 
 func TestLeasesAreBounded(t *testing.T) {
 	var l Leases
-	now, next := time.Duration(0), holdfast.EffectID(0)
+	now := time.Duration(0)
+	next := holdfast.EffectID(0)
 	for l.Available(now, 1000) > 0 {
 		if n := l.Available(now, 1000); n > LeasesPerCallMax {
 			t.Fatalf("one call returns %d leases", n)
@@ -47,7 +52,8 @@ func TestLeasesAreBounded(t *testing.T) {
 	if l.Count() != query.LeasesMax {
 		t.Errorf("%d effects are leased, want %d", l.Count(), query.LeasesMax)
 	}
-	if now += LeaseTTL; l.Available(now, 3) != 3 || l.Count() != 0 {
+	now += LeaseTTL
+	if l.Available(now, 3) != 3 || l.Count() != 0 {
 		t.Errorf("after all leases expired there is room for %d, and %d are leased", l.Available(now, 3), l.Count())
 	}
 	if l.Available(now, -1) != 0 {
@@ -62,7 +68,8 @@ func TestOutdatedQueryChangesNothing(t *testing.T) {
 		!l.recordRequest(0, query.LeaseRequest{Worker: "b", Sequence: 1}) {
 		t.Error("an older request was accepted after a newer one")
 	}
-	if l.sweep(3 * LeaseTTL); !l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: "a", Sequence: 1}) {
+	l.sweep(3 * LeaseTTL)
+	if !l.recordRequest(3*LeaseTTL, query.LeaseRequest{Worker: "a", Sequence: 1}) {
 		t.Error("a worker without requests for a long time is still remembered")
 	}
 	for i := range 2 * workersMax {

@@ -58,11 +58,13 @@ func (s *Shard) RecordAnswers(entry []byte, out *command.Output, latency time.Du
 	defer s.mu.Unlock()
 	s.counts.CommitMicros.add(latency.Microseconds(), len(out.Ends))
 	s.counts.CommandsPerEntry.add(int64(len(out.Ends)), 1)
-	rest, resultStart := command.CommandsOf(entry), uint32(0)
+	rest := command.CommandsOf(entry)
+	resultStart := uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)
-		kind, outcome := command.KindOf(cmd), holdfast.Outcome(out.Results[resultStart+outcomeOffset])
+		kind := command.KindOf(cmd)
+		outcome := holdfast.Outcome(out.Results[resultStart+outcomeOffset])
 		if s.outcomes[kind] == nil {
 			s.outcomes[kind] = new([256]uint64)
 		}
@@ -80,7 +82,8 @@ func LogCommands(log *slog.Logger, at holdfast.LogPosition, entry []byte, out *c
 	if !log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
-	rest, resultStart := command.CommandsOf(entry), uint32(0)
+	rest := command.CommandsOf(entry)
+	resultStart := uint32(0)
 	for _, end := range out.Ends {
 		var cmd []byte
 		cmd, rest, _ = command.Split(rest)

@@ -14,7 +14,8 @@ import (
 // entry returns a log entry and its results. The entry repeats three commands n times: a successful hold, a refused
 // hold and a release.
 func entry(n int) ([]byte, *command.Output) {
-	b, out := command.BeginEntry(nil), &command.Output{}
+	b := command.BeginEntry(nil)
+	out := &command.Output{}
 	for range n {
 		b = command.Append(command.Append(command.Append(b, &command.Hold{}), &command.Hold{}), &command.Release{})
 		out.Add(&command.Result{Outcome: holdfast.OK, Seats: []holdfast.SeatIndex{1}})

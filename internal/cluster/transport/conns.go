@@ -65,7 +65,8 @@ func (s *connSet) add(conn net.Conn, totalMax, perHostMax int) (net.Conn, bool) 
 func (s *connSet) close() {
 	s.mu.Lock()
 	open := s.open
-	s.open, s.closed = nil, true
+	s.open = nil
+	s.closed = true
 	s.mu.Unlock()
 	for c := range open {
 		c.Conn.Close()

@@ -40,8 +40,10 @@ func (a *FollowerAcks) record(
 	}
 	ack := a.last[id]
 	ack.MatchIndex = max(ack.MatchIndex, resp.LastLog)
-	if ack.LastAckAt = time.Now(); len(args.Entries) > 0 {
-		ack.SentAt, ack.Took = sent, ack.LastAckAt.Sub(sent)
+	ack.LastAckAt = time.Now()
+	if len(args.Entries) > 0 {
+		ack.SentAt = sent
+		ack.Took = ack.LastAckAt.Sub(sent)
 	}
 	a.last[id] = ack
 }

@@ -8,10 +8,17 @@ import (
 )
 
 // Short names for helpers that most tests of this package use.
-var must, closeAll, entry = disktest.Must, disktest.CloseAll, disktest.Entry
+var (
+	must     = disktest.Must
+	closeAll = disktest.CloseAll
+	entry    = disktest.Entry
+)
 
 // heartbeat and commit are the default values of Raft's heartbeat timeout and commit timeout in a cluster.
-const heartbeat, commit = 300 * time.Millisecond, 100 * time.Millisecond
+const (
+	heartbeat = 300 * time.Millisecond
+	commit    = 100 * time.Millisecond
+)
 
 var timing = transport.Timing{
 	PeerPoll:        time.Second,

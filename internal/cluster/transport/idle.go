@@ -57,6 +57,9 @@ func (f *repeatFilter) skip(r *raft.AppendEntriesRequest) bool {
 		r.LeaderCommitIndex == f.commitIndex && time.Since(f.sentAt) < f.interval {
 		return true
 	}
-	f.term, f.lastIndex, f.commitIndex, f.sentAt = r.Term, r.PrevLogEntry, r.LeaderCommitIndex, time.Now()
+	f.term = r.Term
+	f.lastIndex = r.PrevLogEntry
+	f.commitIndex = r.LeaderCommitIndex
+	f.sentAt = time.Now()
 	return false
 }

@@ -16,16 +16,20 @@ import (
 // The test plays the Raft library of a leader, and counts what arrives at the follower.
 func TestIdleLeaderIsQuiet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		network, log := memcluster.NewNetwork(1), raftlog.New(slog.New(slog.DiscardHandler))
-		leader, follower := newMember(t, network, "n1"), newMember(t, network, "n2")
+		network := memcluster.NewNetwork(1)
+		log := raftlog.New(slog.New(slog.DiscardHandler))
+		leader := newMember(t, network, "n1")
+		follower := newMember(t, network, "n2")
 		leader.start()
 		follower.start()
 		defer leader.stop()
 		defer follower.stop()
-		speaks, hears := leader.mux.Transport(1, log), follower.mux.Transport(1, log)
+		speaks := leader.mux.Transport(1, log)
+		hears := follower.mux.Transport(1, log)
 		defer speaks.Close()
 		defer hears.Close()
-		id, address := follower.id(), raft.ServerAddress(follower.address())
+		id := follower.id()
+		address := raft.ServerAddress(follower.address())
 		pipeline, err := speaks.AppendEntriesPipeline(id, address)
 		must(t, err)
 		defer pipeline.Close()
@@ -47,7 +51,8 @@ func TestIdleLeaderIsQuiet(t *testing.T) {
 				LeaderCommitIndex: commit, Entries: entries}, &raft.AppendEntriesResponse{})
 			return err
 		}
-		beat, answer := &raft.AppendEntriesRequest{Term: 1}, &raft.AppendEntriesResponse{}
+		beat := &raft.AppendEntriesRequest{Term: 1}
+		answer := &raft.AppendEntriesResponse{}
 		for _, c := range []struct {
 			name      string
 			send      func(n uint64) error

@@ -125,9 +125,12 @@ func (p *Peers) poll(address string) {
 		}
 		if !looksLikeTLSFailure(err) {
 			refusals = 0
-		} else if refusals++; refusals == 3 { // a peer that is stopping can look the same once
-			p.log.Warn("a peer is running but TLS fails: both nodes need a valid member certificate of the same "+
-				"authority in --identity", "address", address, "error", err)
+		} else {
+			refusals++
+			if refusals == 3 { // a peer that is stopping can look the same once
+				p.log.Warn("a peer is running but TLS fails: both nodes need a valid member certificate of the same "+
+					"authority in --identity", "address", address, "error", err)
+			}
 		}
 		if err != nil {
 			p.log.Debug("a peer does not answer", "address", address, "error", err)
@@ -209,7 +212,8 @@ func (p *Peers) ReachableAddresses() (addresses []string) {
 
 // All returns this node, followed by its peers sorted by address.
 func (p *Peers) All() []Peer {
-	all, now := []Peer{{PeerInfo: p.self(), HasAnswered: true}}, p.clock.Monotonic()
+	all := []Peer{{PeerInfo: p.self(), HasAnswered: true}}
+	now := p.clock.Monotonic()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var others []Peer

@@ -17,7 +17,8 @@ import (
 func TestPipelineClosesAfterRefusal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memcluster.NewNetwork(1)
-		leader, follower := newMember(t, network, "n1"), newMember(t, network, "n2")
+		leader := newMember(t, network, "n1")
+		follower := newMember(t, network, "n2")
 		leader.start()
 		follower.start()
 		defer leader.stop()
@@ -49,10 +50,11 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		sent := make(chan error)
 		go func() {
 			for {
-				if _, err := pipeline.AppendEntries(
+				_, err := pipeline.AppendEntries(
 					&raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Index: 1}}},
 					&raft.AppendEntriesResponse{},
-				); err != nil {
+				)
+				if err != nil {
 					sent <- err
 					return
 				}

@@ -54,7 +54,8 @@ func readPreamble(r io.Reader) (p preamble, err error) {
 	if string(fixed[:4]) != preambleMagic || fixed[4] != preambleVersion {
 		return p, fmt.Errorf("%q does not begin a connection of this protocol version", fixed[:5])
 	}
-	p.purpose, p.shard = purpose(fixed[5]), holdfast.ShardID(binary.LittleEndian.Uint32(fixed[6:]))
+	p.purpose = purpose(fixed[5])
+	p.shard = holdfast.ShardID(binary.LittleEndian.Uint32(fixed[6:]))
 	for _, s := range []*string{&p.target, &p.source} {
 		var length [1]byte
 		if _, err := io.ReadFull(r, length[:]); err != nil {

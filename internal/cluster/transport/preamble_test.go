@@ -74,10 +74,11 @@ func TestPeerInfoRoundTrip(t *testing.T) {
 	if err := writePeerInfo(&question, caller); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := answerPeerInfo(
+	got, err := answerPeerInfo(
 		&duplex{Reader: &question, Writer: &answer},
 		func() PeerInfo { return want },
-	); err != nil ||
+	)
+	if err != nil ||
 		!reflect.DeepEqual(got, caller) {
 		t.Fatalf("%+v, %v", got, err)
 	}

@@ -237,16 +237,19 @@ func (m *Mux) PeerInfoClient(address string) *PeerInfoClient {
 
 // Fetch asks for the node's info. sent is the local time of the request, rtt the duration until the answer.
 func (c *PeerInfoClient) Fetch(clock Clock) (info PeerInfo, sent time.Time, rtt time.Duration, err error) {
-	cfg, kept := &c.mux.cfg, c.conn != nil
+	cfg := &c.mux.cfg
+	kept := c.conn != nil
 	if kept {
 		c.conn.SetDeadline(time.Now().Add(cfg.Timing.PeerPoll))
 	} else if c.conn, err = c.mux.dial(c.address, preamble{purpose: purposePeerInfo, source: cfg.ID},
 		cfg.Timing.PeerPoll); err != nil {
 		return PeerInfo{}, time.Time{}, 0, err
 	}
-	sent, began := clock.Now(), clock.Monotonic()
+	sent = clock.Now()
+	began := clock.Monotonic()
 	if info, err = requestPeerInfo(c.conn, cfg.OwnInfo()); err != nil {
-		if c.Close(); kept { // the node may have restarted
+		c.Close()
+		if kept { // the node may have restarted
 			return c.Fetch(clock)
 		}
 	}

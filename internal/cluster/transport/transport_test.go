@@ -136,8 +136,12 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 	g.stores, err = m.storage.OpenShard(shard)
 	must(m.t, err)
 	cfg := raft.DefaultConfig()
-	cfg.LocalID, cfg.Logger = m.id(), raftlog.New(slog.New(m.log))
-	cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaderLeaseTimeout, cfg.CommitTimeout = heartbeat, timing.ElectionTimeout, heartbeat, commit
+	cfg.LocalID = m.id()
+	cfg.Logger = raftlog.New(slog.New(m.log))
+	cfg.HeartbeatTimeout = heartbeat
+	cfg.ElectionTimeout = timing.ElectionTimeout
+	cfg.LeaderLeaseTimeout = heartbeat
+	cfg.CommitTimeout = commit
 	g.Raft, err = raft.NewRaft(
 		cfg,
 		g.fsm,
@@ -286,7 +290,8 @@ func TestNodeThatLostItsDataDoesNotVoteAsTheOldOne(t *testing.T) {
 		network, members := newCluster(t, 1)
 		l := leader(t, members, 1)
 		others := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return m == l })
-		wiped, behind := others[0], others[1]
+		wiped := others[0]
+		behind := others[1]
 		network.Cut(behind.name, l.name)
 		network.Cut(behind.name, wiped.name)
 		must(t, l.apply(1))
@@ -392,11 +397,13 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 			must(t, err)
 			return m
 		}
-		candidate, voter := open("n1"), open("n2")
-		here, there := candidate.Transport(
+		candidate := open("n1")
+		voter := open("n2")
+		here := candidate.Transport(
 			1,
 			raftlog.New(slog.New(slog.DiscardHandler)),
-		), voter.Transport(
+		)
+		there := voter.Transport(
 			1,
 			raftlog.New(slog.New(slog.DiscardHandler)),
 		)
@@ -428,12 +435,13 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		if err := ask(); err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
-		if err := here.RequestVote(
+		err := here.RequestVote(
 			"n2-1",
 			"n2:7000",
 			&raft.RequestVoteRequest{},
 			&raft.RequestVoteResponse{},
-		); err != nil {
+		)
+		if err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
 		closeAll(t, there, voter)

@@ -58,7 +58,8 @@ func Withhold(commands []byte) (allowed []byte, withheld []int, err error) {
 		if previousSchema.supports(cmd) {
 			allowed = append(allowed, commands[:len(commands)-len(rest)]...)
 		} else {
-			allowed, withheld = append(allowed, placeholder...), append(withheld, i)
+			allowed = append(allowed, placeholder...)
+			withheld = append(withheld, i)
 		}
 		commands = rest
 	}
@@ -74,7 +75,8 @@ func MarkUpgradePending(results []byte, withheld []int) (rewritten []byte, err e
 			return nil, err
 		}
 		if i == withheld[0] {
-			r, withheld = command.Result{Outcome: holdfast.UpgradePending}, withheld[1:]
+			r = command.Result{Outcome: holdfast.UpgradePending}
+			withheld = withheld[1:]
 		}
 		rewritten = r.Append(rewritten)
 	}

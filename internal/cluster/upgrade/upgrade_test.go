@@ -24,7 +24,8 @@ var release = flag.Bool("release", false, "write today's commands to previous.tx
 
 // constants returns the values of all constants of the Go package in dir, grouped by type name.
 func constants(t *testing.T, name, dir string) map[string][]string {
-	fset, files := token.NewFileSet(), []*ast.File(nil)
+	fset := token.NewFileSet()
+	files := []*ast.File(nil)
 	paths, _ := filepath.Glob(filepath.Join(dir, "*.go"))
 	for _, path := range paths {
 		f, err := parser.ParseFile(fset, path, nil, 0)
@@ -51,12 +52,14 @@ func constants(t *testing.T, name, dir string) map[string][]string {
 
 // today returns the schema of this build's commands: the fields of each struct and the values of each enumeration.
 func today(t *testing.T) map[string][]string {
-	values, members := constants(t, "holdfast", "../../../fsm/holdfast"), map[string][]string{}
+	values := constants(t, "holdfast", "../../../fsm/holdfast")
+	members := map[string][]string{}
 	maps.Copy(values, constants(t, "command", "../../protocol/command"))
 	maps.Copy(values, constants(t, "eventspec", "../../../fsm/eventspec"))
 	var visit func(reflect.Type)
 	visit = func(typ reflect.Type) {
-		switch name := typ.String(); typ.Kind() {
+		name := typ.String()
+		switch typ.Kind() {
 		case reflect.Pointer, reflect.Slice, reflect.Array:
 			visit(typ.Elem())
 		case reflect.Struct:
@@ -85,7 +88,8 @@ func today(t *testing.T) map[string][]string {
 // commands that use it would be refused during an upgrade. A renumbered one would be misread. Until the first release,
 // the file must describe this build: -rewrite writes it.
 func TestPreviousCommandsStillExist(t *testing.T) {
-	now, text := today(t), ""
+	now := today(t)
+	text := ""
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		text += strings.Join(append([]string{name}, now[name]...), " ") + "\n"
 	}
@@ -126,11 +130,14 @@ command.SelectionKind ` + fmt.Sprint(uint8(command.SelectSeats)))
 		{&command.Hold{Selections: []command.SeatSelection{seats}}, true},
 	} {
 		r := &command.Result{Outcome: holdfast.OK, Version: uint32(len(batch))}
-		batch, results = command.Append(batch, c.cmd), r.Append(results)
+		batch = command.Append(batch, c.cmd)
+		results = r.Append(results)
 		if !c.known {
-			c.cmd, r = &command.HashState{}, &command.Result{Outcome: holdfast.UpgradePending}
+			c.cmd = &command.HashState{}
+			r = &command.Result{Outcome: holdfast.UpgradePending}
 		}
-		want, wantResults = command.Append(want, c.cmd), r.Append(wantResults)
+		want = command.Append(want, c.cmd)
+		wantResults = r.Append(wantResults)
 	}
 	got, withheld, err := Withhold(batch)
 	if err != nil || !bytes.Equal(got, want) {

@@ -72,7 +72,8 @@ func TestTranslatingLeavesTheEventAlone(t *testing.T) {
 func TestCacheKeepsTheLastLookDuringAnOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stored := organization.Public{Organization: "acme", Revision: 1, Profile: organization.Profile{Name: "One"}}
-		failure, reads := errors.New("no answer"), 0
+		failure := errors.New("no answer")
+		reads := 0
 		c := &Cache{site: standard,
 			read: func(context.Context, query.ProfileRequest, ...client.ReadOption) (organization.Public, error) {
 				reads++
@@ -90,7 +91,9 @@ func TestCacheKeepsTheLastLookDuringAnOutage(t *testing.T) {
 		failure = nil
 		time.Sleep(ageMax)
 		expect("One", false, 2)
-		stored.Revision, stored.Profile.Name, failure = 2, "Two", errors.New("no answer")
+		stored.Revision = 2
+		stored.Profile.Name = "Two"
+		failure = errors.New("no answer")
 		time.Sleep(ageMax)
 		expect("One", false, 3)
 		failure = nil

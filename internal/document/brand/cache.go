@@ -121,10 +121,12 @@ func (c *Cache) get(ctx context.Context, name string) (*Brand, error) {
 
 // load needs e.reading.
 func (c *Cache) load(ctx context.Context, name string, e *entry, opts ...client.ReadOption) {
-	old, request := e.state.Load(), query.ProfileRequest{Organization: name}
+	old := e.state.Load()
+	request := query.ProfileRequest{Organization: name}
 	next := state{brand: c.site}
 	if old != nil {
-		next, request.Known = *old, old.brand.Revision
+		next = *old
+		request.Known = old.brand.Revision
 	}
 	p, err := c.read(ctx, request, opts...)
 	same := p.Organization == next.brand.Organization

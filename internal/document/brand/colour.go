@@ -18,9 +18,11 @@ import (
 type Colour [3]uint8
 
 var (
-	white, black = Colour{255, 255, 255}, Colour{}
+	white = Colour{255, 255, 255}
+	black = Colour{}
 	// Text in an accent colour is readable on grounds that are at least as light, or as dark, as these.
-	lightGround, darkGround = Colour{0xe6, 0xe6, 0xe6}, Colour{0x30, 0x34, 0x3e}
+	lightGround = Colour{0xe6, 0xe6, 0xe6}
+	darkGround  = Colour{0x30, 0x34, 0x3e}
 	// DefaultColour is for mails without a brand colour. It is that of the pages' style sheet.
 	DefaultColour = Colour{0x4f, 0x46, 0xe5}
 )
@@ -36,11 +38,13 @@ func ParseColour(text string) (c Colour, ok bool) {
 	if named, ok := colornames.Map[text]; ok {
 		return Colour{named.R, named.G, named.B}, true
 	}
-	base, hex := 16, strings.TrimPrefix(text, "#")
+	base := 16
+	hex := strings.TrimPrefix(text, "#")
 	var parts []string
 	switch m := rgbFunction.FindStringSubmatch(text); {
 	case m != nil:
-		base, parts = 10, m[1:]
+		base = 10
+		parts = m[1:]
 	case len(hex) == 3:
 		parts = []string{hex[:1] + hex[:1], hex[1:2] + hex[1:2], hex[2:] + hex[2:]}
 	case len(hex) == 6:
@@ -73,7 +77,8 @@ func (c Colour) Luminance() float64 {
 
 // Contrast returns the contrast ratio of two colours as WCAG 2.1 defines it, from 1 to 21.
 func Contrast(a, b Colour) float64 {
-	la, lb := a.Luminance(), b.Luminance()
+	la := a.Luminance()
+	lb := b.Luminance()
 	return (max(la, lb) + 0.05) / (min(la, lb) + 0.05)
 }
 
@@ -112,7 +117,8 @@ func (c Colour) Palette(dark bool) Palette {
 	if dark {
 		p = Palette{Brand: c.against(darkGround, 2), Accent: c.against(darkGround, textContrastMin+1)}
 	}
-	p.OnBrand, p.OnAccent = p.Brand.ink(), p.Accent.ink()
+	p.OnBrand = p.Brand.ink()
+	p.OnAccent = p.Accent.ink()
 	return p
 }
 

@@ -47,7 +47,8 @@ const nightEndsHour = 6
 
 // isOtherDay reports whether t needs a date beside the event's start. The night after the start needs none.
 func isOtherDay(t eventspec.LocalTime, spec *eventspec.Spec) bool {
-	starts, at := VenueTime(spec.Details.Starts, spec.TimeZone.Name), VenueTime(t, spec.TimeZone.Name)
+	starts := VenueTime(spec.Details.Starts, spec.TimeZone.Name)
+	at := VenueTime(t, spec.TimeZone.Name)
 	year, month, day := starts.Date()
 	return at.Before(time.Date(year, month, day, 0, 0, 0, 0, starts.Location())) ||
 		at.After(time.Date(year, month, day+1, nightEndsHour, 0, 0, 0, starts.Location())) ||

@@ -55,12 +55,15 @@ func TestOtherDaysAreNamed(t *testing.T) {
 		{"12 02:00", "12 03:00", "13 03:00", friday + "03:00 – Saturday, 13 March 2027, 03:00 | 02:00 | 03:00 on Saturday, 13 March"},
 		{"12 12:00", "12 14:00", "14 23:00", friday + "14:00 – Sunday, 14 March 2027, 23:00 | 12:00 | 23:00 on Sunday, 14 March"},
 	} {
-		spec, l := hamlet(), locale.English
+		spec := hamlet()
+		l := locale.English
 		at := func(local string) eventspec.LocalTime {
 			return eventspec.LocalTime{UnixMs: 1, Local: "2027-03-" + local}
 		}
 		d := &spec.Details
-		d.Doors, d.Starts, d.Ends = at(c.doors), at(c.starts), at(c.ends)
+		d.Doors = at(c.doors)
+		d.Starts = at(c.starts)
+		d.Ends = at(c.ends)
 		if got := When(
 			spec,
 			l,

@@ -41,9 +41,16 @@ func sources(t *testing.T) map[message][]string {
 				found[m] = append(found[m], name)
 			}
 		}
-		collect := translator{text: func(text string) string { add(text, ""); return text },
-			plural: func(one, many string) []string { add(one, many); return []string{one, many} }}
-		dir, kind := filepath.Base(filepath.Dir(file)), filepath.Ext(file)
+		collect := translator{text: func(text string) string {
+			add(text, "")
+			return text
+		},
+			plural: func(one, many string) []string {
+				add(one, many)
+				return []string{one, many}
+			}}
+		dir := filepath.Base(filepath.Dir(file))
+		kind := filepath.Ext(file)
 		switch {
 		case strings.Contains(filepath.ToSlash(file), "/dashboard/"):
 			// Skip the dashboard, which is for staff and is not translated.
@@ -143,7 +150,8 @@ func TestCatalogues(t *testing.T) {
 			regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1],
 		)
 		for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
-			translation, want := known[m.text], 1
+			translation := known[m.text]
+			want := 1
 			if m.plural != "" {
 				want = forms
 			}

@@ -174,7 +174,8 @@ func (l *Locale) Wait(lowMs, highMs int64) string {
 		return l.Text("unknown")
 	}
 	minutes := func(ms int64) int64 { return (ms + 59_999) / 60_000 }
-	from, to := max(1, minutes(lowMs)), minutes(highMs)
+	from := max(1, minutes(lowMs))
+	to := minutes(highMs)
 	switch {
 	case to <= 1:
 		return l.Text("about a minute or less")

@@ -56,7 +56,10 @@ func TestTranslateSources(t *testing.T) {
 			t.Errorf("%s\nbecomes %s\nwant    %s", source, got, want)
 		}
 	}
-	const script, want = `say(t('It\'s {n}', { n })); plural(n, 'hour', 'hours');`, `say(t('[It\'s {n}]', { n })); plural(n, 'hour1', 'hours2', 'hours3');`
+	const (
+		script = `say(t('It\'s {n}', { n })); plural(n, 'hour', 'hours');`
+		want   = `say(t('[It\'s {n}]', { n })); plural(n, 'hour1', 'hours2', 'hours3');`
+	)
 	if got := upper.script(script); got != want {
 		t.Errorf("the script becomes %s", got)
 	}

@@ -63,7 +63,8 @@ func (l *Locale) Template(source string) string {
 func (t translator) template(source string) string {
 	var out strings.Builder
 	var message []string // the pieces of the current message: literal text and {{...}} actions
-	inCode, from := false, 0
+	inCode := false
+	from := 0
 	for _, at := range append(boundary.FindAllStringIndex(source, -1), []int{len(source), len(source)}) {
 		found := source[at[0]:at[1]]
 		message = append(message, source[from:at[0]])

@@ -80,7 +80,8 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 	transfer := data.Transfers[at]
 	t := data.Tickets[transfer.Ticket-1]
 	v := newMessageView(data, to.Name, tr)
-	v.Seats, v.Paragraphs = []seatView{{Label: t.LabelIn(tr)}}, []string{tr.Text(texts.paragraph)}
+	v.Seats = []seatView{{Label: t.LabelIn(tr)}}
+	v.Paragraphs = []string{tr.Text(texts.paragraph)}
 	v.Footnote = tr.Text("You receive this email because a ticket was passed on to this address.")
 	button := func(text, path string) { v.Buttons = []brand.Link{{Text: text, URL: r.cfg.PublicURL + path}} }
 	holds := t.Holder == n.Transfer

@@ -84,7 +84,10 @@ type lookView struct {
 }
 
 // The largest size of a logo, in CSS pixels.
-const logoWidthMax, logoHeightMax = 220, 48
+const (
+	logoWidthMax  = 220
+	logoHeightMax = 48
+)
 
 func newLookView(look *brand.Look, site string) lookView {
 	colour, ok := brand.ParseColour(look.Colour)
@@ -94,16 +97,20 @@ func newLookView(look *brand.Look, site string) lookView {
 	v := lookView{Look: look, Light: colour.Palette(false), Dark: colour.Palette(true)}
 	// An SVG logo has no size. Most mail programs would not show it.
 	if w, h := int(look.Logo.Width), int(look.Logo.Height); look.LogoURL != "" && site != "" && w > 0 && h > 0 {
-		v.Image, v.Height = site+look.LogoURL, max(1, min(h, logoHeightMax, logoWidthMax*h/w))
+		v.Image = site + look.LogoURL
+		v.Height = max(1, min(h, logoHeightMax, logoWidthMax*h/w))
 		// Mail programs darken pages in ways that a mail cannot control, so the plate is always there.
-		v.Width, v.Plate = max(1, w*v.Height/h), brand.Plate(look.Logo.Ink, false)+brand.Plate(look.Logo.Ink, true)
+		v.Width = max(1, w*v.Height/h)
+		v.Plate = brand.Plate(look.Logo.Ink, false) + brand.Plate(look.Logo.Ink, true)
 	}
 	return v
 }
 
 func render(v messageView) (Message, error) {
-	v.Locale, v.Heading = cmp.Or(v.Locale, locale.English), cmp.Or(v.Heading, v.Subject)
-	if v.Look = newLookView(v.Brand.Look(v.Locale), v.Site); v.Greeting != "" {
+	v.Locale = cmp.Or(v.Locale, locale.English)
+	v.Heading = cmp.Or(v.Heading, v.Subject)
+	v.Look = newLookView(v.Brand.Look(v.Locale), v.Site)
+	if v.Greeting != "" {
 		v.Signature = v.Look.Signature
 	}
 	var plain, rich bytes.Buffer

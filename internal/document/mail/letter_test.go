@@ -77,7 +77,9 @@ func TestRefundMailNamesWhatWasRefunded(t *testing.T) {
 		{ordersummary.Notification{Amount: eur(500)}, "A part of what you paid: €5.00"},
 		{ordersummary.Notification{}, "Stalls, row A, seat 4: €49.50"}, // sent again
 	} {
-		c.Event, c.Order, c.Reason = s.cause.Event, s.cause.Order, holdfast.NotificationRefunded
+		c.Event = s.cause.Event
+		c.Order = s.cause.Order
+		c.Reason = holdfast.NotificationRefunded
 		must(t, s.receipts.Send(t.Context(), c.Notification))
 		plain, rich := parts(t, s.server.Mails()[i])
 		contains(t, strings.ReplaceAll(plain, "\r", ""), "What was refunded\n  "+c.want+"\n\n")

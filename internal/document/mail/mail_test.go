@@ -117,7 +117,10 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 	o := outbox(
 		t,
 		server,
-		func(c *mail.Config) { c.From = "Büro <karten@büro.example>"; c.ReplyTo = "hilfe@büro.example" },
+		func(c *mail.Config) {
+			c.From = "Büro <karten@büro.example>"
+			c.ReplyTo = "hilfe@büro.example"
+		},
 	)
 	l := sampleMessage()
 	l.To = person.Person{Mail: "anna@Müller.example", Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
@@ -137,10 +140,11 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 		!strings.HasSuffix(h.Get("Message-ID"), "@xn--bro-hoa.example>") {
 		t.Errorf("from %s, reply to %s, id %s", got.From, h.Get("Reply-To"), h.Get("Message-ID"))
 	}
-	if end := bytes.Index(
+	end := bytes.Index(
 		got.Raw,
 		[]byte("\n\n"),
-	); bytes.ContainsFunc(
+	)
+	if bytes.ContainsFunc(
 		got.Raw[:end],
 		func(r rune) bool { return r > 127 },
 	) {
@@ -227,10 +231,11 @@ func TestSMTPTimeout(t *testing.T) {
 	defer resume()
 	o := outbox(t, server, func(c *mail.Config) { c.Timeout = 100 * time.Millisecond })
 	began := time.Now()
-	if err := o.Deliver(
+	err := o.Deliver(
 		t.Context(),
 		sampleMessage(),
-	); !payment.KindOf(err).Retryable() ||
+	)
+	if !payment.KindOf(err).Retryable() ||
 		time.Since(began) > 3*time.Second {
 		t.Errorf("a server that does not answer gave %v after %v", err, time.Since(began))
 	}
@@ -248,20 +253,26 @@ func TestSMTPTimeout(t *testing.T) {
 
 func TestSMTPPassword(t *testing.T) {
 	server := mailtest.New(t)
-	server.Username, server.Password = "shop", "correct-horse"
+	server.Username = "shop"
+	server.Password = "correct-horse"
 	withPassword := func(password string) *mail.SMTP {
 		file := filepath.Join(t.TempDir(), "password")
 		must(t, os.WriteFile(file, []byte(password+"\n"), 0o600))
-		return outbox(t, server, func(c *mail.Config) { c.Username, c.PasswordFile = "shop", file })
+		return outbox(t, server, func(c *mail.Config) {
+			c.Username = "shop"
+			c.PasswordFile = file
+		})
 	}
-	in, out := withPassword("correct-horse"), withPassword("wrong-horse")
+	in := withPassword("correct-horse")
+	out := withPassword("wrong-horse")
 	if err := in.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password: %v", err)
 	}
-	if err := out.Deliver(
+	err := out.Deliver(
 		t.Context(),
 		sampleMessage(),
-	); !payment.KindOf(err).Retryable() ||
+	)
+	if !payment.KindOf(err).Retryable() ||
 		strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)
 	}

@@ -174,7 +174,8 @@ func compose(
 		return Message{}, false, nil
 	}
 	v := newMessageView(data, name, tr)
-	v.Order, v.Total = data.Code.String(), tr.Money(data.Total)
+	v.Order = data.Code.String()
+	v.Total = tr.Money(data.Total)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
 		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
@@ -194,7 +195,8 @@ func newMessageView(data *messageData, name string, tr *locale.Locale) messageVi
 		v.Site = u.Scheme + "://" + u.Host
 	}
 	contact := data.Spec.Details.Contact
-	v.Contact, v.ContactMail = strings.Trim(contact.Name+", "+contact.Mail, ", "), contact.Mail
+	v.Contact = strings.Trim(contact.Name+", "+contact.Mail, ", ")
+	v.ContactMail = contact.Mail
 	if name != "" {
 		v.Greeting = tr.Text("Hello {name},", "name", name)
 	}
@@ -204,22 +206,26 @@ func newMessageView(data *messageData, name string, tr *locale.Locale) messageVi
 // finish adds the event's details to a mail, and renders it.
 func finish(v messageView, data *messageData, reason holdfast.NotificationReason,
 	subject string) (message Message, err error) {
-	tr, site := v.Locale, v.Site
+	tr := v.Locale
+	site := v.Site
 	v.Subject = tr.Text(subject, "title", data.Title)
-	v.When, v.Doors, v.Where = eventinfo.When(
+	v.When = eventinfo.When(
 		data.Spec,
 		tr,
-	), eventinfo.TimeOfDay(
+	)
+	v.Doors = eventinfo.TimeOfDay(
 		data.Spec.Details.Doors,
 		data.Spec,
 		tr,
-	), eventinfo.Where(
+	)
+	v.Where = eventinfo.Where(
 		data.Spec,
 	)
 	d := &data.Spec.Details
 	v.Performers = strings.Join(d.Performers, ", ")
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
-		v.About, v.AboutHTML = strings.TrimSpace(d.Description), eventinfo.HTML(d.Description)
+		v.About = strings.TrimSpace(d.Description)
+		v.AboutHTML = eventinfo.HTML(d.Description)
 		v.Note = data.brand.Look(tr).OrderNote
 	}
 	if d.Picture.Width > 0 && site != "" &&
@@ -245,7 +251,8 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 // link, and says nothing about the buyer or the tickets.
 func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
 	v := newMessageView(data, "", tr)
-	v.Title, v.Subject = "", tr.Text("Your order for {title} has a new email address", "title", data.Title)
+	v.Title = ""
+	v.Subject = tr.Text("Your order for {title} has a new email address", "title", data.Title)
 	v.Paragraphs = []string{
 		tr.Text(
 			"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
@@ -293,7 +300,8 @@ func (v *messageView) addTicketsAndAmounts(data *messageData) {
 		v.LineItems = append(v.LineItems, lineItemView{what, money(item.AmountMinor)})
 	}
 	if data.Bill.FeesIncludedMinor != 0 {
-		v.FeeName, v.FeesIncluded = tr.Text(data.Bill.FeeName), money(data.Bill.FeesIncludedMinor)
+		v.FeeName = tr.Text(data.Bill.FeeName)
+		v.FeesIncluded = money(data.Bill.FeesIncludedMinor)
 	}
 	if data.Bill.TaxIncludedMinor != 0 {
 		v.TaxIncluded = money(data.Bill.TaxIncludedMinor)
@@ -329,7 +337,8 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 				date(data.offerEnds.UnixMilli()),
 			),
 		)
-		v.Order, v.Footnote = "", tr.Text(
+		v.Order = ""
+		v.Footnote = tr.Text(
 			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.",
 		)
 	case holdfast.NotificationPostponed:

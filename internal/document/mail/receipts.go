@@ -111,7 +111,8 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	if err != nil || !ok {
 		return err
 	}
-	message.To, message.ID = to, messageID(notification)
+	message.To = to
+	message.ID = messageID(notification)
 	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
 		return err
 	}

@@ -105,7 +105,8 @@ func TestReceiptIsIdempotent(t *testing.T) {
 	if len(mails) != 2 || mails[0].To[0] != anna.Mail {
 		t.Fatalf("%d mails", len(mails))
 	}
-	first, again := mails[0].Message(t).Header.Get("Message-ID"), mails[1].Message(t).Header.Get("Message-ID")
+	first := mails[0].Message(t).Header.Get("Message-ID")
+	again := mails[1].Message(t).Header.Get("Message-ID")
 	if first != again || !strings.HasPrefix(first, "<receipt.") {
 		t.Errorf("the repeated receipt has the ID %s, the first had %s", again, first)
 	}

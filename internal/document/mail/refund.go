@@ -8,7 +8,9 @@ import (
 
 // addRefund says how much went back, and for what.
 func (v *messageView) addRefund(data *messageData) {
-	tr, about, amount := v.Locale, data.about, data.refunded
+	tr := v.Locale
+	about := data.about
+	amount := data.refunded
 	if amount.AmountMinor == 0 && len(about) == 0 { // a mail that is sent again is about the whole order
 		amount = data.Refunded
 		for _, t := range data.Tickets {
@@ -39,7 +41,9 @@ func (v *messageView) addRefund(data *messageData) {
 	for _, t := range data.Tickets {
 		if slices.Contains(about, t.Number) {
 			part := refundedFor(data.Entries, t.Number)
-			v.Refund, parts, rest = append(v.Refund, lineItemView{What: t.LabelIn(tr)}), append(parts, part), rest-part
+			v.Refund = append(v.Refund, lineItemView{What: t.LabelIn(tr)})
+			parts = append(parts, part)
+			rest = rest - part
 		}
 	}
 	if rest < 0 || amount.AmountMinor == 0 { // the money came in several steps, or not from us, so no rows would add up

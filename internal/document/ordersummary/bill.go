@@ -44,7 +44,9 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 	}
 	var groups []group
 	bill := Bill{LineItems: []LineItem{}, Total: total}
-	all, listed, orderFeeLeft := orderFee, int64(0), orderFee.Total()
+	all := orderFee
+	listed := int64(0)
+	orderFeeLeft := orderFee.Total()
 	sameFees := soldWithFeesOf(spec, tickets, orderFee)
 	for _, t := range tickets {
 		g := group{t.Tier, t.Type, t.Amounts.PriceMinor}
@@ -57,11 +59,14 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 			price = spec.FullPrice(t.Tier, t.Amounts.PriceMinor)
 		}
 		item := &bill.LineItems[slices.Index(groups, g)]
-		item.Count, item.AmountMinor = item.Count+1, item.AmountMinor+price
-		all, listed = all.Plus(t.Amounts), listed+price
+		item.Count = item.Count + 1
+		item.AmountMinor = item.AmountMinor + price
+		all = all.Plus(t.Amounts)
+		listed = listed + price
 		orderFeeLeft -= totalAlone(t, orderFee) - t.Amounts.Total()
 	}
-	orderFeeText, restText := locale.Message("Order fee"), locale.Message("Rounding")
+	orderFeeText := locale.Message("Order fee")
+	restText := locale.Message("Rounding")
 	if orderFeeLeft < 0 {
 		orderFeeText = locale.Message("Order fee due only once")
 	}
@@ -78,7 +83,8 @@ func NewBill(spec *eventspec.Spec, layout *eventspec.Layout, tickets []holdfast.
 		}
 	}
 	if total.AmountMinor == all.Total() { // the shard does not say what a credit contains
-		bill.TaxIncludedMinor, bill.FeesIncludedMinor = all.Tax(), all.FeesMinor
+		bill.TaxIncludedMinor = all.Tax()
+		bill.FeesIncludedMinor = all.FeesMinor
 	}
 	if bill.FeesIncludedMinor != 0 {
 		bill.FeeName = cmp.Or(spec.PaymentRules.FeeName, locale.Message("Fees"))
@@ -97,7 +103,8 @@ func totalAlone(t holdfast.Ticket, orderFee holdfast.Amounts) int64 {
 // soldWithFeesOf reports whether the event's fees and tax give exactly the amounts at which the tickets were sold. Only
 // then do they give the advertised prices. Otherwise the organizer has changed them since, or spec is a moment behind.
 func soldWithFeesOf(spec *eventspec.Spec, tickets []holdfast.Ticket, orderFee holdfast.Amounts) bool {
-	basket, lines := eventspec.Basket{Currency: spec.Currency}, make([]eventspec.Line, len(tickets))
+	basket := eventspec.Basket{Currency: spec.Currency}
+	lines := make([]eventspec.Line, len(tickets))
 	var discount eventspec.Promo
 	var extras uint64
 	for i, t := range tickets {

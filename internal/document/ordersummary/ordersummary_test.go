@@ -55,7 +55,8 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 			TaxBps:           uint16(random.IntN(2700)),
 			TaxIncluded:      random.IntN(2) == 0,
 		}
-		price, lines := 1000+random.Int64N(9000), make([]eventspec.Line, 1+random.IntN(8))
+		price := 1000 + random.Int64N(9000)
+		lines := make([]eventspec.Line, 1+random.IntN(8))
 		basket := eventspec.Basket{Currency: spec.Currency}
 		for i := range lines {
 			lines[i].PriceMinor = price
@@ -63,7 +64,8 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 		}
 		quote := spec.PaymentRules.Quote(basket, &eventspec.Promo{Bps: uint16(random.IntN(2) * random.IntN(9000))})
 		quote.Split(lines, 0, spec.Currency)
-		fee, charged := quote.AmountsOf(quote.OrderFee()), quote.DiscountMinor
+		fee := quote.AmountsOf(quote.OrderFee())
+		charged := quote.DiscountMinor
 		var tickets []holdfast.Ticket
 		for _, line := range lines {
 			tickets = append(tickets, holdfast.Ticket{Amounts: quote.AmountsOf(line)})
@@ -90,7 +92,8 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 // An OrderReader caches events, but must read an event again for an order that was placed after the event changed.
 func TestSummary(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx := cluster.Client(), t.Context()
+	c := cluster.Client()
+	ctx := t.Context()
 	spec := eventspec.Spec{
 		Name:     "concert",
 		Title:    "Spring Concert",
@@ -110,7 +113,8 @@ func TestSummary(t *testing.T) {
 			FeePerOrderMinor: 100,
 		},
 	}
-	event, book := cluster.LoadEvent(spec), ordersummary.NewOrderReader(c)
+	event := cluster.LoadEvent(spec)
+	book := ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
 		h, err := c.Hold(

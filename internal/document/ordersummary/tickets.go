@@ -41,7 +41,8 @@ func (t Ticket) Compare(other Ticket) int {
 		}
 		return -1
 	}
-	a, b := t.SeatName.Number, other.SeatName.Number
+	a := t.SeatName.Number
+	b := other.SeatName.Number
 	return cmp.Or(cmp.Compare(t.location.Section, other.location.Section),
 		cmp.Compare(t.location.Row, other.location.Row), cmp.Compare(len(a), len(b)), cmp.Compare(a, b))
 }

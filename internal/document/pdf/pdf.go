@@ -40,7 +40,8 @@ func New() *Document {
 
 // EndPage makes a page of what was drawn since the last one.
 func (d *Document) EndPage() {
-	d.pages, d.page = append(d.pages, d.setter.stream(d.page)), d.page[:0]
+	d.pages = append(d.pages, d.setter.stream(d.page))
+	d.page = d.page[:0]
 }
 
 // appendOperator appends an operator of a content stream with its operands.
@@ -108,7 +109,11 @@ func (d *Document) Grid(x, y, side float64, n int, black func(column, row int) b
 func (d *Document) Finish(title, language string) (file []byte, missing []rune) {
 	defer typesetters.Put(d.setter)
 	var f objects
-	const catalogue, pageTree, info = 1, 2, 3
+	const (
+		catalogue = 1
+		pageTree  = 2
+		info      = 3
+	)
 	f.offsets = make([]int, info)
 	f.WriteString("%PDF-1.4\n%\xe2\xe3\xcf\xd3\n")
 

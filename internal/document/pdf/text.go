@@ -38,7 +38,8 @@ func (d *Document) Text(x, y, width float64, style Style, text string) (bottom f
 	size := style.Size
 	var shaped shapedText
 	for ; ; size = max(size*0.9, sizeMin) {
-		p, ok := paragraph{text, style.Bold, int(width / size * em), max(style.Lines, 1)}, false
+		p := paragraph{text, style.Bold, int(width / size * em), max(style.Lines, 1)}
+		ok := false
 		if shaped, ok = d.shaped[p]; !ok {
 			shaped = d.setter.shape(p)
 			d.shaped[p] = shaped
@@ -72,7 +73,8 @@ func (d *Document) Text(x, y, width float64, style Style, text string) (bottom f
 			}
 			d.op("Td", float64(g.x-penX), float64(g.y-penY))
 			d.page = append(hex.AppendEncode(append(d.page, '<'), []byte{byte(i)}), ">Tj\n"...)
-			penX, penY = g.x, g.y
+			penX = g.x
+			penY = g.y
 		}
 		y += size * lineHeight
 	}
@@ -84,7 +86,8 @@ func (d *Document) Text(x, y, width float64, style Style, text string) (bottom f
 func (d *Document) index(g glyph) int {
 	i, ok := d.indexes[g]
 	if !ok {
-		i, d.glyphs = len(d.glyphs), append(d.glyphs, g)
+		i = len(d.glyphs)
+		d.glyphs = append(d.glyphs, g)
 		d.indexes[g] = i
 		if g.id == 0 { // the box that stands for a missing glyph
 			d.missing = append(d.missing, Missing(g.text)...)
@@ -124,7 +127,8 @@ func direction(level bidi.Level) di.Direction {
 }
 
 func (t *typesetter) shape(p paragraph) (out shapedText) {
-	text, choice := []rune(p.text), faces{t.regular, t.regular}
+	text := []rune(p.text)
+	choice := faces{t.regular, t.regular}
 	if p.bold {
 		choice[0] = t.bold
 	}
@@ -179,7 +183,8 @@ func (t *typesetter) levels(text []rune) (levels []bidi.Run) {
 		if run.Level == 2 && levels != nil && levels[0].Level == 0 {
 			if end := run.Start + numberLength(text[run.Start:run.End]); end > run.Start && end < run.End {
 				levels = append(levels, bidi.Run{Start: run.Start, End: end, Level: 2})
-				run.Start, run.Level = end, 0
+				run.Start = end
+				run.Level = 0
 			}
 		}
 		levels = append(levels, run)
@@ -233,7 +238,8 @@ func place(parts []part) (l line) {
 			if i == 0 || p.Glyphs[i-1].TextIndex() != g.TextIndex() {
 				placed.text = string(p.text[g.TextIndex():min(g.TextIndex()+g.RunesCount(), len(p.text))])
 			}
-			l.glyphs, pen = append(l.glyphs, placed), pen+g.Advance
+			l.glyphs = append(l.glyphs, placed)
+			pen = pen + g.Advance
 		}
 	}
 	l.width = float64(pen.Round())

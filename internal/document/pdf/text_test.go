@@ -44,11 +44,13 @@ func TestWordsAndNumbersKeepTheirOrder(t *testing.T) {
 			t.Errorf("%s: %+q, want %+q", text, got, hebrew(want))
 		}
 	}
-	if got, want := fromTheLeft(
+	got := fromTheLeft(
 		shaped(hebrew("ABC DEF GHI JKL MNO"), 3*em, 2),
-	), hebrew(
+	)
+	want := hebrew(
 		" CBA|…",
-	); !strings.HasPrefix(
+	)
+	if !strings.HasPrefix(
 		got,
 		want,
 	) {
@@ -61,7 +63,8 @@ func TestArabicLettersAreJoined(t *testing.T) {
 	for _, g := range shaped("\u0628\u0628\u0628 \u0628", 100*em, 1).lines[0].glyphs {
 		ids = append(ids, int(g.id))
 	}
-	if slices.Sort(ids); len(slices.Compact(ids)) != 5 || ids[0] == 0 {
+	slices.Sort(ids)
+	if len(slices.Compact(ids)) != 5 || ids[0] == 0 {
 		t.Errorf("a letter needs its initial, medial, final and isolated form, and then there is the space: %v", ids)
 	}
 }

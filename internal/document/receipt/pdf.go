@@ -27,9 +27,11 @@ func PDF(all []holdfast.Receipt, number string, l *locale.Locale) (file []byte, 
 	for i := range all {
 		(&sheet{Document: d, r: &all[i], l: l}).draw()
 	}
-	title, name := all[0].Title+" · "+all[0].Code.String(), "receipts-"+all[0].Code.String()
+	title := all[0].Title + " · " + all[0].Code.String()
+	name = "receipts-" + all[0].Code.String()
 	if len(all) == 1 {
-		title, name = Heading(all[0].Kind, all[0].Number, l), all[0].Number
+		title = Heading(all[0].Kind, all[0].Number, l)
+		name = all[0].Number
 	}
 	file, _ = d.Finish(title, l.Tag)
 	return file, name + ".pdf", nil
@@ -65,7 +67,8 @@ type sheet struct {
 }
 
 func (s *sheet) draw() {
-	r, l := s.r, s.l
+	r := s.r
+	l := s.l
 	s.y = s.Text(margin, margin, width, pdf.Style{Size: 13, Colour: ink, Bold: true, Lines: 3}, r.SellerName)
 	s.y = s.Text(margin, s.y+2, width, plain, r.SellerAddress)
 	if r.SellerTaxID != "" {
@@ -138,7 +141,8 @@ func (s *sheet) row(style pdf.Style, text, rate string, amounts ...string) {
 		s.header(s.l.Text("Item"))
 	}
 	end := s.Text(margin, s.y, textWidth, style, text)
-	style.Right, style.Lines = true, 1
+	style.Right = true
+	style.Lines = 1
 	s.Text(margin+textWidth+gap, s.y, rateWidth-gap, style, rate)
 	for i, amount := range amounts {
 		x := margin + textWidth + rateWidth + float64(i)*amountWidth

@@ -26,11 +26,16 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 		SaleKind: holdfast.SoldByPayment, Currency: "eur", Lines: []holdfast.ReceiptLine{
 			line(holdfast.PartTicket, "Stalls, Adult", 2, 700, 9800, 641),
 			line(holdfast.PartTicket, "Parking", 1, 1900, 800, 128), line(holdfast.PartOrderFee, "", 0, 1900, 400, 64)}}
-	refund, long := sale, sale
-	refund.Number, refund.Kind, refund.Corrects, refund.Test = "E7-000031", holdfast.LedgerRefund, sale.Number, true
+	refund := sale
+	long := sale
+	refund.Kind = holdfast.LedgerRefund
+	refund.Corrects = sale.Number
+	refund.Number = "E7-000031"
+	refund.Test = true
 	refund.Lines = []holdfast.ReceiptLine{line(holdfast.PartTicket, "Stalls, Adult", 1, 700, -4900, -321),
 		line(holdfast.PartOrderFee, "", 0, 1900, -200, -32), line(holdfast.PartKeptFees, "", 0, 1900, 200, 32)}
-	long.Number, long.Lines = "E7-000032", nil
+	long.Number = "E7-000032"
+	long.Lines = nil
 	for i := range holdfast.UnitsPerHoldMax {
 		long.Lines = append(
 			long.Lines,

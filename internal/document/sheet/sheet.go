@@ -173,7 +173,8 @@ func writeJSON(w io.Writer, t Table) error {
 			}
 			line = append(line, keys[i]...)
 			if money, ok := cell.(holdfast.Money); ok {
-				line, cell = append(line, "_minor"...), money.AmountMinor
+				line = append(line, "_minor"...)
+				cell = money.AmountMinor
 			}
 			value, err := json.Marshal(cell)
 			if err != nil {

@@ -94,7 +94,8 @@ name|seat|count|price|at
 }
 
 func TestFailuresLeaveNothing(t *testing.T) {
-	folder, out := t.TempDir(), &bytes.Buffer{}
+	folder := t.TempDir()
+	out := &bytes.Buffer{}
 	t.Setenv("TMPDIR", folder)
 	for format := range ContentTypes {
 		if err := Write(out, format, tableOf("name", []any{"Ann"}, nil)); !errors.Is(err, holdfast.Unavailable) {
@@ -133,10 +134,12 @@ None '12' None -1.25 None
 `)
 
 	// Check with Gnumeric, a real spreadsheet program that converts values and evaluates formulas on load.
-	rows, want := [][]any{}, "text|n\n"
+	rows := [][]any{}
+	want := "text|n\n"
 	for _, text := range []string{"1E5", "0012", "12", "12A", "3-4", "1/2", "1.10", "MAR1", "1 May", "true", "(5)", "7:30",
 		"50%", "12345678901234567890", "=1+1", "+49 40 123", "-5", "@A1", `1"&A1&"`, "Jürgen Groß", "山田"} {
-		rows, want = append(rows, []any{text, 1}), want+text+"|1\n"
+		rows = append(rows, []any{text, 1})
+		want = want + text + "|1\n"
 	}
 	for _, format := range []string{CSV, XLSX} {
 		same(t, read(format, tableOf("text n", rows...),

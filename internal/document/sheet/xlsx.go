@@ -118,7 +118,8 @@ func (w pacedWriter) Write(b []byte) (int, error) {
 // column widths and cell styles.
 func (b *workbook) measure(t Table, spool io.Writer) (count int, err error) {
 	buffered := bufio.NewWriterSize(spool, 64<<10)
-	out, values := gob.NewEncoder(buffered), make([]spooledCell, len(t.Columns))
+	out := gob.NewEncoder(buffered)
+	values := make([]spooledCell, len(t.Columns))
 	b.widths = make([]int, len(t.Columns))
 	for row, err := range t.Rows {
 		if err != nil {
@@ -132,7 +133,8 @@ func (b *workbook) measure(t Table, spool io.Writer) (count int, err error) {
 				}
 			}
 			digits := int(math.Log10(math.Abs(v.Number) + 1))
-			values[i], b.widths[i] = v, max(b.widths[i], utf8.RuneCountInString(v.Text), len(v.Format)+digits)
+			values[i] = v
+			b.widths[i] = max(b.widths[i], utf8.RuneCountInString(v.Text), len(v.Format)+digits)
 		}
 		if err := out.Encode(values); err != nil {
 			return 0, err
@@ -148,7 +150,8 @@ func (b *workbook) addSheet(name string, rows *gob.Decoder, count int) error {
 	if err != nil {
 		return err
 	}
-	values, cells := make([]spooledCell, len(b.columns)), make([]any, len(b.columns))
+	values := make([]spooledCell, len(b.columns))
+	cells := make([]any, len(b.columns))
 	for n := range count {
 		b.pacer.Step()
 		clear(values) // gob does not transmit zero fields, so they would keep the previous row's values

@@ -88,7 +88,8 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 	if err != nil {
 		return err
 	}
-	details, plain := &spec.Details, pdf.Style{Size: 11, Colour: muted, Lines: 2}
+	details := &spec.Details
+	plain := pdf.Style{Size: 11, Colour: muted, Lines: 2}
 	y := d.Text(
 		left,
 		margin+padding+4,
@@ -121,7 +122,8 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 	y = drawFields(d, y, pdf.Style{Size: 28}, seat[min(1, len(seat)):])
 	holder := t.HolderFields(l)
 	if t.Holder != "" {
-		y, holder = drawFields(d, y, pdf.Style{Size: 13, Lines: 3}, holder[:1]), holder[1:]
+		y = drawFields(d, y, pdf.Style{Size: 13, Lines: 3}, holder[:1])
+		holder = holder[1:]
 	}
 	y = drawFields(d, y, pdf.Style{Size: 11, Lines: 2}, holder)
 	for _, a := range t.Answers {
@@ -143,7 +145,9 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 
 // drawFields draws fields side by side, and returns where the next ones begin.
 func drawFields(d *pdf.Document, y float64, value pdf.Style, fields []Field) (next float64) {
-	value.Bold, value.Colour, next = true, ink, y
+	value.Bold = true
+	value.Colour = ink
+	next = y
 	for i, f := range fields {
 		column := float64(factsWidth+gap) / float64(len(fields))
 		x := left + float64(i)*column

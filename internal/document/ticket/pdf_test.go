@@ -66,7 +66,8 @@ func setOf(t testing.TB, o ordersummary.Summary, holder ticket.Holder) ticket.Se
 
 func TestHoldersSeeTheirTickets(t *testing.T) {
 	o := order(4)
-	o.Tickets[1].Status, o.Tickets[3].Extra = holdfast.TicketRefunded, true
+	o.Tickets[1].Status = holdfast.TicketRefunded
+	o.Tickets[3].Extra = true
 	answers, _ := person.NewAnswers([]person.Answer{{Question: "meal", Seat: 2, Value: "Fish"},
 		{Question: "meal", Seat: person.WholeOrder, Value: "For all"}})
 	for holder, want := range map[*ticket.Holder]string{
@@ -94,7 +95,8 @@ func TestHoldersSeeTheirTickets(t *testing.T) {
 
 func TestAMovedTicketDoesNotLookFree(t *testing.T) {
 	o := order(1)
-	o.PaidBy, o.Tickets[0].Amounts = &holdfast.DateMove{}, holdfast.Amounts{}
+	o.PaidBy = &holdfast.DateMove{}
+	o.Tickets[0].Amounts = holdfast.Amounts{}
 	if price := setOf(t, o, ticket.Holder{}).Tickets[0].Price; price != (holdfast.Money{}) {
 		t.Errorf("the ticket shows the price %v", price)
 	}
@@ -109,10 +111,11 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 		t.Fatalf("%v: %d bytes", err, len(first))
 	}
 	for _, name := range names { // these fill the caches
-		if _, err := printer.PDF(
+		_, err := printer.PDF(
 			setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}),
 			locale.English,
-		); err != nil {
+		)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -139,11 +142,13 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 
 func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 	var log bytes.Buffer
-	printer, o := ticket.Printer{Log: slog.New(slog.NewTextHandler(&log, nil))}, order(2)
-	if _, err := printer.PDF(
+	printer := ticket.Printer{Log: slog.New(slog.NewTextHandler(&log, nil))}
+	o := order(2)
+	_, err := printer.PDF(
 		setOf(t, o, ticket.Holder{Person: person.Person{Name: "Taro 山田"}}),
 		locale.English,
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if text := log.String(); printer.Incomplete() != 1 || !strings.Contains(text, o.Order.String()+" characters=2") ||
@@ -153,7 +158,8 @@ func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 	if missing := ticket.Unprintable(o.Spec); missing != nil {
 		t.Errorf("%q", missing)
 	}
-	o.Spec.Title, o.Spec.Sections = "Noh 能", []eventspec.Section{{Name: "能楽"}}
+	o.Spec.Title = "Noh 能"
+	o.Spec.Sections = []eventspec.Section{{Name: "能楽"}}
 	if missing := string(ticket.Unprintable(o.Spec)); missing != "能楽" {
 		t.Errorf("%q", missing)
 	}
@@ -170,7 +176,8 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 	run := func(args ...string) string {
 		var complaints bytes.Buffer
 		c := exec.Command(args[0], args[1:]...)
-		c.Dir, c.Stderr = folder, &complaints
+		c.Dir = folder
+		c.Stderr = &complaints
 		out, err := c.Output()
 		if err != nil || complaints.Len() > 0 {
 			t.Fatalf("%v: %v\n%s", args, err, &complaints)
@@ -180,7 +187,8 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 	set := setOf(t, order(len(names)), ticket.Holder{})
 	for i, section := range []string{"Stalls", "Πλατεία", "Партер", "יציע 2 צפון", "الشرفة 2 العليا"} {
 		p := &set.Tickets[i]
-		p.Holder, p.SeatName = names[i], eventspec.SeatName{Section: section, Row: "12", Number: "34"}
+		p.Holder = names[i]
+		p.SeatName = eventspec.SeatName{Section: section, Row: "12", Number: "34"}
 	}
 	// These need a second Type 3 font.
 	for from := '\u0100'; from < '\u01c0'; from += 48 {
@@ -205,7 +213,7 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 			t.Errorf("%s: %d pages", name, len(pages))
 		}
 		for i, page := range pages {
-			if got := run(
+			got := run(
 				"zbarimg",
 				"-q",
 				"--nodbus",
@@ -213,7 +221,8 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 				"-Sdisable",
 				"-Sqrcode.enable",
 				page,
-			); got != set.Tickets[i].Code+"\n" {
+			)
+			if got != set.Tickets[i].Code+"\n" {
 				t.Errorf("%s has the codes %q", page, got)
 			}
 		}

@@ -70,7 +70,10 @@ func For(order ordersummary.Summary, holder Holder, codes []string) Set {
 			p.Answers = answers(order.Spec.Questions, holder, t.Seat)
 		}
 		if holder.Only == 0 && !t.Holder.IsZero() {
-			p.Code, p.Reason, p.Holder, p.Answers = "", cmp.Or(p.Reason, locale.Message("passed on")), "", nil
+			p.Code = ""
+			p.Reason = cmp.Or(p.Reason, locale.Message("passed on"))
+			p.Holder = ""
+			p.Answers = nil
 		}
 		set.Tickets = append(set.Tickets, p)
 	}

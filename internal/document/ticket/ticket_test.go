@@ -28,7 +28,8 @@ func signer(t testing.TB, b byte) *ticketcode.Signer {
 }
 
 func TestOnlyValidTicketsHaveACode(t *testing.T) {
-	s, order := signer(t, 1), &holdfast.Order{ID: holdfast.OrderID{9}, Code: 3, Event: holdfast.EventRef{ID: 7}}
+	s := signer(t, 1)
+	order := &holdfast.Order{ID: holdfast.OrderID{9}, Code: 3, Event: holdfast.EventRef{ID: 7}}
 	want := ticketcode.Ticket{Extra: true,
 		TicketRef: holdfast.TicketRef{Event: 7, Order: 3, Check: order.ID.Check(), Number: 2, Version: 4}}
 	for status := range holdfast.TicketEventCancelled + 1 {

@@ -72,7 +72,8 @@ func readApple(certificateFile, passwordFile, intermediateFile string) (*appleIs
 			a.passType, _ = name.Value.(string)
 		}
 	}
-	if a.team = strings.Join(certificate.Subject.OrganizationalUnit, ""); a.team == "" || a.passType == "" {
+	a.team = strings.Join(certificate.Subject.OrganizationalUnit, "")
+	if a.team == "" || a.passType == "" {
 		return nil, errors.New("apple.certificate_file: not a Pass Type ID certificate: it names no pass type or team")
 	}
 	if intermediateFile != "" {
@@ -115,11 +116,15 @@ func appleFields(fields ...ticket.Field) []object {
 }
 
 func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Locale) object {
-	spec, details, title := set.Spec, &set.Spec.Details, eventinfo.Title(set.Spec)
+	spec := set.Spec
+	details := &set.Spec.Details
+	title := eventinfo.Title(set.Spec)
 	field := func(key, label, value string) ticket.Field { return ticket.Field{Key: key, Label: label, Value: value} }
-	front, back := []ticket.Field{field("date", l.Text("Date"), eventinfo.When(spec, l))}, t.HolderFields(l)
+	front := []ticket.Field{field("date", l.Text("Date"), eventinfo.When(spec, l))}
+	back := t.HolderFields(l)
 	if t.Holder != "" {
-		front, back = append(front, back[0]), back[1:]
+		front = append(front, back[0])
+		back = back[1:]
 	}
 	pass := object{
 		"formatVersion":      1,

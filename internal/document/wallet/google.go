@@ -48,7 +48,8 @@ func readGoogle(issuerID, keyFile string) (*googleIssuer, error) {
 	if err = json.Unmarshal(raw, &file); err == nil {
 		g.key, err = jwt.ParseRSAPrivateKeyFromPEM([]byte(file.Key))
 	}
-	if g.account = file.Account; err != nil || g.account == "" { // err may quote the file
+	g.account = file.Account
+	if err != nil || g.account == "" { // err may quote the file
 		return nil, errors.New("google.key_file: not the JSON key of a service account")
 	}
 	return g, nil

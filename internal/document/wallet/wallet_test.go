@@ -45,7 +45,9 @@ func sample(organization string) (ticket.Set, ticket.Printable) {
 		Starts: eventspec.LocalTime{UnixMs: 1_804_876_200_000, Local: "2027-03-12 19:30"}}}
 	spec.TimeZone.Name = "Europe/Berlin"
 	t := ticket.Printable{Holder: "דוד לוי", Position: 1, Count: 3, Code: code}
-	t.Number, t.Name, t.SeatName = 1, "K7M3QXA-1", eventspec.SeatName{Section: "Stalls", Row: "12", Number: "34"}
+	t.Number = 1
+	t.Name = "K7M3QXA-1"
+	t.SeatName = eventspec.SeatName{Section: "Stalls", Row: "12", Number: "34"}
 	return ticket.Set{Spec: spec, Order: holdfast.OrderID{1}}, t
 }
 
@@ -178,10 +180,13 @@ func TestGoogleLinkIsSignedAndShort(t *testing.T) {
 	}
 
 	long := strings.Repeat("Ж", 100)
-	set.Spec.Title, set.Spec.Details.Venue, one.Holder, one.PriceType = long, eventspec.Venue{
+	set.Spec.Title = long
+	set.Spec.Details.Venue = eventspec.Venue{
 		Name:    long,
 		Address: long,
-	}, long, long
+	}
+	one.Holder = long
+	one.PriceType = long
 	wantText(t, payload(), "ЖЖЖЖ…")
 }
 

@@ -65,10 +65,12 @@ func (s *Section) size() (w, depth float64) {
 
 // hallWidth returns the width at which the sections would fill a square.
 func hallWidth(sections []*Section) float64 {
-	widest, area := 400.0, 0.0
+	widest := 400.0
+	area := 0.0
 	for _, s := range sections {
 		w, depth := s.size()
-		widest, area = max(widest, w), area+(w+gangway)*(depth+concourse)
+		widest = max(widest, w)
+		area = area + (w+gangway)*(depth+concourse)
 	}
 	return max(widest, math.Sqrt(area))
 }
@@ -76,10 +78,12 @@ func hallWidth(sections []*Section) float64 {
 // frontToBack returns the rows in the order in which they stand. An event lists them from best to worst, so rows that
 // have no positions go by their numbers, if they have numbers.
 func (s *Section) frontToBack() []*Row {
-	rows, numbered := make([]*Row, len(s.Rows)), true
+	rows := make([]*Row, len(s.Rows))
+	numbered := true
 	for i := range s.Rows {
 		_, err := strconv.Atoi(s.Rows[i].Label)
-		rows[i], numbered = &s.Rows[i], numbered && err == nil && len(s.Rows[i].Points) == 0
+		rows[i] = &s.Rows[i]
+		numbered = numbered && err == nil && len(s.Rows[i].Points) == 0
 	}
 	if numbered {
 		slices.SortStableFunc(rows, func(a, b *Row) int { return number(a.Label) - number(b.Label) })
@@ -119,10 +123,13 @@ func readName(name string) (family string, side int) {
 // inBands puts sections one behind the other, from the block front on. Sections with similar names, such as "Stalls
 // left" and "Stalls right", stand side by side.
 func inBands(sections []*Section, front Block) {
-	many, limit := len(sections) > bandsMax, 1.25*hallWidth(sections)
+	many := len(sections) > bandsMax
+	limit := 1.25 * hallWidth(sections)
 	for len(sections) > 0 {
 		family, _ := readName(sections[0].Name)
-		n, total, deepest := 0, 0.0, 0.0
+		n := 0
+		total := 0.0
+		deepest := 0.0
 		for _, s := range sections {
 			w, depth := s.size()
 			own, _ := readName(s.Name)
@@ -130,9 +137,12 @@ func inBands(sections []*Section, front Block) {
 			if n > 0 && !similar && !(many && total+w <= limit*0.6) {
 				break
 			}
-			n, total, deepest = n+1, total+w+gangway, max(deepest, depth)
+			n = n + 1
+			total = total + w + gangway
+			deepest = max(deepest, depth)
 		}
-		band, x := slices.Clone(sections[:n]), -total/2
+		band := slices.Clone(sections[:n])
+		x := -total / 2
 		slices.SortStableFunc(band, func(a, b *Section) int {
 			_, first := readName(a.Name)
 			_, second := readName(b.Name)
@@ -141,18 +151,21 @@ func inBands(sections []*Section, front Block) {
 		for _, s := range band {
 			w, depth := s.size()
 			block := front.shift(x + (w+gangway)/2)
-			if x += w + gangway; len(s.Rows) > 0 {
+			x += w + gangway
+			if len(s.Rows) > 0 {
 				s.place(s.frontToBack(), block.at)
 				continue
 			}
 			edges := make([][]vector, 2)
 			for i := range 9 {
 				at := (w - SeatPitch) * (float64(i)/8 - 0.5)
-				edges[0], edges[1] = append(edges[0], block.at(at, 0)), append(edges[1], block.at(at, depth))
+				edges[0] = append(edges[0], block.at(at, 0))
+				edges[1] = append(edges[1], block.at(at, depth))
 			}
 			s.Area = labelled(outline(edges), block.at(0, depth/2))
 		}
-		if front.Y += deepest + concourse; front.Radius > 0 {
+		front.Y += deepest + concourse
+		if front.Radius > 0 {
 			front.Radius += deepest + concourse
 		}
 		sections = sections[n:]
@@ -175,11 +188,14 @@ func rings(sections []*Section) (all [][]*Section) {
 		}
 	}
 	// Each ring has room for a third of the first ring's sections more than the one before.
-	n, all := max(int(math.Round(math.Sqrt(float64(len(sections))/16))), 1), nil
+	n := max(int(math.Round(math.Sqrt(float64(len(sections))/16))), 1)
+	all = nil
 	for left := n*3 + n*(n-1)/2; len(sections) > 0; {
 		share := 3 + len(all)
 		count := max(len(sections)*share/max(left, share), 1)
-		all, sections, left = append(all, sections[:count]), sections[count:], left-share
+		all = append(all, sections[:count])
+		sections = sections[count:]
+		left = left - share
 	}
 	return all
 }
@@ -187,18 +203,22 @@ func rings(sections []*Section) (all [][]*Section) {
 // asBowl puts the seated sections on rings, each of two straight sides and two half circles, and the others inside.
 func (p *Plan) asBowl(seated, standing []*Section) {
 	const straight = 0.45 // half the length of a straight side, in radii of the first ring
-	all, inner := rings(seated), 600.0
-	needs, behind := make([]float64, len(all)), make([]float64, len(all)+1)
+	all := rings(seated)
+	inner := 600.0
+	needs := make([]float64, len(all))
+	behind := make([]float64, len(all)+1)
 	for i, ring := range all {
 		for _, s := range ring {
 			w, depth := s.size()
-			needs[i], behind[i+1] = needs[i]+w+gangway, max(behind[i+1], behind[i]+depth+concourse)
+			needs[i] = needs[i] + w + gangway
+			behind[i+1] = max(behind[i+1], behind[i]+depth+concourse)
 		}
 		inner = max(inner, (needs[i]-2*math.Pi*behind[i])/(4*straight+2*math.Pi))
 	}
 	half := straight * inner
 	for i, ring := range all {
-		radius, from := inner+behind[i], 0.0
+		radius := inner + behind[i]
+		from := 0.0
 		spread := (4*half + 2*math.Pi*radius) / needs[i]
 		for _, s := range ring {
 			w, _ := s.size()
@@ -209,7 +229,9 @@ func (p *Plan) asBowl(seated, standing []*Section) {
 			from += (w + gangway) * spread
 		}
 	}
-	x, top, bottom := 0.65*inner, -half-0.55*inner, half+0.55*inner
+	x := 0.65 * inner
+	top := -half - 0.55*inner
+	bottom := half + 0.55*inner
 	if len(standing) == 0 {
 		p.Shapes = []Shape{{Text: "Field", Area: rectangle(-x, top, x, bottom)}}
 		return
@@ -223,15 +245,18 @@ func (p *Plan) asBowl(seated, standing []*Section) {
 	perRoot := (bottom - top) / total
 	for _, s := range standing {
 		depth := perRoot * math.Sqrt(float64(len(s.Places)))
-		s.Area, top = rectangle(-x, top+min(gangway, depth/4), x, top+depth), top+depth
+		s.Area = rectangle(-x, top+min(gangway, depth/4), x, top+depth)
+		top = top + depth
 	}
 }
 
 // onRing returns the point that is depth outside of a ring, and distance along it, anticlockwise from the top.
 func onRing(half, radius, distance, depth float64) vector {
-	quarter, side := math.Pi/2*radius, 1.0
+	quarter := math.Pi / 2 * radius
+	side := 1.0
 	if distance > 2*quarter+2*half {
-		distance, side = distance-2*quarter-2*half, -1
+		distance = distance - 2*quarter - 2*half
+		side = -1
 	}
 	onStraight := min(max(distance-quarter, 0), 2*half)
 	sin, cos := math.Sincos((distance - onStraight) / radius)

@@ -45,7 +45,9 @@ func (b Block) Next(rows []eventspec.Row) Block {
 // shift moves the block along its first row.
 func (b Block) shift(x float64) Block {
 	to := b.at(x, 0)
-	if b.X, b.Y = to.x, to.y; b.Radius > 0 {
+	b.X = to.x
+	b.Y = to.y
+	if b.Radius > 0 {
 		b.Turn -= x / b.Radius * 180 / math.Pi
 	}
 	return b
@@ -53,7 +55,8 @@ func (b Block) shift(x float64) Block {
 
 // at returns the position that is x from the middle of a row, which is depth behind the first row.
 func (b Block) at(x, depth float64) vector {
-	if r := b.Radius + depth; b.Radius > 0 {
+	r := b.Radius + depth
+	if b.Radius > 0 {
 		angle := x / r
 		x = r * math.Sin(angle)
 		depth = r*math.Cos(angle) - b.Radius
@@ -74,10 +77,12 @@ func width(row *eventspec.Row) float64 {
 
 // offsets returns each seat's distance from the middle of its row.
 func offsets(row *eventspec.Row) []float64 {
-	all, x := make([]float64, 0, row.Seats), (SeatPitch-width(row))/2
+	all := make([]float64, 0, row.Seats)
+	x := (SeatPitch - width(row)) / 2
 	add := func(seats int) {
 		for range seats {
-			all, x = append(all, x), x+SeatPitch
+			all = append(all, x)
+			x = x + SeatPitch
 		}
 	}
 	for _, run := range row.Runs {

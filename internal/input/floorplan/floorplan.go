@@ -103,7 +103,8 @@ func New(spec *eventspec.Spec, layout *eventspec.Layout) *Plan {
 
 // readSections returns the sections with the indexes of their seats, but without positions.
 func readSections(spec *eventspec.Spec, layout *eventspec.Layout) []Section {
-	sections, written := make([]Section, len(spec.Sections)), make([][]int, len(spec.Sections))
+	sections := make([]Section, len(spec.Sections))
+	written := make([][]int, len(spec.Sections))
 	for i := range sections {
 		var rows []eventspec.Row
 		rows, written[i] = spec.WrittenRows(holdfast.SectionIndex(i))
@@ -117,7 +118,8 @@ func readSections(spec *eventspec.Spec, layout *eventspec.Layout) []Section {
 		if !ok || spec.IsExtra(at.Section) {
 			continue
 		}
-		s, stored := &sections[at.Section], &spec.Sections[at.Section]
+		s := &sections[at.Section]
+		stored := &spec.Sections[at.Section]
 		if stored.General() {
 			s.Places = append(s.Places, seat)
 		} else if position, kept := stored.Rows[at.Row].Position(at.Seat); kept && written[at.Section][at.Row] >= 0 {
@@ -144,7 +146,8 @@ func (s *Section) completeRows() {
 			missing = append(missing, row)
 		}
 	}
-	last, back := known[len(known)-1], backwards(known)
+	last := known[len(known)-1]
+	back := backwards(known)
 	s.place(missing, func(x, depth float64) vector {
 		return middle(last).add(back.scale(depth + RowPitch)).add(back.left().scale(x))
 	})
@@ -174,7 +177,8 @@ func (s *Section) divide(tier holdfast.TierIndex) {
 	var starts []int
 	for i, row := range rows {
 		if t := row.mainTier(tier); i == 0 || t != s.Zones[len(s.Zones)-1].Tier {
-			starts, s.Zones = append(starts, i), append(s.Zones, Zone{Tier: t, Outline: s.Outline})
+			starts = append(starts, i)
+			s.Zones = append(s.Zones, Zone{Tier: t, Outline: s.Outline})
 		}
 	}
 	switch {
@@ -182,7 +186,8 @@ func (s *Section) divide(tier holdfast.TierIndex) {
 		s.Zones = []Zone{{Tier: tier, Outline: s.Outline}}
 	case len(starts) > 1:
 		starts = append(starts, len(rows))
-		lines, whole := positions(rows), convert(s.Outline, vectorOf)
+		lines := positions(rows)
+		whole := convert(s.Outline, vectorOf)
 		for _, line := range lines {
 			lengthen(line, whole)
 		}
@@ -190,8 +195,11 @@ func (s *Section) divide(tier holdfast.TierIndex) {
 		for i := range s.Zones {
 			own := lines[starts[i]:starts[i+1]]
 			zone := labelled(outline(own), centre(own))
-			if s.Zones[i].Outline = zone.Outline; len(own) > most { // the name is easier to read on one colour
-				most, s.Label, s.Room = len(own), zone.Label, zone.Room
+			s.Zones[i].Outline = zone.Outline
+			if len(own) > most { // the name is easier to read on one colour
+				most = len(own)
+				s.Label = zone.Label
+				s.Room = zone.Room
 			}
 		}
 	}
@@ -200,10 +208,12 @@ func (s *Section) divide(tier holdfast.TierIndex) {
 // mainTier returns the tier that most seats of the row have.
 func (r *Row) mainTier(section holdfast.TierIndex) holdfast.TierIndex {
 	own := r.Tier.Or(section)
-	main, seats := own, map[holdfast.TierIndex]int{}
+	main := own
+	seats := map[holdfast.TierIndex]int{}
 	for _, run := range r.Runs {
 		t := run.Tier.Or(own)
-		if seats[t] += int(run.Seats); seats[t] > seats[main] {
+		seats[t] += int(run.Seats)
+		if seats[t] > seats[main] {
 			main = t
 		}
 	}

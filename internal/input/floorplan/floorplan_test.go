@@ -52,13 +52,15 @@ func TestEverySeatHasItsPlace(t *testing.T) {
 			{row: T3, seats: 4, positions: [[300, -30], [330, 0], [300, 30], [270, 0]]}]}`), "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p, stage := draw(t, c.file), ""
+			p := draw(t, c.file)
+			stage := ""
 			var areas []floorplan.Area
 			for _, s := range p.Sections {
 				areas = append(areas, s.Area)
 			}
 			for _, s := range p.Shapes {
-				if areas = append(areas, s.Area); s.Stage {
+				areas = append(areas, s.Area)
+				if s.Stage {
 					stage += s.Text
 				}
 			}

@@ -69,13 +69,16 @@ func (r *Row) Corners() []int {
 	corners := []int{0}
 	var split func(from, to int)
 	split = func(from, to int) {
-		a, b := vectorOf(r.At[from]), vectorOf(r.At[to])
-		worst, most := to, SeatPitch/16.0
+		a := vectorOf(r.At[from])
+		b := vectorOf(r.At[to])
+		worst := to
+		most := SeatPitch / 16.0
 		for i := from + 1; i < to; i++ {
 			if d := a.add(b.sub(a).scale(float64(i-from) / float64(to-from))).
 				sub(vectorOf(r.At[i])).
 				length(); d > most {
-				worst, most = i, d
+				worst = i
+				most = d
 			}
 		}
 		if worst == to {
@@ -136,11 +139,14 @@ func outline(rows [][]vector) []vector {
 			row = slices.Clone(row)
 			slices.Reverse(row)
 		}
-		ahead, behind := parallel(row, along, margin), parallel(row, along, -margin)
-		if rear = behind; i == 0 {
+		ahead := parallel(row, along, margin)
+		behind := parallel(row, along, -margin)
+		rear = behind
+		if i == 0 {
 			front = ahead
 		}
-		lefts, rights = append(lefts, ahead[0], behind[0]), append(rights, ahead[len(ahead)-1], behind[len(behind)-1])
+		lefts = append(lefts, ahead[0], behind[0])
+		rights = append(rights, ahead[len(ahead)-1], behind[len(behind)-1])
 	}
 	slices.Reverse(lefts)
 	slices.Reverse(rear)
@@ -164,7 +170,8 @@ func outline(rows [][]vector) []vector {
 
 // parallel returns the line at a distance to the left of a row, and a margin longer at each end.
 func parallel(row []vector, along vector, distance float64) []vector {
-	line, last := make([]vector, max(len(row), 2)), len(row)-1
+	line := make([]vector, max(len(row), 2))
+	last := len(row) - 1
 	for i := range line {
 		at := min(i, last)
 		direction := row[min(at+1, last)].sub(row[max(at-1, 0)]).unit(along)
@@ -210,9 +217,11 @@ func lengthen(row, polygon []vector) {
 	}
 	for _, pair := range [][2]int{{0, 1}, {len(row) - 1, len(row) - 2}} {
 		end := &row[pair[0]]
-		out, nearest := end.sub(row[pair[1]]).unit(vector{}), math.Inf(1)
+		out := end.sub(row[pair[1]]).unit(vector{})
+		nearest := math.Inf(1)
 		for i, a := range polygon {
-			a, b := a.sub(*end), polygon[(i+1)%len(polygon)].sub(*end)
+			a := a.sub(*end)
+			b := polygon[(i+1)%len(polygon)].sub(*end)
 			if ha, hb := a.dot(out.left()), b.dot(out.left()); (ha > 0) != (hb > 0) {
 				if far := a.add(b.sub(a).scale(ha / (ha - hb))).dot(out); far > 0 {
 					nearest = min(nearest, far)
@@ -227,11 +236,13 @@ func lengthen(row, polygon []vector) {
 
 // chord returns the length of the longest horizontal line inside a polygon whose middle is at; 0 if at is outside.
 func chord(polygon []vector, at vector) float64 {
-	nearest, inside := math.Inf(1), false
+	nearest := math.Inf(1)
+	inside := false
 	for i, a := range polygon {
 		if b := polygon[(i+1)%len(polygon)]; (a.y > at.y) != (b.y > at.y) {
 			x := a.x + (at.y-a.y)/(b.y-a.y)*(b.x-a.x)
-			nearest, inside = min(nearest, math.Abs(x-at.x)), inside != (x > at.x)
+			nearest = min(nearest, math.Abs(x-at.x))
+			inside = inside != (x > at.x)
 		}
 	}
 	if !inside {

@@ -21,7 +21,10 @@ import (
 )
 
 // A logo is shown at most 240 × 60 points large, on screens with three pixels to a point.
-const logoWidthMax, logoHeightMax = 720, 180
+const (
+	logoWidthMax  = 720
+	logoHeightMax = 180
+)
 
 var (
 	errLogoFormat = errors.New("this is not a PNG, JPEG, SVG, WebP, GIF, BMP or TIFF picture, or it is damaged")
@@ -70,7 +73,8 @@ func hashOf(data []byte) string {
 // IsSVG reports whether data is an XML document whose root element is svg.
 func IsSVG(data []byte) bool {
 	d := xml.NewDecoder(bytes.NewReader(data[:min(len(data), 16<<10)]))
-	d.Strict, d.CharsetReader = false, func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+	d.Strict = false
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	for {
 		token, err := d.RawToken()
 		if text, ok := token.(xml.CharData); err != nil || ok && len(bytes.Trim(text, "\ufeff \t\r\n")) > 0 {

@@ -20,7 +20,8 @@ const (
 	// SideMax is the width and height, in pixels, that a result does not exceed.
 	SideMax = 1600
 	// These limit the memory for decoding to about 400 MB. A baseline JPEG, as cameras write it, needs the least.
-	baselinePixelsMax, pixelsMax = 64_000_000, 25_000_000
+	baselinePixelsMax = 64_000_000
+	pixelsMax         = 25_000_000
 )
 
 var errFormat = errors.New("this is not a JPEG, PNG or WebP picture, or it is damaged")
@@ -77,7 +78,8 @@ func shrink(picture image.Image, sideMax int, ground image.Image) *image.RGBA {
 		to := image.NewRGBA(image.Rect(0, 0, max(from.Dx()*side/longest, 1), max(from.Dy()*side/longest, 1)))
 		draw.Draw(to, to.Rect, ground, image.Point{}, draw.Src)
 		draw.ApproxBiLinear.Scale(to, to.Rect, picture, from, draw.Over, nil)
-		if picture = to; side <= sideMax {
+		picture = to
+		if side <= sideMax {
 			return to
 		}
 	}
@@ -89,15 +91,18 @@ func upright(in *image.RGBA, orientation int) *image.RGBA {
 		return in
 	}
 	transposed := orientation >= 5
-	mirrorX, mirrorY := orientation%4 >= 2, orientation%4 == 3 || orientation%4 == 0
-	w, h := in.Rect.Dx(), in.Rect.Dy()
+	mirrorX := orientation%4 >= 2
+	mirrorY := orientation%4 == 3 || orientation%4 == 0
+	w := in.Rect.Dx()
+	h := in.Rect.Dy()
 	if transposed {
 		w, h = h, w
 	}
 	out := image.NewRGBA(image.Rect(0, 0, w, h))
 	for y := range h {
 		for x := range w {
-			fromX, fromY := x, y
+			fromX := x
+			fromY := y
 			if mirrorX {
 				fromX = w - 1 - x
 			}
@@ -116,10 +121,15 @@ func upright(in *image.RGBA, orientation int) *image.RGBA {
 // readJPEGHeader walks the segments of a JPEG file (ITU T.81, annex B) up to its frame header. It returns the Exif
 // orientation, or 0, and whether the picture is baseline. For other formats it returns 0 and false.
 func readJPEGHeader(data []byte) (orientation int, baseline bool) {
-	const app1, baselineFrame, progressiveFrame = 0xe1, 0xc0, 0xc2
+	const (
+		app1             = 0xe1
+		baselineFrame    = 0xc0
+		progressiveFrame = 0xc2
+	)
 	rest, ok := bytes.CutPrefix(data, []byte{0xff, 0xd8})
 	for ok && len(rest) >= 4 && rest[0] == 0xff && rest[1] >= baselineFrame && rest[1] != 0xff {
-		marker, end := rest[1], 2+int(binary.BigEndian.Uint16(rest[2:]))
+		marker := rest[1]
+		end := 2 + int(binary.BigEndian.Uint16(rest[2:]))
 		if marker <= progressiveFrame || marker >= 0xd0 && marker <= 0xd9 || end < 4 || end > len(rest) {
 			return orientation, marker == baselineFrame
 		}

@@ -61,7 +61,9 @@ func NewReader(in io.Reader) (*Reader, error) {
 		})))
 	}
 	r.lines = csv.NewReader(text)
-	r.lines.Comma, r.lines.FieldsPerRecord, r.lines.ReuseRecord = separator, -1, true
+	r.lines.Comma = separator
+	r.lines.FieldsPerRecord = -1
+	r.lines.ReuseRecord = true
 	return r, nil
 }
 

@@ -28,7 +28,10 @@ func readAll(text string) (out string, err error) {
 }
 
 func TestFilesAreReadCorrectlyOrRefused(t *testing.T) {
-	const two, notUTF8 = "1:GRÜN|a 2:座|b EOF", "is not in UTF-8"
+	const (
+		two     = "1:GRÜN|a 2:座|b EOF"
+		notUTF8 = "is not in UTF-8"
+	)
 	for name, c := range map[string]struct{ text, want string }{
 		"UTF-8":                   {"GRÜN,a\n座,b", two},
 		"with a mark":             {"\uFEFFGRÜN;a\r\n座; b\r\n", two},

@@ -7,7 +7,8 @@ import (
 
 // DidYouMean returns a "did you mean" hint that names the most similar known word, or "" if none is similar.
 func DidYouMean(word string, known []string) string {
-	best, distance := "", 1+len(word)/3
+	best := ""
+	distance := 1 + len(word)/3
 	for _, k := range known {
 		if d := EditDistance(word, k); d <= distance && (best == "" || d < EditDistance(word, best)) {
 			best = k
@@ -23,7 +24,9 @@ func DidYouMean(word string, known []string) string {
 // two adjacent letters (optimal string alignment distance).
 func EditDistance(a, b string) int {
 	rows := [3][]int{make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)}
-	before, last, next := rows[0], rows[1], rows[2]
+	before := rows[0]
+	last := rows[1]
+	next := rows[2]
 	for j := range last {
 		last[j] = j
 	}

@@ -74,14 +74,17 @@ func Recompute(spec *eventspec.Spec, now time.Time) (next eventspec.Spec, change
 		return next, nil
 	}
 	next = *spec
-	next.Phases, next.Allocations = slices.Clone(spec.Phases), slices.Clone(spec.Allocations)
-	next.Prices.Steps, next.TimeZone.Release = slices.Clone(spec.Prices.Steps), Release()
+	next.Phases = slices.Clone(spec.Phases)
+	next.Allocations = slices.Clone(spec.Allocations)
+	next.Prices.Steps = slices.Clone(spec.Prices.Steps)
+	next.TimeZone.Release = Release()
 	for _, f := range next.TimeFields() {
 		// Parse fails if, under the new time zone rules, a clock change skips or repeats this local time. The time then
 		// stays unchanged, and "holdfast event check" asks the organizer to fix it.
 		t, err := Parse(*f.Local, spec.TimeZone.Name)
 		if err == nil && t.UnixMs != *f.UnixMs && min(t.UnixMs, *f.UnixMs) > now.UnixMilli() {
-			*f.UnixMs, changed = t.UnixMs, append(changed, f.Field)
+			*f.UnixMs = t.UnixMs
+			changed = append(changed, f.Field)
 		}
 	}
 	return next, changed
@@ -103,7 +106,10 @@ func instant(wall time.Time, zone string) (time.Time, error) {
 			found = append(found, t)
 		}
 	}
-	const clock, withOffset = "2006-01-02 15:04", "2006-01-02T15:04:05Z07:00"
+	const (
+		clock      = "2006-01-02 15:04"
+		withOffset = "2006-01-02T15:04:05Z07:00"
+	)
 	switch len(found) {
 	case 1:
 		return found[0], nil
@@ -141,7 +147,10 @@ func In(unixMs int64, zone string) time.Time {
 // one. That is not always midnight, because some zones change their clocks then.
 func StartOfDay(day time.Time, zone string) int64 {
 	date := func(t time.Time) time.Time { return time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC) }
-	const minuteMs, dayMinutes = 60_000, 24 * 60
+	const (
+		minuteMs   = 60_000
+		dayMinutes = 24 * 60
+	)
 	earliest := date(day).UnixMilli() - dayMinutes*minuteMs
 	return earliest + minuteMs*int64(sort.Search(2*dayMinutes, func(minute int) bool {
 		return !date(In(earliest+int64(minute)*minuteMs, zone)).Before(date(day))

@@ -69,7 +69,8 @@ func unpack(compressed []byte) (map[string][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		switch name := path.Clean(h.Name); h.Typeflag {
+		name := path.Clean(h.Name)
+		switch h.Typeflag {
 		case tar.TypeReg:
 			if files[name], err = io.ReadAll(r); err != nil {
 				return nil, err

@@ -106,7 +106,8 @@ func (c *csvImport) readColumns(head []string) error {
 			return fmt.Errorf("the column %q is missing; the columns are %s", name, known)
 		}
 	}
-	if c.columnCount = len(head); len(ignored) > 0 {
+	c.columnCount = len(head)
+	if len(ignored) > 0 {
 		c.out.Warn("ignored columns: %s; those that are read are %s", strings.Join(ignored, ", "), known)
 	}
 	return nil
@@ -123,7 +124,9 @@ func (c *csvImport) seat(record []string) error {
 	if len(record) != c.columnCount {
 		return fmt.Errorf("%d columns, but the first line has %d", len(record), c.columnCount)
 	}
-	section, row, label := c.text(record, "section"), c.text(record, "row"), c.text(record, "seat")
+	section := c.text(record, "section")
+	row := c.text(record, "row")
+	label := c.text(record, "seat")
 	for _, text := range []string{section, row, label, c.text(record, "tier")} {
 		if len(text) > holdfast.NameBytesMax {
 			return fmt.Errorf("%q is longer than %d bytes", text, holdfast.NameBytesMax)
@@ -136,7 +139,8 @@ func (c *csvImport) seat(record []string) error {
 	if err != nil {
 		return err
 	}
-	if c.units++; c.units > holdfast.UnitsPerEventMax {
+	c.units++
+	if c.units > holdfast.UnitsPerEventMax {
 		return fmt.Errorf("more than %d seats", holdfast.UnitsPerEventMax)
 	}
 	if section != c.section.Name {
@@ -147,7 +151,8 @@ func (c *csvImport) seat(record []string) error {
 			return fmt.Errorf("section %q has other lines before: sort the lines by section and row", section)
 		}
 		section = strings.Clone(section)
-		c.sections[section], c.rows = true, map[string]bool{}
+		c.sections[section] = true
+		c.rows = map[string]bool{}
 		c.section = eventspec.Section{Name: section, Tier: eventspec.TierOf(tier)}
 	}
 	if row == "" {
@@ -171,7 +176,8 @@ func (c *csvImport) seat(record []string) error {
 		}
 		c.row = strings.Clone(row)
 		c.rows[c.row] = true
-		if c.rowCount++; c.rowCount > eventspec.RowsMax {
+		c.rowCount++
+		if c.rowCount > eventspec.RowsMax {
 			return fmt.Errorf("more than %d rows", eventspec.RowsMax)
 		}
 	}
@@ -235,13 +241,18 @@ func (c *csvImport) endRow() {
 	if len(c.seats) > 0 {
 		c.complete = append(c.complete, csvRow{c.row, c.seats, c.points})
 	}
-	c.row, c.seats, c.points, c.labels = "", nil, nil, map[string]bool{}
+	c.row = ""
+	c.seats = nil
+	c.points = nil
+	c.labels = map[string]bool{}
 }
 
 func (c *csvImport) endSection() error {
 	c.endRow()
-	s, rows := c.section, c.complete
-	c.section, c.complete = eventspec.Section{}, nil
+	s := c.section
+	rows := c.complete
+	c.section = eventspec.Section{}
+	c.complete = nil
 	var usual numbering
 	for _, row := range rows {
 		usual.count(row.seats)
@@ -277,9 +288,12 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 		for j := range sec.Rows {
 			row := &sec.Rows[j]
 			for k, seat := range row.SeatList() {
-				x, y, aisle := "", "", ""
+				x := ""
+				y := ""
+				aisle := ""
 				if len(row.Points) > 0 {
-					x, y = number(row.Points[k].X), number(row.Points[k].Y)
+					x = number(row.Points[k].X)
+					y = number(row.Points[k].Y)
 				}
 				if seat.Aisle {
 					aisle = "yes"

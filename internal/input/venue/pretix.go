@@ -99,7 +99,8 @@ func ImportPretix(in io.Reader, access map[string]eventspec.SeatAccess, out *eve
 		for _, a := range z.Areas {
 			p.plan.Spec.Shapes = append(p.plan.Spec.Shapes, a.shape(z.Position))
 		}
-		if zone := toObject(zones[i]); len(sec.Rows) == 0 {
+		zone := toObject(zones[i])
+		if len(sec.Rows) == 0 {
 			alone[strconv.Itoa(i)] = zone
 		} else {
 			p.plan.Spec.Sections = append(p.plan.Spec.Sections, sec)
@@ -150,7 +151,8 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 	}
 	sec := eventspec.Section{Name: name, Tier: eventspec.TierOf(0)}
 	var labels []string
-	seats, points := map[string][]eventspec.Seat{}, map[string][]eventspec.Point{}
+	seats := map[string][]eventspec.Seat{}
+	points := map[string][]eventspec.Point{}
 	for i, r := range rows {
 		label := cmp.Or(r.Number, strconv.Itoa(i+1))
 		if len(r.Seats) > 0 && seats[label] == nil {
@@ -209,10 +211,12 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 	case "polygon":
 		outline = a.Polygon.Points
 	case "rectangle":
-		w, h := a.Rectangle.Width, a.Rectangle.Height
+		w := a.Rectangle.Width
+		h := a.Rectangle.Height
 		outline = []position{{0, 0}, {w, 0}, {w, h}, {0, h}}
 	case "circle", "ellipse":
-		rx, ry := cmp.Or(a.Ellipse.Radius.X, a.Circle.Radius), cmp.Or(a.Ellipse.Radius.Y, a.Circle.Radius)
+		rx := cmp.Or(a.Ellipse.Radius.X, a.Circle.Radius)
+		ry := cmp.Or(a.Ellipse.Radius.Y, a.Circle.Radius)
 		for i := range 24 {
 			sin, cos := math.Sincos(float64(i) * math.Pi / 12)
 			outline = append(outline, position{rx * cos, ry * sin})
@@ -228,7 +232,8 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 	case object:
 		s.Text, _ = text["text"].(string)
 	}
-	if s.Text = strings.Join(strings.Fields(s.Text), " "); len(s.Text) > holdfast.NameBytesMax {
+	s.Text = strings.Join(strings.Fields(s.Text), " ")
+	if len(s.Text) > holdfast.NameBytesMax {
 		s.Text = ""
 	}
 	sin, cos := math.Sincos(a.Rotation * math.Pi / 180)
@@ -304,14 +309,18 @@ type rowPart struct {
 func rowParts(plan *eventfile.Plan, sec *eventspec.Section) []rowPart {
 	zone := plan.Pretix[sec.Name]
 	newPart := func(row *eventspec.Row, first, count int, fields object) rowPart {
-		a, b := toPosition(zone["position"]), toPosition(fields["position"])
+		a := toPosition(zone["position"])
+		b := toPosition(fields["position"])
 		return rowPart{row, first, count, merge(object{}, fields), position{a.X + b.X, a.Y + b.Y}}
 	}
 	var whole, imported []rowPart
-	byLabel, seats, used := map[string]*eventspec.Row{}, map[string]int{}, map[string]int{}
+	byLabel := map[string]*eventspec.Row{}
+	seats := map[string]int{}
+	used := map[string]int{}
 	for i := range sec.Rows {
 		row := &sec.Rows[i]
-		byLabel[row.Label], seats[row.Label] = row, int(row.Seats)
+		byLabel[row.Label] = row
+		seats[row.Label] = int(row.Seats)
 		whole = append(whole, newPart(row, 0, int(row.Seats), merge(rowObject(row), plan.Pretix[rowKey(sec, row)])))
 	}
 	saved, _ := zone["rows"].([]any)
@@ -400,7 +409,8 @@ func seatObject(
 // without numbered seats.
 func ExportPretix(plan *eventfile.Plan, out io.Writer) (general []string, err error) {
 	plan.Arrange()
-	spec, details := &plan.Spec, plan.Pretix
+	spec := &plan.Spec
+	details := plan.Pretix
 	var zones []any
 	used := map[any]bool{} // the set of categories that have at least one seat
 	for i := range spec.Sections {
@@ -469,9 +479,10 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			Areas    []pretixArea
 		}
 		z := toObject(z)
-		if text, err := json.Marshal(
+		text, err := json.Marshal(
 			object{"position": z["position"], "areas": z["areas"]},
-		); err != nil ||
+		)
+		if err != nil ||
 			json.Unmarshal(text, &zone) != nil {
 			continue
 		}
@@ -492,7 +503,8 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 		var points []any
 		middle := position{}
 		for _, p := range s.Points {
-			x, y := float64(p.X)/10, float64(p.Y)/10
+			x := float64(p.X) / 10
+			y := float64(p.Y) / 10
 			points = append(points, xy(x, y))
 			middle = position{middle.X + x/float64(len(s.Points)), middle.Y + y/float64(len(s.Points))}
 		}

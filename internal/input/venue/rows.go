@@ -60,7 +60,8 @@ func (n *numbering) count(seats []eventspec.Seat) {
 // or lack 18. It counts in twos only if its section does too.
 func stepOf(seats []eventspec.Seat, section numbering) int {
 	var row numbering
-	if row.count(seats); row.twos > row.ones && (row.twos >= 3 || section.twos > section.ones) {
+	row.count(seats)
+	if row.twos > row.ones && (row.twos >= 3 || section.twos > section.ones) {
 		return 2
 	}
 	return 1
@@ -91,13 +92,15 @@ func findAisles(out *eventfile.PlanWriter, section, row string, seats []eventspe
 	var jumps []string
 	step := stepOf(seats, usual)
 	for i := 1; i < len(seats); i++ {
-		a, b := seats[i-1].Label, seats[i].Label
+		a := seats[i-1].Label
+		b := seats[i].Label
 		switch {
 		case len(distances) > 0 && distances[i-1] > aisleFactor*median:
 			seats[i].Aisle = true
 		case len(distances) > 0 && distances[i-1] <= aisleFactor*seatDistance:
 		case eventfile.SeatsBetween(a, b, step):
-			seats[i].Aisle, jumps = true, append(jumps, a+" and "+b)
+			seats[i].Aisle = true
+			jumps = append(jumps, a+" and "+b)
 		}
 	}
 	if len(jumps) > 0 {

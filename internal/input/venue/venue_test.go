@@ -194,10 +194,11 @@ func TestCSVErrorsNameTheLine(t *testing.T) {
 		"section,row,seat\nS,A,1\nS,A\n":             "line 3",
 		"section,row,seat\n":                         "the plan has no seats",
 	} {
-		if err := ImportCSV(
+		err := ImportCSV(
 			strings.NewReader(lines),
 			eventfile.NewPlanWriter(io.Discard),
-		); err == nil ||
+		)
+		if err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: want %s, got %v", lines, want, err)
 		}
@@ -246,10 +247,11 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 		"zones": [{"name": "Hall", "position": {"x": 5, "y": 5}, "rows": [` + strings.Join(rows, ",") + `]}]}`
 	file, plan := importPretix(t, text, nil)
 	var exported bytes.Buffer
-	if _, err := ExportPretix(
+	_, err := ExportPretix(
 		plan,
 		&exported,
-	); err != nil ||
+	)
+	if err != nil ||
 		!reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
 		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
 	}
@@ -259,11 +261,12 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	if _, err := ExportPretix(plan, &exported); err != nil {
 		t.Fatal(err)
 	}
-	if _, again := importPretix(
+	_, again := importPretix(
 		t,
 		exported.String(),
 		nil,
-	); !reflect.DeepEqual(
+	)
+	if !reflect.DeepEqual(
 		again.Spec.Sections,
 		plan.Spec.Sections,
 	) {

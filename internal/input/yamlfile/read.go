@@ -168,7 +168,8 @@ func (f *File) check(n *yaml.Node, key string, t reflect.Type) {
 		t = t.Elem()
 	}
 	decodesItself := isUnmarshaler(t)
-	switch f.values++; {
+	f.values++
+	switch {
 	case f.values > valuesMax:
 		if f.values == valuesMax+1 {
 			f.Report(n, key, "the file has more than %d values", valuesMax)

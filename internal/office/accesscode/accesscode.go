@@ -62,7 +62,10 @@ func Put(
 
 // Check returns an error if a text is too short or too long for an access code.
 func Check(code string) error {
-	const charsMin, bytesMax = 6, 128
+	const (
+		charsMin = 6
+		bytesMax = 128
+	)
 	if utf8.RuneCountInString(eventspec.PlainCode(code)) < charsMin || len(code) > bytesMax {
 		return fmt.Errorf("a code has %d to %d characters, not counting spaces and dashes", charsMin, bytesMax)
 	}
@@ -99,7 +102,9 @@ func Read(in io.Reader) (codes []string, heading int, err error) {
 		} else if err != nil {
 			return nil, heading, err
 		}
-		code, n, problem := row[0], lines.Line(), ""
+		code := row[0]
+		n := lines.Line()
+		problem := ""
 		hash := eventspec.AccessCodeOf(code)
 		switch {
 		case first && codeHeading.MatchString(code):
@@ -117,7 +122,8 @@ func Read(in io.Reader) (codes []string, heading int, err error) {
 		if problem != "" {
 			return nil, heading, &LineError{n, problem}
 		}
-		seen[hash], codes = n, append(codes, strings.Clone(code))
+		seen[hash] = n
+		codes = append(codes, strings.Clone(code))
 	}
 }
 

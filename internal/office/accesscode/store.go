@@ -97,7 +97,8 @@ func Inherit(ctx context.Context, c *client.Client, event holdfast.EventRef) err
 		if lacking != "" || has[code.Code] && !code.Revoked {
 			continue
 		}
-		if terms.Revoked = false; code.Revoked {
+		terms.Revoked = false
+		if code.Revoked {
 			revoked = append(revoked, code.Code)
 		}
 		if len(groups) == 0 || !reflect.DeepEqual(groups[len(groups)-1].CodeTerms, terms) {

@@ -35,7 +35,8 @@ func (req *request) MoveLink(move holdfast.DateMove) (link struct{ Path, Code, W
 	link.Code = move.Code.String()
 	for _, date := range req.Dates {
 		if date.Event.ID == move.Event {
-			link.Path, link.When = date.Base()+"/orders/"+move.Order.String(), eventinfo.When(
+			link.Path = date.Base() + "/orders/" + move.Order.String()
+			link.When = eventinfo.When(
 				&date.Event.Spec,
 				locale.English,
 			)

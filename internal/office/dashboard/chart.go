@@ -32,7 +32,9 @@ func newChart(title string, maxValue int, fromMs, toMs int64, zone string) chart
 	} else if span > 40*time.Minute {
 		c.timeLayout = "15:04"
 	}
-	c.Top, c.From, c.To = 2*c.Half, c.time(fromMs), c.time(toMs)
+	c.Top = 2 * c.Half
+	c.From = c.time(fromMs)
+	c.To = c.time(toMs)
 	return c
 }
 
@@ -66,7 +68,8 @@ func salesCharts(s *view.Sales) (all []chart) {
 func barChart(s view.Series, zone string) chart {
 	// Reserve room for this many bars, so that the first few bars of a sale are not stretched across the chart.
 	const barsAtLeast = 20
-	bars, per := max(len(s.Sold), barsAtLeast), strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")
+	bars := max(len(s.Sold), barsAtLeast)
+	per := strings.TrimPrefix(locale.English.Duration(s.StepMs), "1 ")
 	c := newChart("Tickets per "+per, slices.Max(s.Sold), s.FromMs, s.FromMs+int64(bars)*s.StepMs, zone)
 	width := 100 / float64(bars)
 	for i, n := range s.Sold {
@@ -79,14 +82,16 @@ func barChart(s view.Series, zone string) chart {
 // queueChart draws the queue's length as an area and the admissions as a line. It returns nil if there are fewer than
 // two samples.
 func queueChart(s *view.Sales) *chart {
-	samples, maxValue := s.QueueHistory, 0
+	samples := s.QueueHistory
+	maxValue := 0
 	if len(samples) < 2 {
 		return nil
 	}
 	for _, sample := range samples {
 		maxValue = max(maxValue, sample.Waiting(), int(sample.Admitted))
 	}
-	from, to := samples[0].AtMs, samples[len(samples)-1].AtMs
+	from := samples[0].AtMs
+	to := samples[len(samples)-1].AtMs
 	c := newChart("Visitors waiting, and admitted so far", maxValue, from, to, s.Event.Spec.TimeZone.Name)
 	var waiting, admitted strings.Builder
 	for _, sample := range samples {
@@ -94,6 +99,7 @@ func queueChart(s *view.Sales) *chart {
 		fmt.Fprintf(&waiting, " %.1f %.1f", x, c.y(sample.Waiting()))
 		fmt.Fprintf(&admitted, " %.1f %.1f", x, c.y(int(sample.Admitted)))
 	}
-	c.Area, c.Line = "M0 100"+waiting.String()+"V100z", "M"+admitted.String()
+	c.Area = "M0 100" + waiting.String() + "V100z"
+	c.Line = "M" + admitted.String()
 	return &c
 }

@@ -105,7 +105,8 @@ func TestEveryRoleTriesEveryRoute(t *testing.T) {
 	}
 	rival := s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
 	rival.get("/dashboard/").want(200).lacks("Winter Gala")
-	forger, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
+	forger := s.as(holdfast.RoleOwner)
+	before := s.cluster.Commands(1)
 	forger.csrf = rival.csrf
 	for route := range allowed {
 		try(s.stranger(), route).want(401, "Sign in").lacks("Winter Gala")
@@ -159,8 +160,10 @@ func TestSignInByMail(t *testing.T) {
 
 func TestAccessEnds(t *testing.T) {
 	s := newSite(t)
-	owner, viewer := s.as(holdfast.RoleOwner), s.as(holdfast.RoleViewer)
-	link, stream := s.link("owner@example.org", time.Hour), viewer.get(gala+"/stream")
+	owner := s.as(holdfast.RoleOwner)
+	viewer := s.as(holdfast.RoleViewer)
+	link := s.link("owner@example.org", time.Hour)
+	stream := viewer.get(gala + "/stream")
 	s.must(conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "viewer@example.org", Role: holdfast.NoRole}}))
 	viewer.get(gala).want(401)
 	s.ahead.Add(int64(2 * time.Hour))
@@ -206,13 +209,14 @@ func TestControls(t *testing.T) {
 	} {
 		b.post(gala+step.path, step.field, step.value).want(200, step.says)
 		q, err := s.client.Queue(t.Context(), s.event)
-		if got := fmt.Sprintf(
+		got := fmt.Sprintf(
 			"%s %t %d %q",
 			s.current().Sale,
 			q.Paused,
 			q.Rate,
 			q.Message,
-		); err != nil ||
+		)
+		if err != nil ||
 			got != step.state {
 			t.Errorf("after %+v: %s, %v", step, got, err)
 		}
@@ -233,7 +237,8 @@ func TestBlockingIsAllOrNothing(t *testing.T) {
 func TestReadOnlyLinks(t *testing.T) {
 	s := newSite(t)
 	s.sell(0, 1)
-	owner, guest := s.as(holdfast.RoleOwner), s.stranger()
+	owner := s.as(holdfast.RoleOwner)
+	guest := s.stranger()
 	const address = ` revenue</span>\s*<input readonly value="http://[^/]+([^"]+)"`
 	made := owner.post(gala+"/links", "name", "The Band")
 	artist := made.find("without" + address)
@@ -280,7 +285,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 			s.sell(7)
 			last = s.current().Revision
 		}
-		if all.text += fmt.Sprintf("%+v", changes); changes.Revision >= last {
+		all.text += fmt.Sprintf("%+v", changes)
+		if changes.Revision >= last {
 			break
 		}
 	}

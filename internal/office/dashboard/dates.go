@@ -49,8 +49,11 @@ func (req *request) ComingDates(n int) []*request {
 // SeatsOfShow adds up the seats of req.Dates that are not cancelled.
 func (req *request) SeatsOfShow() (sum holdfast.Counts) {
 	for _, date := range req.Dates {
-		if n := date.Event.Total; date.Event.Spec.Status != eventspec.StatusCancelled {
-			sum.Sold, sum.Held, sum.Free = sum.Sold+n.Sold, sum.Held+n.Held+n.Paying, sum.Free+n.Free
+		n := date.Event.Total
+		if date.Event.Spec.Status != eventspec.StatusCancelled {
+			sum.Sold = sum.Sold + n.Sold
+			sum.Held = sum.Held + n.Held + n.Paying
+			sum.Free = sum.Free + n.Free
 		}
 	}
 	return sum
@@ -78,10 +81,11 @@ func (d *Dashboard) datesPage(req *request) error {
 				}
 				revenue.AmountMinor = sales.Total.RevenueMinor
 			}
-			if page.Revenue = append(
+			page.Revenue = append(
 				page.Revenue,
 				revenue,
-			); page.Total != nil &&
+			)
+			if page.Total != nil &&
 				revenue.Currency == page.Total.Currency {
 				page.Total.AmountMinor += revenue.AmountMinor
 			} else {

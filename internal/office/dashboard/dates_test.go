@@ -61,9 +61,12 @@ func TestAShowIsEditedOnceAndListedOnce(t *testing.T) {
 func TestAMovedTicketIsInTheBooksOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, func(gala *eventspec.Spec) {
-		gala.PaymentRules.Mode, gala.Seller = holdfast.ModeLive, eventspec.Seller{Name: "Acme Ltd", TaxID: "DE1"}
+		gala.PaymentRules.Mode = holdfast.ModeLive
+		gala.Seller = eventspec.Seller{Name: "Acme Ltd", TaxID: "DE1"}
 	})
-	owner, support, auditor := s.as(holdfast.RoleOwner), s.as(holdfast.RoleSupport), s.as(holdfast.RoleAuditor)
+	owner := s.as(holdfast.RoleOwner)
+	support := s.as(holdfast.RoleSupport)
+	auditor := s.as(holdfast.RoleAuditor)
 	addDates(owner)
 	s.cluster.SetWall(time.Date(2040, 6, 15, 12, 0, 0, 0, time.UTC))
 	order := gala + "/orders/" + s.sell(0, 1).String()

@@ -23,15 +23,18 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 		Surplus, Latest organizer.Scans
 		CanScan         bool
 	}
-	ctx, caller, event := req.Context(), req.caller(), req.Event.Name
+	ctx := req.Context()
+	caller := req.caller()
+	event := req.Event.Name
 	if page.Attendance, err = organizer.GetAttendance.Call(ctx, caller, organizer.EventRef{Event: event}); err != nil {
 		return err
 	}
-	if page.Latest, err = organizer.ListScans.Call(
+	page.Latest, err = organizer.ListScans.Call(
 		ctx,
 		caller,
 		organizer.ScansRequest{EventRef: organizer.EventRef{Event: event}, Limit: 12},
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	if page.Conflicts > 0 {
@@ -50,7 +53,8 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 // Clock returns the time of day at the venue, and the date if that is not today.
 func (req *request) Clock(t time.Time) string {
 	zone := req.Event.Spec.TimeZone.Name
-	at, now := timezone.In(t.UnixMilli(), zone), timezone.In(req.d.Staff.Now().UnixMilli(), zone)
+	at := timezone.In(t.UnixMilli(), zone)
+	now := timezone.In(req.d.Staff.Now().UnixMilli(), zone)
 	if at.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return at.Format("15:04")
 	}
@@ -90,7 +94,8 @@ var scannerTypes = map[string]string{".js": "text/javascript; charset=utf-8", ".
 // scannerFile serves a script of the scanner. The files of the barcode reader are stored with gzip, which every browser
 // with a camera accepts.
 func (d *Dashboard) scannerFile(req *request) error {
-	name, h := "scanner/"+req.PathValue("file"), req.w.Header()
+	name := "scanner/" + req.PathValue("file")
+	h := req.w.Header()
 	compressed := strings.HasPrefix(name, "scanner/zxing-") && path.Ext(name) != ".txt"
 	contentType := scannerTypes[path.Ext(name)]
 	if compressed {
@@ -101,7 +106,8 @@ func (d *Dashboard) scannerFile(req *request) error {
 		req.w.WriteHeader(http.StatusNotFound)
 		return nil
 	}
-	if h.Set("Content-Type", contentType); compressed {
+	h.Set("Content-Type", contentType)
+	if compressed {
 		h.Set("Content-Encoding", "gzip")
 	}
 	h.Set("Service-Worker-Allowed", Path+"/events/")

@@ -16,7 +16,8 @@ func TestDoorStaffSeeWhoIsInAndOnlyNames(t *testing.T) {
 	s := newSite(t)
 	order, err := s.client.GetOrder(t.Context(), s.event, s.sell(0, 1))
 	s.must(err)
-	b, name := s.as(holdfast.RoleCheckIn), order.Code.String()+"-1"
+	b := s.as(holdfast.RoleCheckIn)
+	name := order.Code.String() + "-1"
 	call := func(b *browser, path, body string) page {
 		return b.read(b.http.Post(s.url+"/dashboard/api/events/gala"+path, "application/json", strings.NewReader(body)))
 	}

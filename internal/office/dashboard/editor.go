@@ -79,11 +79,12 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps, path := append(
+	steps := append(
 		slices.Clip(eventform.Steps),
 		eventform.ReplaceHall,
 		eventform.Website,
-	), cmp.Or(
+	)
+	path := cmp.Or(
 		req.PathValue("step"),
 		"details",
 	)
@@ -266,7 +267,8 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 func fileRequest(file *eventfile.File) (in organizer.EventFile, _ error) {
 	described := file.Describe()
 	if file.Picture != nil {
-		described.Picture, in.Files = &eventfile.Picture{File: "picture"}, map[string][]byte{"picture": file.Picture}
+		described.Picture = &eventfile.Picture{File: "picture"}
+		in.Files = map[string][]byte{"picture": file.Picture}
 	}
 	text, err := yaml.Marshal(described)
 	in.File = string(text)
@@ -291,7 +293,10 @@ var detail = regexp.MustCompile(
 )
 
 func (r *review) listChanges(all []organizer.Difference) {
-	const listedMax, charactersMax = 40, 160
+	const (
+		listedMax     = 40
+		charactersMax = 160
+	)
 	short := func(text string) string {
 		if characters := []rune(text); len(characters) > charactersMax {
 			return string(characters[:charactersMax]) + "…"
@@ -355,7 +360,8 @@ var errNameTaken = apierror.Invalid("name", "another event has this address; cho
 // create stores a new draft for the organization that the file names, or else the person's first one, and sets
 // req.Event. With addCheckout, the event is paid to the organization's first account.
 func (d *Dashboard) create(req *request, file eventfile.File, addCheckout bool) error {
-	ctx, spec := req.Context(), &file.Spec
+	ctx := req.Context()
+	spec := &file.Spec
 	spec.Organization = cmp.Or(spec.Organization, req.User.Organization)
 	if !slices.Contains(req.Owned(), spec.Organization) {
 		return apierror.Invalid("organization", "you are not an owner of %q", spec.Organization)

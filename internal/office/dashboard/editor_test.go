@@ -48,7 +48,8 @@ func (b *browser) file(name string) page {
 	f, err := eventfile.Parse("download", []byte(p.text))
 	b.must(err)
 	plan, err := eventplan.Make(b.Context(), b.client, f.Spec)
-	if b.must(err); plan.Changes() {
+	b.must(err)
+	if plan.Changes() {
 		b.Errorf("applying the downloaded file would change the event:\n%s", p.text)
 	}
 	p.text = strings.Join(strings.Fields(p.text), " ")
@@ -136,8 +137,11 @@ func TestMistakesAppearTogetherAndNothingIsLost(t *testing.T) {
 
 func TestTwoPeopleEditAtOnce(t *testing.T) {
 	b := newHamlet(t)
-	ann, bob, cat := b.form(hamlet+"/edit/prices"), b.form(hamlet+"/edit/prices"), b.form(hamlet+"/edit/prices")
-	file, seats := b.form(hamlet+"/edit/file"), b.form(hamlet+"/edit/allocations").send("add", "allocations")
+	ann := b.form(hamlet + "/edit/prices")
+	bob := b.form(hamlet + "/edit/prices")
+	cat := b.form(hamlet + "/edit/prices")
+	file := b.form(hamlet + "/edit/file")
+	seats := b.form(hamlet+"/edit/allocations").send("add", "allocations")
 	ann.send("add", "tiers").send("tiers[#1].name", "Box", "tiers[#1].price", "90", "tiers[Stalls].price", "50",
 		"tiers[Balcony].name", "Circle", "checkout.invoices", "yes").saved()
 	bob.send("tiers[Rear%20stalls].price", "30").saved()
@@ -201,11 +205,12 @@ func TestWebsiteAndItsSnippet(t *testing.T) {
 	b.file("hamlet").want(200, "embed: - https://www.theatre.example - http://old.example:81 ")
 	b.form(hamlet+"/edit/website").send("embed", "any").saved()
 	for _, path := range []string{"", "/edit", "/preview", "/scanner"} {
-		if policy := b.get(
+		policy := b.get(
 			hamlet + path,
 		).Header.Get(
 			"Content-Security-Policy",
-		); !strings.Contains(
+		)
+		if !strings.Contains(
 			policy,
 			"frame-ancestors 'none'",
 		) {
@@ -251,7 +256,8 @@ func TestInvitedAddresses(t *testing.T) {
 		send("phases[#1].invite", "ann@example.org\r\nbob").wrong("phases[#1].invite", `"bob"`).
 		send("phases[#1].invite", "ann@example.org, bob@example.org\r\nAnn@example.org").saved()
 	invited("ann@example.org", "bob@example.org")
-	first, second := b.form(hamlet+"/edit/phases").is(200, "2 addresses"), b.form(hamlet+"/edit/phases")
+	first := b.form(hamlet+"/edit/phases").is(200, "2 addresses")
+	second := b.form(hamlet + "/edit/phases")
 	first.send("phases[Friends].uninvite", "eve@example.org").wrong("phases[Friends].uninvite", "not on the list").
 		send("phases[Friends].uninvite", "ann@example.org").saved()
 	second.send("phases[Friends].invite", "cat@example.org").saved()

@@ -23,7 +23,8 @@ type newCodes struct {
 
 // submitAccessCodes creates or revokes access codes, and reports whether the form asked for that.
 func (e *editor) submitAccessCodes(req *request) (asked bool) {
-	revoke, create := e.Typed("access.revoke") != "", e.Typed("access.count")+e.Typed("access.own") != ""
+	revoke := e.Typed("access.revoke") != ""
+	create := e.Typed("access.count")+e.Typed("access.own") != ""
 	if revoke {
 		e.revokeCodes(req)
 	}
@@ -71,7 +72,8 @@ func (e *editor) createCodes(req *request) {
 	if stored.Skipped > 0 {
 		req.Notice.Text += " Codes that stay revoked: " + count(stored.Skipped) + "."
 	}
-	if e.Clear("access.count", "access.own"); n > 0 {
+	e.Clear("access.count", "access.own")
+	if n > 0 {
 		text := strings.Join(random, "\n") + "\n"
 		e.NewCodes = &newCodes{n, text, dataURL("text/csv", []byte("Code\n"+text))}
 	}
@@ -82,11 +84,12 @@ func (e *editor) revokeCodes(req *request) {
 	if len(codes) == 0 {
 		return
 	}
-	if err := call(
+	err := call(
 		req,
 		organizer.RevokeCodes,
 		organizer.CodeRevocation{EventRef: req.eventRef(), Codes: codes},
-	); err != nil {
+	)
+	if err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
 		return
 	}

@@ -53,7 +53,8 @@ func previewHall(spec *eventspec.Spec) *hallPreview {
 func (e *editor) drawAllocations(req *request) {
 	spec := e.Spec()
 	layout := spec.FreshLayout()
-	of, places := layout.Allocations(spec), make([]int, len(spec.Allocations)+1)
+	of := layout.Allocations(spec)
+	places := make([]int, len(spec.Allocations)+1)
 	for _, a := range of {
 		places[a]++
 	}

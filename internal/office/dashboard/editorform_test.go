@@ -44,7 +44,8 @@ func (b *browser) parseForm(r *http.Response, err error) *form {
 		value, hasValue := attribute(n, "value")
 		kind, _ := attribute(n, "type")
 		_, checked := attribute(n, "checked")
-		switch f.inputs[name] = true; {
+		f.inputs[name] = true
+		switch {
 		case name == "", n.Data == "button", kind == "file", (kind == "checkbox" || kind == "radio") && !checked:
 			continue
 		case n.Data == "textarea" && n.FirstChild != nil:
@@ -92,7 +93,8 @@ func (f *form) attach(input, name string, content []byte) *form {
 func (f *form) send(pairs ...string) *form {
 	f.Helper()
 	f.set(pairs...)
-	b, to := f.browser, f.Request.URL.String()
+	b := f.browser
+	to := f.Request.URL.String()
 	if !f.multipart {
 		return b.parseForm(b.http.PostForm(to, f.values))
 	}

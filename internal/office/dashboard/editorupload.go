@@ -44,12 +44,15 @@ func (req *request) receive() (free func(), err error) {
 	if free, err = req.d.uploads.Acquire(req.User.Organization, "changes of events"); err != nil {
 		return nil, err
 	}
-	control, deadline := http.NewResponseController(req.w), time.Now().Add(uploadTimeout)
-	_, _ = control.SetReadDeadline(
+	control := http.NewResponseController(req.w)
+	deadline := time.Now().Add(uploadTimeout)
+	// Else the usual ones stay.
+	_ = control.SetReadDeadline(
 		deadline,
-	), control.SetWriteDeadline(
+	)
+	_ = control.SetWriteDeadline(
 		deadline.Add(time.Minute),
-	) // else the usual ones stay
+	)
 	req.Body = http.MaxBytesReader(req.w, req.Body, uploadBytesMax)
 	if err = req.ParseForm(); err == nil {
 		err = req.ParseMultipartForm(uploadBytesMax)
@@ -86,7 +89,10 @@ func contentOf(file *multipart.FileHeader) ([]byte, error) {
 
 // A browser empties a file input when the form is shown again. So a converted file travels on in a hidden input, signed
 // so that it need not be converted again.
-const keptPicture, keptPlan = "kept_picture", "kept_plan"
+const (
+	keptPicture = "kept_picture"
+	keptPlan    = "kept_plan"
+)
 
 func (req *request) kept(input string) []byte {
 	if data, ok := req.d.verify(input, req.PostFormValue(input)); ok && len(data) > 0 {
@@ -104,7 +110,8 @@ func (req *request) keep(input string, data []byte) string {
 
 // readUploads converts the form's picture and seating plan. The caller holds Dashboard.decoding.
 func (e *editor) readUploads(req *request) {
-	e.Picture, e.Plan = req.kept(keptPicture), req.kept(keptPlan)
+	e.Picture = req.kept(keptPicture)
+	e.Plan = req.kept(keptPlan)
 	if req.PostForm.Has("picture.remove") {
 		e.Picture = nil
 	}
@@ -126,7 +133,8 @@ func (e *editor) readUploads(req *request) {
 			e.Fail(eventform.PlanKey, err.Error())
 		}
 	}
-	e.NewPicture, e.NewPlan = req.keep(keptPicture, e.Picture), req.keep(keptPlan, e.Plan)
+	e.NewPicture = req.keep(keptPicture, e.Picture)
+	e.NewPlan = req.keep(keptPlan, e.Plan)
 }
 
 // PictureURL returns where the picture of a form is, or "" if it has none.

@@ -47,7 +47,8 @@ func (p *filePage) read(req *request) (file eventfile.File, ok bool) {
 	if req.PostForm.Has("text") {
 		p.Text = strings.ReplaceAll(req.PostFormValue("text"), "\r\n", "\n")
 	}
-	uploads, folder := req.uploaded("files"), fstest.MapFS{}
+	uploads := req.uploaded("files")
+	folder := fstest.MapFS{}
 	if len(uploads) > filesMax {
 		p.fail("choose at most %d files", filesMax)
 		return file, false
@@ -107,9 +108,11 @@ func (d *Dashboard) editFile(req *request) error {
 func (p *filePage) submit(req *request) bool {
 	file, ok := p.read(req)
 	file.Spec.Organization = cmp.Or(file.Spec.Organization, req.User.Organization)
-	given, name := file.Spec.Name, req.Event.Name
+	given := file.Spec.Name
+	name := req.Event.Name
 	if len(file.Dates) > 0 {
-		given, name = file.Spec.ShowName(), req.Event.Spec.ShowName()
+		given = file.Spec.ShowName()
+		name = req.Event.Spec.ShowName()
 	}
 	if ok && (given != name || file.Spec.Organization != req.User.Organization) {
 		p.fail("the name and the organization cannot change: they are %s and %s", name, req.User.Organization)

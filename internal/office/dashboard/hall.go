@@ -40,7 +40,8 @@ const (
 // to the previous dot of the same colour, because such small, repeating numbers compress well.
 func (d *drawing) add(at image.Point, heat view.Heat) {
 	move := at.Sub(d.last[heat])
-	d.dots[heat], d.last[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y), at
+	d.dots[heat] = fmt.Appendf(d.dots[heat], "m%d %dh0", move.X, move.Y)
+	d.last[heat] = at
 }
 
 // Dots returns one SVG path for each colour of the heat map. Each path draws the seats of that colour.
@@ -58,7 +59,8 @@ func seatBox(p image.Point) image.Rectangle {
 // renderHall draws a heat map of the venue. Each seat is a dot whose colour shows how early the seat was sold
 // (view.Heat). Sections say how much of them is sold, if s has their counts.
 func renderHall(s *view.Sales) *drawing {
-	plan, seats := floorplan.New(&s.Event.Spec, s.Event.Layout), 0
+	plan := floorplan.New(&s.Event.Spec, s.Event.Layout)
+	seats := 0
 	for _, row := range hallRows(plan) {
 		seats += len(row.At)
 	}
@@ -66,7 +68,8 @@ func renderHall(s *view.Sales) *drawing {
 	d := &drawing{Box: plan.Box.Inset(-seatWidth), DotSize: step * seatWidth * 21 / 25}
 	d.addShapes(plan)
 	for i := range plan.Sections {
-		section, title := &plan.Sections[i], plan.Sections[i].Name
+		section := &plan.Sections[i]
+		title := plan.Sections[i].Name
 		if section.Outline == nil {
 			continue
 		}

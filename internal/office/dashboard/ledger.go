@@ -86,11 +86,13 @@ func (d *Dashboard) ledgerPage(req *request) error {
 	if err != nil {
 		return err
 	}
-	if page.Shows = ledger.Shows; page.Show != "" {
+	page.Shows = ledger.Shows
+	if page.Show != "" {
 		page.Shows = []string{page.Show}
 	}
 	for _, m := range slices.Backward(ledger.Months) {
-		if first, _ := time.Parse(holdfast.MonthLayout, m.Month); len(m.Totals) > 0 {
+		first, _ := time.Parse(holdfast.MonthLayout, m.Month)
+		if len(m.Totals) > 0 {
 			page.Months = append(
 				page.Months,
 				ledgerMonth{

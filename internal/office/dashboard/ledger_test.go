@@ -31,16 +31,27 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	// A ticket costs 25.00 with 1.64 tax, and its fee 2.00 with 0.32.
 	s := newSite(t, func(gala *eventspec.Spec) {
 		r := &gala.PaymentRules
-		r.Mode, r.FeePerUnitMinor, r.TaxBps, r.TaxIncluded = holdfast.ModeLive, 200, 700, true
-		r.FeeTax, gala.TimeZone.Name = eventspec.OwnRate{Set: true, Bps: 1900}, "Europe/Berlin"
-		gala.Seller, gala.Details.Show = eventspec.Seller{Name: "Acme Ltd", TaxID: "DE1"}, "winter"
+		r.Mode = holdfast.ModeLive
+		r.FeePerUnitMinor = 200
+		r.TaxBps = 700
+		r.TaxIncluded = true
+		r.FeeTax = eventspec.OwnRate{Set: true, Bps: 1900}
+		gala.TimeZone.Name = "Europe/Berlin"
+		gala.Seller = eventspec.Seller{Name: "Acme Ltd", TaxID: "DE1"}
+		gala.Details.Show = "winter"
 		spec = *gala
 	})
-	spec.Name, spec.Organization = "rivals", "rival"
+	spec.Name = "rivals"
+	spec.Organization = "rival"
 	rivals := s.cluster.LoadEvent(spec)
-	spec.Name, spec.Organization, spec.Details.Show = "tour", "acme", "abroad"
-	spec.Currency, spec.TimeZone.Name, spec.PaymentRules = "usd", "America/Los_Angeles", eventspec.PaymentRules{}
-	tour, auditor := s.cluster.LoadEvent(spec), s.as(holdfast.RoleAuditor)
+	spec.Name = "tour"
+	spec.Organization = "acme"
+	spec.Details.Show = "abroad"
+	spec.Currency = "usd"
+	spec.TimeZone.Name = "America/Los_Angeles"
+	spec.PaymentRules = eventspec.PaymentRules{}
+	tour := s.cluster.LoadEvent(spec)
+	auditor := s.as(holdfast.RoleAuditor)
 	at := func(text string) {
 		wall, err := time.Parse(time.DateTime, text)
 		s.must(err)
@@ -84,7 +95,8 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 
 	// The time zone moves west, the seller is renamed, a January order is refunded, and an event leaves memory.
 	changed := s.current().Spec
-	changed.TimeZone.Name, changed.Seller.Name = "Pacific/Honolulu", "Acme Inc"
+	changed.TimeZone.Name = "Pacific/Honolulu"
+	changed.Seller.Name = "Acme Inc"
 	_, err := eventplan.Put(t.Context(), s.client, changed, eventplan.Confirm())
 	s.must(err)
 	_, err = conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: cash, Reason: holdfast.RefundOrganizer})

@@ -116,14 +116,18 @@ func (d *Dashboard) stream(req *request, limit *operation.Semaphore, page overvi
 		return err
 	}
 	defer release()
-	send, sent, checked := req.beginStream(), map[string]string{}, d.Staff.Now()
+	send := req.beginStream()
+	sent := map[string]string{}
+	checked := d.Staff.Now()
 	for tick := time.Tick(streamTick); err == nil && !d.Draining(); {
 		if now := d.Staff.Now(); now.Sub(checked) >= checkInterval {
 			err = checkAccess()
 			if err != nil {
 				break
 			}
-			checked, page.figures = now, nil // nil forces a message below, which serves as the heartbeat
+			// nil forces a message below, which serves as the heartbeat.
+			checked = now
+			page.figures = nil
 		}
 		before := page.figures
 		if page.figures, err = d.figuresOf(req); err == nil && page.figures != before {
@@ -157,7 +161,8 @@ func (d *Dashboard) changedParts(page overview, sent map[string]string) (map[str
 			return nil, err
 		}
 		if before, known := sent[part]; !known || before != html.String() {
-			sent[part], changed[part] = html.String(), html.String()
+			sent[part] = html.String()
+			changed[part] = html.String()
 		}
 	}
 	return changed, nil
@@ -170,11 +175,13 @@ func (req *request) beginStream() (send func(event string, parts map[string]stri
 	req.w.Header().Set("X-Accel-Buffering", "no")
 	control := http.NewResponseController(req.w)
 	_ = control.SetReadDeadline(time.Time{})
-	out, flush := io.Writer(req.w), func() error { return nil }
+	out := io.Writer(req.w)
+	flush := func() error { return nil }
 	if strings.Contains(req.Header.Get("Accept-Encoding"), "gzip") {
 		req.w.Header().Set("Content-Encoding", "gzip")
 		packed, _ := gzip.NewWriterLevel(req.w, gzip.BestSpeed) // fails only for an invalid compression level
-		out, flush = packed, packed.Flush
+		out = packed
+		flush = packed.Flush
 	}
 	return func(event string, parts map[string]string) error {
 		_ = control.SetWriteDeadline(time.Now().Add(time.Minute))

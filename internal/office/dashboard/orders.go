@@ -148,10 +148,11 @@ func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
 
 // AuthorName returns who has made a change, for the staff of the order's organization.
 func (req *request) AuthorName(author string) string {
-	if role, _, _ := strings.Cut(
+	role, _, _ := strings.Cut(
 		author,
 		"/",
-	); role != req.User.Organization &&
+	)
+	if role != req.User.Organization &&
 		(role == "frontend" || role == "settlement") {
 		return "the buyer"
 	}

@@ -14,7 +14,8 @@ import (
 
 func TestSupportHelpsABuyer(t *testing.T) {
 	s := newSite(t)
-	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	order := gala + "/orders/" + s.sell(0, 1).String()
+	b := s.as(holdfast.RoleSupport)
 	s.sell(5)
 	b.post(order+"/buyer", "mail", "quux").want(200, "Mail: not an email address", "juergen@")
 	b.post(order+"/buyer", "name", "Ida Quux", "mail", "quux@example.org").want(200, "on its way", "Ida Quux", "?t=")
@@ -45,7 +46,8 @@ func TestSupportHelpsABuyer(t *testing.T) {
 
 func TestTicketsMoveToAStandingSection(t *testing.T) {
 	s := newSite(t, withChildrenAndPress)
-	order, b := gala+"/orders/"+s.sell(0, 1, 2).String(), s.as(holdfast.RoleSupport)
+	order := gala + "/orders/" + s.sell(0, 1, 2).String()
+	b := s.as(holdfast.RoleSupport)
 	b.get(order+"/move").want(200, "<option>Floor")
 	b.post(order+"/move", "ticket", "1", "ticket", "2", "ticket", "3", "seat", "7", "standing", "Floor").
 		want(200, "seat 1 to Stalls, row A, seat 8", "seat 2 to Floor", "seat 3 to Floor")
@@ -56,11 +58,14 @@ func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
 	first := gala + "/orders/" + s.sell(0).String()
 	sellIn := func(name, organization string) string {
 		spec := s.current().Spec
-		spec.Name, spec.Title, spec.Organization = name, "The "+name, organization
+		spec.Name = name
+		spec.Title = "The " + name
+		spec.Organization = organization
 		s.event = s.cluster.LoadEvent(spec)
 		return "/dashboard/events/" + name + "/orders/" + s.sell(12).String()
 	}
-	second, ofRival := sellIn("ball", "acme"), sellIn("rave", "rival")
+	second := sellIn("ball", "acme")
+	ofRival := sellIn("rave", "rival")
 	b := s.as(holdfast.RoleSupport)
 	b.get("/dashboard/orders").want(200, "Search all events").lacks("No order was found")
 	for _, query := range []string{"GROSSMANN", "juergen@example.org", "Jurgen Grosman"} {
@@ -78,11 +83,13 @@ func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
 
 func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
 	s := newSite(t, func(spec *eventspec.Spec) {
-		spec.TimeZone.Name, spec.Details.Venue.Name = "UTC", "Hall"
+		spec.TimeZone.Name = "UTC"
+		spec.Details.Venue.Name = "Hall"
 		spec.Details.Starts.UnixMs = time.Date(2097, 5, 2, 20, 0, 0, 0, time.UTC).UnixMilli()
 	})
 	s.sell(0, 1)
-	b, before := s.as(holdfast.RoleOwner), s.cluster.Commands(1)
+	b := s.as(holdfast.RoleOwner)
+	before := s.cluster.Commands(1)
 	date := []string{"starts", "2098-09-18T20:00", "returns", "on"}
 	key := b.post(gala+"/date/postpone", date...).
 		want(200, "New date for Winter Gala", "September 2098", "May 2097", "get a mail<td>1").lacks("Großmann", "?t=").
@@ -100,14 +107,16 @@ func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
 }
 
 func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
-	s, ctx := newSite(t), t.Context()
+	s := newSite(t)
+	ctx := t.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
 		Amount: h.Amount})
 	s.must(err)
-	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleSupport)
+	order := gala + "/orders/" + h.ID.Order().String()
+	b := s.as(holdfast.RoleSupport)
 	b.post(order+"/buyer", "name", " ").want(200, "nothing was sent").lacks(" required")
 	b.post(order+"/buyer", "name", "Ida\nQuux").want(200, "cannot be printed")
 	b.post(order+"/buyer", "name", "Ida Quux").want(200, "no mail was sent", "<h2>Ida Quux")
@@ -115,7 +124,8 @@ func TestNameIsCorrectedWithoutAnAddress(t *testing.T) {
 
 func TestStaffDownloadTickets(t *testing.T) {
 	s := newSite(t)
-	id, b := s.sell(0, 1).String(), s.as(holdfast.RoleBoxOffice)
+	id := s.sell(0, 1).String()
+	b := s.as(holdfast.RoleBoxOffice)
 	file := "/dashboard/api/events/gala/orders/" + id + "/tickets.pdf"
 	b.get(gala+"/orders/"+id).want(200, file)
 	english := b.get(file).want(200, "%PDF-", "/Count 2")
@@ -143,7 +153,8 @@ func TestSearchSaysThatItStopped(t *testing.T) {
 
 func TestInvoiceIsReturnedByHand(t *testing.T) {
 	s := newSite(t)
-	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleOwner)
+	order := gala + "/orders/" + s.sell(0, 1).String()
+	b := s.as(holdfast.RoleOwner)
 	b.post(order+"/refund", "ticket", "1", "reference", "till 2").want(200, "€25.00 returned by hand: till 2")
 	b.post(gala+"/orders", "query", "till 2").want(200, order)
 	b.get(gala+"/reports/orders.json").want(200, `"refunded_minor":0,"refunded_by_hand_minor":2500`)
@@ -156,7 +167,8 @@ func TestInvoiceIsReturnedByHand(t *testing.T) {
 }
 
 func TestFailedRefundIsReturnedByHand(t *testing.T) {
-	s, ctx := newSite(t), t.Context()
+	s := newSite(t)
+	ctx := t.Context()
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
@@ -180,7 +192,8 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 		)
 	}
 	answer(1, holdfast.EffectDone)
-	order, b := gala+"/orders/"+h.ID.Order().String(), s.as(holdfast.RoleOwner)
+	order := gala + "/orders/" + h.ID.Order().String()
+	b := s.as(holdfast.RoleOwner)
 	b.post(gala+"/date/cancel", "confirm", "yes").want(200, "nothing was cancelled")
 	b.post(gala+"/date/cancel", "confirm", "gala").want(200, "In progress", "Refunds being sent<td>1")
 	answer(2, holdfast.EffectFailed)
@@ -197,7 +210,8 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 
 func TestRefundIsReviewedFirst(t *testing.T) {
 	s := newSite(t)
-	order, b := gala+"/orders/"+s.sell(0, 1).String(), s.as(holdfast.RoleSupport)
+	order := gala + "/orders/" + s.sell(0, 1).String()
+	b := s.as(holdfast.RoleSupport)
 	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
 	}

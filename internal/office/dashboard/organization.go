@@ -31,7 +31,8 @@ func ofOrganization(handler func(*request) error) func(*request) error {
 		if at < 0 || req.users[at].Role != holdfast.RoleOwner {
 			return errRole
 		}
-		req.User, req.InSettings = req.users[at], true
+		req.User = req.users[at]
+		req.InSettings = true
 		return handler(req)
 	}
 }
@@ -108,7 +109,9 @@ func (f *settingsForm) fill(values url.Values) {
 func (f *settingsForm) refuse(name, text string) {
 	mistake := settingsMistake{Text: text}
 	if in := f.Input(name); in != nil {
-		in.Error, mistake.Anchor, mistake.Label = text, name, in.Label
+		in.Error = text
+		mistake.Anchor = name
+		mistake.Label = in.Label
 	}
 	f.Failed = append(f.Failed, mistake)
 }

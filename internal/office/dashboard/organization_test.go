@@ -28,7 +28,9 @@ const settings = "/dashboard/organization"
 // rival returns the owner of a second organization, which has the event "fair".
 func (s *site) rival() *browser {
 	spec := s.current().Spec
-	spec.Name, spec.Organization, spec.Status = "fair", "rival", eventspec.StatusUnset
+	spec.Name = "fair"
+	spec.Organization = "rival"
+	spec.Status = eventspec.StatusUnset
 	s.cluster.LoadEvent(spec)
 	return s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner})
 }
@@ -70,7 +72,8 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 	owner.saveProfile(nil, "signature", "The team").want(200, "Saved", `value="City Theatre"`)
 	owner.saveProfile(nil, "name", "Town Hall").want(422, "just changed this to “City Theatre”", `value="Town Hall"`)
 
-	visitor, legal := s.stranger(), []string{
+	visitor := s.stranger()
+	legal := []string{
 		`href="https://acme.example/imprint"`,
 		"Privacy policy",
 		"Terms",
@@ -82,9 +85,10 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 	visitor.get(s.secrets.OrderPath(s.event.ID, s.sell(1), 0)).want(200, append(legal, "Come early.")...)
 	event := visitor.get("/e/gala").want(200, legal...)
 	visitor.get(event.find(`href="(/static/brand[^"]+)"`)).want(200, "--brand:#ffff00")
-	if size, err := png.DecodeConfig(
+	size, err := png.DecodeConfig(
 		visitor.body(event.find(`src="(/static/logos/[^"]+)"`)),
-	); err != nil ||
+	)
+	if err != nil ||
 		size.Width != 360 {
 		t.Errorf("the logo is %+v, %v", size, err)
 	}
@@ -117,11 +121,14 @@ func (b *browser) body(path string) *bytes.Buffer {
 func TestBuyersReadTheOrganizersTranslations(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, func(spec *eventspec.Spec) {
-		spec.Details.Description, spec.Details.Starts.UnixMs = "One\n\n*night*.", time.Now().
+		spec.Details.Description = "One\n\n*night*."
+		spec.Details.Starts.UnixMs = time.Now().
 			AddDate(1, 0, 0).
 			UnixMilli()
 	})
-	owner, eve, visitor := s.as(holdfast.RoleOwner), s.rival(), s.stranger()
+	owner := s.as(holdfast.RoleOwner)
+	eve := s.rival()
+	visitor := s.stranger()
 	const form = settings + "/translations?language=de&event=gala"
 	eve.get(form).want(404).lacks("Winter Gala")
 	owner.get(form).want(200, "Winter Gala", "Price category", "Stalls")
@@ -177,7 +184,8 @@ func TestColleaguesAreInvitedByMail(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	const people = settings + "/people"
-	owner, eve := s.as(holdfast.RoleOwner), s.rival()
+	owner := s.as(holdfast.RoleOwner)
+	eve := s.rival()
 	last := func(expression string) string {
 		all := regexp.MustCompile(expression).FindAllStringSubmatch(s.mails.String(), -1)
 		return all[len(all)-1][1]
@@ -195,7 +203,8 @@ func TestColleaguesAreInvitedByMail(t *testing.T) {
 	owner.post(people, "action", "invite", "mail", "owner@example.org", "role", "king", "days", "30").
 		want(422, "these 2 things", "already works", `value="owner@example.org"`, `value="30" selected`)
 
-	link, sam := invite(owner, "Sam@example.org"), s.stranger()
+	link := invite(owner, "Sam@example.org")
+	sam := s.stranger()
 	eve.get(people).want(200).lacks("sam@example.org")
 	shown := sam.get(link)
 	sam.get(gala).want(401)
@@ -247,7 +256,8 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 		}
 	}))
 	defer receiver.Close()
-	owner, eve := s.as(holdfast.RoleOwner), s.rival()
+	owner := s.as(holdfast.RoleOwner)
+	eve := s.rival()
 	owner.post(hooks, "action", "save", "url", "ftp://shop", "topics", "paid", "topics", "sold").
 		want(422, "these 2 things", `value="ftp://shop"`, `value="paid" checked`)
 	created := owner.post(hooks, "action", "save", "url", receiver.URL).
@@ -262,7 +272,8 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	s.must(err)
 	defer worker.Close()
 	for effect, err := range s.client.Effects(t.Context(), s.event) {
-		if s.must(err); effect.Kind == holdfast.EffectNotify && worker.Handle(t.Context(), effect) == nil {
+		s.must(err)
+		if effect.Kind == holdfast.EffectNotify && worker.Handle(t.Context(), effect) == nil {
 			t.Errorf("the receiver has taken the first message about %s", order)
 		}
 	}

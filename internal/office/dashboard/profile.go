@@ -62,12 +62,17 @@ func (d *Dashboard) profilePage(req *request) error {
 		{settingsInput{Name: "terms_url", Label: "Terms", Control: "url"}, p.TermsURL, &update.TermsURL},
 	} {
 		in := &f.settingsInput
-		in.Value, page.Before[in.Name], page.Inputs = f.stored, f.stored, append(page.Inputs, in)
-		typed, before := unixLines(req.PostFormValue(in.Name)), unixLines(req.PostFormValue("before."+in.Name))
+		in.Value = f.stored
+		page.Before[in.Name] = f.stored
+		page.Inputs = append(page.Inputs, in)
+		typed := unixLines(req.PostFormValue(in.Name))
+		before := unixLines(req.PostFormValue("before." + in.Name))
 		if req.Method != http.MethodPost || typed == before {
 			continue
 		}
-		if in.Value, *f.update = typed, &typed; f.stored != before && f.stored != typed {
+		in.Value = typed
+		*f.update = &typed
+		if f.stored != before && f.stored != typed {
 			page.refuse(
 				in.Name,
 				fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it", f.stored),
@@ -97,8 +102,11 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 		if update.Logo, err = contentOf(files[0]); err != nil {
 			return err
 		}
-	} else if page.RemoveLogo = req.PostFormValue("remove_logo") != ""; !page.RemoveLogo {
-		update.Logo, _ = base64.StdEncoding.DecodeString(req.PostFormValue("kept_logo"))
+	} else {
+		page.RemoveLogo = req.PostFormValue("remove_logo") != ""
+		if !page.RemoveLogo {
+			update.Logo, _ = base64.StdEncoding.DecodeString(req.PostFormValue("kept_logo"))
+		}
 	}
 	update.RemoveLogo = page.RemoveLogo
 	if fitted, _, err := photo.FitLogo(update.Logo); err == nil { // the operation reports a mistake with the others
@@ -106,7 +114,8 @@ func (page *profilePage) readLogo(req *request, update *organizer.ProfileUpdate)
 		if photo.IsSVG(fitted) {
 			kind = "svg+xml"
 		}
-		update.Logo, page.KeptLogo = fitted, base64.StdEncoding.EncodeToString(fitted)
+		update.Logo = fitted
+		page.KeptLogo = base64.StdEncoding.EncodeToString(fitted)
 		page.Logo = template.URL("data:image/" + kind + ";base64," + page.KeptLogo)
 	}
 	return nil
@@ -150,7 +159,8 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	page := &translationsPage{Language: locale.Find(req.FormValue("language")), Languages: locale.All,
 		Event: req.FormValue("event")}
 	if page.Language == nil { // most texts are written in the shop's own language
-		if page.Language = locale.All[1]; page.Language == d.Locale {
+		page.Language = locale.All[1]
+		if page.Language == d.Locale {
 			page.Language = locale.English
 		}
 	}
@@ -164,23 +174,26 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	}
 	typed := map[string]string{} // by original, because the list may have changed since the form was loaded
 	for i := 0; req.PostForm.Has(fmt.Sprint("original.", i)); i++ {
-		if text := unixLines(
+		text := unixLines(
 			req.PostFormValue(fmt.Sprint("text.", i)),
-		); text != unixLines(
+		)
+		if text != unixLines(
 			req.PostFormValue(fmt.Sprint("before.", i)),
 		) {
 			typed[unixLines(req.PostFormValue(fmt.Sprint("original.", i)))] = text
 		}
 	}
 	update := organizer.TranslationsUpdate{Language: page.Language.Tag}
-	page.Items, page.inputOf = list.Items, map[string]string{}
+	page.Items = list.Items
+	page.inputOf = map[string]string{}
 	for i, item := range list.Items {
 		in := &settingsInput{Name: fmt.Sprint("text.", i), Label: item.Original, Value: item.Text}
 		if len(item.Original) > 60 || strings.Contains(item.Original, "\n") {
 			in.Control = "lines"
 		}
 		if text, ok := typed[item.Original]; ok {
-			in.Value, page.inputOf[fmt.Sprintf("items[%d].text", len(update.Items))] = text, in.Name
+			in.Value = text
+			page.inputOf[fmt.Sprintf("items[%d].text", len(update.Items))] = in.Name
 			update.Items = append(update.Items, organizer.Translation{Original: item.Original, Text: text})
 		}
 		page.Inputs = append(page.Inputs, in)

@@ -110,7 +110,8 @@ func (req *request) ShopURL() string {
 
 // Snippets returns the HTML that puts the event's shop on another site: with a script, and as a plain frame.
 func (req *request) Snippets() (snippets struct{ Script, Frame string }) {
-	shop, name := req.ShopURL(), req.Event.Name
+	shop := req.ShopURL()
+	name := req.Event.Name
 	snippets.Script = fmt.Sprintf(
 		"<script src=%q data-event=%q async></script>\n<noscript><a href=%q>Tickets</a></noscript>",
 		strings.TrimSuffix(shop, "/e/"+name)+page.EmbedScriptPath,

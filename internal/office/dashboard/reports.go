@@ -30,7 +30,8 @@ func (d *Dashboard) reportsPage(req *request) error {
 		if err != nil {
 			return err
 		}
-		page.Sales, page.Adjustments = &s, report.Adjustments(&s.Figures)
+		page.Sales = &s
+		page.Adjustments = report.Adjustments(&s.Figures)
 	}
 	return req.render("reports", page)
 }

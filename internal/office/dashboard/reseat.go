@@ -40,7 +40,8 @@ func (req *request) renderReseat(refused error) error {
 	if err != nil {
 		return err
 	}
-	e, page := req.Event, reseatPage{orderView: req.orderView(o)}
+	e := req.Event
+	page := reseatPage{orderView: req.orderView(o)}
 	if refused != nil {
 		page.Problem = req.saleProblem(refused)
 	}
@@ -62,8 +63,10 @@ func (req *request) renderReseat(refused error) error {
 	look := req.seatLooks(seats, nil)
 	page.Map = req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
 		l := look(seat)
-		if l.Marked = !l.Disabled && slices.Contains(marked, seat); slices.Contains(o.Seats, seat) {
-			l.Class, l.Note = "own", "in this order"
+		l.Marked = !l.Disabled && slices.Contains(marked, seat)
+		if slices.Contains(o.Seats, seat) {
+			l.Class = "own"
+			l.Note = "in this order"
 		}
 		return l
 	})

@@ -32,17 +32,19 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	if req.Event != nil {
 		page.Event = req.Event.Name
 		if req.IsShow() && strings.TrimSpace(page.Query) != "" { // a caller may be wrong about the date
-			page.Event, page.Show = "", req.Event.Spec.ShowName()
+			page.Event = ""
+			page.Show = req.Event.Spec.ShowName()
 		}
 	}
 	for _, u := range req.users {
 		if req.Event != nil || !slices.Contains(orderReaders, u.Role) {
 			continue
 		}
-		if page.Organizations = append(
+		page.Organizations = append(
 			page.Organizations,
 			u.Organization,
-		); u.Organization == req.FormValue(
+		)
+		if u.Organization == req.FormValue(
 			"organization",
 		) {
 			req.User = u
@@ -61,12 +63,14 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 		}
 		return operation.SendFile(req.w, file, d.Log)
 	}
-	if page.Searched = strings.TrimSpace(page.Query)+page.State+page.Event != ""; page.Searched {
-		if page.FoundOrders, err = organizer.FindOrders.Call(
+	page.Searched = strings.TrimSpace(page.Query)+page.State+page.Event != ""
+	if page.Searched {
+		page.FoundOrders, err = organizer.FindOrders.Call(
 			req.Context(),
 			req.caller(),
 			page.FindRequest,
-		); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 	}

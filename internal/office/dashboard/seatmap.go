@@ -59,7 +59,8 @@ func (req *request) newSeatMap(
 	look func(holdfast.SeatIndex) seatLook,
 ) *seatMap {
 	plan := floorplan.New(spec, layout)
-	m, parts := &seatMap{}, splitHall(hallRows(plan))
+	m := &seatMap{}
+	parts := splitHall(hallRows(plan))
 	if len(parts) == 0 {
 		return m
 	}
@@ -98,7 +99,8 @@ func (m *seatMap) addSection(rows []hallRow, layout *eventspec.Layout, look func
 			out.Seats = append(out.Seats, mapSeat{look(seat), seat, layout.Label(seat), seatBox(row.At[position])})
 			box = box.Union(seatBox(row.At[position]))
 		}
-		m.Rows, box = append(m.Rows, out), box.Union(seatBox(out.Label.Point))
+		m.Rows = append(m.Rows, out)
+		box = box.Union(seatBox(out.Label.Point))
 	}
 	m.Box = m.Box.Union(box)
 	box.Max.Y = box.Min.Y
@@ -125,14 +127,16 @@ func hallRows(plan *floorplan.Plan) (rows []hallRow) {
 
 // splitHall returns all rows as one part if they fit on one map. Otherwise each section has one part or more.
 func splitHall(rows []hallRow) (parts [][]hallRow) {
-	total, inPart := 0, 0
+	total := 0
+	inPart := 0
 	for _, row := range rows {
 		total += len(row.Indexes)
 	}
 	for i, row := range rows {
 		inPart += len(row.Indexes)
 		if i == 0 || inPart > mapSeatsMax || total > mapSeatsMax && row.section != rows[i-1].section {
-			parts, inPart = append(parts, nil), len(row.Indexes)
+			parts = append(parts, nil)
+			inPart = len(row.Indexes)
 		}
 		parts[len(parts)-1] = append(parts[len(parts)-1], row)
 	}

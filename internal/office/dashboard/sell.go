@@ -53,12 +53,14 @@ func (d *Dashboard) sellPage(req *request) error { return req.renderSell(nil) }
 
 // renderSell shows the basket that the request names, and why the form was refused, unless that is nil.
 func (req *request) renderSell(refused error) (err error) {
-	page, status := &sellPage{Key: rand.Text()}, http.StatusOK
+	page := &sellPage{Key: rand.Text()}
+	status := http.StatusOK
 	if page.Hold, err = req.basket(); err != nil {
 		return err
 	}
 	if refused != nil {
-		status, page.Problem = req.explain(refused).Status, req.saleProblem(refused)
+		status = req.explain(refused).Status
+		page.Problem = req.saleProblem(refused)
 	}
 	seats, err := pagedata.Seats.Call(req.Context(), req.caller(), req.eventRef())
 	if err != nil {
@@ -91,7 +93,8 @@ func (req *request) saleProblem(err error) string {
 // seatLooks returns how the map shows each seat. own has the seats in the basket.
 func (req *request) seatLooks(states []holdfast.SeatState, own []holdfast.SeatIndex) func(holdfast.SeatIndex) seatLook {
 	e := req.Event
-	allocations, soldAs := e.Layout.Allocations(&e.Spec), e.Spec.AllocationsAt(time.Now().UnixMilli())
+	allocations := e.Layout.Allocations(&e.Spec)
+	soldAs := e.Spec.AllocationsAt(time.Now().UnixMilli())
 	return func(seat holdfast.SeatIndex) seatLook {
 		look := seatLook{
 			Class:  "open",
@@ -99,7 +102,8 @@ func (req *request) seatLooks(states []holdfast.SeatState, own []holdfast.SeatIn
 			Marked: slices.Contains(own, seat),
 		}
 		if a := allocations[seat]; a != holdfast.Public && (soldAs == nil || soldAs[a] != holdfast.Public) {
-			look.Class, look.Note = "kept", look.Note+", "+e.Spec.Allocations[a-1].Name
+			look.Class = "kept"
+			look.Note = look.Note + ", " + e.Spec.Allocations[a-1].Name
 		}
 		if int(seat) < len(states) && states[seat] != holdfast.Free && !look.Marked {
 			look.Disabled = true
@@ -268,7 +272,10 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 	}
 	// The map decides about its own seats. Standing places, and seats on other parts of the map, stay.
 	onMap := map[holdfast.SeatIndex]bool{}
-	req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook { onMap[seat] = true; return seatLook{} })
+	req.newSeatMap(&e.Spec, e.Layout, func(seat holdfast.SeatIndex) seatLook {
+		onMap[seat] = true
+		return seatLook{}
+	})
 	var seats []holdfast.SeatIndex
 	for _, seat := range append(e.Layout.Tickets(h.Seats), marked...) {
 		name := fmt.Sprint(uint32(seat))
@@ -410,7 +417,8 @@ func (d *Dashboard) takingsPage(req *request) error {
 		name := cmp.Or(req.CashierName(t.Cashier), "Others")
 		at := slices.IndexFunc(cashiers, func(c cashierDay) bool { return c.Name == name })
 		if at < 0 {
-			at, cashiers = len(cashiers), append(cashiers, cashierDay{Name: name})
+			at = len(cashiers)
+			cashiers = append(cashiers, cashierDay{Name: name})
 		}
 		money := func(minor int64) holdfast.Money { return holdfast.Money{AmountMinor: minor, Currency: t.Currency} }
 		cashiers[at].Totals = append(cashiers[at].Totals, cashierTotal{req.PaidBy(t.By), t.Orders, t.Tickets,
@@ -423,9 +431,11 @@ func (d *Dashboard) takingsPage(req *request) error {
 func (o orderView) InvoiceDue() int64 { return o.InvoiceDueMinor() }
 
 func settleInvoice(req *request, id holdfast.OrderID) (message string, err error) {
-	op, message := organizer.MarkInvoicePaid, "Recorded: the invoice is paid."
+	op := organizer.MarkInvoicePaid
+	message = "Recorded: the invoice is paid."
 	if req.PostFormValue("cancel") != "" {
-		op, message = organizer.CancelInvoice, "The order is cancelled, and its seats are on sale again."
+		op = organizer.CancelInvoice
+		message = "The order is cancelled, and its seats are on sale again."
 	}
 	return message, call(req, op, req.orderAction(id))
 }

@@ -56,7 +56,8 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 
 	// Another organization's takings are its own.
 	rival := s.current().Spec
-	rival.Name, rival.Organization = "rival", "rival"
+	rival.Name = "rival"
+	rival.Organization = "rival"
 	s.cluster.LoadEvent(rival)
 	s.signIn(holdfast.User{Organization: "rival", Mail: "eve@example.org", Role: holdfast.RoleOwner}).
 		get("/dashboard/events/rival"+takings).want(200, "No sales").lacks("€")
@@ -126,7 +127,8 @@ func TestInvoiceIsPaidOrCancelled(t *testing.T) {
 		return gala + "/orders/" + b.post(gala+"/sell/complete", "hold", hold, "by", "invoice", "total", "2500").
 			find(`/orders/(ord_\w+)/tickets.pdf`)
 	}
-	paid, cancelled := invoice("0"), invoice("1")
+	paid := invoice("0")
+	cancelled := invoice("1")
 	b.get(gala+"/orders?state=invoice_open").want(200, paid, cancelled)
 	b.get(paid).want(200, "The invoice over €25.00 is not paid yet")
 	b.post(paid+"/invoice").want(200, "the invoice is paid").lacks("not paid yet")

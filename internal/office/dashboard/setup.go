@@ -26,7 +26,8 @@ func (d *Dashboard) setupPage(req *request) error {
 }
 
 func (d *Dashboard) setUp(req *request) error {
-	ctx, link := req.Context(), req.PathValue("link")
+	ctx := req.Context()
+	link := req.PathValue("link")
 	if err := d.Setup.Check(ctx, link); err != nil {
 		return req.signInFailed(err)
 	}

@@ -18,7 +18,8 @@ type signInForm struct {
 }
 
 func (req *request) signInPage(status int, form signInForm) error {
-	form.ByMail, form.ByProvider = req.d.Staff.Mail != nil, req.d.Staff.Provider != nil
+	form.ByMail = req.d.Staff.Mail != nil
+	form.ByProvider = req.d.Staff.Provider != nil
 	return req.renderStatus(status, "signin", form)
 }
 

@@ -87,7 +87,8 @@ func newSite(t *testing.T, changes ...func(*eventspec.Spec)) *site {
 		cluster: testcluster.New(t, testcluster.Config{}),
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
-	s.event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
+	s.event = s.cluster.LoadEvent(spec)
+	s.client = s.cluster.Client()
 	s.must(admin.Of(s.client).PutOrganization(t.Context(),
 		holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_test", "acct_sandbox"}}))
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
@@ -114,7 +115,8 @@ func (s *site) must(err error) {
 // sell creates an order for the seats, payable by invoice, for a test buyer named Jürgen Großmann.
 func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.Helper()
-	ctx, buyer := s.Context(), person.Person{Name: "Jürgen Großmann", Mail: "juergen@example.org"}
+	ctx := s.Context()
+	buyer := person.Person{Name: "Jürgen Großmann", Mail: "juergen@example.org"}
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1, byte(seats[0])},
 		Selections: []client.Selection{client.SeatIndexes(seats)}})
 	s.must(err)
@@ -229,7 +231,8 @@ func (p page) streamUntil(part string) page {
 	p.Helper()
 	for buffer := make([]byte, 32<<10); !strings.Contains(p.text, part); {
 		n, err := p.Body.Read(buffer)
-		if p.text += string(buffer[:n]); n == 0 && err != nil {
+		p.text += string(buffer[:n])
+		if n == 0 && err != nil {
 			p.Fatalf("the stream ended before %q: %v\n%s", part, err, p.text)
 		}
 	}

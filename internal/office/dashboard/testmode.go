@@ -38,8 +38,11 @@ func (d *Dashboard) publishExample(req *request) error {
 		return err
 	}
 	// Without its presale, waiting room and questions, a newcomer has a ticket at once.
-	f.Spec.Phases, f.Spec.Queue, f.Spec.Questions = nil, eventspec.QueueRules{}, nil
-	f.Spec.Name, f.Spec.Organization = req.User.Organization+"-example", req.User.Organization
+	f.Spec.Phases = nil
+	f.Spec.Queue = eventspec.QueueRules{}
+	f.Spec.Questions = nil
+	f.Spec.Name = req.User.Organization + "-example"
+	f.Spec.Organization = req.User.Organization
 	in, err := fileRequest(&f)
 	if err == nil {
 		err = call(req, organizer.CreateEvent, in)
@@ -88,7 +91,8 @@ func (d *Dashboard) mailPage(req *request) error {
 		if req.FormValue("show") == strconv.FormatInt(kept.At.UnixNano(), 10) {
 			return req.showMail(kept.Message)
 		}
-		l, links := letter{Kept: kept}, append(linkInText.FindAllString(kept.Text, -1), "")
+		l := letter{Kept: kept}
+		links := append(linkInText.FindAllString(kept.Text, -1), "")
 		for i, text := range linkInText.Split(kept.Text, -1) {
 			l.Parts = append(l.Parts, letterPart{text, links[i]})
 		}

@@ -11,7 +11,8 @@ import (
 
 func TestSupportSeesWhoHoldsATicketAndRecallsIt(t *testing.T) {
 	s := newSite(t, func(spec *eventspec.Spec) { spec.Transfers.Enabled = true })
-	id, transfer := s.sell(0, 1), client.NewTransferID(s.event.ID)
+	id := s.sell(0, 1)
+	transfer := client.NewTransferID(s.event.ID)
 	friend, err := s.vault.Encrypt(t.Context(), s.event.ID, transfer.Hold(),
 		person.Person{Name: "Bob Baum", Mail: "bob@example.org"})
 	s.must(err)
@@ -20,7 +21,8 @@ func TestSupportSeesWhoHoldsATicketAndRecallsIt(t *testing.T) {
 	s.must(err)
 	s.must(s.client.AcceptTicket(t.Context(), client.AcceptRequest{Event: s.event, Order: id, Transfer: transfer}))
 
-	order, b := gala+"/orders/"+id.String(), s.as(holdfast.RoleSupport)
+	order := gala + "/orders/" + id.String()
+	b := s.as(holdfast.RoleSupport)
 	b.get(order).want(200, "Passed on to Bob Baum", "/recall")
 	b.get("/dashboard/api/events/gala/orders/"+id.String()).want(200, "holder_mail", "bob@example.org")
 	s.as(holdfast.RoleAuditor).get(order).want(200, "Bob Baum").lacks("/recall")

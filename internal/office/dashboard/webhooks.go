@@ -39,7 +39,8 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		{Name: "personal_data", Label: "Personal data", Control: "ticks",
 			Options: []settingsOption{{Value: "yes", Text: "Send the buyer's name, address and answers too"}}},
 	}}}
-	id, action := req.FormValue("webhook"), req.PostFormValue("action")
+	id := req.FormValue("webhook")
+	action := req.PostFormValue("action")
 	if req.Method == http.MethodPost {
 		result, err := d.changeWebhooks(req, page)
 		if action == "delete" {
@@ -70,7 +71,8 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 		if err != nil {
 			return err
 		}
-		page.Chosen, page.Deliveries = w, deliveries.Items
+		page.Chosen = w
+		page.Deliveries = deliveries.Items
 	} else if id != "" {
 		return apierror.NotFound("webhook")
 	} else if len(list.Items) > 0 {

@@ -109,9 +109,11 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 		}
 		served = "the frontends take money for " + strings.Join(all, " and ")
 	}
-	field, problem := "checkout", "is missing"
+	field := "checkout"
+	problem := "is missing"
 	if s.PaymentRules.Enabled() {
-		field, problem = "checkout.account", fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
+		field = "checkout.account"
+		problem = fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
 	}
 	return &holdfast.Error{
 		Kind:  holdfast.Invalid,
@@ -148,7 +150,8 @@ phases:
 
 // checkWheelchairSpaces returns advice that lists the tiers that have numbered seats but no wheelchair space.
 func checkWheelchairSpaces(stored *eventspec.Spec) string {
-	spec, hasSpace := stored.WithoutRemoved(), map[holdfast.TierIndex]bool{}
+	spec := stored.WithoutRemoved()
+	hasSpace := map[holdfast.TierIndex]bool{}
 	for _, sec := range spec.Sections {
 		for _, row := range sec.Rows {
 			for _, seat := range row.SeatList() {
@@ -198,7 +201,9 @@ func MailServer(ctx context.Context, sender mail.Sender) Result {
 // checkFailedMails reports a problem if receipts could not be sent. It looks at the receipts of all events in the
 // shard, because they use the same mail server.
 func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Result {
-	r, failed, code := Result{Check: "mail"}, 0, ""
+	r := Result{Check: "mail"}
+	failed := 0
+	code := ""
 	for effect, err := range conn.Of(c).Effects(ctx, e.Shard) {
 		switch {
 		case errors.Is(err, holdfast.Denied):
@@ -209,7 +214,8 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 			r.Problem = fmt.Sprintf("it is not known whether mails are sent: %v", err)
 			return r
 		case effect.Kind == holdfast.EffectReceipt && (effect.DeadLettered() || effect.Tries > 1):
-			failed, code = failed+1, effect.Code
+			failed = failed + 1
+			code = effect.Code
 		}
 	}
 	if failed > 0 {

@@ -47,7 +47,8 @@ func gala(t *testing.T) eventspec.Spec {
 		},
 		Queue: eventspec.QueueRules{Enabled: true, SaleMs: sale.UnixMs},
 	}
-	s.Details.Venue.Name, s.Details.Starts = "City Hall", eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
+	s.Details.Venue.Name = "City Hall"
+	s.Details.Starts = eventspec.LocalTime{UnixMs: sale.UnixMs + 1e9}
 	s.Details.Contact = eventspec.Contact{Name: "Box office", Mail: "box@example.org"}
 	return s
 }
@@ -62,7 +63,8 @@ func unreachableServer(t *testing.T) mail.Sender {
 
 func TestEachProblemIsFound(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Members: 3})
-	c, spec := cluster.Client(), gala(t)
+	c := cluster.Client()
+	spec := gala(t)
 	spec.Status = eventspec.StatusDraft // only a draft can lose its venue
 	var sender mail.Sender
 	problems := func() string {
@@ -99,14 +101,16 @@ func TestEachProblemIsFound(t *testing.T) {
 	if got := problems(); got != "times" {
 		t.Errorf("problems with an old instant: %s", got)
 	}
-	spec.Details.Venue.Name, spec.PaymentRules.Account = "", "other"
+	spec.Details.Venue.Name = ""
+	spec.PaymentRules.Account = "other"
 	if got := problems(); got != "description, payment account, times" {
 		t.Errorf("problems without a venue: %s", got)
 	}
 }
 
 func TestCharactersThatPDFsLackAreListed(t *testing.T) {
-	c, spec := testcluster.New(t, testcluster.Config{}).Client(), gala(t)
+	c := testcluster.New(t, testcluster.Config{}).Client()
+	spec := gala(t)
 	for title, want := range map[string]string{"Γκαλά": "", "Gala 能": `"能"`} {
 		spec.Title = title
 		if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
@@ -129,9 +133,11 @@ func TestCharactersThatPDFsLackAreListed(t *testing.T) {
 }
 
 func TestPresaleWithoutCodesIsAProblem(t *testing.T) {
-	cluster, spec := testcluster.New(t, testcluster.Config{Members: 3}), gala(t)
+	cluster := testcluster.New(t, testcluster.Config{Members: 3})
+	spec := gala(t)
 	opens := spec.Queue.SaleMs
-	spec.Queue, spec.TimeZone.QueueSale = eventspec.QueueRules{}, ""
+	spec.Queue = eventspec.QueueRules{}
+	spec.TimeZone.QueueSale = ""
 	spec.Phases = []eventspec.Phase{
 		{Name: "Members", Audience: eventspec.ForCodes, Opens: eventspec.LocalTime{UnixMs: opens}},
 		{Name: "All", Opens: eventspec.LocalTime{UnixMs: opens + 1e8}},
@@ -171,14 +177,16 @@ func (b *mailbox) Deliver(_ context.Context, m mail.Message) error {
 
 func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, spec := cluster.Client(), gala(t)
+	c := cluster.Client()
+	spec := gala(t)
 	if _, err := eventplan.Put(t.Context(), c, spec); err != nil {
 		t.Fatal(err)
 	}
 	if err := conn.Of(c).Send(t.Context(), client.Named(spec.Name), &command.PublishEvent{}); err != nil {
 		t.Fatal(err)
 	}
-	now, sent := time.UnixMilli(spec.Queue.SaleMs).Add(-25*time.Hour), mailbox{}
+	now := time.UnixMilli(spec.Queue.SaleMs).Add(-25 * time.Hour)
+	sent := mailbox{}
 	w := eventcheck.Watcher{
 		Client:    c,
 		Endpoints: cluster.Endpoints(),

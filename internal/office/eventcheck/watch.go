@@ -123,7 +123,8 @@ func dueCheck(e *view.Event, o opening, now time.Time) (key string) {
 // should be retried.
 func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key string, problems []Result) (done bool) {
 	at := timezone.In(o.at.UnixMilli(), e.Spec.TimeZone.Name).Format("2006-01-02 15:04 MST")
-	title, what := eventinfo.Title(&e.Spec), "sale"
+	title := eventinfo.Title(&e.Spec)
+	what := "sale"
 	if strings.Contains(o.field, "queue.opens") {
 		what = "waiting room"
 	}
@@ -161,7 +162,8 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 		return true
 	}
 	message, err := letter.To(person.Person{Name: contact.Name, Mail: contact.Mail})
-	if message.ID = key; err == nil {
+	message.ID = key
+	if err == nil {
 		err = w.Sender.Deliver(ctx, message)
 	}
 	if err != nil {

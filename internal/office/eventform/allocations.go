@@ -99,7 +99,8 @@ func allocate(f *Form, spec *eventspec.Spec) {
 			for _, id := range f.rows["allocations"] {
 				name := rowName("allocations", id) + "." + standingKey + url.PathEscape(spec.Sections[section].Name)
 				want, err := strconv.Atoi(cmp.Or(f.typed[name], "0"))
-				if a := indexOf(id); err != nil || want < 0 {
+				a := indexOf(id)
+				if err != nil || want < 0 {
 					f.Fail(name, "give a whole number")
 				} else if a != holdfast.Public {
 					if have := resize(places, a, want, grow); grow && have < want {
@@ -124,7 +125,8 @@ func resize(places []holdfast.AllocationIndex, a holdfast.AllocationIndex, want 
 	}
 	for i := range slices.Backward(places) {
 		if grow && have < want && places[i] == holdfast.Public {
-			places[i], have = a, have+1
+			places[i] = a
+			have = have + 1
 		}
 	}
 	return have

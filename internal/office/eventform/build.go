@@ -28,12 +28,14 @@ const roundsMax = 12
 func (f *Form) Build() (eventfile.File, bool) {
 	skipped := map[string]bool{}
 	for range roundsMax {
-		written, before := f.write(skipped), len(skipped)
+		written := f.write(skipped)
+		before := len(skipped)
 		file, err := f.parse(written)
 		if err == nil {
 			return file, !f.Failed()
 		}
-		errs, earlier := eventfile.Errors(err), maps.Clone(skipped)
+		errs := eventfile.Errors(err)
+		earlier := maps.Clone(skipped)
 		if errs == nil {
 			f.Fail("", err.Error())
 		}
@@ -54,7 +56,8 @@ func (f *Form) Build() (eventfile.File, bool) {
 				skipped[name] = true
 			}
 		}
-		if delete(skipped, ""); len(skipped) == before {
+		delete(skipped, "")
+		if len(skipped) == before {
 			break
 		}
 	}
@@ -139,17 +142,21 @@ func (f *Form) writeList(g group, file object, skipped map[string]bool) {
 		})
 	}
 	var list []any
-	entries, names := file.list(g.list), map[string]string{}
+	entries := file.list(g.list)
+	names := map[string]string{}
 	for i, r := range rows {
-		entry, path := object{}, fmt.Sprintf("%s[%d]", g.list, i)
+		entry := object{}
+		path := fmt.Sprintf("%s[%d]", g.list, i)
 		if r.entry != nil {
 			entry = entries[r.index]
 		}
 		f.written[path] = r.name
 		f.writeRow(r, entry, path+".", skipped)
-		list, names[r.entry.text("name")] = append(list, entry), entry.text("name")
+		list = append(list, entry)
+		names[r.entry.text("name")] = entry.text("name")
 	}
-	if path := strings.Split(g.list, "."); list == nil && g.list != "tiers" {
+	path := strings.Split(g.list, ".")
+	if list == nil && g.list != "tiers" {
 		file.set(path, nil)
 	} else {
 		file.set(path, list)
@@ -161,7 +168,8 @@ func (f *Form) writeList(g group, file object, skipped map[string]bool) {
 
 func (f *Form) writeRow(r row, into object, at string, skipped map[string]bool) {
 	for _, x := range r.fields {
-		name, path := r.prefix+x.key, f.path(x)
+		name := r.prefix + x.key
+		path := f.path(x)
 		value := f.typed[name]
 		if value == "" && x.derive != nil {
 			value = x.derive(f, r.prefix)
@@ -220,7 +228,8 @@ func nameEntries(path string, file object) string {
 func Label(path string) string {
 	list, rest, inList := strings.Cut(path, "[")
 	entry, key, _ := strings.Cut(rest, "]")
-	if key = strings.TrimPrefix(key, "."); !inList {
+	key = strings.TrimPrefix(key, ".")
+	if !inList {
 		key = path
 	}
 	for _, step := range append(slices.Clip(Steps), Website) {
@@ -237,7 +246,8 @@ func Label(path string) string {
 				} else if key == "price" {
 					key = "Price"
 				} else if step, ok := strings.CutPrefix(key, "steps["); ok {
-					entry, key = entry+" › "+strings.Replace(strings.TrimSuffix(step, "]"), "].", " › ", 1), ""
+					entry = entry + " › " + strings.Replace(strings.TrimSuffix(step, "]"), "].", " › ", 1)
+					key = ""
 				}
 				return strings.TrimSuffix(g.title+" › "+entry+" › "+strings.TrimPrefix(key, typePrices), " › ")
 			}

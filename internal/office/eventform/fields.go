@@ -239,7 +239,8 @@ func endOfHash(_ *Form, entry object) string {
 // fromTitle returns a name for a new event. If another event has the title's name, it adds the date.
 func fromTitle(f *Form, _ string) string {
 	name := ShortName(f.typed["title"])
-	if day, _, _ := strings.Cut(f.typed["starts"], "T"); name != "" && f.Taken != nil && f.Taken(name) {
+	day, _, _ := strings.Cut(f.typed["starts"], "T")
+	if name != "" && f.Taken != nil && f.Taken(name) {
 		return ShortName(name[:min(len(name), 29)] + " " + day)
 	}
 	return name
@@ -271,7 +272,8 @@ func priceColumns(f *Form) []field {
 	})
 	for i, id := range ids[:min(len(ids), eventspec.PriceTypesMax)] {
 		row := rowName("price_types", id)
-		if label := cmp.Or(f.typed[row+".name"], "New price type"); i == 0 {
+		label := cmp.Or(f.typed[row+".name"], "New price type")
+		if i == 0 {
 			all[0].label = label
 		} else {
 			all = append(all, field{key: typePrices + id, label: label, kind: price, width: 2, example: "Same"})

@@ -83,7 +83,8 @@ func (o object) set(path []string, value any) {
 		if !exists {
 			inner = object{}
 		}
-		if inner.set(path[1:], value); len(inner) > 0 {
+		inner.set(path[1:], value)
+		if len(inner) > 0 {
 			value = inner
 		} else {
 			value = nil

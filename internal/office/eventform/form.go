@@ -76,7 +76,8 @@ func newForm(step *Step, file object, spec *eventspec.Spec) *Form {
 				if field.get != nil {
 					value = field.get(f, r.entry)
 				}
-				f.saved[r.prefix+field.key], f.typed[r.prefix+field.key] = value, value
+				f.saved[r.prefix+field.key] = value
+				f.typed[r.prefix+field.key] = value
 			}
 		}
 	}
@@ -111,14 +112,16 @@ func (f *Form) rowsOf(g group) (rows []row) {
 	if g.list == "" {
 		rows = []row{{values: f.stored}}
 	}
-	entries, indexes := f.stored.list(g.list), map[string]int{}
+	entries := f.stored.list(g.list)
+	indexes := map[string]int{}
 	for i, entry := range entries {
 		indexes[g.id(entry)] = i + 1
 	}
 	for _, id := range f.rows[g.list] {
 		r := row{id: id, name: rowName(g.list, id), prefix: rowName(g.list, id) + ".", index: indexes[id] - 1}
 		if r.index >= 0 {
-			r.entry, r.values = entries[r.index], entries[r.index]
+			r.entry = entries[r.index]
+			r.values = entries[r.index]
 		}
 		rows = append(rows, r)
 	}
@@ -190,7 +193,8 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		mine := strings.TrimSpace(strings.ReplaceAll(strings.Join(posted[name], "\n"), "\r\n", "\n"))
 		switch _, wasShown := loaded[name]; {
 		case x.kind == picture:
-			if mine = loaded[name]; f.Picture != nil {
+			mine = loaded[name]
+			if f.Picture != nil {
 				mine = pictureKey // the name of the file beside the event file
 			} else if posted.Has(name + removeKey) {
 				mine = ""
@@ -205,7 +209,8 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 		if mine == loaded[name] && stored {
 			continue
 		}
-		f.typed[name], changed = mine, changed || mine != loaded[name]
+		f.typed[name] = mine
+		changed = changed || mine != loaded[name]
 		if stored && now != loaded[name] && now != mine {
 			if x.kind == picture || x.kind == paragraphs {
 				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
@@ -235,7 +240,8 @@ func (f *Form) Add(list string) {
 			for slices.Contains(f.rows[list], newRow+strconv.Itoa(n)) {
 				n++
 			}
-			f.rows[list], f.focus = append(f.rows[list], newRow+strconv.Itoa(n)), rowName(list, newRow+strconv.Itoa(n))
+			f.rows[list] = append(f.rows[list], newRow+strconv.Itoa(n))
+			f.focus = rowName(list, newRow+strconv.Itoa(n))
 			f.typed[f.focus+".name"] = name
 			if f.Step == Allocations {
 				f.Target = newRow + strconv.Itoa(n)

@@ -117,7 +117,8 @@ func seatedSection(
 			row.Tier = back
 		}
 		if i == 0 || i == split {
-			row.Wheelchair, row.Companion = "1", "2-4"
+			row.Wheelchair = "1"
+			row.Companion = "2-4"
 		}
 		s.Rows = append(s.Rows, row)
 	}
@@ -143,7 +144,9 @@ func theatre(rows, seats, balcony int) eventfile.Event {
 
 // arena has three blocks on each side of the floor and two opposite the stage, numbered anticlockwise.
 func arena(places, rows, seats int) eventfile.Event {
-	width, labels := 25*(seats+3), eventfile.Labels(strconv.Itoa(seats)) // of a block with its gangway
+	// Of a block with its gangway.
+	width := 25 * (seats + 3)
+	labels := eventfile.Labels(strconv.Itoa(seats))
 	hall := eventfile.Event{
 		Tiers: []eventfile.Tier{{Name: "Floor", Price: "55"}, {Name: "Lower rows", Price: "65"},
 			{Name: "Upper rows", Price: "45"}},
@@ -154,7 +157,8 @@ func arena(places, rows, seats int) eventfile.Event {
 	// x and y of each block in halves of a block's width, and how it is turned.
 	for i, at := range [][3]int{{-2, 1, 90}, {-2, 3, 90}, {-2, 5, 90}, {-1, 6, 0}, {1, 6, 0}, {2, 5, -90}, {2, 3, -90},
 		{2, 1, -90}} {
-		x, y := at[0]*width/2, at[1]*width/2
+		x := at[0] * width / 2
+		y := at[1] * width / 2
 		if at[2] == 0 {
 			y += 40
 		}

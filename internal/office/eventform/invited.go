@@ -14,7 +14,10 @@ import (
 // This file edits the mail addresses that may buy in a phase. The event has only their hashes, so the form cannot show
 // the list. It adds addresses, and takes them off.
 
-const inviteKey, uninviteKey = "invite", "uninvite"
+const (
+	inviteKey   = "invite"
+	uninviteKey = "uninvite"
+)
 
 func hasInvited(_ *Form, phase object) bool { return len(phase.list("audience")) > 0 }
 

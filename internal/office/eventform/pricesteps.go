@@ -23,7 +23,9 @@ func liftPriceSteps(file object) {
 			for taken[id] {
 				id += "+"
 			}
-			taken[id], step["id"], step["tier"] = true, id, url.PathEscape(tier.text("name"))
+			taken[id] = true
+			step["id"] = id
+			step["tier"] = url.PathEscape(tier.text("name"))
 			all = append(all, step)
 		}
 		delete(tier, "steps")

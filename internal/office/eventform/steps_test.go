@@ -13,8 +13,10 @@ import (
 // A field with a wrong key would fail only when an organizer fills it in.
 func TestEveryFieldIsInTheEventFile(t *testing.T) {
 	unknown := func(list, key string) bool {
-		file, entry := object{}, object{}
-		if entry.set(strings.Split(key, "."), "x"); list == "" {
+		file := object{}
+		entry := object{}
+		entry.set(strings.Split(key, "."), "x")
+		if list == "" {
 			file = entry
 		} else if list == priceSteps {
 			file["tiers"] = []any{object{"steps": []any{entry}}}

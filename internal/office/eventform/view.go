@@ -66,7 +66,8 @@ func (f *Form) Cards() (cards []Card) {
 			for j, x := range r.fields {
 				in := f.input(r.prefix+x.key, x)
 				in.Focus = j == 0 && r.name != "" && r.name == f.focus
-				out.Inputs, card.Folded = append(out.Inputs, in), card.Folded && in.Error == "" && in.Value == ""
+				out.Inputs = append(out.Inputs, in)
+				card.Folded = card.Folded && in.Error == "" && in.Value == ""
 			}
 			card.Rows = append(card.Rows, out)
 		}

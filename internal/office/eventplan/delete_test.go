@@ -15,7 +15,8 @@ import (
 
 func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
-	c, other := cluster.Client(), cluster.Client()
+	c := cluster.Client()
+	other := cluster.Client()
 	first, err := eventplan.Put(t.Context(), c, hall("gala", 10, 10))
 	must(t, err)
 	if _, err := other.Event(t.Context(), client.Named("gala")); err != nil {
@@ -45,11 +46,13 @@ func TestDeletedDraftsFreeTheirNames(t *testing.T) {
 
 func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, slow := cluster.Client(), cluster.Client()
+	c := cluster.Client()
+	slow := cluster.Client()
 	draft, err := eventplan.Put(t.Context(), c, hall("gala", 10, 10))
 	must(t, err)
 	// The first call is delayed before it frees the name. A second call finishes the deletion, and the name is reused.
-	delayed, ended := cluster.SuspendNext(holdfast.Directory, false), make(chan error)
+	delayed := cluster.SuspendNext(holdfast.Directory, false)
+	ended := make(chan error)
 	go func() { ended <- eventplan.Delete(t.Context(), slow, draft.EventRef) }()
 	<-delayed.Arrived()
 	must(t, eventplan.Delete(t.Context(), c, draft.EventRef))
@@ -72,10 +75,13 @@ func TestLateDeleteSparesTheNewEventOfThatName(t *testing.T) {
 // An event without a stage is visible as long as it has a schedule.
 func TestScheduledEventIsDeletedOnlyWithoutItsSchedule(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, other, gala := cluster.Client(), cluster.Client(), client.Named("gala")
+	c := cluster.Client()
+	other := cluster.Client()
+	gala := client.Named("gala")
 	apply := func(opensMs int64) holdfast.EventRef {
 		spec := hall("gala", 10, 10)
-		spec.Queue.Enabled, spec.Queue.OpensMs = opensMs != 0, opensMs
+		spec.Queue.Enabled = opensMs != 0
+		spec.Queue.OpensMs = opensMs
 		applied, err := eventplan.Put(t.Context(), c, spec)
 		must(t, err)
 		return applied.EventRef

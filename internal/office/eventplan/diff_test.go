@@ -35,7 +35,8 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	stage := func(x string) eventspec.Spec {
 		return read(t, text+"shapes: [{points: [[0, 0], ["+x+", 9]]}]\n")
 	}
-	narrow, wide := stage("5"), stage("7")
+	narrow := stage("5")
+	wide := stage("7")
 	if changes, err := Diff(&narrow, &wide); err != nil || len(changes) != 1 || changes[0].Field != "shapes[0].points" {
 		t.Errorf("other points: %v, %v", changes, err)
 	}

@@ -28,16 +28,19 @@ var concert = eventspec.Spec{
 func ExamplePreview() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	c, ctx := cluster.Client(identity.Operator), context.Background()
+	c := cluster.Client(identity.Operator)
+	ctx := context.Background()
 
 	gala := concert
-	gala.Name, gala.Status = "gala", eventspec.StatusDraft
+	gala.Name = "gala"
+	gala.Status = eventspec.StatusDraft
 	if _, err := eventplan.Put(ctx, c, gala); err != nil {
 		log.Fatal(err)
 	}
 	fmt.Println(conn.Of(c).Send(ctx, client.Named("gala"), &command.PublishEvent{}))
 
-	gala.TimeZone.Name, gala.Details.Venue.Name = "Europe/Berlin", "City Hall"
+	gala.TimeZone.Name = "Europe/Berlin"
+	gala.Details.Venue.Name = "City Hall"
 	// Package eventfile computes UnixMs from the local time.
 	gala.Details.Starts = eventspec.LocalTime{UnixMs: 2_215_189_800_000, Local: "2040-03-12 19:30"}
 	plan, err := eventplan.Preview(ctx, c, gala)

@@ -17,7 +17,8 @@ import (
 
 func TestPutCreatesAndChanges(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Shards: 2})
-	c, spec := cluster.Client(), hall("evening", 10, 10)
+	c := cluster.Client()
+	spec := hall("evening", 10, 10)
 
 	created, err := eventplan.Put(t.Context(), c, spec)
 	if err != nil || created.Version != 1 {
@@ -98,7 +99,8 @@ func TestPreviewChangesNothing(t *testing.T) {
 
 func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, spec := cluster.Client(), hall("gala", 10, 10)
+	c := cluster.Client()
+	spec := hall("gala", 10, 10)
 	second := spec.Sections[0].Rows[0]
 	second.Label = "B"
 	spec.Sections[0].Rows = append(spec.Sections[0].Rows, second)
@@ -109,7 +111,8 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 		t.Helper()
 		next := spec
 		next.Sections = slices.Clone(spec.Sections)
-		next.Sections[0].Rows, next.Sections[1].Capacity = spec.Sections[0].Rows[2-rows:], places
+		next.Sections[0].Rows = spec.Sections[0].Rows[2-rows:]
+		next.Sections[1].Capacity = places
 		plan, err := eventplan.Preview(t.Context(), c, next)
 		must(t, err)
 		_, err = eventplan.Put(t.Context(), c, next)
@@ -133,10 +136,11 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	}
 	free(23)
 	var refused *holdfast.Refusal
-	if err := apply(
+	err := apply(
 		1,
 		4,
-	); !errors.As(err, &refused) || refused.Field != "sections" ||
+	)
+	if !errors.As(err, &refused) || refused.Field != "sections" ||
 		!slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
 		t.Errorf("removing a row with a held seat: %v", err)
 	}
@@ -194,7 +198,10 @@ func wantSeats(seats ...holdfast.SeatIndex) []client.Selection {
 	return []client.Selection{client.SeatIndexes(seats)}
 }
 
-var anna, bert = holdfast.BuyerID{1}, holdfast.BuyerID{2}
+var (
+	anna = holdfast.BuyerID{1}
+	bert = holdfast.BuyerID{2}
+)
 
 func hold(
 	t *testing.T,

@@ -43,10 +43,11 @@ func init() {
 			if to.Starts.UnixMilli() != d.Starts.UnixMs {
 				s.Postponed.FromMs = d.Starts.UnixMs
 			}
-			d.Doors, d.Starts, d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Doors)},
-				eventspec.LocalTime{
-					UnixMs: holdfast.WallMs(to.Starts),
-				}, eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
+			d.Doors = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Doors)}
+			d.Starts = eventspec.LocalTime{
+				UnixMs: holdfast.WallMs(to.Starts),
+			}
+			d.Ends = eventspec.LocalTime{UnixMs: holdfast.WallMs(to.Ends)}
 			o.ReturnUntil = to.RefundUntil
 		})
 	})
@@ -59,7 +60,8 @@ func init() {
 	handle(organizer.PreviewCancellation, func(c *Call, _ *organizer.Cancellation) (organizer.Announcement, error) {
 		const change = "The sale closes for good, and every order is refunded with its fees."
 		return c.announcement(holdfast.NotificationEventCancelled, change, func(s *eventspec.Spec, o *holdfast.Order) {
-			s.Status, o.Ledger.Owed = eventspec.StatusCancelled, o.Ledger.Owed+o.RemainingMinor
+			s.Status = eventspec.StatusCancelled
+			o.Ledger.Owed = o.Ledger.Owed + o.RemainingMinor
 			for i, t := range o.Tickets {
 				if !t.Refunded {
 					o.Tickets[i].Status = holdfast.TicketEventCancelled
@@ -98,6 +100,7 @@ func (c *Call) announcement(reason holdfast.NotificationReason, change string,
 	}
 	message, err := mail.Preview(ordersummary.New(o, spec, c.Event.Layout), reason, c.PublicURL+"/o/…", b,
 		cmp.Or(c.Locale, locale.English))
-	out.Subject, out.Text = message.Subject, message.Text
+	out.Subject = message.Subject
+	out.Text = message.Text
 	return out, err
 }

@@ -37,8 +37,10 @@ func init() {
 func (c *Call) auditPage(cursor string, limit int) (organizer.AuditList, error) {
 	var lastMs, count int64
 	records, paging, err := pageOf(c.auditRecords(), cursor, limit, timeCursor, func(r AuditRecord) string {
-		if count++; r.Time.UnixMilli() != lastMs {
-			lastMs, count = r.Time.UnixMilli(), 0
+		count++
+		if r.Time.UnixMilli() != lastMs {
+			lastMs = r.Time.UnixMilli()
+			count = 0
 		}
 		return fmt.Sprintf("%013d.%05d", lastMs, count)
 	})
@@ -96,7 +98,8 @@ func describeChange(c command.Command) (map[string]any, error) {
 		case fmt.Stringer:
 			shown[name] = v.String()
 		default:
-			if shown[name] = v; reflect.TypeOf(v).Kind() == reflect.Slice { // such as the hashes of access codes
+			shown[name] = v
+			if reflect.TypeOf(v).Kind() == reflect.Slice { // such as the hashes of access codes
 				shown[name] = reflect.ValueOf(v).Len()
 			}
 		}

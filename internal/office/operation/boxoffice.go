@@ -124,8 +124,8 @@ func Selections(s *organizer.Selection) (all []client.Selection) {
 func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *holdfast.Hold) (err error) {
 	sale := client.SellRequest{Event: c.Event.EventRef, Hold: h.ID, SaleKind: by, Amount: h.Total(),
 		Payment: strings.TrimSpace(in.Reference), InvoiceOpen: by == holdfast.SoldByInvoice && !in.Paid}
-	customer, isSold := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)},
-		h.State == holdfast.HoldSold
+	customer := person.Person{Name: strings.TrimSpace(in.Name), Mail: strings.TrimSpace(in.Mail)}
+	isSold := h.State == holdfast.HoldSold
 	if !isSold {
 		if in.TotalMinor != nil && *in.TotalMinor != sale.Amount.AmountMinor {
 			return notSold("total_minor", "the tickets cost %s %s now", sale.Amount.Decimal(),
@@ -167,10 +167,12 @@ func checkAnswers(e *view.Event, seats []holdfast.SeatIndex, in *organizer.SellR
 	if in.SkipQuestions && len(in.Answers) == 0 {
 		return person.Answers{}, nil
 	}
-	left, values := maps.Clone(in.Answers), map[string]string{}
+	left := maps.Clone(in.Answers)
+	values := map[string]string{}
 	for q, seat := range checkout.Questions(e, seats) {
 		if list := left[q.Name]; len(list) > 0 {
-			values[checkout.AnswerKey(q.Name, seat)], left[q.Name] = list[0], list[1:]
+			values[checkout.AnswerKey(q.Name, seat)] = list[0]
+			left[q.Name] = list[1:]
 		}
 	}
 	for name, rest := range left {

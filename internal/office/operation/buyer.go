@@ -39,7 +39,8 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	mailHash := c.Vault.MailHash(c.Event.ID, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
 	if hadAddress && mailHash != c.Vault.MailHash(c.Event.ID, o.Person.Mail) {
-		buyer.TicketVersionMin, buyer.PreviousMail = o.TicketVersion+1, o.Person.Mail
+		buyer.TicketVersionMin = o.TicketVersion + 1
+		buyer.PreviousMail = o.Person.Mail
 	}
 	firstAddress := o.MailHash == holdfast.MailHash{}
 	if o.TicketVersion >= buyer.TicketVersionMin && !firstAddress {

@@ -114,7 +114,8 @@ func newScan(e *view.Event, s holdfast.Scan) organizer.Scan {
 		Message: VerdictTexts[s.Verdict].Title, Ticket: s.Ticket.String(), Door: s.Door, Out: s.Out, At: s.At,
 		Offline: s.Offline, Undone: s.Undone, Conflict: s.Conflict, OtherDoor: s.OtherDoor, OtherAt: s.OtherAt}
 	if s.Known {
-		if out.Seat = e.Layout.Label(s.Seat); !e.Layout.IsExtra(s.Seat) {
+		out.Seat = e.Layout.Label(s.Seat)
+		if !e.Layout.IsExtra(s.Seat) {
 			out.PriceType = e.Layout.PriceType(s.Type)
 		}
 	}
@@ -177,7 +178,8 @@ func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ err
 	defer free()
 	out.Guests = []organizer.Guest{}
 	for guest, err := range c.finder().FindGuests(c, in.Text) {
-		if out.More = len(out.Guests) == guestsMax; out.More || err != nil {
+		out.More = len(out.Guests) == guestsMax
+		if out.More || err != nil {
 			return out, err
 		}
 		out.Guests = append(

@@ -31,7 +31,8 @@ type userClient struct {
 
 // release needs userClients.mu.
 func (c *userClient) release() {
-	if c.uses--; c.uses == 0 {
+	c.uses--
+	if c.uses == 0 {
 		_ = c.Close() // no call is running
 	}
 }
@@ -39,7 +40,8 @@ func (c *userClient) release() {
 // clientOf returns a client that acts as a user, for up to 10 minutes. The caller must call release once, and must not
 // close the client.
 func (s *Service) clientOf(user holdfast.User) (_ *client.Client, release func(), err error) {
-	p, now := &s.clients, time.Now()
+	p := &s.clients
+	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for u, c := range p.byUser {

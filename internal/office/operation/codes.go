@@ -31,7 +31,10 @@ func init() {
 	handle(organizer.ListCodes, func(c *Call, in *organizer.EventListRequest) (organizer.CodeList, error) {
 		n := 0 // codes are never removed
 		codes, paging, err := pageOf(conn.Items(c, c.Client, c.Event.EventRef, query.Codes, query.None{}), in.Cursor, in.Limit, numberCursor,
-			func(holdfast.Code) string { n++; return fmt.Sprintf("%010d", n) })
+			func(holdfast.Code) string {
+				n++
+				return fmt.Sprintf("%010d", n)
+			})
 		list := organizer.CodeList{Items: []organizer.Code{}, Paging: paging}
 		for _, code := range codes {
 			list.Items = append(list.Items, NewCode(c.Event, code))

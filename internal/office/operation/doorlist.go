@@ -52,7 +52,8 @@ func getDoorList(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 // encodeDoorList completes a list and compresses it. It sorts the tickets by seat, so that their labels compress well.
 func encodeDoorList(list organizer.DoorList, e *view.Event, tickets []holdfast.DoorTicket) ([]byte, error) {
 	slices.SortStableFunc(tickets, func(a, b holdfast.DoorTicket) int { return cmp.Compare(a.Seat, b.Seat) })
-	list.Event, list.Ends = uint32(e.ID), holdfast.WallTime(e.Spec.EndMs())
+	list.Event = uint32(e.ID)
+	list.Ends = holdfast.WallTime(e.Spec.EndMs())
 	list.Tickets = make([]organizer.DoorTicket, len(tickets))
 	for i, t := range tickets {
 		list.Tickets[i] = newDoorTicket(e, t)
@@ -70,7 +71,8 @@ func newDoorTicket(e *view.Event, t holdfast.DoorTicket) organizer.DoorTicket {
 		out.PriceType = e.Layout.PriceType(t.Type)
 	}
 	if t.Inside {
-		out.Door, out.Since = t.Door, t.ScannedAt.Truncate(time.Minute).Unix()
+		out.Door = t.Door
+		out.Since = t.ScannedAt.Truncate(time.Minute).Unix()
 	}
 	if t.Status != holdfast.TicketValid {
 		out.Refusal = t.Verdict(t.Ref, false, t.Extra).String()

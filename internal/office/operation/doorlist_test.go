@@ -23,7 +23,8 @@ func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
 		e.Spec.Sections = append(e.Spec.Sections, section)
 	}
 	e.Layout = e.Spec.FreshLayout()
-	random, start := rand.New(rand.NewPCG(1, 2)), time.Unix(1_800_000_000, 0)
+	random := rand.New(rand.NewPCG(1, 2))
+	start := time.Unix(1_800_000_000, 0)
 	var tickets []holdfast.DoorTicket
 	for _, seat := range random.Perm(50_000) {
 		tickets = append(tickets, holdfast.DoorTicket{Seat: holdfast.SeatIndex(seat), Status: holdfast.TicketValid,
@@ -33,7 +34,8 @@ func TestDoorListOf50000TicketsIsBelowOneMegabyte(t *testing.T) {
 			ScannedAt: start.Add(time.Duration(random.Int64N(int64(3 * time.Hour))))})
 	}
 	data, err := encodeDoorList(organizer.DoorList{}, e, tickets)
-	if t.Logf("%d bytes", len(data)); err != nil || len(data) >= 1_000_000 {
+	t.Logf("%d bytes", len(data))
+	if err != nil || len(data) >= 1_000_000 {
 		t.Errorf("the list is too large, or failed: %v", err)
 	}
 }

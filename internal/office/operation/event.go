@@ -47,11 +47,15 @@ func NewEvent(e view.Event) organizer.Event {
 		Orders:    e.Orders,
 		Total:     organizer.CountsOf(e.Total),
 	}
-	o.Sections, o.Tiers, o.Allocations = []organizer.SectionCounts{}, []organizer.TierCounts{}, []organizer.AllocationCounts{}
+	o.Sections = []organizer.SectionCounts{}
+	o.Tiers = []organizer.TierCounts{}
+	o.Allocations = []organizer.AllocationCounts{}
 	if e.Spec.Status != eventspec.StatusUnset {
 		o.Status = e.Spec.Status.String()
 	}
-	o.Waitlisted, o.Cancelled, o.Over = e.Waitlisted, e.Spec.Status == eventspec.StatusCancelled, e.Over
+	o.Waitlisted = e.Waitlisted
+	o.Cancelled = e.Spec.Status == eventspec.StatusCancelled
+	o.Over = e.Over
 	for i, n := range e.Sections {
 		sec := &e.Spec.Sections[i]
 		// Skip sections that only represent an add-on, such as parking, and sections whose seats have all been removed.
@@ -69,7 +73,8 @@ func NewEvent(e view.Event) organizer.Event {
 		)
 	}
 	for i, n := range e.Tiers {
-		t, list := e.Spec.Tiers[i], &o.Tiers
+		t := e.Spec.Tiers[i]
+		list := &o.Tiers
 		if t.Removed {
 			continue
 		}
@@ -101,7 +106,8 @@ var audienceNames = map[eventspec.Audience]string{
 }
 
 func phaseOutputs(spec *eventspec.Spec, now time.Time) []organizer.Phase {
-	phases, current := []organizer.Phase{}, spec.PhaseAt(now.UnixMilli())
+	phases := []organizer.Phase{}
+	current := spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
 		out := organizer.Phase{
@@ -138,14 +144,17 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 		Changes:  []eventplan.Difference{},
 		Capacity: p.Next.Capacity(),
 	}
-	if out.Version = p.Current.Version; p.IsNew() {
+	out.Version = p.Current.Version
+	if p.IsNew() {
 		out.Action = "create"
 		return out, nil
 	}
 	if !p.Changes() {
 		return out, nil
 	}
-	out.Action, out.Orders, out.Holds = "change", p.Current.Orders, p.Current.Holds
+	out.Action = "change"
+	out.Orders = p.Current.Orders
+	out.Holds = p.Current.Holds
 	if q := p.Current.Queue; q != nil {
 		out.Waiting = max(int(q.Tail)-int(q.CalledUpTo), 0)
 	}
@@ -154,17 +163,22 @@ func NewPlan(p *view.Plan) (organizer.Plan, error) {
 		return out, nil
 	}
 	if p.Refusal != nil {
-		out.Action, out.Field, out.Refusal = "refuse", p.Refusal.Field, p.Refusal.Reason
+		out.Action = "refuse"
+		out.Field = p.Refusal.Field
+		out.Refusal = p.Refusal.Reason
 		out.RefusalCode = p.Refusal.Outcome.String()
 		out.Seats = seatsOf(p.Current.Layout, p.Refusal.Unavailable)
 	} else if problem, ok := errors.AsType[*holdfast.Error](eventplan.Refusal(p)); ok {
-		out.Action, out.Field, out.Refusal = "refuse", problem.Field, "it "+problem.Message
+		out.Action = "refuse"
+		out.Field = problem.Field
+		out.Refusal = "it " + problem.Message
 		out.RefusalCode = problem.Kind.String()
 	}
 	if p.Next.Status == eventspec.StatusDeleted {
 		return out, nil
 	}
-	out.Reallocated, out.Warnings = seatsOf(p.Current.Layout, p.Reallocated), eventplan.Warnings(p)
+	out.Reallocated = seatsOf(p.Current.Layout, p.Reallocated)
+	out.Warnings = eventplan.Warnings(p)
 	out.Impacts = Impacts(p)
 	changes, err := eventplan.Diff(&p.Current.Spec, &p.Next)
 	out.Changes = append(out.Changes, changes...)
@@ -188,7 +202,10 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 		case p.Action == "delete":
 			p.Changes = []eventplan.Difference{{Field: date, After: "deleted"}}
 		case p.Action == "refuse" && out.Action != "refuse":
-			out.Action, out.Field, out.Refusal, out.Seats = p.Action, p.Field, p.Name+": "+p.Refusal, p.Seats
+			out.Action = p.Action
+			out.Field = p.Field
+			out.Refusal = p.Name + ": " + p.Refusal
+			out.Seats = p.Seats
 			out.RefusalCode = p.RefusalCode
 		}
 		if p.Action != "none" && out.Action == "none" {
@@ -199,9 +216,13 @@ func newShowPlan(file *eventfile.File, steps []eventplan.Step, version uint32) (
 				p.Changes[j].Field = date + "." + change.Field
 			}
 		}
-		out.Changes, out.Impacts = appendNew(out.Changes, p.Changes), appendNew(out.Impacts, p.Impacts)
-		out.Warnings, out.Reallocated = appendNew(out.Warnings, p.Warnings), appendNew(out.Reallocated, p.Reallocated)
-		out.Orders, out.Holds, out.Waiting = out.Orders+p.Orders, out.Holds+p.Holds, out.Waiting+p.Waiting
+		out.Changes = appendNew(out.Changes, p.Changes)
+		out.Impacts = appendNew(out.Impacts, p.Impacts)
+		out.Warnings = appendNew(out.Warnings, p.Warnings)
+		out.Reallocated = appendNew(out.Reallocated, p.Reallocated)
+		out.Orders = out.Orders + p.Orders
+		out.Holds = out.Holds + p.Holds
+		out.Waiting = out.Waiting + p.Waiting
 	}
 	return out, nil
 }

@@ -51,14 +51,18 @@ func init() {
 	handle(organizer.GetPicture, func(c *Call, _ *organizer.EventRef) (organizer.File, error) {
 		data, err := c.Client.Picture(c, c.Event.EventRef)
 		return organizer.File{Name: c.Event.Name, ContentType: http.DetectContentType(data),
-			Write: func(w io.Writer) error { _, err := w.Write(data); return err }}, err
+			Write: func(w io.Writer) error {
+				_, err := w.Write(data)
+				return err
+			}}, err
 	})
 	handleChange(organizer.PutPicture, func(c *Call, in *organizer.PictureRequest) error {
 		file, version, err := eventplan.Export(c, c.Client, c.Event)
 		if err != nil {
 			return err
 		}
-		described, p := file.Describe(), filePlan{}
+		described := file.Describe()
+		p := filePlan{}
 		described.Picture = &eventfile.Picture{File: "data"}
 		if file, err = described.BuildIn(fstest.MapFS{"data": {Data: in.Data}}); err == nil {
 			p.steps, p.version, err = eventplan.Steps(c, c.Client, file)
@@ -133,7 +137,8 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 	if (in.File == "") == (len(in.Spec) == 0) {
 		return p, apierror.Invalid("file", "give either file or spec")
 	}
-	folder, text := fstest.MapFS{}, []byte(in.File)
+	folder := fstest.MapFS{}
+	text := []byte(in.File)
 	for name, data := range in.Files {
 		folder[name] = &fstest.MapFile{Data: data}
 	}
@@ -141,7 +146,8 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 		// JSON is YAML, except for escapes that some encoders write, such as \/ and surrogate pairs. Go's does not.
 		var spec any
 		decoder := json.NewDecoder(bytes.NewReader(in.Spec))
-		if decoder.UseNumber(); decoder.Decode(&spec) == nil {
+		decoder.UseNumber()
+		if decoder.Decode(&spec) == nil {
 			text, _ = json.Marshal(spec) // cannot fail: it came from JSON
 		}
 	}
@@ -149,7 +155,8 @@ func (c *Call) plan(in *organizer.EventFile) (p filePlan, err error) {
 		return p, err
 	}
 	spec := &p.file.Spec
-	switch spec.Organization = cmp.Or(spec.Organization, c.User.Organization); {
+	spec.Organization = cmp.Or(spec.Organization, c.User.Organization)
+	switch {
 	case !c.isAbout(spec.Organization):
 		return p, apierror.Invalid("organization", "it must be %s; nothing was changed", c.User.Organization)
 	case c.Event != nil && len(p.file.Dates) > 0 && spec.ShowKey() != c.Event.Spec.ShowKey():

@@ -37,7 +37,8 @@ func getOrderHistory(c *Call, in *organizer.OrderRef) (out organizer.History, er
 			entry.Mail = x.Mail.String()
 			entry.Text += ": " + cmp.Or(mailTexts[x.Mail], strings.ReplaceAll(entry.Mail, "_", " "))
 		case x.Kind == holdfast.HistoryReseated:
-			entry.From, entry.To = c.Event.Layout.Label(x.From), c.Event.Layout.Label(x.To)
+			entry.From = c.Event.Layout.Label(x.From)
+			entry.To = c.Event.Layout.Label(x.To)
 			entry.Text = fmt.Sprintf("Moved from %s to %s", entry.From, entry.To)
 		case x.Door != "":
 			entry.Text += " at " + x.Door

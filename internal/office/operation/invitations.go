@@ -17,7 +17,10 @@ import (
 
 // This file has the operations on invitations. Package staff lets the invited person answer.
 
-const invitationDaysDefault, invitationDaysMax = 7, 30
+const (
+	invitationDaysDefault = 7
+	invitationDaysMax     = 30
+)
 
 func init() {
 	handleOrganization(organizer.Invite, invite)

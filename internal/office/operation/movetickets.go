@@ -115,7 +115,8 @@ func (c *Call) holdInPlaceOf(from *view.Event, tickets []holdfast.Ticket,
 		if _, err := c.Event.Spec.FindPriceType(priceType); err != nil {
 			priceType = ""
 		}
-		sorted, same = append(sorted, t), append(same, from.Layout.Label(t.Seat))
+		sorted = append(sorted, t)
+		same = append(same, from.Layout.Label(t.Seat))
 		request.PriceTypes = append(request.PriceTypes, priceType)
 	}
 	if len(seats) == 0 {
@@ -135,7 +136,8 @@ func (c *Call) holdInPlaceOf(from *view.Event, tickets []holdfast.Ticket,
 	request.Selections = []client.Selection{client.SeatIndexes(units)}
 	nameOf := func(t holdfast.Ticket) string { return from.Spec.Tiers[t.Tier].Name }
 	for len(extras) > 0 {
-		name, before := nameOf(extras[0]), len(sorted)
+		name := nameOf(extras[0])
+		before := len(sorted)
 		extras = slices.DeleteFunc(extras, func(t holdfast.Ticket) bool {
 			if nameOf(t) == name {
 				sorted = append(sorted, t)

@@ -90,7 +90,8 @@ func (c *Call) changeOnce(request keyedRequest, change func() error) error {
 	}
 	c.Context = request.In(outer, c.Event.ID)
 	err := change()
-	if c.Context = outer; err == nil || errors.Is(err, holdfast.Unknown) {
+	c.Context = outer
+	if err == nil || errors.Is(err, holdfast.Unknown) {
 		return err
 	}
 	// Another frontend may have been faster. Then change has found its work done, or has built another command.

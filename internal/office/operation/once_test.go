@@ -98,7 +98,8 @@ var logPosition = regexp.MustCompile(`"(index|revision)":\d+`)
 func (s *shop) state() string {
 	var all []any
 	add := func(v any, _ error) { all = append(all, v) } // the event or its waiting room may not exist
-	ctx, gala := s.Context(), organizer.EventRef{Event: "gala"}
+	ctx := s.Context()
+	gala := organizer.EventRef{Event: "gala"}
 	add(organizer.GetEvent.Call(ctx, s.owner, gala))
 	add(organizer.GetQueue.Call(ctx, s.owner, gala))
 	add(organizer.GetProgress.Call(ctx, s.owner, gala))
@@ -138,7 +139,9 @@ func (s *shop) interrupt(x step, later ...step) {
 			reflect.ValueOf(x.in).Elem().FieldByIndex(p.Field.Index).SetString(x.row.Name)
 		}
 	}
-	before, frozen, ended := s.changes(), s.frontend("acme"), make(chan error, 1)
+	before := s.changes()
+	frozen := s.frontend("acme")
+	ended := make(chan error, 1)
 	answer := s.cluster.SuspendNext(1, true)
 	go func() { ended <- s.send(frozen, x) }()
 	for {
@@ -291,7 +294,8 @@ func TestInterruptedChangesOfAnOrderHappenOnce(t *testing.T) {
 	}
 	s.interrupt(stepOf(organizer.Refund, refund))
 
-	refund.IdempotencyKey, refund.Tickets = organizer.Refund.Name, []string{"1"}
+	refund.IdempotencyKey = organizer.Refund.Name
+	refund.Tickets = []string{"1"}
 	if err := s.send(s.owner, stepOf(organizer.Refund, refund)); !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a key with other contents: %v", err)
 	}
@@ -316,7 +320,8 @@ var withoutKey = []*organizer.Row{organizer.CreateEvent.Row, organizer.PutCodes.
 	organizer.Redeliver.Row} // the receiver knows a repeat by its id
 
 func TestChangesWithoutAKeyCanBeRepeated(t *testing.T) {
-	s, codes := newShop(t), []string{"press-01", "press-02"}
+	s := newShop(t)
+	codes := []string{"press-01", "press-02"}
 	s.twice(stepOf(organizer.CreateEvent, organizer.EventFile{File: galaFile}))
 	s.twice(stepOf(organizer.PutCodes, organizer.CodesRequest{
 		EventRef: organizer.EventRef{Event: "gala"},

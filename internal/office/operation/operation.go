@@ -156,7 +156,8 @@ func (a *caller) Do(ctx context.Context, row *organizer.Row, in, out any) error 
 		e, err := a.event(ctx, row, name)
 		if row.TakesShow && (errors.Is(err, holdfast.NotFound) || err == nil && !a.worksFor(e.Spec.Organization)) {
 			if date, showErr := a.firstDateOf(ctx, name); !errors.Is(showErr, holdfast.NotFound) {
-				e, err = date, showErr
+				e = date
+				err = showErr
 			}
 		}
 		c.namesShow = len(e.Dates) > 0 && strings.EqualFold(name, e.Spec.ShowName())

@@ -38,7 +38,8 @@ func listOrders(c *Call, in *organizer.OrderListRequest) (list organizer.OrderLi
 
 // listOrderChanges has cursors that name their event, because that of another event would skip changes.
 func listOrderChanges(c *Call, in *organizer.OrderListRequest) (list organizer.OrderList, err error) {
-	q, prefix := query.FeedRequest{ByChange: true}, c.Event.ID.String()+"."
+	q := query.FeedRequest{ByChange: true}
+	prefix := c.Event.ID.String() + "."
 	if in.Cursor != "" {
 		number, ok := strings.CutPrefix(in.Cursor, prefix)
 		if q.AfterChange, err = strconv.ParseUint(number, 10, 64); err != nil || !ok {
@@ -69,20 +70,23 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	}
 	persons := make([]person.Person, len(page.Orders))
 	if c.Vault != nil {
-		if persons, err = c.Vault.DecryptPage(
+		persons, err = c.Vault.DecryptPage(
 			c,
 			c.DataClient,
 			query.OrderPage{Orders: page.Orders, Persons: page.Persons},
-		); err != nil {
+		)
+		if err != nil {
 			return list, 0, err
 		}
 	}
-	list.Items, list.HasMore = []organizer.Order{}, page.More
+	list.Items = []organizer.Order{}
+	list.HasMore = page.More
 	for i, o := range page.Orders {
-		list.Items, lastChange = append(
+		list.Items = append(
 			list.Items,
 			c.ShowOrder(report.Order{Order: o, Person: persons[i]}),
-		), page.Changes[i]
+		)
+		lastChange = page.Changes[i]
 	}
 	return list, lastChange, nil
 }
@@ -126,10 +130,12 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 		if err != nil {
 			return list, err
 		}
-		if list.HasMore = len(list.Items) == limit; list.HasMore {
+		list.HasMore = len(list.Items) == limit
+		if list.HasMore {
 			break
 		}
-		list.Items, list.NextCursor = append(list.Items, c.ShowOrder(o)), o.ID.String()
+		list.Items = append(list.Items, c.ShowOrder(o))
+		list.NextCursor = o.ID.String()
 	}
 	if !found {
 		return list, errCursor
@@ -138,7 +144,8 @@ func searchOrders(c *Call, in *organizer.OrderSearch) (list organizer.OrderList,
 }
 
 func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err error) {
-	format, finder := cmp.Or(in.Format, sheet.JSON), c.finderForRole()
+	format := cmp.Or(in.Format, sheet.JSON)
+	finder := c.finderForRole()
 	switch {
 	case sheet.ContentTypes[format] == "":
 		return file, apierror.Invalid("format", "use csv, xlsx or json")
@@ -150,7 +157,8 @@ func exportOrders(c *Call, in *organizer.OrderExport) (file organizer.File, err 
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	if file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State)); format == sheet.JSON {
+	file = TableFile(c.Event.Name+"-orders", format, finder.Table(c, in.Query, in.State))
+	if format == sheet.JSON {
 		file.Write = func(w io.Writer) error {
 			buffered := bufio.NewWriter(w)
 			lines := json.NewEncoder(buffered)

@@ -58,7 +58,8 @@ func (d desk) reseatFirst(ctx context.Context, id holdfast.OrderID, to ...string
 // newDesk returns a desk with two orders, and a second, unrelated event. The first order used a promotion code, an
 // access code and two payment attempts.
 func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event) {
-	promo, code := eventspec.PromoOf("SPRING"), eventspec.AccessCodeOf("FANCLUB7")
+	promo := eventspec.PromoOf("SPRING")
+	code := eventspec.AccessCodeOf("FANCLUB7")
 	spec := eventspec.Spec{
 		Name:     "gala",
 		Currency: "eur",
@@ -72,8 +73,10 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 		},
 	}
-	cluster, ctx := testcluster.New(t, testcluster.Config{Shards: 1}), t.Context()
-	event, c := cluster.LoadEvent(spec), cluster.Client()
+	cluster := testcluster.New(t, testcluster.Config{Shards: 1})
+	ctx := t.Context()
+	event := cluster.LoadEvent(spec)
+	c := cluster.Client()
 	e := must(c.Event(ctx, event))
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	d = desk{Finder: ordersearch.Finder{Event: &e, Client: c, Vault: vault}, StaffClient: c}
@@ -107,9 +110,12 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 				),
 			)
 		}
-		orders, promo, code = append(orders, must(c.Sell(ctx, sale)).ID), holdfast.PromoCode{}, holdfast.AccessCode{}
+		orders = append(orders, must(c.Sell(ctx, sale)).ID)
+		promo = holdfast.PromoCode{}
+		code = holdfast.AccessCode{}
 	}
-	spec.Name, spec.PaymentRules.AllowInvoices = "other", true
+	spec.Name = "other"
+	spec.PaymentRules.AllowInvoices = true
 	return d, orders, must(c.Event(ctx, cluster.LoadEvent(spec)))
 }
 
@@ -193,11 +199,12 @@ func TestChangesKeepTheRest(t *testing.T) {
 	}
 	must(0, d.reseatFirst(ctx, orders[0], "Stalls/A/5"))
 	o := must(d.Order(ctx, orders[0]))
-	if got := fmt.Sprint(
+	got := fmt.Sprint(
 		o.Person.Name,
 		o.Seats,
 		o.Person.Answers.List(o.Seats),
-	); got != "Jürgen Großmann[4] [{meal 4 fish}]" {
+	)
+	if got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)
 	}
 	if o.TicketVersion != 1 {
@@ -208,8 +215,11 @@ func TestChangesKeepTheRest(t *testing.T) {
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 	d, _, withCheckout := newDesk(t)
-	ctx, c, spec := t.Context(), d.StaffClient, withCheckout.Spec
-	spec.Name, spec.PaymentRules = "counter", eventspec.PaymentRules{}
+	ctx := t.Context()
+	c := d.StaffClient
+	spec := withCheckout.Spec
+	spec.Name = "counter"
+	spec.PaymentRules = eventspec.PaymentRules{}
 	counter := must(eventplan.Put(ctx, c, spec)).EventRef
 	must(0, conn.Of(c).Send(ctx, counter, &command.SetSale{State: holdfast.SaleOpen}))
 	closed := must(client.New([]string{"127.0.0.1:1"}, client.WithTimeout(time.Millisecond)))

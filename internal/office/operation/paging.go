@@ -45,11 +45,13 @@ func pageOf[T any](all iter.Seq2[T, error], cursor string, limit int, form *rege
 		if err != nil {
 			return nil, paging, err
 		}
-		if paging.HasMore = len(items) == limit; paging.HasMore {
+		paging.HasMore = len(items) == limit
+		if paging.HasMore {
 			break
 		}
 		if at := cursorOf(item); at > cursor {
-			items, paging.NextCursor = append(items, item), at
+			items = append(items, item)
+			paging.NextCursor = at
 		}
 	}
 	return items, paging, nil

@@ -32,7 +32,8 @@ func (to newDate) command(e *view.Event, confirm bool) *command.PostponeEvent {
 
 // localTime converts t. It keeps the time on the clock too if t is in the given zone, unless that time occurs twice.
 func localTime(t time.Time, zone string) eventspec.LocalTime {
-	out, clock := eventspec.LocalTime{UnixMs: holdfast.WallMs(t)}, t.Format(time.DateTime)
+	out := eventspec.LocalTime{UnixMs: holdfast.WallMs(t)}
+	clock := t.Format(time.DateTime)
 	if t.IsZero() || zone == "" || t.Location().String() != zone || t.Nanosecond() != 0 {
 		return out
 	}
@@ -48,12 +49,14 @@ func localTime(t time.Time, zone string) eventspec.LocalTime {
 // parseNewDate interprets a request's times in the venue's time zone. If one cannot be read, the error says which. The
 // shard decides whether they fit the event.
 func parseNewDate(n organizer.Postponement, spec *eventspec.Spec, now time.Time) (to newDate, err error) {
-	zone, old := spec.TimeZone.Name, &spec.Details
+	zone := spec.TimeZone.Name
+	old := &spec.Details
 	if to.Starts, err = parseTime(n.Starts, zone); err != nil {
 		return to, invalidOrder("starts", "%v", err)
 	}
 	starts := timezone.In(to.Starts.UnixMilli(), zone)
-	to.Doors, to.Ends = shifted(old.Doors, old.Starts, starts, zone), shifted(old.Ends, old.Starts, starts, zone)
+	to.Doors = shifted(old.Doors, old.Starts, starts, zone)
+	to.Ends = shifted(old.Ends, old.Starts, starts, zone)
 	if n.RefundUntil == organizer.NoReturns {
 		n.RefundUntil = ""
 	} else if dayBefore := starts.AddDate(0, 0, -1); dayBefore.After(now) {
@@ -89,7 +92,8 @@ func shifted(t, oldStart eventspec.LocalTime, newStart time.Time, zone string) t
 	if !t.IsSet() {
 		return time.Time{}
 	}
-	from, to := timezone.In(oldStart.UnixMs, zone), timezone.In(t.UnixMs, zone)
+	from := timezone.In(oldStart.UnixMs, zone)
+	to := timezone.In(t.UnixMs, zone)
 	if newStart.Equal(from) {
 		return to
 	}

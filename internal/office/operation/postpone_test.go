@@ -14,11 +14,15 @@ import (
 )
 
 func TestNewDate(t *testing.T) {
-	const zone, form = "Europe/Berlin", "2006-01-02 15:04 MST"
+	const (
+		zone = "Europe/Berlin"
+		form = "2006-01-02 15:04 MST"
+	)
 	spec := eventspec.Spec{TimeZone: eventspec.TimeZone{Name: zone}}
 	spec.Details.Doors = must(timezone.Parse("2027-01-08 18:30", zone))
 	spec.Details.Starts = must(timezone.Parse("2027-01-08 20:00", zone))
-	now, summer := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), "2027-07-02T19:00"
+	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	summer := "2027-07-02T19:00"
 	to := must(parseNewDate(organizer.Postponement{Starts: summer, RefundUntil: organizer.NoReturns}, &spec, now))
 	if to.Doors.Format(form) != "2027-07-02 17:30 CEST" || !to.Ends.IsZero() || !to.RefundUntil.IsZero() {
 		t.Errorf("%+v", to)

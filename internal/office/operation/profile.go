@@ -162,7 +162,8 @@ func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 		if f.given == nil {
 			continue
 		}
-		if *f.to = strings.TrimSpace(*f.given); *f.to != "" {
+		*f.to = strings.TrimSpace(*f.given)
+		if *f.to != "" {
 			*f.to = f.clean(f.name, *f.to)
 		}
 	}
@@ -180,7 +181,8 @@ func editProfile(cmd *command.PutProfile, in *organizer.ProfileUpdate) error {
 func languageOf(tag string) (*locale.Locale, error) {
 	var tags []string
 	for _, l := range locale.All {
-		if tags = append(tags, l.Tag); l.Tag == tag {
+		tags = append(tags, l.Tag)
+		if l.Tag == tag {
 			return l, nil
 		}
 	}

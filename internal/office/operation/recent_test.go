@@ -8,7 +8,8 @@ import (
 
 func TestRecentForgetsAfterASecond(t *testing.T) {
 	var r Recent[int]
-	began, failure := time.Unix(1000, 0), errors.New("no leader")
+	began := time.Unix(1000, 0)
+	failure := errors.New("no leader")
 	for i, c := range []struct {
 		key   string
 		after time.Duration

@@ -30,9 +30,11 @@ func getReport(c *Call, in *organizer.ReportRequest) (file organizer.File, err e
 		return file, err
 	}
 	context.AfterFunc(c, free)
-	open, name := report.Open, c.Event.Name
+	open := report.Open
+	name := c.Event.Name
 	if in.Dates != "" || c.namesShow && name != c.Event.Spec.ShowName() {
-		open, name = report.OpenShow, name+"-all-dates"
+		open = report.OpenShow
+		name = name + "-all-dates"
 	}
 	table, err := open(c, c.DataClient, c.Vault, c.Event, in.Report)
 	return TableFile(name+"-"+in.Report, format, table), err

@@ -58,10 +58,12 @@ func reseat(c *Call, in *organizer.ReseatRequest) error {
 }
 
 func (c *Call) moveAnswers(o *report.Order, cmd *command.ReseatOrder) error {
-	answers, moved := o.Person.Answers.List(o.Seats), false
+	answers := o.Person.Answers.List(o.Seats)
+	moved := false
 	for i, a := range answers {
 		if at := slices.Index(cmd.From, a.Seat); at >= 0 {
-			answers[i].Seat, moved = cmd.To[at], true
+			answers[i].Seat = cmd.To[at]
+			moved = true
 		}
 	}
 	if !moved {

@@ -89,15 +89,18 @@ func (s *orderSearch) run(ctx context.Context, events []holdfast.EventSummary,
 	deadline, _ := ctx.Deadline()
 	for i, cost := 0, 0; i < len(events); i++ {
 		if i > 0 && (cost >= searchBudget || len(found.exact) >= s.limit || time.Until(deadline) < SearchTimeMax/2) {
-			out.HasMore, out.NextCursor = true, events[i-1].ID.String()
+			out.HasMore = true
+			out.NextCursor = events[i-1].ID.String()
 			break
 		}
-		if cost += eventCost; !events[i].OffloadedAt.IsZero() {
+		cost += eventCost
+		if !events[i].OffloadedAt.IsZero() {
 			cost += offloadedCost
 		}
 		e, err := s.DataClient.Event(ctx, events[i].EventRef)
 		if err == nil && e.Orders > 0 {
-			if err = s.searchEvent(ctx, &e, lookUp, &found); !lookUp {
+			err = s.searchEvent(ctx, &e, lookUp, &found)
+			if !lookUp {
 				cost += e.Orders
 			}
 		}
@@ -110,7 +113,8 @@ func (s *orderSearch) run(ctx context.Context, events []holdfast.EventSummary,
 		}
 	}
 	out.Items = append(append([]organizer.FoundOrder{}, found.exact...), found.similar...)
-	if out.Truncated = len(out.Items) > s.limit; out.Truncated {
+	out.Truncated = len(out.Items) > s.limit
+	if out.Truncated {
 		out.Items = out.Items[:s.limit]
 	}
 	return out, nil

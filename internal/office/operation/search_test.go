@@ -30,7 +30,8 @@ func (s *shop) sellTo(event string, names ...string) (orders []organizer.Order) 
 
 func (s *shop) finds(in organizer.FindRequest, want string) (cursor string) {
 	s.Helper()
-	found, got := do(s, organizer.FindOrders, in), ""
+	found := do(s, organizer.FindOrders, in)
+	got := ""
 	for _, o := range found.Items {
 		got += fmt.Sprint(o.EventName, ":", map[bool]string{true: "~"}[o.Similar], o.Name, " ")
 	}

@@ -151,14 +151,16 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 		return false
 	}
 	for order, err := range f.Client.OrdersOf(ctx, f.Event.EventRef, contact) {
-		o, hasPerson := report.Order{Order: order}, false
+		o := report.Order{Order: order}
+		hasPerson := false
 		if err == nil {
 			o.Person, hasPerson, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
 			continue
 		}
-		if found = true; !yield(Match{Order: o}, err) || err != nil {
+		found = true
+		if !yield(Match{Order: o}, err) || err != nil {
 			break
 		}
 	}

@@ -64,7 +64,9 @@ func (q *seatQuery) matches(seat holdfast.SeatIndex) bool {
 	if name.Row == "" {
 		return false
 	}
-	section, row, number := q.tokensOf(name.Section), q.tokensOf(name.Row), q.tokensOf(name.Number)
+	section := q.tokensOf(name.Section)
+	row := q.tokensOf(name.Row)
+	number := q.tokensOf(name.Number)
 	inSection := func(tokens []string) bool {
 		return !slices.ContainsFunc(tokens, func(token string) bool {
 			return !slices.ContainsFunc(section, func(word string) bool {

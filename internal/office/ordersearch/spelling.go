@@ -75,8 +75,10 @@ func likenessOf(words []nameWord, p *person.Person) likeness {
 	if len(words) == 0 || p.Name == "" && p.Mail == "" {
 		return unlike
 	}
-	name, mail := foldForSearch(p.Name), foldForSearch(p.Mail)
-	text, result := name+" "+mail+" "+spellOut(p.Name), same
+	name := foldForSearch(p.Name)
+	mail := foldForSearch(p.Mail)
+	text := name + " " + mail + " " + spellOut(p.Name)
+	result := same
 	for _, w := range words {
 		switch {
 		case strings.Contains(text, w.folded), strings.Contains(text, w.spelledOut):

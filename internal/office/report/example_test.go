@@ -27,7 +27,9 @@ var concert = eventspec.Spec{
 func ExampleSales() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	ctx, event, c := context.Background(), cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	ctx := context.Background()
+	event := cluster.LoadEvent(concert)
+	c := cluster.Client(identity.Operator)
 	floor := []client.Selection{client.General{Count: 3}}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"), Selections: floor})
 	if err == nil {

@@ -92,7 +92,8 @@ var (
 // row builds the order's row in a report. The cells in middle are placed right after the buyer's name and email
 // address. The amounts are those of the sale, and what the ledger says is left of them.
 func (o *Order) row(e *view.Event, sold, left holdfast.Amounts, middle ...any) []any {
-	ms, phase := o.SoldAt.UnixMilli(), ""
+	ms := o.SoldAt.UnixMilli()
+	phase := ""
 	if len(e.Spec.Phases) > 0 {
 		phase = e.Spec.Phases[view.PhaseOf(&e.Spec, ms)].Name
 	}
@@ -166,9 +167,12 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	rows := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		for _, t := range o.Tickets {
 			name, _ := e.Layout.SeatName(t.Seat)
-			kind, priceType, seats := "ticket", e.Layout.PriceType(t.Type), []holdfast.SeatIndex{t.Seat}
+			kind := "ticket"
+			priceType := e.Layout.PriceType(t.Type)
+			seats := []holdfast.SeatIndex{t.Seat}
 			if t.Extra {
-				kind, priceType = "extra", ""
+				kind = "extra"
+				priceType = ""
 			}
 			if t.SeatReturned {
 				seats = nil
@@ -326,7 +330,8 @@ func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 		}
 		alphabet := collate.New(language.Und)
 		slices.SortStableFunc(rows, func(a, b []any) int {
-			x, y := a[0].(string), b[0].(string)
+			x := a[0].(string)
+			y := b[0].(string)
 			if x == "" || y == "" {
 				return len(y) - len(x)
 			}

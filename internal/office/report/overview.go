@@ -75,7 +75,8 @@ func RefreshInterval(orders int) time.Duration {
 func addBreakdowns(o *organizer.Overview, s *view.Sales) {
 	var tiers, extras, types, phases []organizer.BreakdownRow
 	for i, g := range s.Tiers {
-		switch row := (organizer.BreakdownRow{Group: g, Free: s.Event.Tiers[i].Free}); {
+		row := (organizer.BreakdownRow{Group: g, Free: s.Event.Tiers[i].Free})
+		switch {
 		case s.Event.Tiers[i] == holdfast.Counts{} && g.RevenueMinor == 0 && g.NetSold() == 0: // skip tiers without seats
 		case s.Event.Spec.Tiers[i].Extra:
 			extras = append(extras, row)
@@ -155,7 +156,9 @@ func count(text string, n int) organizer.Count { return organizer.Count{Text: te
 
 func alerts(s *view.Sales) []organizer.Alert {
 	const unpaidAtLeast = 5 // minimum number of recently failed payments for an alert; fewer could be coincidence
-	all, p, rules := []organizer.Alert{}, s.Problems, s.Event.Spec.PaymentRules
+	all := []organizer.Alert{}
+	p := s.Problems
+	rules := s.Event.Spec.PaymentRules
 	account := holdfast.PaymentAccount{Name: rules.Account, Mode: rules.Mode}
 	// Right after a leader change, the list of connected payment accounts is still empty. To avoid a false alert, also
 	// treat the account as connected if anything was sold in the last minute.

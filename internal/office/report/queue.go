@@ -21,7 +21,8 @@ var limitedByTexts = [holdfast.LimitedByCount]string{
 }
 
 func newQueue(s *view.Sales) *organizer.QueueFigures {
-	state, h := s.Queue, history(s.QueueHistory)
+	state := s.Queue
+	h := history(s.QueueHistory)
 	q := &organizer.QueueFigures{
 		Waiting:  int(state.Tail - min(state.CalledUpTo, state.Tail)),
 		Shopping: int(state.Sessions),
@@ -34,8 +35,10 @@ func newQueue(s *view.Sales) *organizer.QueueFigures {
 	if len(h) == 0 || state.DrawnAt.IsZero() {
 		return q
 	}
-	now, before := h[len(h)-1], h.at(max(s.AtMs-60_000, state.DrawnAt.UnixMilli()-1))
-	q.Admitted, q.AdmittedLastMinute = int(now.Admitted), int(now.Admitted-before.Admitted)
+	now := h[len(h)-1]
+	before := h.at(max(s.AtMs-60_000, state.DrawnAt.UnixMilli()-1))
+	q.Admitted = int(now.Admitted)
+	q.AdmittedLastMinute = int(now.Admitted - before.Admitted)
 	if calls := int64(now.Called - before.Called); calls > 0 && Status(&s.Event) == OnSale && !state.Paused {
 		q.WaitExpectedMs = int64(q.Waiting) * min(60_000, s.AtMs-state.DrawnAt.UnixMilli()) / calls
 	}
@@ -45,7 +48,8 @@ func newQueue(s *view.Sales) *organizer.QueueFigures {
 		position := uint32((i + 1) * int64(now.Called) / probes)
 		joined := max(h.timeReached(position, func(s view.Sample) uint32 { return s.Tail }), state.DrawnAt.UnixMilli())
 		wait := max(h.timeReached(position, func(s view.Sample) uint32 { return s.Called })-joined, 1)
-		q.WaitMeanMs, q.WaitLongestMs = q.WaitMeanMs+wait, max(q.WaitLongestMs, wait)
+		q.WaitMeanMs = q.WaitMeanMs + wait
+		q.WaitLongestMs = max(q.WaitLongestMs, wait)
 	}
 	q.WaitMeanMs /= max(probes, 1)
 	return q
@@ -66,7 +70,8 @@ func (h history) at(ms int64) (last view.Sample) {
 // timeReached returns the time at which the given counter reached n, interpolating between samples.
 func (h history) timeReached(n uint32, counter func(view.Sample) uint32) (ms int64) {
 	for i, s := range h {
-		if ms = s.AtMs; counter(s) < n {
+		ms = s.AtMs
+		if counter(s) < n {
 			continue
 		}
 		if i > 0 {

@@ -34,8 +34,10 @@ func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum v
 		for _, total := range one.Totals {
 			sum.Totals.Add(total)
 		}
-		if sum.Shows = append(sum.Shows, one.Shows...); !read || one.WallMs < sum.WallMs {
-			sum.WallMs, read = one.WallMs, true
+		sum.Shows = append(sum.Shows, one.Shows...)
+		if !read || one.WallMs < sum.WallMs {
+			sum.WallMs = one.WallMs
+			read = true
 		}
 	}
 	slices.Sort(sum.Shows)
@@ -83,7 +85,8 @@ func eventsOfPeriod(ctx context.Context, c *client.Client, r query.PeriodRequest
 	var events []holdfast.EventSummary
 	for _, e := range all {
 		if !isOld(e) || !covered[e.Shard] {
-			events, covered[e.Shard] = append(events, e), true
+			events = append(events, e)
+			covered[e.Shard] = true
 		}
 	}
 	return events, err

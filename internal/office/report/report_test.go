@@ -63,7 +63,8 @@ func newTheatre(t *testing.T) *theatre {
 		Phases: []eventspec.Phase{{Name: "early", Opens: must(timezone.Parse("2025-12-01 10:00", zone))},
 			{Name: "general", Opens: must(timezone.Parse("2026-01-01 18:00", zone))}},
 	}
-	spec.TimeZone.Name, spec.TimeZone.Release = zone, timezone.Release()
+	spec.TimeZone.Name = zone
+	spec.TimeZone.Release = timezone.Release()
 	spec.AddExtra("Parking", 5_00, 10, 2)
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
@@ -143,7 +144,8 @@ func (s *theatre) shows(kind, want string) {
 }
 
 func TestReportsOfASale(t *testing.T) {
-	s, ctx := newTheatre(t), t.Context()
+	s := newTheatre(t)
+	ctx := t.Context()
 	family := s.hold(client.SeatIndexes{0, 1}, client.Extra{Name: "Parking", Count: 2})
 	must(s.client.SetPriceTypes(ctx, client.PriceTypesRequest{Event: s.event, Buyer: family.Buyer, Hold: family.Hold,
 		Types: map[holdfast.SeatIndex]string{1: "child"}}))
@@ -222,7 +224,8 @@ func TestRowOfARefundedInvoiceAddsUp(t *testing.T) {
 // not appear. Each order must have the right buyer's data, even when long answers to checkout questions shorten a page.
 func TestOrdersAreFromOneState(t *testing.T) {
 	const orders = 1100
-	s, long := newTheatre(t), slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
+	s := newTheatre(t)
+	long := slices.Repeat([]person.Answer{{Question: "diet", Value: strings.Repeat("x", 200)}}, 70)
 	var last holdfast.OrderID
 	for i := 1; i <= orders; i++ {
 		if i <= 100 || i%100 == 0 {
@@ -233,7 +236,8 @@ func TestOrdersAreFromOneState(t *testing.T) {
 	}
 	count := 0
 	for o, err := range Orders(t.Context(), s.client, s.vault, s.event) {
-		if count++; count == 1 {
+		count++
+		if count == 1 {
 			s.invoice(s.hold(pit))
 			must(
 				conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: last, Reason: holdfast.RefundBuyer}),
@@ -254,7 +258,8 @@ func TestOrdersAreFromOneState(t *testing.T) {
 }
 
 func TestDropOutsAndAlerts(t *testing.T) {
-	s, ctx := newTheatre(t), t.Context()
+	s := newTheatre(t)
+	ctx := t.Context()
 	order := s.buy(s.hold(pit), "Ann")
 	if o := NewOverview(new(must(Sales(ctx, s.client, s.event)))); len(o.Alerts) > 0 || o.SoldLastMinute != 1 {
 		t.Errorf("%+v", o)
@@ -317,7 +322,9 @@ func TestWaitingTimes(t *testing.T) {
 			QueueSummary: holdfast.QueueSummary{DrawnAt: holdfast.WallTime(drawMs), Tail: 3000, CalledUpTo: 1000},
 		},
 	}
-	s.Event.Sale, s.AtMs, s.QueueHistory = holdfast.SaleOpen, drawMs+100_000, []view.Sample{{AtMs: 1, Tail: 3000}}
+	s.Event.Sale = holdfast.SaleOpen
+	s.AtMs = drawMs + 100_000
+	s.QueueHistory = []view.Sample{{AtMs: 1, Tail: 3000}}
 	for second := uint32(0); second <= 100; second += 20 {
 		s.QueueHistory = append(
 			s.QueueHistory,

@@ -31,7 +31,8 @@ var Kinds = []Kind{
 // them.
 func Open(ctx context.Context, c *client.Client, vault *person.Vault, e *view.Event,
 	kind string) (sheet.Table, error) {
-	switch orders := Orders(ctx, c, vault, e.EventRef); kind {
+	orders := Orders(ctx, c, vault, e.EventRef)
+	switch kind {
 	case "tickets":
 		return TicketTable(e, orders), nil
 	case "orders":
@@ -95,11 +96,13 @@ type Adjustment struct {
 // Adjustments returns the non-zero amounts that explain the difference between the revenue and the balance at the
 // payment provider.
 func Adjustments(f *view.Figures) (all []Adjustment) {
-	b, atCounter := f.Balance, map[string]int64{}
+	b := f.Balance
+	atCounter := map[string]int64{}
 	for _, g := range f.SaleKinds {
 		atCounter[g.Name] = g.RevenueMinor
 	}
-	cash, card := atCounter[holdfast.SoldForCash.String()], atCounter[holdfast.SoldByCard.String()]
+	cash := atCounter[holdfast.SoldForCash.String()]
+	card := atCounter[holdfast.SoldByCard.String()]
 	for _, a := range []Adjustment{
 		{"taken in cash", -cash}, {"taken on your own card terminal", -card}, {"open invoices", -f.OpenInvoicesMinor},
 		{"sold by invoice or outside the shop", cash + card + f.OpenInvoicesMinor - b.OutsideMinor},

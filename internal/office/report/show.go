@@ -27,7 +27,8 @@ func OpenShow(
 	if err != nil {
 		return sheet.Table{}, err
 	}
-	all, tables := sheet.Table{Columns: []string{"date", "starts"}}, make([]sheet.Table, len(dates))
+	all := sheet.Table{Columns: []string{"date", "starts"}}
+	tables := make([]sheet.Table, len(dates))
 	for i := range dates {
 		if tables[i], err = Open(ctx, c, vault, &dates[i], kind); err != nil {
 			return sheet.Table{}, err
@@ -48,7 +49,8 @@ func OpenShow(
 			}
 			for cells, err := range tables[i].Rows {
 				row := make([]any, len(all.Columns))
-				if row[0] = date.Name; date.Spec.Details.Starts.IsSet() {
+				row[0] = date.Name
+				if date.Spec.Details.Starts.IsSet() {
 					row[1] = timezone.In(date.Spec.Details.Starts.UnixMs, date.Spec.TimeZone.Name)
 				}
 				for j, cell := range cells {
@@ -69,7 +71,12 @@ func OpenShow(
 
 // addSales adds a row of a show's sales report to the sum that has the same texts.
 func addSales(sums [][]any, row []any) [][]any {
-	const by, name, currency = 2, 3, 5 // columns
+	// Columns.
+	const (
+		by       = 2
+		name     = 3
+		currency = 5
+	)
 	i := slices.IndexFunc(sums, func(sum []any) bool {
 		return sum[by] == row[by] && sum[name] == row[name] && sum[currency] == row[currency]
 	})

@@ -47,7 +47,10 @@ type provider struct {
 	claims    map[string]any
 }
 
-const clientID, clientSecret = "hold fast", "s+cret/ß"
+const (
+	clientID     = "hold fast"
+	clientSecret = "s+cret/ß"
+)
 
 func newProvider(t *testing.T, expects string) *provider {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -94,18 +97,24 @@ func (p *provider) authenticated(answer func(*http.Request) (int, any)) http.Han
 		id, secret, ok := r.BasicAuth()
 		id, _ = url.QueryUnescape(id)
 		secret, _ = url.QueryUnescape(secret)
-		switch inForm := r.PostFormValue("client_secret"); p.expects {
+		inForm := r.PostFormValue("client_secret")
+		switch p.expects {
 		case inHeader:
 			ok = ok && inForm == ""
 		case inBody:
-			ok, id, secret = !ok, r.PostFormValue("client_id"), inForm
+			ok = !ok
+			id = r.PostFormValue("client_id")
+			secret = inForm
 		case likeDex:
 			if r.URL.Path == "/device" {
 				p.hadSecret.Store(inForm == clientSecret)
 			}
-			ok, id, secret = r.URL.Path == "/device" || p.hadSecret.Load(), clientID, clientSecret
+			ok = r.URL.Path == "/device" || p.hadSecret.Load()
+			id = clientID
+			secret = clientSecret
 		}
-		status, body := http.StatusUnauthorized, any(map[string]string{"error": "invalid_client"})
+		status := http.StatusUnauthorized
+		body := any(map[string]string{"error": "invalid_client"})
 		if ok && id == clientID && secret == clientSecret {
 			status, body = answer(r)
 		}
@@ -184,7 +193,8 @@ func TestOtherWayToSignInIsNamed(t *testing.T) {
 	if _, err := s.BeginMail(t.Context(), &MailRequest{}); !errors.Is(err, errOnlyProvider) {
 		t.Errorf("without a mail server: %v", err)
 	}
-	s.Provider, s.Mail = nil, func(context.Context, string, string) error { return nil }
+	s.Provider = nil
+	s.Mail = func(context.Context, string, string) error { return nil }
 	if _, err := s.BeginDevice(t.Context(), nil); !errors.Is(err, errOnlyMail) {
 		t.Errorf("without a provider: %v", err)
 	}

@@ -99,7 +99,8 @@ func (s *Service) sign(purpose string, lifetime time.Duration, state signedState
 	if err != nil {
 		panic("staff: " + err.Error()) // cannot happen: only strings and numbers are encoded
 	}
-	if body = s.AddMAC(purpose, body); s.Identity != nil {
+	body = s.AddMAC(purpose, body)
+	if s.Identity != nil {
 		body, err = s.Identity.SignStaffToken(body)
 	}
 	return base64.RawURLEncoding.EncodeToString(body), err

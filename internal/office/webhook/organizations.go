@@ -89,7 +89,8 @@ const recordTimeout = 5 * time.Second
 func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id string, n ordersummary.Notification,
 	s ordersummary.Summary) (d organization.Delivery, err error) {
 	// An owner can store any address with a command of their own, so check it again.
-	status, err := "", sendError(payment.Invalid, "url", "the endpoint's address is not allowed")
+	status := ""
+	err = sendError(payment.Invalid, "url", "the endpoint's address is not allowed")
 	if CheckURL(e.Webhook.URL, w.cfg.Config.AllowPrivate) == "" {
 		status, err = w.send(ctx, endpoint{secrets: [][]byte{e.Secret[:]}, Endpoint: Endpoint{URL: e.Webhook.URL,
 			IncludePersonalData: e.Webhook.PersonalData, AllowPrivate: w.cfg.Config.AllowPrivate}}, id, n, s)
@@ -128,7 +129,8 @@ func (w *Webhooks) Resend(ctx context.Context, name, webhook, message string) (n
 			return none, err
 		}
 		d, err := w.deliver(ctx, e, message, n, s)
-		if d.Tries = old.Tries + 1; d.Message == "" {
+		d.Tries = old.Tries + 1
+		if d.Message == "" {
 			return none, err
 		}
 		return d, nil

@@ -62,7 +62,8 @@ func (a *acme) sender(allowPrivate bool) *Webhooks {
 func (a *acme) effect(topic holdfast.NotificationReason) holdfast.Effect {
 	var found []holdfast.Effect
 	for e, err := range a.client.Effects(a.Context(), a.event) {
-		if must(a, err); e.Kind == holdfast.EffectNotify && e.Reason == topic {
+		must(a, err)
+		if e.Kind == holdfast.EffectNotify && e.Reason == topic {
 			found = append(found, e)
 		}
 	}
@@ -86,9 +87,12 @@ func (a *acme) deliveries() string {
 }
 
 func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
-	a, o := newAcme(t), newOrganizer(t)
+	a := newAcme(t)
+	o := newOrganizer(t)
 	a.add("acme", "hook", o.URL, "passed_on", "recalled", "returned", "return_withdrawn")
-	w, order, transfer := a.sender(true), a.order.ID, client.NewTransferID(a.event.ID)
+	w := a.sender(true)
+	order := a.order.ID
+	transfer := client.NewTransferID(a.event.ID)
 	for _, step := range []struct {
 		topic    holdfast.NotificationReason
 		commands []command.Command
@@ -129,24 +133,32 @@ func TestTransfersAndReturnsReachTheWebhook(t *testing.T) {
 			t.Errorf("%s: %s about %q, want %q", step.topic, p.Type, got, step.want)
 		}
 	}
-	if must(t, w.Handle(t.Context(), a.effect(holdfast.NotificationPaid))); len(o.got) != 4 {
+	must(t, w.Handle(t.Context(), a.effect(holdfast.NotificationPaid)))
+	if len(o.got) != 4 {
 		t.Error("the webhook got a topic that it did not choose")
 	}
 }
 
 func TestEachWebhookGetsAMessageUntilItHasIt(t *testing.T) {
-	a, good, bad, gone, rival := newAcme(t), newOrganizer(t), newOrganizer(t), newOrganizer(t), newOrganizer(t)
-	bad.status, gone.status = http.StatusInternalServerError, http.StatusGone
+	a := newAcme(t)
+	good := newOrganizer(t)
+	bad := newOrganizer(t)
+	gone := newOrganizer(t)
+	rival := newOrganizer(t)
+	bad.status = http.StatusInternalServerError
+	gone.status = http.StatusGone
 	a.add("acme", "gone", gone.URL)
 	a.add("acme", "bad", bad.URL)
 	a.add("acme", "good", good.URL)
 	a.add("rival", "good", rival.URL)
-	w, paid := a.sender(true), a.effect(holdfast.NotificationPaid)
+	w := a.sender(true)
+	paid := a.effect(holdfast.NotificationPaid)
 	if err := w.Handle(t.Context(), paid); err == nil || !payment.KindOf(err).Retryable() {
 		t.Errorf("the first try: %v", err)
 	}
 	bad.mu.Lock()
-	bad.status, paid.Tries = http.StatusOK, 1
+	bad.status = http.StatusOK
+	paid.Tries = 1
 	bad.mu.Unlock()
 	_ = w.Handle(t.Context(), paid)
 	if got := a.deliveries(); !strings.HasSuffix(got, "bad paid 200 true 2, good paid 204 true 1") ||
@@ -173,7 +185,8 @@ func TestOwnersCannotReachThePrivateNetwork(t *testing.T) {
 			t.Errorf("%s is accepted", url)
 		}
 	}
-	a, o := newAcme(t), newOrganizer(t)
+	a := newAcme(t)
+	o := newOrganizer(t)
 	a.add("acme", "stored", o.URL) // as a command of the owner's own could
 	err := a.sender(false).Handle(t.Context(), a.effect(holdfast.NotificationPaid))
 	if got := a.deliveries(); err == nil || got != "stored paid url false 1" || len(o.got) != 0 {

@@ -48,7 +48,8 @@ func Verify(secret string, header http.Header, body []byte, now time.Time) (id s
 	if err != nil {
 		return "", errors.New("the secret is not a webhook secret")
 	}
-	id, timestamp := header.Get(headerID), header.Get(headerTimestamp)
+	id = header.Get(headerID)
+	timestamp := header.Get(headerTimestamp)
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
 	if err != nil || now.Sub(time.Unix(seconds, 0)).Abs() > TimestampTolerance {
 		return "", errors.New("the timestamp is missing, or too far from the current time")

@@ -94,7 +94,8 @@ func (p people) Person(_ context.Context, _ holdfast.EventRef, hold holdfast.Hol
 func newShop(t *testing.T) *shop {
 	t.Helper()
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx := cluster.Client(), t.Context()
+	c := cluster.Client()
+	ctx := t.Context()
 	event := cluster.LoadEvent(
 		eventspec.Spec{
 			Name:     "concert",
@@ -129,12 +130,13 @@ func newShop(t *testing.T) *shop {
 		Order:  hold.ID.Order(),
 		Reason: holdfast.NotificationPaid,
 	}
-	if s.people[hold.ID], err = s.vault.Encrypt(
+	s.people[hold.ID], err = s.vault.Encrypt(
 		ctx,
 		event.ID,
 		hold.ID,
 		person.Person{Mail: "anna@example.org", Name: "Anna"},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return s
@@ -168,7 +170,8 @@ func secretFile(t *testing.T, b byte) string {
 }
 
 func TestNotificationIsSigned(t *testing.T) {
-	s, o := newShop(t), newOrganizer(t)
+	s := newShop(t)
+	o := newOrganizer(t)
 	w := s.webhooks(
 		t,
 		nil,
@@ -177,7 +180,8 @@ func TestNotificationIsSigned(t *testing.T) {
 	for range 2 {
 		must(t, w.Send(t.Context(), s.cause))
 	}
-	first, n := o.got[0], o.last(t)
+	first := o.got[0]
+	n := o.last(t)
 	for _, secret := range []byte{1, 2} {
 		if _, err := Verify(secretOf(secret), n.header, n.body, time.Now()); err != nil {
 			t.Errorf("secret %d: %v", secret, err)
@@ -207,10 +211,12 @@ func TestNotificationIsSigned(t *testing.T) {
 }
 
 func TestVerifyRefusesForgedAndOldNotifications(t *testing.T) {
-	s, o := newShop(t), newOrganizer(t)
+	s := newShop(t)
+	o := newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
 	must(t, w.Send(t.Context(), s.cause))
-	n, now := o.last(t), time.Now()
+	n := o.last(t)
+	now := time.Now()
 	changed := n.header.Clone()
 	changed.Set(headerID, "msg_other")
 	bare := n.header.Clone()
@@ -237,18 +243,20 @@ func TestStandardWebhooksSignature(t *testing.T) {
 	header.Set(headerID, "msg_p5jXN8AQM9LWM0D4loKWxJek")
 	header.Set(headerTimestamp, "1614265330")
 	header.Set(headerSignature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=")
-	if _, err := Verify(
+	_, err := Verify(
 		"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
 		header,
 		[]byte(`{"test": 2432232314}`),
 		time.Unix(1614265330, 0),
-	); err != nil {
+	)
+	if err != nil {
 		t.Error(err)
 	}
 }
 
 func TestPersonalDataNeedsConfiguration(t *testing.T) {
-	s, o := newShop(t), newOrganizer(t)
+	s := newShop(t)
+	o := newOrganizer(t)
 	var log bytes.Buffer
 	w := s.webhooks(t, slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Endpoint{URL: o.URL, AllowPrivate: true, IncludePersonalData: true, SecretFiles: []string{secretFile(t, 1)}})
@@ -263,7 +271,7 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"mail"`)) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
-	if _, err := New(
+	_, err := New(
 		Options{
 			Config: Config{
 				Endpoints: []Endpoint{
@@ -277,19 +285,23 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 			},
 			Orders: s.book,
 		},
-	); err == nil {
+	)
+	if err == nil {
 		t.Error("an endpoint with personal data was accepted without a key to decrypt them")
 	}
 }
 
 func TestStatusDecidesRetry(t *testing.T) {
-	s, o := newShop(t), newOrganizer(t)
+	s := newShop(t)
+	o := newOrganizer(t)
 	w := s.webhooks(t, nil, Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}})
 	other := newOrganizer(t)
 	for status, want := range map[int]payment.ErrorKind{200: 0, 299: 0, 301: payment.ResultUnknown, 307: payment.ResultUnknown, 400: payment.ResultUnknown, 404: payment.ResultUnknown,
 		410: payment.Invalid, 429: payment.RateLimited, 500: payment.ResultUnknown, 503: payment.ResultUnknown} {
 		o.mu.Lock()
-		o.status, o.header, o.answer = status, http.Header{"Location": {other.URL}}, strings.Repeat("x", 1<<20)
+		o.status = status
+		o.header = http.Header{"Location": {other.URL}}
+		o.answer = strings.Repeat("x", 1<<20)
 		o.mu.Unlock()
 		if err := w.Send(t.Context(), s.cause); payment.KindOf(err) != want {
 			t.Errorf("%d gave %v, want kind %v", status, err, want)
@@ -358,7 +370,9 @@ func TestPrivateAddressesNeedConfiguration(t *testing.T) {
 }
 
 func TestEndpointOfEventIsPreferred(t *testing.T) {
-	s, all, own := newShop(t), newOrganizer(t), newOrganizer(t)
+	s := newShop(t)
+	all := newOrganizer(t)
+	own := newOrganizer(t)
 	w := s.webhooks(
 		t,
 		nil,
@@ -434,11 +448,12 @@ func TestEndpointsGetOnlyTheEventsOfTheirOrganization(t *testing.T) {
 		{Endpoint: Endpoint{URL: "acme", Organization: "acme"}},
 	}
 	for organization, want := range map[string]string{"acme": "acme", "rival": "rival", "": "operator", "third": ""} {
-		if e, _ := findEndpoint(
+		e, _ := findEndpoint(
 			all,
 			&eventspec.Spec{Name: "gala", Organization: organization},
 			holdfast.NotificationPaid,
-		); e.URL != want {
+		)
+		if e.URL != want {
 			t.Errorf("an event of %q goes to %q", organization, e.URL)
 		}
 	}

@@ -26,10 +26,13 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds a tool")
 	}
-	heard, mock := &recorder{}, startMock(t)
+	heard := &recorder{}
+	mock := startMock(t)
 	client, err := stripe.New(stripe.Config{APIKey: payment.NewSecret("sk_test_123"), BaseURL: mock, Transport: heard})
 	must(t, err)
-	ctx, key, now := t.Context(), NewKey(), time.Now()
+	ctx := t.Context()
+	key := NewKey()
+	now := time.Now()
 	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: eur(10_00), Effect: 3, FirstSentAt: now}
 	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
 		_, _ = client.Create(

@@ -345,7 +345,8 @@ func testOldOperations(t *testing.T, f Fixture) {
 		_, err = f.Provider.Capture(t.Context(), op)
 		must(t, err)
 	}
-	op.Effect, op.Amount = 3, eur(10_00)
+	op.Effect = 3
+	op.Amount = eur(10_00)
 	first, err := f.Provider.Refund(t.Context(), op)
 	must(t, err)
 	second, err := f.Provider.Refund(t.Context(), op)

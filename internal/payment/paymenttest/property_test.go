@@ -140,9 +140,10 @@ func (w *world) createOnce(a *attempt) error {
 		w.Fatalf("the key created %s and %s", a.ref, p.Ref)
 	}
 	a.ref = p.Ref
-	if e := w.entry(
+	e := w.entry(
 		p.Ref,
-	); e.Status != words[p.Status] && p.Status != payment.StatusOpen ||
+	)
+	if e.Status != words[p.Status] && p.Status != payment.StatusOpen ||
 		e.CapturedMinor != p.CapturedMinor {
 		w.Fatalf("Create returned %+v, the sandbox has %+v", p, e)
 	}
@@ -248,10 +249,11 @@ func (w *world) refund(rt *rapid.T) {
 	if a.refunds[effect] == 0 {
 		a.refunds[effect] = int64(rapid.IntRange(1, 60).Draw(rt, "amount")) * 100
 	}
-	if err := w.tries(
+	err := w.tries(
 		rt,
 		func() error { return w.refundOnce(a, effect) },
-	); err != nil &&
+	)
+	if err != nil &&
 		!payment.KindOf(err).Retryable() {
 		w.refusedRefund(a, effect, err)
 	}
@@ -259,7 +261,8 @@ func (w *world) refund(rt *rapid.T) {
 
 func (w *world) refundOnce(a *attempt, effect holdfast.EffectID) error {
 	act := a.act(w, "refund"+string(rune('0'+effect)))
-	act.Effect, act.Amount.AmountMinor = effect, a.refunds[effect]
+	act.Effect = effect
+	act.Amount.AmountMinor = a.refunds[effect]
 	r, err := w.client.Refund(w.Context(), act)
 	if err != nil {
 		return err
@@ -279,9 +282,10 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	if a.done[effect] != "" {
 		w.Fatalf("the refund %s of effect %d was made, but the answer was a refusal: %v", a.done[effect], effect, err)
 	}
-	if kind := payment.KindOf(
+	kind := payment.KindOf(
 		err,
-	); kind != payment.WrongState && kind != payment.Invalid ||
+	)
+	if kind != payment.WrongState && kind != payment.Invalid ||
 		e.CapturedMinor-e.RefundedMinor >= a.refunds[effect] && e.DisputedMinor == 0 {
 		w.Fatalf("refund of %d: %v, the sandbox has %+v", a.refunds[effect], err, e)
 	}
@@ -302,7 +306,8 @@ func (w *world) entry(ref payment.Ref) sandbox.PaymentSummary {
 func (w *world) check() {
 	of := map[string]int{}
 	for _, e := range w.bank.Payments() {
-		if of[e.Key]++; of[e.Key] > 1 {
+		of[e.Key]++
+		if of[e.Key] > 1 {
 			w.Fatalf("the key %s created two payments", e.Key)
 		}
 		if e.CapturedMinor != 0 && e.CapturedMinor != e.AmountMinor || e.RefundedMinor > e.CapturedMinor {

@@ -37,13 +37,14 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	defer bank.Close()
 	secret, _ := s.Keys()
 	var err error
-	if client, err = stripe.New(
+	client, err = stripe.New(
 		stripe.Config{
 			APIKey:         secret,
 			BaseURL:        bank.URL,
 			WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)},
 		},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()

@@ -99,9 +99,10 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
-	if to, err := url.Parse(
+	to, err := url.Parse(
 		in.URL,
-	); err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" ||
+	)
+	if err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" ||
 		in.Secret == "" {
 		return nil, invalidError("an endpoint needs a URL and a secret")
 	}
@@ -258,7 +259,8 @@ func (s *Server) bankAnswer(w http.ResponseWriter, r *http.Request) {
 	s.withLock(func() {
 		var in *intent
 		if in, refused = s.requestedIntent(req); refused == nil {
-			back, secret = in.private.ReturnURL, in.ClientSecret
+			back = in.private.ReturnURL
+			secret = in.ClientSecret
 			refused = s.authenticate(in, r.Form.Get("answer") == "yes")
 		}
 	})
@@ -293,7 +295,8 @@ type IntentSettings struct {
 func (s *Server) IntentSettings(ref payment.Ref) (terms IntentSettings, ok bool) {
 	s.withLock(func() {
 		if in := s.data.intents[string(ref)]; in != nil {
-			terms, ok = IntentSettings{in.Amount, in.Currency, in.CaptureMethod, in.PaymentMethodTypes}, true
+			terms = IntentSettings{in.Amount, in.Currency, in.CaptureMethod, in.PaymentMethodTypes}
+			ok = true
 		}
 	})
 	return terms, ok

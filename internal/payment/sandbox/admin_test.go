@@ -54,9 +54,10 @@ func TestAdminAPI(t *testing.T) {
 		}
 		return object
 	}
-	if b.client, err = stripe.New(
+	b.client, err = stripe.New(
 		stripe.Config{APIKey: secret, BaseURL: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	p := b.create(b.intent(20_00))
@@ -127,17 +128,21 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 		answer, _ := b.send(http.MethodPost, actionURL(p, "confirm"), form, http.Header{"Accept": {accept}})
 		return answer.StatusCode, answer.Header.Get("Location")
 	}
-	const shop, browser = "https://shop.example/e/night/checkout", "text/html,application/xhtml+xml,*/*;q=0.8"
+	const (
+		shop    = "https://shop.example/e/night/checkout"
+		browser = "text/html,application/xhtml+xml,*/*;q=0.8"
+	)
 	for _, method := range []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late"} {
 		if status, to := confirm(method, browser, shop); status != http.StatusSeeOther || to != shop {
 			t.Errorf("%s: %d to %q", method, status, to)
 		}
 	}
-	if status, to := confirm(
+	status, to := confirm(
 		"pm_card_authenticationRequired",
 		browser,
 		shop,
-	); status != http.StatusSeeOther ||
+	)
+	if status != http.StatusSeeOther ||
 		!strings.HasPrefix(to, "http://sandbox/sandbox/authenticate/") {
 		t.Errorf("authentication: %d to %q", status, to)
 	}

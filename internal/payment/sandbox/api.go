@@ -247,7 +247,8 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 	if refused != nil {
 		return nil, refused
 	}
-	from, to := int64(0), int64(1)<<62
+	from := int64(0)
+	to := int64(1) << 62
 	for op, bound := range r.form.takeMap("created") {
 		n, refused := parseInt(bound, "created")
 		switch {
@@ -295,7 +296,9 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 }
 
 func (s *Server) createRefund(r *request) (any, *apiError) {
-	id, text, reason := r.form.take("payment_intent"), r.form.take("amount"), r.form.take("reason")
+	id := r.form.take("payment_intent")
+	text := r.form.take("amount")
+	reason := r.form.take("reason")
 	metadata := r.form.takeMap("metadata")
 	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
@@ -325,7 +328,8 @@ func (s *Server) listRefunds(r *request) (any, *apiError) {
 	if refused != nil {
 		return nil, refused
 	}
-	id, after := r.form.take("payment_intent"), r.form.take("starting_after")
+	id := r.form.take("payment_intent")
+	after := r.form.take("starting_after")
 	if refused := r.form.rejectUnknown(); refused != nil {
 		return nil, refused
 	}

@@ -169,10 +169,11 @@ func TestRequestedFaults(t *testing.T) {
 
 		// The client's timeout is 20 s and the answer takes 30 s, but the capture is executed.
 		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Slow, Op: "capture", Count: 1}))
-		if _, err := b.client.Capture(
+		_, err := b.client.Capture(
 			t.Context(),
 			b.act(p),
-		); payment.KindOf(err) != payment.ResultUnknown ||
+		)
+		if payment.KindOf(err) != payment.ResultUnknown ||
 			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a slow capture: %v", err)
 		}
@@ -201,12 +202,24 @@ func TestStoredErrorsDoNotBlockNewKeys(t *testing.T) {
 		}
 		in := b.intent(100_00)
 		var p payment.Payment
-		again(func() (err error) { p, err = b.client.Create(t.Context(), in); return err })
+		again(func() (err error) {
+			p, err = b.client.Create(t.Context(), in)
+			return err
+		})
 		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
-		again(func() error { _, err := b.client.Capture(t.Context(), b.act(p)); return err })
-		again(func() error { _, err := b.client.Refund(t.Context(), b.refund(p, 1, 30_00)); return err })
+		again(func() error {
+			_, err := b.client.Capture(t.Context(), b.act(p))
+			return err
+		})
+		again(func() error {
+			_, err := b.client.Refund(t.Context(), b.refund(p, 1, 30_00))
+			return err
+		})
 		void := b.paid("pm_card_visa")
-		again(func() error { _, err := b.client.Void(t.Context(), b.act(void)); return err })
+		again(func() error {
+			_, err := b.client.Void(t.Context(), b.act(void))
+			return err
+		})
 		payments := b.Payments()
 		if len(payments) != 2 || payments[0].CapturedMinor != 100_00 || payments[0].RefundedMinor != 30_00 ||
 			payments[0].Refunds != 1 ||
@@ -294,7 +307,9 @@ func TestRandomFaultsAreReproducible(t *testing.T) {
 		}
 		return statuses
 	}
-	one, same, other := course(1), course(1), course(2)
+	one := course(1)
+	same := course(1)
+	other := course(2)
 	count := map[int]int{}
 	differs := false
 	for i := range one {
@@ -326,7 +341,8 @@ func TestLatencyDistribution(t *testing.T) {
 			if d < 50*time.Millisecond || d > time.Second {
 				t.Fatalf("answered after %v", d)
 			}
-			sum, most = sum+d, max(most, d)
+			sum = sum + d
+			most = max(most, d)
 		}
 		if mean := sum / 200; mean < 120*time.Millisecond || mean > 180*time.Millisecond ||
 			most < 300*time.Millisecond {
@@ -347,7 +363,8 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 				t.Errorf("before the answer: %v, %v", now.Status, err)
 			}
 		})
-		began, header := time.Now(), http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
+		began := time.Now()
+		header := http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
 		answer, body := b.send(
 			http.MethodPost,
 			actionURL(p, "confirm"),

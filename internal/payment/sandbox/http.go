@@ -281,8 +281,11 @@ func (s *Server) executeOnce(
 		} else if object, refused := e.handle(s, req); refused != nil {
 			keep = refused.stored
 			status, body = renderError(refused)
-		} else if status, body = renderObject(object); fault.kind == ErrorAfter {
-			status, body = renderError(errServer)
+		} else {
+			status, body = renderObject(object)
+			if fault.kind == ErrorAfter {
+				status, body = renderError(errServer)
+			}
 		}
 		if reserved != nil {
 			s.idempotencyKeys.finish(reserved, status, body, keep)

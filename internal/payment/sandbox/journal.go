@@ -129,13 +129,15 @@ func (s *Server) save(objects ...any) {
 		switch o := o.(type) {
 		case *intent:
 			s.data.putIntent(o)
-			l.Intent, l.Inner = o, &o.private
+			l.Intent = o
+			l.Inner = &o.private
 		case *charge:
 			s.data.charges[o.ID] = o
 			l.Charge = o
 		case *refund:
 			s.data.putRefund(o)
-			l.Refund, l.DueMs = o, o.dueMs
+			l.Refund = o
+			l.DueMs = o.dueMs
 		case *dispute:
 			s.data.disputeOf[o.PaymentIntent] = o
 			l.Dispute = o

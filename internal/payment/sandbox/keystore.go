@@ -75,7 +75,8 @@ func (k *keyStore) put(r *storedAnswer) {
 func (k *keyStore) finish(r *storedAnswer, status int, body []byte, keep bool) {
 	r.inProgress = false
 	if keep {
-		r.Status, r.Body = status, body
+		r.Status = status
+		r.Body = body
 		return
 	}
 	r.released = true

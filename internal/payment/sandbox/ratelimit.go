@@ -28,7 +28,8 @@ func (s *Server) countRequest(r *http.Request) (reason string) {
 	if !ok {
 		return reasonEndpointRate
 	}
-	s.total, s.byEndpoint[r.Pattern] = total, endpoint
+	s.total = total
+	s.byEndpoint[r.Pattern] = endpoint
 	return ""
 }
 

@@ -16,13 +16,14 @@ func TestReferenceListsEverySettingAndMethod(t *testing.T) {
 	}
 	page := string(raw)
 	for _, m := range sandbox.Methods() {
-		if row := fmt.Sprintf(
+		row := fmt.Sprintf(
 			"| `%s` | %s | %s | %s |\n",
 			m.ID,
 			m.Number,
 			m.Type,
 			m.Description,
-		); !strings.Contains(
+		)
+		if !strings.Contains(
 			page,
 			row,
 		) {

@@ -165,7 +165,8 @@ func (s *Server) AddEndpoint(e Endpoint) error {
 	err := invalidError("too many webhook endpoints")
 	s.withLock(func() {
 		if len(s.endpoints) < endpointsMax {
-			s.endpoints, err = append(s.endpoints, e), nil
+			s.endpoints = append(s.endpoints, e)
+			err = nil
 		}
 	})
 	return err

@@ -87,7 +87,8 @@ func (b *bank) act(p payment.Payment) payment.Operation {
 
 func (b *bank) refund(p payment.Payment, effect holdfast.EffectID, amount int64) payment.Operation {
 	act := b.act(p)
-	act.Effect, act.Amount.AmountMinor = effect, amount
+	act.Effect = effect
+	act.Amount.AmountMinor = amount
 	return act
 }
 
@@ -193,7 +194,8 @@ func TestImmediateCaptureMethods(t *testing.T) {
 		if err := b.Act(manual.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}); err == nil {
 			t.Errorf("%s was authorised with manual capture, which it does not support", method)
 		}
-		in.Key, in.CaptureMethod = b.key(), holdfast.CaptureAutomatic
+		in.Key = b.key()
+		in.CaptureMethod = holdfast.CaptureAutomatic
 		p := b.create(in)
 		b.must(b.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: method}))
 		b.is(p, want)
@@ -211,7 +213,8 @@ func TestImmediateCaptureMethods(t *testing.T) {
 
 func TestAuthorisationsExpire(t *testing.T) {
 	b := open(t, sandbox.Config{})
-	week, short := b.paid("pm_card_visa"), b.paid("pm_sandbox_shortAuthorisation")
+	week := b.paid("pm_card_visa")
+	short := b.paid("pm_sandbox_shortAuthorisation")
 	before := b.look(short).CaptureBefore
 	b.Advance(before.Sub(b.Now()) + time.Second)
 	b.is(short, payment.StatusCancelled)
@@ -348,11 +351,13 @@ func TestStateSurvivesRestart(t *testing.T) {
 		PublishableKey: payment.NewSecret("pk_test_1"),
 	}
 	b := open(t, cfg)
-	late, refunded := b.paid("pm_sandbox_late"), b.captured("pm_card_refundFail")
+	late := b.paid("pm_sandbox_late")
+	refunded := b.captured("pm_card_refundFail")
 	made, err := b.client.Refund(t.Context(), b.refund(refunded, 1, 10_00))
 	b.must(err)
 	b.Advance(time.Second)
-	before, now := b.Payments(), b.Now()
+	before := b.Payments()
+	now := b.Now()
 	b.must(b.Close())
 
 	// Append half a line to the journal, as a crash during a write would.

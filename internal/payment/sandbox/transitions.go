@@ -28,7 +28,10 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 			m.Type+" cannot be authorised without being captured",
 		)
 	}
-	in.PaymentMethod, in.LastPaymentError, in.private.Method, in.private.ReturnURL = new(m.ID), nil, m.ID, returnURL
+	in.PaymentMethod = new(m.ID)
+	in.LastPaymentError = nil
+	in.private.Method = m.ID
+	in.private.ReturnURL = returnURL
 	switch {
 	case m.needsAuthentication:
 		in.Status = needsAction
@@ -38,7 +41,8 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 		s.save(in)
 		s.emitWebhook("payment_intent.requires_action", in)
 	case m.answersLate:
-		in.Status, in.private.DueMs = processing, s.now().Add(s.cfg.LateAfter).UnixMilli()
+		in.Status = processing
+		in.private.DueMs = s.now().Add(s.cfg.LateAfter).UnixMilli()
 		s.save(in)
 		s.emitWebhook("payment_intent.processing", in)
 		s.scheduled.push(in.private.DueMs, in.ID)
@@ -56,7 +60,8 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 	in.NextAction = nil
 	m, _ := methodByID(in.private.Method)
 	if !ok {
-		m.errorCode, m.declineCode = "payment_intent_authentication_failure", ""
+		m.errorCode = "payment_intent_authentication_failure"
+		m.declineCode = ""
 	}
 	s.applyBankAnswer(in, m)
 	return nil
@@ -91,8 +96,13 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 			status:      402,
 			stored:      true,
 		}
-		c.Status, c.Paid, c.FailureCode = "failed", false, new(m.errorCode)
-		in.Status, in.PaymentMethod, in.NextAction, in.LastPaymentError = needsMethod, nil, nil, refused
+		c.Status = "failed"
+		c.Paid = false
+		c.FailureCode = new(m.errorCode)
+		in.Status = needsMethod
+		in.PaymentMethod = nil
+		in.NextAction = nil
+		in.LastPaymentError = refused
 		s.save(c, in)
 		s.emitWebhook("payment_intent.payment_failed", in)
 		answer := *refused
@@ -108,7 +118,9 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	if m.expiresSoon {
 		validFor = shortAuthorisedFor
 	}
-	in.Status, in.AmountCapturable, in.private.DueMs = needsCapture, in.Amount, s.now().Add(validFor).UnixMilli()
+	in.Status = needsCapture
+	in.AmountCapturable = in.Amount
+	in.private.DueMs = s.now().Add(validFor).UnixMilli()
 	c.PaymentMethodDetails["card"] = map[string]any{
 		"brand":          "visa",
 		"last4":          m.Number[len(m.Number)-4:],
@@ -122,8 +134,12 @@ func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 
 func (s *Server) captureCharge(in *intent, c *charge, m Method) {
 	s.counts.Captures++
-	c.Captured, c.AmountCaptured = true, in.Amount
-	in.Status, in.AmountReceived, in.AmountCapturable, in.private.DueMs = succeeded, in.Amount, 0, 0
+	c.Captured = true
+	c.AmountCaptured = in.Amount
+	in.Status = succeeded
+	in.AmountReceived = in.Amount
+	in.AmountCapturable = 0
+	in.private.DueMs = 0
 	if m.disputed {
 		in.private.DueMs = s.now().Add(s.cfg.DisputeAfter).UnixMilli()
 		s.scheduled.push(in.private.DueMs, in.ID)
@@ -161,8 +177,11 @@ func (s *Server) cancel(in *intent, reason string) *apiError {
 	case succeeded, canceled, processing:
 		return unexpectedState(in, "canceled")
 	}
-	in.Status, in.CanceledAt = canceled, new(s.now().Unix())
-	in.AmountCapturable, in.NextAction, in.private.DueMs = 0, nil, 0
+	in.Status = canceled
+	in.CanceledAt = new(s.now().Unix())
+	in.AmountCapturable = 0
+	in.NextAction = nil
+	in.private.DueMs = 0
 	if reason != "" {
 		in.CancellationReason = &reason
 	}
@@ -246,7 +265,9 @@ func (s *Server) failRefund(r *refund) {
 	c := s.data.charges[r.Charge]
 	c.AmountRefunded -= r.Amount
 	c.Refunded = false
-	r.Status, r.FailureReason, r.dueMs = "failed", "lost_or_stolen_card", 0
+	r.Status = "failed"
+	r.FailureReason = "lost_or_stolen_card"
+	r.dueMs = 0
 	s.save(r, c)
 	s.emitWebhook("charge.refund.updated", r)
 }
@@ -299,7 +320,8 @@ func (s *Server) applyScheduled(id string, dueMs int64) {
 			s.failRefund(r)
 			return
 		}
-		r.Status, r.dueMs = "succeeded", 0
+		r.Status = "succeeded"
+		r.dueMs = 0
 		s.save(r)
 		s.emitWebhook("charge.refund.updated", r)
 	}

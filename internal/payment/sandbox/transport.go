@@ -66,7 +66,8 @@ func (a *answer) Header() http.Header { return a.header }
 
 func (a *answer) WriteHeader(status int) {
 	if !a.wrote {
-		a.status, a.wrote = status, true
+		a.status = status
+		a.wrote = true
 	}
 }
 

@@ -166,7 +166,8 @@ func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 		}
 		time.Sleep(2 * time.Minute)
 		hints := in.hints(t, b)
-		times, backwards := map[string]int{}, 0
+		times := map[string]int{}
+		backwards := 0
 		for i, h := range hints {
 			times[h.ID]++
 			if i > 0 && h.Created.Before(hints[i-1].Created) {

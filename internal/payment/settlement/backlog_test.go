@@ -51,7 +51,8 @@ func (c *counting) Capture(_ context.Context, operation payment.Operation) (paym
 // as fast as the rate limit allows. However large the backlog, the shard should get only one command per capture and a
 // few requests for work per second.
 func TestBacklogDrainsAtRateLimit(t *testing.T) {
-	effects, workers := soak.Pick(5_000, 100_000), 3
+	effects := soak.Pick(5_000, 100_000)
+	workers := 3
 	// At this rate the workers run out of leases if those of finished effects are kept until they expire.
 	const rate = 100
 	synctest.Test(t, func(t *testing.T) {
@@ -77,7 +78,8 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 			all = append(all, w)
 			running.Go(func() { _ = w.Run(ctx) })
 		}
-		began, entries := time.Now(), indexOf(cluster, event)
+		began := time.Now()
+		entries := indexOf(cluster, event)
 		left := effects
 		for ; left > 0 && time.Since(began) < 2*time.Hour; time.Sleep(time.Second) {
 			cluster.Advance(250 * time.Millisecond)
@@ -124,7 +126,12 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 // Each new leader hands out permits and leases from nothing. However often the leader changes, the workers together must
 // stay within the provider's rate limit, and must repeat only the calls that were in progress.
 func TestRateLimitAndLeasesSurviveLeaderChanges(t *testing.T) {
-	const effects, workers, concurrent, rate = 1000, 3, 16, 50
+	const (
+		effects    = 1000
+		workers    = 3
+		concurrent = 16
+		rate       = 50
+	)
 	synctest.Test(t, func(t *testing.T) {
 		cluster := testcluster.New(t, testcluster.Config{})
 		c := cluster.Client()
@@ -140,9 +147,14 @@ func TestRateLimitAndLeasesSurviveLeaderChanges(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			running.Go(func() { _ = w.Run(ctx); w.Close() })
+			running.Go(func() {
+				_ = w.Run(ctx)
+				w.Close()
+			})
 		}
-		began, left, changes := time.Now(), effects, 0
+		began := time.Now()
+		left := effects
+		changes := 0
 		for ; left > 0 && time.Since(began) < 5*time.Minute; changes++ {
 			cluster.StepDown()
 			time.Sleep(3 * time.Second)
@@ -154,7 +166,8 @@ func TestRateLimitAndLeasesSurviveLeaderChanges(t *testing.T) {
 
 		calls := 0
 		for second := began.Unix(); second <= time.Now().Unix(); second++ {
-			if calls += bank.seconds[second]; calls > rate*int(second-began.Unix()+1) {
+			calls += bank.seconds[second]
+			if calls > rate*int(second-began.Unix()+1) {
 				t.Fatalf("%d calls in the first %d s, at a limit of %d a second", calls, second-began.Unix()+1, rate)
 			}
 		}
@@ -204,7 +217,8 @@ func sellUncaptured(t *testing.T, c *client.Client, event holdfast.EventRef, cou
 			}
 			total = q.Total
 		}
-		begins, sells := make([]command.Command, size), make([]command.Command, size)
+		begins := make([]command.Command, size)
+		sells := make([]command.Command, size)
 		for i, h := range holds {
 			begins[i] = &command.BeginPayment{
 				Buyer:   cmds[i].(*command.Hold).Buyer,

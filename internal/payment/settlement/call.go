@@ -12,7 +12,8 @@ import (
 const (
 	// A call that the provider refuses because of a rate limit is sent at most limitedTriesMax times, and only if it
 	// has to wait no longer than limitedWaitMax.
-	limitedTriesMax, limitedWaitMax = 3, 2 * time.Second
+	limitedTriesMax = 3
+	limitedWaitMax  = 2 * time.Second
 	// postponeAfter is how long an effect that is not urgent waits for its first permit. It then gives its lease back,
 	// so that a backlog of captures cannot keep the worker from a status check.
 	postponeAfter = 3 * time.Second

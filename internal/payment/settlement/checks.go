@@ -112,8 +112,10 @@ func (c *SharedChecks) rotate() {
 	if age < soldPeriod && len(c.sold) < soldMax {
 		return
 	}
-	if c.soldBefore = c.sold; age >= 2*soldPeriod {
+	c.soldBefore = c.sold
+	if age >= 2*soldPeriod {
 		c.soldBefore = nil
 	}
-	c.sold, c.rotatedAt = map[payment.Ref]struct{}{}, time.Now()
+	c.sold = map[payment.Ref]struct{}{}
+	c.rotatedAt = time.Now()
 }

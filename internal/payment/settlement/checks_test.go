@@ -14,12 +14,14 @@ func TestConcurrentChecksShareOnlyASale(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c SharedChecks
 		var checking sync.WaitGroup
-		fetches, sold := 0, make([]bool, 4)
+		fetches := 0
+		sold := make([]bool, 4)
 		for i := range sold {
 			checking.Go(func() {
 				result, _ := c.run(t.Context(), "pi_1", func() (CheckResult, error) {
 					time.Sleep(time.Second)
-					if fetches++; fetches == 1 {
+					fetches++
+					if fetches == 1 {
 						return CheckResult{Pending: true}, nil
 					}
 					return CheckResult{Order: &holdfast.Order{}}, nil
@@ -35,7 +37,8 @@ func TestConcurrentChecksShareOnlyASale(t *testing.T) {
 		if !c.recentlySold("pi_1") || c.recentlySold("pi_2") {
 			t.Error("the wrong payment counts as sold")
 		}
-		if time.Sleep(2 * soldPeriod); c.recentlySold("pi_1") {
+		time.Sleep(2 * soldPeriod)
+		if c.recentlySold("pi_1") {
 			t.Error("the sale is never forgotten")
 		}
 	})

@@ -77,16 +77,26 @@ type Difference struct {
 func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {
 	d := Difference{Kind: kind, RepairAdvice: repairAdvice[kind]}
 	if recorded != nil {
-		d.Payment, d.Hold, d.Attempt, d.ShardState = payment.Ref(
+		d.Payment = payment.Ref(
 			recorded.Ref,
-		), recorded.Hold, recorded.Attempt, recorded.State
-		d.shardCapturedMinor, d.ShardMinor, d.Currency, d.Effect = recorded.Ledger.Captured, recorded.Ledger.Captured-refundedByProvider(
+		)
+		d.Hold = recorded.Hold
+		d.Attempt = recorded.Attempt
+		d.ShardState = recorded.State
+		d.shardCapturedMinor = recorded.Ledger.Captured
+		d.ShardMinor = recorded.Ledger.Captured - refundedByProvider(
 			recorded,
-		), recorded.Amount.Currency, recorded.Effect
+		)
+		d.Currency = recorded.Amount.Currency
+		d.Effect = recorded.Effect
 	}
 	if p != nil {
-		d.Payment, d.Hold, d.Attempt, d.ProviderStatus = p.Ref, p.Key.Hold, p.Key.Attempt, p.Status
-		d.ProviderMinor, d.Currency = p.CapturedMinor-p.RefundedMinor, p.Amount.Currency
+		d.Payment = p.Ref
+		d.Hold = p.Key.Hold
+		d.Attempt = p.Key.Attempt
+		d.ProviderStatus = p.Status
+		d.ProviderMinor = p.CapturedMinor - p.RefundedMinor
+		d.Currency = p.Amount.Currency
 	}
 	return d
 }

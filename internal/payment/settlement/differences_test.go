@@ -39,11 +39,15 @@ func TestRefundsEndDifferences(t *testing.T) {
 		if got := compareStates(&known, c.p); got != c.kind {
 			t.Errorf("the difference is %q, want %q", got, c.kind)
 		}
-		known.Ledger.Owed, known.DeadLettered = 100, true
+		known.Ledger.Owed = 100
+		known.DeadLettered = true
 		if got := compareStates(&known, c.p); got != EffectDeadLettered {
 			t.Errorf("%s: after the failed refund the difference is %q", c.kind, got)
 		}
-		known.Ledger.Owed, known.DeadLettered, known.Ledger.Refunded, known.Ledger.ManuallyRefunded = 0, false, 100, 100
+		known.Ledger.Owed = 0
+		known.DeadLettered = false
+		known.Ledger.Refunded = 100
+		known.Ledger.ManuallyRefunded = 100
 		if got := compareStates(&known, c.p); got != "" {
 			t.Errorf("%s: after the refund by other means there is still the difference %q", c.kind, got)
 		}

@@ -318,7 +318,8 @@ func (x *Executor) ackRetry(ctx context.Context, effect holdfast.Effect, err err
 // ack reports the result of a background task (effect) to the shard. If the shard no longer has the task, it was
 // already completed or replaced, which is not an error.
 func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report client.EffectReport) error {
-	report.Effect, report.Event = effect.ID, effect.Event
+	report.Effect = effect.ID
+	report.Event = effect.Event
 	report.Amount.Currency = effect.Amount.Currency
 	err := x.SendCommand(
 		ctx,

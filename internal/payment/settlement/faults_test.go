@@ -31,7 +31,8 @@ var errDied = errors.New("the process died here")
 // returned function reports whether the crash has happened.
 func (w *world) dying(step string, nth int) (died func() bool) {
 	var mu sync.Mutex
-	count, dead := 0, false
+	count := 0
+	dead := false
 	w.onStep(func(ctx context.Context, at string) error {
 		mu.Lock()
 		defer mu.Unlock()

@@ -52,9 +52,10 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 					func() bool { return w.bank.Payments()[0].Refunds == 1 },
 				)
 				for hour := 0; time.Since(began) < pending+time.Hour; hour++ {
-					if o := w.order(
+					o := w.order(
 						b,
-					); time.Since(began) < pending &&
+					)
+					if time.Since(began) < pending &&
 						(o.Ledger.Owed != 5150 || o.Ledger.Refunded != 0 || w.deadLettered() != 0) {
 						t.Fatalf(
 							"after %v the order is %+v, and %d effects are dead-lettered",
@@ -71,7 +72,8 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 					w.start()
 					time.Sleep(5 * time.Second)
 				}
-				o, payments := w.order(b), w.bank.Payments()[0]
+				o := w.order(b)
+				payments := w.bank.Payments()[0]
 				if o.Ledger.Refunded != refunded || o.Ledger.Owed != 5150-refunded ||
 					payments.RefundedMinor != refunded ||
 					payments.Refunds != 1 {

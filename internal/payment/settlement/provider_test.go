@@ -109,11 +109,12 @@ func TestWebhookResponses(t *testing.T) {
 
 		// A wrong signature is refused.
 		var failure *payment.Error
-		if err := w.worker.HandleWebhook(
+		err := w.worker.HandleWebhook(
 			t.Context(),
 			[]byte(`{"id":"evt_1"}`),
 			"t=1,v1=00",
-		); !errors.As(err, &failure) ||
+		)
+		if !errors.As(err, &failure) ||
 			failure.Kind != payment.Forged {
 			t.Errorf("a forged webhook returned %v", err)
 		}
@@ -256,12 +257,14 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 					t.Fatalf("got %+v, %v", r.Differences, err)
 				}
 				span := reconcileOptions
-				span.Repair, span.AcceptRefunds = kind != "refunded_outside", kind == "refunded_outside"
-				if r, err = w.worker.Reconcile(
+				span.Repair = kind != "refunded_outside"
+				span.AcceptRefunds = kind == "refunded_outside"
+				r, err = w.worker.Reconcile(
 					ctx,
 					w.event,
 					span,
-				); err != nil || len(r.Differences) != 1 ||
+				)
+				if err != nil || len(r.Differences) != 1 ||
 					!r.Differences[0].Repaired {
 					t.Fatalf("the repair returned %+v, %v", r.Differences, err)
 				}
@@ -295,9 +298,10 @@ func TestRefundThatFailsLater(t *testing.T) {
 			func() bool { return len(w.order(b).FailedRefunds) > 0 },
 		)
 		failed := w.order(b).FailedRefunds[0]
-		if o := w.order(
+		o := w.order(
 			b,
-		); o.Ledger.Refunded != 0 || o.Ledger.Owed != 5150 || failed.AmountMinor != 5150 ||
+		)
+		if o.Ledger.Refunded != 0 || o.Ledger.Owed != 5150 || failed.AmountMinor != 5150 ||
 			failed.Code != "lost_or_stolen_card" {
 			t.Errorf("the order is %+v", o)
 		}
@@ -368,11 +372,12 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		w.await("the metric shows a payment that has waited for long", 4*time.Hour, func() bool {
 			return int(stats.OldestWaitSeconds.Load()) > soak.Pick(900, 7200)
 		})
-		if h, err := w.client.GetHold(
+		h, err := w.client.GetHold(
 			w.ctx,
 			w.event,
 			b.hold.ID,
-		); err != nil || h.State != holdfast.HoldCancelling ||
+		)
+		if err != nil || h.State != holdfast.HoldCancelling ||
 			stats.Differences.Load() != 0 {
 			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())
 		}

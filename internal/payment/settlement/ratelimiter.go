@@ -133,7 +133,8 @@ func (limiter *RateLimiter) removeWaiter(class payment.PriorityClass, granted ch
 func (limiter *RateLimiter) ReportRateLimited(exceeded payment.Exceeded) {
 	limiter.mu.Lock()
 	defer limiter.mu.Unlock()
-	limiter.exceeded, limiter.prefetched = limiter.exceeded|exceeded, payment.Permits{}
+	limiter.exceeded = limiter.exceeded | exceeded
+	limiter.prefetched = payment.Permits{}
 }
 
 // run keeps requesting permits for the waiting callers, and returns when no caller is left waiting.
@@ -151,7 +152,8 @@ func (limiter *RateLimiter) run() {
 		var permits payment.Permits
 		copy(permits[:], grant.Permits)
 		if err != nil {
-			permits, grant.RetryAfter = limiter.takeFromFallback(waiting, exceeded), fallbackInterval
+			permits = limiter.takeFromFallback(waiting, exceeded)
+			grant.RetryAfter = fallbackInterval
 		} else if grant.PaymentsPerMinute > 0 {
 			limiter.paymentsPerMinute.Store(grant.PaymentsPerMinute)
 		}
@@ -194,7 +196,8 @@ func (limiter *RateLimiter) countWaiting() (want payment.Permits, exceeded payme
 		limiter.running = false
 		return want, 0, false
 	}
-	exceeded, limiter.exceeded = limiter.exceeded, 0
+	exceeded = limiter.exceeded
+	limiter.exceeded = 0
 	return want, exceeded, true
 }
 
@@ -220,7 +223,8 @@ func (limiter *RateLimiter) distribute(permits payment.Permits, validFor time.Du
 		limiter.waiting[class] = limiter.waiting[class][n:]
 		unused[class] = permits[class] - uint32(n)
 		if keep := min(unused[class], limiter.prefetchMax()); keep > 0 {
-			limiter.prefetched[class], limiter.prefetchedUntil[class] = keep, time.Now().Add(validFor)
+			limiter.prefetched[class] = keep
+			limiter.prefetchedUntil[class] = time.Now().Add(validFor)
 			unused[class] -= keep
 		}
 	}
@@ -236,12 +240,14 @@ func (limiter *RateLimiter) returnPermits(unused payment.Permits) {
 // requestPermits asks the cluster for permits to call the payment provider. It fails with errNoAccount while the
 // provider account is unknown.
 func (limiter *RateLimiter) requestPermits(request query.GrantRequest) (query.Grant, error) {
-	if request.Account = limiter.accountID(); request.Account == "" {
+	request.Account = limiter.accountID()
+	if request.Account == "" {
 		return query.Grant{}, errNoAccount
 	}
 	ctx, cancel := context.WithTimeout(limiter.ctx, grantTimeout)
 	defer cancel()
-	request.ReadsPerSecond, request.WritesPerSecond = limiter.limits.ReadsPerSecond, limiter.limits.WritesPerSecond
+	request.ReadsPerSecond = limiter.limits.ReadsPerSecond
+	request.WritesPerSecond = limiter.limits.WritesPerSecond
 	request.TotalPerSecond = limiter.limits.TotalPerSecond
 	return conn.AskDirectory(ctx, limiter.client, query.GrantPermits, request)
 }

@@ -158,9 +158,10 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 // to include the shard's oldest payment with a margin of clockSkewMax.
 func (records *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range records.Payments {
-		if begun := records.Payments[i].StartedAt.Add(
+		begun := records.Payments[i].StartedAt.Add(
 			-clockSkewMax,
-		); !records.Payments[i].StartedAt.IsZero() &&
+		)
+		if !records.Payments[i].StartedAt.IsZero() &&
 			begun.Before(since) {
 			since = begun
 		}
@@ -194,7 +195,8 @@ func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from 
 				listed.byEvent[p.Key.Event] = append(listed.byEvent[p.Key.Event], p)
 			}
 		}
-		if count += len(page.Payments); count > listedPaymentsMax {
+		count += len(page.Payments)
+		if count > listedPaymentsMax {
 			return nil, &holdfast.Error{
 				Kind: holdfast.Overloaded,
 				Op:   "reconcile",

@@ -101,7 +101,10 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 				return ctx.Err()
 			},
 		}
-		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.Name, s.Notify = "notified", true }))
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
+			s.Name = "notified"
+			s.Notify = true
+		}))
 		w.start()
 		// The worker runs 16 outbox tasks at a time, so 17 hanging notifications could keep it from doing anything
 		// else.

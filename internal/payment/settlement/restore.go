@@ -77,7 +77,8 @@ func (w *Worker) RecoverPayments(
 			}
 		}
 		recovered, err := w.recoverEvent(ctx, e.EventRef, records, listed.byEvent[e.ID])
-		if r.Payments = append(r.Payments, recovered...); err != nil {
+		r.Payments = append(r.Payments, recovered...)
+		if err != nil {
 			return r, fmt.Errorf("%s: %w", e.Name, err)
 		}
 		report, err := w.reconcile(ctx, e.EventRef, ReconcileOptions{LookBack: lookBack, Repair: true}, listed)

@@ -50,7 +50,11 @@ func TestRushUsesTheProvidersLimits(t *testing.T) {
 			inWorld(t, bank, func(t *testing.T, w *world) {
 				r := &rush{world: w}
 				defer r.open(c.configured)()
-				const warmUp, measured = 30, 45 // seconds
+				// Seconds.
+				const (
+					warmUp   = 30
+					measured = 45
+				)
 				r.admit(warmUp)
 				before := r.orders()
 				r.admit(measured)
@@ -99,9 +103,11 @@ type rush struct {
 
 // open starts the event and both frontends. Webhooks go to the first.
 func (r *rush) open(limits payment.RateLimits) (stop func()) {
-	r.capacity, r.limits = 4000, limits
+	r.capacity = 4000
+	r.limits = limits
 	r.event = r.cluster.LoadEvent(concert(func(s *eventspec.Spec) {
-		s.Name, s.Sections[0].Capacity = "rush", uint32(r.capacity)
+		s.Name = "rush"
+		s.Sections[0].Capacity = uint32(r.capacity)
 		s.HoldRules.HoldTTLMs = uint32(rushPayWindow.Milliseconds())
 		s.HoldRules.PayWindowMs = s.HoldRules.HoldTTLMs
 	}))
@@ -113,12 +119,18 @@ func (r *rush) open(limits payment.RateLimits) (stop func()) {
 		RateLimits: limits, ReconcileEvery: -1})
 	r.must(err)
 	var running sync.WaitGroup
-	running.Go(func() { _ = second.Run(ctx); second.Close() })
+	running.Go(func() {
+		_ = second.Run(ctx)
+		second.Close()
+	})
 	for i, worker := range []*settlement.Worker{r.worker, second} {
 		r.frontends[i] = checkout.NewDirectPayments(r.client, r.provider, worker, checkout.ProviderInfo{})
 	}
 	r.controller = admission.Resume(r.in, admission.Handover{})
-	return func() { cancel(); running.Wait() }
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (r *rush) orders() int {
@@ -136,7 +148,8 @@ func (r *rush) admit(seconds int) {
 		count, _ := r.controller.Step(r.in, time.Second)
 		first := int(r.in.CalledTotal)
 		r.in.CalledTotal += uint64(count)
-		r.in.ArrivedTotal, r.in.Sessions = r.in.CalledTotal, r.in.Sessions+count
+		r.in.ArrivedTotal = r.in.CalledTotal
+		r.in.Sessions = r.in.Sessions + count
 		r.counts.Unlock()
 		for i := range count {
 			r.visits.Go(func() {
@@ -147,7 +160,8 @@ func (r *rush) admit(seconds int) {
 				}
 				r.counts.Lock()
 				defer r.counts.Unlock()
-				r.in.Sessions, r.in.PaymentsTotal = r.in.Sessions-1, r.in.PaymentsTotal+payments
+				r.in.Sessions = r.in.Sessions - 1
+				r.in.PaymentsTotal = r.in.PaymentsTotal + payments
 			})
 		}
 		time.Sleep(time.Second)

@@ -12,7 +12,10 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 )
 
-const manual, atOnce = holdfast.CaptureManual, holdfast.CaptureAutomatic
+const (
+	manual = holdfast.CaptureManual
+	atOnce = holdfast.CaptureAutomatic
+)
 
 func TestPaymentBecomesPaidOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{}, func(t *testing.T, w *world) {
@@ -184,9 +187,10 @@ func TestRefunds(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				w.settled(10 * time.Minute)
-				if o := w.order(
+				o := w.order(
 					b,
-				); o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 ||
+				)
+				if o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 ||
 					o.Ledger.Captured != 2*5150 {
 					t.Errorf("after the first refund the order is %+v", o)
 				}

@@ -186,7 +186,8 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 	case payment.StatusAuthorised:
 	case payment.StatusCaptured:
 		// Money that was refunded directly at the payment provider does not count as paid.
-		if paid.AmountMinor = p.CapturedMinor - p.RefundedMinor; paid.AmountMinor <= 0 {
+		paid.AmountMinor = p.CapturedMinor - p.RefundedMinor
+		if paid.AmountMinor <= 0 {
 			return x.failAttempt(ctx, attempt, result)
 		}
 	case payment.StatusCancelled:
@@ -213,7 +214,8 @@ func (x *Executor) sell(
 ) (CheckResult, error) {
 	// A captured payment usually has its order already. For an authorised one, looking costs as much as a repeated Sell.
 	if p.Status == payment.StatusCaptured {
-		if result.Order = x.paidOrder(ctx, attempt); result.Order != nil {
+		result.Order = x.paidOrder(ctx, attempt)
+		if result.Order != nil {
 			return result, nil
 		}
 	}
@@ -304,7 +306,10 @@ func (x *Executor) paidOrder(ctx context.Context, attempt paymentAttempt) *holdf
 // browserHeadStart is how long the handling of a payment webhook is delayed. If the buyer's browser reports the payment
 // within this time, the webhook handler does not need to call the payment provider.
 // While reads are scarce the browser gets longer, because its own read may be waiting in another frontend.
-const browserHeadStart, browserHeadStartScarce = 250 * time.Millisecond, 2 * time.Second
+const (
+	browserHeadStart       = 250 * time.Millisecond
+	browserHeadStartScarce = 2 * time.Second
+)
 
 // hasOrder reports whether the attempt is known to have paid for its order.
 func (x *Executor) hasOrder(ctx context.Context, attempt paymentAttempt) bool {
@@ -333,7 +338,9 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 		return x.Cluster.ReportPaymentFailure(ctx, attempt.attemptRef())
 	})
 	if refused, ok := errors.AsType[*holdfast.Refusal](err); ok && !temporaryRefusals[refused.Outcome] {
-		result.RefusalReason, err = refused.Outcome, nil // the attempt has ended already, or is unknown
+		// The attempt has ended already, or is unknown.
+		result.RefusalReason = refused.Outcome
+		err = nil
 	}
 	result.Failed = err == nil && result.RefusalReason == 0
 	return result, err
@@ -461,10 +468,11 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	}
 	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
 	// simply be too old to show the order's latest refund.
-	if p, err = x.fetchOrCreatePayment(
+	p, err = x.fetchOrCreatePayment(
 		ctx,
 		attempt,
-	); err != nil ||
+	)
+	if err != nil ||
 		refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return err
 	}
@@ -507,10 +515,11 @@ func (x *Executor) reportRefunds(
 			return err
 		}
 		report.Code = "refund_failed"
-		if i := slices.IndexFunc(
+		i := slices.IndexFunc(
 			refunds,
 			func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" },
-		); i >= 0 {
+		)
+		if i >= 0 {
 			report.Code = refunds[i].FailureReason
 		}
 	}

@@ -500,7 +500,8 @@ func (w *Worker) logConfigurationError(err error) {
 	default:
 		return
 	}
-	now, last := time.Now().Unix(), w.configErrorLoggedAtUnix.Load()
+	now := time.Now().Unix()
+	last := w.configErrorLoggedAtUnix.Load()
 	if now-last >= 60 && w.configErrorLoggedAtUnix.CompareAndSwap(last, now) {
 		w.log.Error(
 			"the payment provider refuses requests: check the keys, the account's settings and the payment methods",

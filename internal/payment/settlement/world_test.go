@@ -65,9 +65,10 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
-		w.event, w.capacity = w.cluster.LoadEvent(
+		w.event = w.cluster.LoadEvent(
 			concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true }),
-		), 40
+		)
+		w.capacity = 40
 		ticking, done := context.WithCancel(context.Background())
 		var ticker sync.WaitGroup
 		ticker.Go(func() { w.tick(ticking) })
@@ -115,7 +116,8 @@ func (w *world) openBank(cfg sandbox.Config) {
 	cfg.Endpoints = []sandbox.Endpoint{{URL: "http://frontend/webhooks", Secret: hook}}
 	cfg.Transport = hookTransport{w}
 	if cfg.ReadsPerSecond == 0 {
-		cfg.ReadsPerSecond, cfg.WritesPerSecond = 100, 100
+		cfg.ReadsPerSecond = 100
+		cfg.WritesPerSecond = 100
 	}
 	bank, err := sandbox.New(cfg)
 	w.must(err)
@@ -129,7 +131,8 @@ func (w *world) openBank(cfg sandbox.Config) {
 		},
 	)
 	w.must(err)
-	w.bank, w.provider = bank, provider
+	w.bank = bank
+	w.provider = provider
 }
 
 func (w *world) tick(ctx context.Context) {
@@ -167,7 +170,8 @@ type hookTransport struct{ w *world }
 
 func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	h.w.mu.Lock()
-	worker, online := h.w.worker, h.w.online
+	worker := h.w.worker
+	online := h.w.online
 	h.w.mu.Unlock()
 	if worker == nil || !online {
 		return nil, errors.New("no worker is running")
@@ -227,7 +231,8 @@ func (w *world) start() {
 		worker.Close()
 	}
 	w.mu.Lock()
-	w.worker, w.stop = worker, stop
+	w.worker = worker
+	w.stop = stop
 	w.mu.Unlock()
 }
 
@@ -242,7 +247,8 @@ func testLog() *slog.Logger {
 func (w *world) halt() {
 	w.mu.Lock()
 	stop := w.stop
-	w.worker, w.stop = nil, nil
+	w.worker = nil
+	w.stop = nil
 	w.mu.Unlock()
 	if stop != nil {
 		stop()
@@ -312,7 +318,7 @@ func (w *world) attempt(
 		Attempt:      number,
 	}
 	for try := 0; try < 5; try++ {
-		if b.paying, err = w.provider.Create(
+		b.paying, err = w.provider.Create(
 			ctx,
 			payment.CreateRequest{
 				Key:           key,
@@ -321,7 +327,8 @@ func (w *world) attempt(
 				FirstSentAt:   since,
 				Methods:       w.methods,
 			},
-		); !payment.KindOf(err).
+		)
+		if !payment.KindOf(err).
 			Retryable() {
 			break
 		}
@@ -462,14 +469,17 @@ func (w *world) settled(within time.Duration) settlement.Report {
 // moneyEqualsSeats checks that the money that the fake payment provider has taken matches the seats sold.
 func (w *world) moneyEqualsSeats() {
 	w.t.Helper()
-	paid, charged, sold := map[holdfast.HoldID]int64{}, map[holdfast.HoldID]int64{}, 0
+	paid := map[holdfast.HoldID]int64{}
+	charged := map[holdfast.HoldID]int64{}
+	sold := 0
 	for o, err := range w.client.Orders(w.ctx, w.event) {
 		w.must(err)
 		if o.State == holdfast.OrderPaid {
 			paid[o.ID.Hold()] = o.Amount.AmountMinor - o.Ledger.Refunded
 		}
 		if kept := o.Ledger.RetainedFees; o.State == holdfast.OrderRefunded && kept != 0 {
-			if paid[o.ID.Hold()] = kept; kept != feeMinor*int64(len(o.Tickets)) {
+			paid[o.ID.Hold()] = kept
+			if kept != feeMinor*int64(len(o.Tickets)) {
 				w.t.Errorf("fees of %d were kept of the %d tickets of %s", kept, len(o.Tickets), o.ID)
 			}
 		}

@@ -94,7 +94,9 @@ func New(cfg Config) (*Client, error) {
 	}
 	if cfg.Transport == nil {
 		own := http.DefaultTransport.(*http.Transport).Clone()
-		own.MaxIdleConns, own.MaxIdleConnsPerHost = 256, 256 // the default of 2 is too low, because all requests go to one host
+		// The default of 2 is too low, because all requests go to one host.
+		own.MaxIdleConns = 256
+		own.MaxIdleConnsPerHost = 256
 		// All requests share one HTTP/2 connection. Pings detect a dead connection within seconds, whereas TCP would
 		// take minutes.
 		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 5 * time.Second}

@@ -66,7 +66,8 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 		if reason == "" || reason == "resource-specific" {
 			e.Kind = payment.Busy
 		}
-		e.OfEndpoint, e.RetryAfter = strings.HasPrefix(reason, "endpoint-"), time.Second
+		e.OfEndpoint = strings.HasPrefix(reason, "endpoint-")
+		e.RetryAfter = time.Second
 		if s, err := strconv.Atoi(header.Get("Retry-After")); err == nil && s > 0 {
 			e.RetryAfter = time.Duration(min(s, 600)) * time.Second
 		}

@@ -45,7 +45,9 @@ func (c *Client) fetch(ctx context.Context, op string, ref payment.Ref) (payment
 // fetchDispute returns the newest dispute of a payment.
 func (c *Client) fetchDispute(ctx context.Context, op string, ref payment.Ref) (payment.Dispute, error) {
 	params := &api.DisputeListParams{PaymentIntent: api.String(string(ref))}
-	params.Context, params.Limit, params.Single = ctx, api.Int64(1), true
+	params.Context = ctx
+	params.Limit = api.Int64(1)
+	params.Single = true
 	list := c.disputes.List(params)
 	if !list.Next() {
 		if err := list.Err(); err != nil {
@@ -78,7 +80,9 @@ func (c *Client) list(
 	params := &api.PaymentIntentListParams{CreatedRange: &api.RangeQueryParams{
 		GreaterThanOrEqual: period.From.Unix(), LesserThanOrEqual: period.To.Unix(),
 	}}
-	params.Context, params.Limit, params.Single = ctx, api.Int64(pageSizeMax), true
+	params.Context = ctx
+	params.Limit = api.Int64(pageSizeMax)
+	params.Single = true
 	params.AddExpand("data.latest_charge")
 	if after != "" {
 		if err := checkRef(op, payment.Ref(after)); err != nil {
@@ -154,7 +158,8 @@ func (c *Client) listRefunds(ctx context.Context, op string, ref payment.Ref) ([
 		return nil, err
 	}
 	params := &api.RefundListParams{PaymentIntent: api.String(string(ref))}
-	params.Context, params.Limit = ctx, api.Int64(pageSizeMax)
+	params.Context = ctx
+	params.Limit = api.Int64(pageSizeMax)
 	var found []payment.Refund
 	list := c.refunds.List(params)
 	for list.Next() {

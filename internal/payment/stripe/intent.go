@@ -57,7 +57,8 @@ func (c *Client) callIntent(method, path string, params api.ParamsContainer) (*a
 	form.AppendTo(&values, params)
 	body := values.Encode()
 	if method == http.MethodGet {
-		path, body = path+"?"+body, ""
+		path = path + "?" + body
+		body = ""
 	}
 	req, err := c.backend.NewRequest(method, "/v1/payment_intents"+path, c.intents.Key,
 		"application/x-www-form-urlencoded", params.GetParams())
@@ -66,7 +67,8 @@ func (c *Client) callIntent(method, path string, params api.ParamsContainer) (*a
 	}
 	if body != "" {
 		req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(body)), nil }
-		req.Body, req.ContentLength = io.NopCloser(strings.NewReader(body)), int64(len(body))
+		req.Body = io.NopCloser(strings.NewReader(body))
+		req.ContentLength = int64(len(body))
 	}
 	var a intentAnswer
 	if err := c.backend.Do(req, nil, &a); err != nil {

@@ -95,7 +95,8 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 		return payment.Payment{}, invalidError(op, "the time of BeginPayment is required, to find an earlier payment")
 	}
 	request.CaptureMethod = max(request.CaptureMethod, holdfast.CaptureManual)
-	captureMethod, methods := api.PaymentIntentCaptureMethodManual, c.cfg.Methods
+	captureMethod := api.PaymentIntentCaptureMethodManual
+	methods := c.cfg.Methods
 	if len(request.Methods) > 0 {
 		if _, err := payment.ParseMethods(request.Methods); err != nil {
 			return payment.Payment{}, err
@@ -125,7 +126,8 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 					PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
 				}
 				params.AddMetadata(MetadataKey, request.Key.String())
-				params.Context, params.IdempotencyKey = ctx, api.String(key)
+				params.Context = ctx
+				params.IdempotencyKey = api.String(key)
 				return c.callAndConvert(
 					op,
 					func() (*api.PaymentIntent, error) { return c.callIntent(http.MethodPost, "", params) },
@@ -186,7 +188,8 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 				key += fmt.Sprintf(":%08x", crc32.ChecksumIEEE(request.Purchase))
 			}
 			params.AddExpand("latest_charge")
-			params.Context, params.IdempotencyKey = ctx, api.String(key)
+			params.Context = ctx
+			params.IdempotencyKey = api.String(key)
 			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/capture", params)
 		},
 	)
@@ -216,7 +219,8 @@ func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.P
 				CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned)),
 			}
 			params.AddExpand("latest_charge")
-			params.Context, params.IdempotencyKey = ctx, api.String(key)
+			params.Context = ctx
+			params.IdempotencyKey = api.String(key)
 			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/cancel", params)
 		},
 	)
@@ -299,7 +303,8 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 				}
 				params.AddMetadata(MetadataKey, request.Key.String())
 				params.AddMetadata(MetadataEffect, effect)
-				params.Context, params.IdempotencyKey = ctx, api.String(key)
+				params.Context = ctx
+				params.IdempotencyKey = api.String(key)
 				got, err := c.refunds.New(params)
 				if err != nil {
 					return payment.Refund{}, false, err

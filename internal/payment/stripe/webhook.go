@@ -85,12 +85,13 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 // verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
 func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
 	for _, secret := range secrets {
-		if err = webhook.ValidatePayloadWithTolerance(
+		err = webhook.ValidatePayloadWithTolerance(
 			body,
 			signature,
 			secret.Reveal(),
 			webhook.DefaultTolerance,
-		); err == nil {
+		)
+		if err == nil {
 			return nil
 		}
 	}
@@ -151,7 +152,8 @@ func (e *webhookEvent) subject() (kind payment.WebhookEventKind, ref payment.Ref
 	ref = payment.Ref(object.Intent)
 	switch {
 	case strings.HasPrefix(eventType, "payment_intent."):
-		kind, ref = payment.WebhookPayment, payment.Ref(object.ID)
+		kind = payment.WebhookPayment
+		ref = payment.Ref(object.ID)
 	case strings.HasPrefix(eventType, "charge.dispute."):
 		kind = payment.WebhookDispute
 	case eventType == "charge.refunded",

@@ -124,9 +124,10 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")
-	if r := refundOf(
+	r := refundOf(
 		failed,
-	); r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" ||
+	)
+	if r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" ||
 		r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
 		t.Errorf("the failed refund is %+v", r)
 	}
@@ -196,10 +197,11 @@ func TestForeignWebhookEventsAreIgnored(t *testing.T) {
 	body := []byte(
 		`{"id":"evt_1","api_version":"2023-10-16","type":"charge.captured","data":{"object":{"id":"ch_1","payment_intent":{"id":"pi_9"}}}}`,
 	)
-	if h, err := c.ParseWebhook(
+	h, err := c.ParseWebhook(
 		body,
 		signed(body, webhookSecret, time.Now()),
-	); err != nil || h.Kind != payment.WebhookPayment ||
+	)
+	if err != nil || h.Kind != payment.WebhookPayment ||
 		h.Payment != "pi_9" {
 		t.Errorf("an expanded intent became %+v, %v", h, err)
 	}

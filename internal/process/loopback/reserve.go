@@ -10,7 +10,10 @@ import (
 
 // Reserved ports lie below 32768. By default, Linux, macOS and Windows use only higher ones for outgoing connections and
 // for listeners on port 0.
-const firstPort, lastPort = 20000, 31999
+const (
+	firstPort = 20000
+	lastPort  = 31999
+)
 
 // locks holds one UDP socket for each reserved port. The socket keeps other callers of Reserve away from that port
 // number, also in other processes, and leaves the TCP port free.

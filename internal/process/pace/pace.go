@@ -32,7 +32,8 @@ type Pacer struct {
 // call that does not sleep costs one read of the clock.
 func (p *Pacer) Step() {
 	if p.began.IsZero() {
-		p.began, p.next = time.Now(), headStart
+		p.began = time.Now()
+		p.next = headStart
 	}
 	if now := time.Since(p.began); now < p.next || p.Limit > 0 && now >= p.Limit {
 		return

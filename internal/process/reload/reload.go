@@ -41,7 +41,8 @@ func New[T any](log *slog.Logger, read func(last *T) (*T, error), files ...strin
 
 // Get returns the current value. At most once per checkInterval, it first reloads the value if its files have changed.
 func (v *Value[T]) Get() *T {
-	now, due := time.Now(), v.checkAt.Load()
+	now := time.Now()
+	due := v.checkAt.Load()
 	if now.UnixNano() >= due && v.checkAt.CompareAndSwap(due, now.Add(checkInterval).UnixNano()) {
 		v.Check()
 	}

@@ -17,7 +17,7 @@ func line(b byte) string { return strings.Repeat(fmt.Sprintf("%02x", b), SecretB
 
 func TestSecretIsNotPrinted(t *testing.T) {
 	s := &Set{Secrets: []Secret{{77, 77, 77}}}
-	if shown := fmt.Sprintf(
+	shown := fmt.Sprintf(
 		"%v %+v %#v %s %x %d",
 		s,
 		s,
@@ -25,7 +25,8 @@ func TestSecretIsNotPrinted(t *testing.T) {
 		s.Secrets[0],
 		s.Secrets[0],
 		s.Secrets,
-	); strings.Contains(shown, "77") ||
+	)
+	if strings.Contains(shown, "77") ||
 		strings.Contains(shown, "4d4d") {
 		t.Errorf("the secret is printed: %s", shown)
 	}
@@ -38,9 +39,10 @@ func TestParse(t *testing.T) {
 		t.Fatalf("%d secrets, %v", len(s.Secrets), err)
 	}
 	for bad, says := range map[string]string{"": "no secret", line(1) + "\n" + line(1): "line 2", line(1) + "\n" + line(2)[1:]: "line 2", "short": "line 1"} {
-		if _, err := Parse(
+		_, err := Parse(
 			[]byte(bad),
-		); err == nil || !strings.Contains(err.Error(), says) ||
+		)
+		if err == nil || !strings.Contains(err.Error(), says) ||
 			strings.Contains(err.Error(), "0101") {
 			t.Errorf("%.70q: %v", bad, err)
 		}
@@ -50,7 +52,8 @@ func TestParse(t *testing.T) {
 // A new secret is not used for signing until it has had time to reach all frontends.
 func TestNewestSecretWaits(t *testing.T) {
 	now := time.Now()
-	one, two := []Secret{{1}}, []Secret{{1}, {2}}
+	one := []Secret{{1}}
+	two := []Secret{{1}, {2}}
 	for _, c := range []struct {
 		secrets []Secret
 		changed time.Time
@@ -107,7 +110,10 @@ func TestOpenFollowsTheFile(t *testing.T) {
 	write(0o600, line(3))
 	wait(
 		"the secret in use is missing",
-		func() bool { get(); return strings.Contains(output.String(), "lacks the secret") },
+		func() bool {
+			get()
+			return strings.Contains(output.String(), "lacks the secret")
+		},
 	)
 	if len(get().Secrets) != 2 {
 		t.Error("the secrets in use were dropped")

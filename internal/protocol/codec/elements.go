@@ -18,10 +18,17 @@ func checkElements(b []byte) error {
 	if len(b) <= shortElementsMax {
 		return nil
 	}
-	const byteString, textString, list = 2, 3, 4 // major types, RFC 8949 section 3.1
-	most, elements := uint64(len(b)/elementBytesMin+shortElementsMax), uint64(0)
+	// Major types, RFC 8949 section 3.1.
+	const (
+		byteString = 2
+		textString = 3
+		list       = 4
+	)
+	most := uint64(len(b)/elementBytesMin + shortElementsMax)
+	elements := uint64(0)
 	for rest := b; len(rest) > 0; {
-		major, n := rest[0]>>5, uint64(rest[0]&31)
+		major := rest[0] >> 5
+		n := uint64(rest[0] & 31)
 		rest = rest[1:]
 		if n >= 24 { // the number follows in 1, 2, 4 or 8 bytes
 			size := 1 << (n - 24)

@@ -17,7 +17,9 @@ func TestLookingAheadSeesWhatDecodingGives(t *testing.T) {
 
 func testLookingAhead(t *testing.T, head Header) {
 	keyless := Header{ID: head.ID, Event: head.Event}
-	buyer, hold, made := holdfast.BuyerID{4, 15: 5}, holdfast.HoldID{6, 15: 7}, holdfast.HoldID(head.ID)
+	buyer := holdfast.BuyerID{4, 15: 5}
+	hold := holdfast.HoldID{6, 15: 7}
+	made := holdfast.HoldID(head.ID)
 	selections := []SeatSelection{
 		{Kind: SelectSeats, Seats: []holdfast.SeatIndex{300, 1}},
 		{Kind: SelectGeneral, Section: 1, Count: 1},

@@ -59,13 +59,23 @@ func appendScan(b []byte, s *holdfast.Scan) []byte {
 func (r *reader) scan() *holdfast.Scan {
 	s := &holdfast.Scan{ID: r.id16()}
 	t := &s.Ticket
-	t.Number, s.Verdict = holdfast.TicketNumber(r.u8()), holdfast.Verdict(r.u8())
+	t.Number = holdfast.TicketNumber(r.u8())
+	s.Verdict = holdfast.Verdict(r.u8())
 	s.Type = holdfast.PriceTypeIndex(r.u8())
-	s.Out, s.Offline, s.Undone, s.Conflict, s.Known = r.bool(), r.bool(), r.bool(), r.bool(), r.bool()
-	t.Order, t.Event, t.Version = holdfast.OrderCode(r.u32()), holdfast.EventID(r.u32()), r.u32()
-	s.Seat, t.Check = holdfast.SeatIndex(r.u32()), r.u16()
-	s.Door, s.At = string(r.take(int(r.u8()))), holdfast.WallTime(r.wallMs())
-	s.OtherDoor, s.OtherAt = string(r.take(int(r.u8()))), holdfast.WallTime(r.wallMs())
+	s.Out = r.bool()
+	s.Offline = r.bool()
+	s.Undone = r.bool()
+	s.Conflict = r.bool()
+	s.Known = r.bool()
+	t.Order = holdfast.OrderCode(r.u32())
+	t.Event = holdfast.EventID(r.u32())
+	t.Version = r.u32()
+	s.Seat = holdfast.SeatIndex(r.u32())
+	t.Check = r.u16()
+	s.Door = string(r.take(int(r.u8())))
+	s.At = holdfast.WallTime(r.wallMs())
+	s.OtherDoor = string(r.take(int(r.u8())))
+	s.OtherAt = holdfast.WallTime(r.wallMs())
 	return s
 }
 

@@ -16,7 +16,8 @@ func (c *Hold) appendBody(b []byte) []byte {
 
 // Hold decodes a Hold command from its binary form.
 func (d *Decoder) Hold(cmd []byte) (*Hold, error) {
-	r, c := newReader(cmd, KindHold), &d.hold
+	r := newReader(cmd, KindHold)
+	c := &d.hold
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Allocation = holdfast.AllocationIndex(r.u8())
@@ -34,7 +35,8 @@ func (c *Swap) appendBody(b []byte) []byte {
 
 // Swap decodes a Swap command from its binary form.
 func (d *Decoder) Swap(cmd []byte) (*Swap, error) {
-	r, c := newReader(cmd, KindSwap), &d.swap
+	r := newReader(cmd, KindSwap)
+	c := &d.swap
 	c.Header = r.header()
 	c.Buyer = r.id16()
 	c.Hold = r.id16()
@@ -50,8 +52,11 @@ func (c *Extend) appendBody(b []byte) []byte { return append(append(b, c.Buyer[:
 
 // Extend decodes an Extend command from its binary form.
 func (d *Decoder) Extend(cmd []byte) (*Extend, error) {
-	r, c := newReader(cmd, KindExtend), &d.extend
-	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
+	r := newReader(cmd, KindExtend)
+	c := &d.extend
+	c.Header = r.header()
+	c.Buyer = r.id16()
+	c.Hold = r.id16()
 	return c, r.done()
 }
 
@@ -61,8 +66,12 @@ func (c *Release) appendBody(b []byte) []byte {
 
 // Release decodes a Release command from its binary form.
 func (d *Decoder) Release(cmd []byte) (*Release, error) {
-	r, c := newReader(cmd, KindRelease), &d.release
-	c.Header, c.Buyer, c.Hold, c.CoolDown = r.header(), r.id16(), r.id16(), r.bool()
+	r := newReader(cmd, KindRelease)
+	c := &d.release
+	c.Header = r.header()
+	c.Buyer = r.id16()
+	c.Hold = r.id16()
+	c.CoolDown = r.bool()
 	return c, r.done()
 }
 
@@ -75,10 +84,16 @@ func (c *BeginPayment) appendBody(b []byte) []byte {
 
 // BeginPayment decodes a BeginPayment command from its binary form.
 func (d *Decoder) BeginPayment(cmd []byte) (*BeginPayment, error) {
-	r, c := newReader(cmd, KindBeginPayment), &d.beginPayment
-	c.Header, c.Buyer, c.Hold = r.header(), r.id16(), r.id16()
-	c.Attempt, c.Amount = holdfast.Attempt(r.u32()), r.money(c.Amount.Currency)
-	c.Capture, c.Promo, c.MailHash = holdfast.CaptureMethod(r.u8()), r.optionalID(), r.optionalID()
+	r := newReader(cmd, KindBeginPayment)
+	c := &d.beginPayment
+	c.Header = r.header()
+	c.Buyer = r.id16()
+	c.Hold = r.id16()
+	c.Attempt = holdfast.Attempt(r.u32())
+	c.Amount = r.money(c.Amount.Currency)
+	c.Capture = holdfast.CaptureMethod(r.u8())
+	c.Promo = r.optionalID()
+	c.MailHash = r.optionalID()
 	r.check(validAttempt(c.Attempt))
 	r.check(inRange("capture", c.Capture, 0, holdfast.CaptureAutomatic))
 	return c, r.done()
@@ -95,15 +110,20 @@ func (c *Sell) appendBody(b []byte) []byte {
 
 // Sell decodes a Sell command from its binary form. The result's Payment and Account strings share memory with cmd.
 func (d *Decoder) Sell(cmd []byte) (*Sell, error) {
-	r, c := newReader(cmd, KindSell), &d.sell
-	c.Header, c.Hold = r.header(), r.id16()
+	r := newReader(cmd, KindSell)
+	c := &d.sell
+	c.Header = r.header()
+	c.Hold = r.id16()
 	c.SaleKind = holdfast.SaleKind(r.u8())
 	c.Attempt = holdfast.Attempt(r.u32())
 	c.Amount = r.money(c.Amount.Currency)
 	c.Payment = r.textNoCopy("payment", holdfast.PaymentRefBytesMax)
 	c.InvoiceOpen = r.bool()
-	c.Mode, c.Account = holdfast.PaymentMode(r.u8()), r.textNoCopy("account", holdfast.NameBytesMax)
-	c.CaptureBeforeMs, c.Promo, c.MailHash = int64(r.u64()), r.optionalID(), r.optionalID()
+	c.Mode = holdfast.PaymentMode(r.u8())
+	c.Account = r.textNoCopy("account", holdfast.NameBytesMax)
+	c.CaptureBeforeMs = int64(r.u64())
+	c.Promo = r.optionalID()
+	c.MailHash = r.optionalID()
 	switch {
 	case r.err != nil:
 	case c.Mode > holdfast.ModeLive:

@@ -87,13 +87,15 @@ func Split(b []byte) (cmd, rest []byte, err error) {
 	if len(b) < 2 {
 		return nil, nil, malformed("length", "%d bytes left, need 2", len(b))
 	}
-	n, b := int(binary.LittleEndian.Uint16(b)), b[2:]
+	n := int(binary.LittleEndian.Uint16(b))
+	b = b[2:]
 	long := n == longLengthMarker
 	if long {
 		if len(b) < 4 {
 			return nil, nil, malformed("length", "the long length is incomplete")
 		}
-		n, b = int(binary.LittleEndian.Uint32(b)), b[4:]
+		n = int(binary.LittleEndian.Uint32(b))
+		b = b[4:]
 	}
 	if n < headerBytes || n > len(b) || n < bodyOffset(b) {
 		return nil, nil, malformed("length", "%d bytes, have %d", n, len(b))
@@ -119,7 +121,8 @@ func Append(b []byte, c Command) []byte {
 	} else {
 		b = append(b, 0, 0)
 	}
-	start, kind := len(b), byte(h.Kind)
+	start := len(b)
+	kind := byte(h.Kind)
 	if h.IdempotencyKey != (holdfast.IdempotencyKey{}) {
 		kind |= keyFlag
 	}

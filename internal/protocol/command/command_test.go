@@ -37,8 +37,13 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 // The encoding of commands must never change, because existing logs and archives contain it.
 func TestThePackedFormIsPinned(t *testing.T) {
 	h := command.Header{ID: holdfast.CommandID{0xC0, 15: 0xC1}, Event: 7}
-	buyer, hold := holdfast.BuyerID{0xB0, 15: 0xB1}, holdfast.HoldID{0xD0, 15: 0xD1}
-	const id, b, d = "c00000000000000000000000000000c1", "b00000000000000000000000000000b1", "d00000000000000000000000000000d1"
+	buyer := holdfast.BuyerID{0xB0, 15: 0xB1}
+	hold := holdfast.HoldID{0xD0, 15: 0xD1}
+	const (
+		id = "c00000000000000000000000000000c1"
+		b  = "b00000000000000000000000000000b1"
+		d  = "d00000000000000000000000000000d1"
+	)
 	const head = id + "07000000"
 	eur := holdfast.Money{AmountMinor: 0x0102, Currency: "eur"}
 	for _, c := range []struct {
@@ -128,7 +133,8 @@ func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 // expired.
 func TestSetIDChangesNothingElse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c, id := anyCommand(t), holdfast.CommandID(id16(t, "new id"))
+		c := anyCommand(t)
+		id := holdfast.CommandID(id16(t, "new id"))
 		cmd, _, err := command.Split(command.Append(nil, c))
 		if err != nil {
 			t.Fatal(err)
@@ -176,7 +182,8 @@ func plain(c command.Command) (values []any) {
 
 // walk calls visit for v, and for all fields and list elements in it.
 func walk(v reflect.Value, visit func(reflect.Value)) {
-	switch visit(v); v.Kind() {
+	visit(v)
+	switch v.Kind() {
 	case reflect.Struct:
 		for _, field := range v.Fields() {
 			walk(field, visit)

@@ -54,7 +54,8 @@ func DecodeAs[C any](d *Decoder, cmd []byte) (*C, error) {
 // decodeCBOR decodes a command other than a claim into c, which must be a zero value.
 func decodeCBOR(cmd []byte, c Command) error {
 	r := reader{b: cmd}
-	if *c.Head() = r.header(); r.err != nil {
+	*c.Head() = r.header()
+	if r.err != nil {
 		return r.err
 	}
 	if err := codec.DecodeRawText(r.b, c); err != nil {
@@ -85,7 +86,8 @@ func (d *Decoder) CheckBatch(b []byte) (count int, err error) {
 		if _, err := d.Decode(cmd); err != nil {
 			return 0, err
 		}
-		if count++; count > holdfast.BatchCommandsMax {
+		count++
+		if count > holdfast.BatchCommandsMax {
 			return 0, malformed("batch", "more than %d commands", holdfast.BatchCommandsMax)
 		}
 	}

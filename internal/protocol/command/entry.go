@@ -90,11 +90,13 @@ func splitAuthors(b []byte) (commands []byte, authors []AuthorRange, err error) 
 	if len(b) < 4 {
 		return nil, nil, errIncomplete
 	}
-	rest, n := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
+	rest := b[:len(b)-4]
+	n := binary.LittleEndian.Uint32(b[len(b)-4:])
 	if n == 0 || uint64(n) > uint64(len(rest)) {
 		return nil, nil, errIncomplete
 	}
-	commands, rest = rest[:len(rest)-int(n)], rest[len(rest)-int(n):]
+	commands = rest[:len(rest)-int(n)]
+	rest = rest[len(rest)-int(n):]
 	for len(rest) > 0 {
 		if len(rest) < 5 || len(rest) < 5+int(rest[4]) {
 			return nil, nil, errIncomplete
@@ -121,7 +123,8 @@ func OpenEntry(b []byte) (Entry, error) {
 	if len(b) < EntryOverheadBytes {
 		return Entry{}, malformed("entry", "%d bytes", len(b))
 	}
-	body, sum := b[:len(b)-4], binary.LittleEndian.Uint32(b[len(b)-4:])
+	body := b[:len(b)-4]
+	sum := binary.LittleEndian.Uint32(b[len(b)-4:])
 	if body[0] != EntryFormat {
 		return Entry{}, malformed(
 			"entry",

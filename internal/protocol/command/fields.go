@@ -64,7 +64,8 @@ func (r *reader) header() Header {
 	kind := r.u8()
 	h := Header{Kind: Kind(kind &^ keyFlag), ID: r.id16(), Event: holdfast.EventID(r.u32())}
 	if kind&keyFlag != 0 {
-		if h.IdempotencyKey = r.id16(); h.IdempotencyKey == (holdfast.IdempotencyKey{}) {
+		h.IdempotencyKey = r.id16()
+		if h.IdempotencyKey == (holdfast.IdempotencyKey{}) {
 			r.fail("idempotency key", "the key has only zeros")
 		}
 	}
@@ -119,7 +120,8 @@ func appendString(b []byte, s string) []byte {
 func (r *reader) textNoCopy(field string, max int) string {
 	b := r.take(int(r.u8()))
 	s := unsafe.String(unsafe.SliceData(b), len(b))
-	if r.check(validText(field, s, 0, max)); r.err != nil {
+	r.check(validText(field, s, 0, max))
+	if r.err != nil {
 		return ""
 	}
 	return s
@@ -205,7 +207,9 @@ func (r *reader) selections(
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
 		r.fail("selections", "%d selections, 1 to %d", n, SelectionsMax)
 	}
-	units, ofTickets, wished := 0, 0, false
+	units := 0
+	ofTickets := 0
+	wished := false
 	for range n {
 		if r.err != nil {
 			break
@@ -218,27 +222,34 @@ func (r *reader) selections(
 			seats = r.seats(seats, int(selection.Count))
 			selection.Seats = seats[from:len(seats):len(seats)]
 		case SelectBest, SelectWheelchair:
-			selection.Section, selection.Tier, selection.Count, selection.Adjacent = holdfast.SectionIndex(
+			selection.Section = holdfast.SectionIndex(
 				r.u16(),
-			), holdfast.TierIndex(
+			)
+			selection.Tier = holdfast.TierIndex(
 				r.u8(),
-			), r.u8(), r.bool()
+			)
+			selection.Count = r.u8()
+			selection.Adjacent = r.bool()
 		case SelectGeneral, SelectExtra:
-			selection.Section, selection.Count = holdfast.SectionIndex(r.u16()), r.u8()
+			selection.Section = holdfast.SectionIndex(r.u16())
+			selection.Count = r.u8()
 		case SelectWish:
-			selection, wished = r.wish(wish), true
+			selection = r.wish(wish)
+			wished = true
 		default:
 			r.fail("selections", "selection kind %d", selection.Kind)
 		}
 		if selection.Kind != SelectExtra {
-			if ofTickets++; wished && ofTickets > 1 {
+			ofTickets++
+			if wished && ofTickets > 1 {
 				r.fail("selections", "beside a wish, only extras can be selected")
 			}
 		}
 		if selection.Count == 0 && selection.Kind != SelectExtra {
 			r.fail("selections", "a selection of no units")
 		}
-		if units += int(selection.Count); units > holdfast.UnitsPerHoldMax {
+		units += int(selection.Count)
+		if units > holdfast.UnitsPerHoldMax {
 			r.fail("selections", "more than %d units", holdfast.UnitsPerHoldMax)
 		}
 		selections = append(selections, selection)

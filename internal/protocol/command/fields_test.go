@@ -34,7 +34,8 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 				fields = make([]bool, v.NumField())
 				set[v.Type()] = fields
 				for i := range fields {
-					if fields[i] = slices.Contains(notEncoded, v.Type().Name()+"."+v.Type().Field(i).Name); !fields[i] {
+					fields[i] = slices.Contains(notEncoded, v.Type().Name()+"."+v.Type().Field(i).Name)
+					if !fields[i] {
 						missing++
 					}
 				}
@@ -48,7 +49,8 @@ func TestTheGeneratorsSetEveryField(t *testing.T) {
 			}
 		}
 	}
-	commands, results := rapid.Custom(anyCommand), rapid.Custom(result)
+	commands := rapid.Custom(anyCommand)
+	results := rapid.Custom(result)
 	for seed := 0; seed < 200 || missing > 0 && seed < 5000; seed++ {
 		note(reflect.ValueOf(commands.Example(seed)))
 		kinds := command.Kinds() // rapid prefers the first kinds

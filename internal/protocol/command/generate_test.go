@@ -78,7 +78,8 @@ func result(t *rapid.T) command.Result {
 		r.Entries = append(r.Entries, e)
 	}
 	if maybe("has explanation") {
-		r.Field, r.Reason = rapid.StringN(0, 9, -1).Draw(t, "field"), rapid.StringN(0, 300, -1).Draw(t, "reason")
+		r.Field = rapid.StringN(0, 9, -1).Draw(t, "field")
+		r.Reason = rapid.StringN(0, 300, -1).Draw(t, "reason")
 	}
 	if maybe("has scan") {
 		r.Scan = &holdfast.Scan{ID: id16(t, "scan"), Door: "North", OtherDoor: "South", Verdict: holdfast.ScanAlreadyIn,

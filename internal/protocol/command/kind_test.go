@@ -48,7 +48,8 @@ func TestEveryFieldHasANumberOfItsOwn(t *testing.T) {
 			if f.Type == reflect.TypeFor[command.Header]() && f.Tag.Get("cbor") == "-" {
 				continue
 			}
-			m, kind := tag.FindStringSubmatch(f.Tag.Get("cbor")), f.Type.Kind()
+			m := tag.FindStringSubmatch(f.Tag.Get("cbor"))
+			kind := f.Type.Kind()
 			if m == nil || used[m[1]] || kind == reflect.Slice && m[2] != ",omitempty" ||
 				kind != reflect.Struct && m[2] == "" {
 				t.Errorf("%s.%s has the tag %s", typ, f.Name, f.Tag)
@@ -104,7 +105,8 @@ func TestEveryTextAndListIsChecked(t *testing.T) {
 }
 
 func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
-	head, order := command.Encode(&command.ReturnOrder{}), strings.Repeat("07", 16)
+	head := command.Encode(&command.ReturnOrder{})
+	order := strings.Repeat("07", 16)
 	for body, ok := range map[string]bool{
 		"a1" + "0150" + order:                    true,
 		"a1" + "014f" + order[2:]:                false, // the id is too short
@@ -118,9 +120,10 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 		"":                                       false,
 	} {
 		b, _ := hex.DecodeString(body)
-		if _, err := command.Decode(
+		_, err := command.Decode(
 			slices.Concat(head[:len(head)-1], b),
-		); ok && err != nil ||
+		)
+		if ok && err != nil ||
 			!ok && fieldOf(err) != "body" {
 			t.Errorf("%s: %v", body, err)
 		}
@@ -130,9 +133,10 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 func TestAuditLogShowsFieldsButNoSecrets(t *testing.T) {
 	open := &command.OpenQueue{Secret: holdfast.QueueSecret{1, 2, 3, 4}}
 	kept := command.WithoutSecrets(command.Encode(open))
-	if _, err := command.Decode(
+	_, err := command.Decode(
 		kept,
-	); err != nil || bytes.Contains(kept, open.Secret[:4]) ||
+	)
+	if err != nil || bytes.Contains(kept, open.Secret[:4]) ||
 		len(command.AuditValues(open)) > 0 {
 		t.Errorf("kept %x: %v", kept, err)
 	}

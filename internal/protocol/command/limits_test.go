@@ -29,7 +29,10 @@ func TestSplitRefuses(t *testing.T) {
 		b := binary.LittleEndian.AppendUint32([]byte{0xFF, 0xFF}, uint32(n))
 		return append(append(b, byte(kind)), make([]byte, max(n-1, 0))...)
 	}
-	const shortMax, longMax = holdfast.CommandBytesMax - 2, 21 + 64 + holdfast.SpecBytesMax
+	const (
+		shortMax = holdfast.CommandBytesMax - 2
+		longMax  = 21 + 64 + holdfast.SpecBytesMax
+	)
 	for _, c := range []struct {
 		name string
 		b    []byte
@@ -202,9 +205,10 @@ func TestBatchesAreBounded(t *testing.T) {
 		{"the second command truncated", append(repeat(1), mark[:5]...), 0, "length"},
 		{"the second command invalid", append(repeat(1), command.Append(nil, &command.SetSale{})...), 0, "state"},
 	} {
-		if n, err := d.CheckBatch(
+		n, err := d.CheckBatch(
 			c.b,
-		); n != c.count || c.field == "" && err != nil ||
+		)
+		if n != c.count || c.field == "" && err != nil ||
 			c.field != "" && fieldOf(err) != c.field {
 			t.Errorf("%s: %d commands, %v; want %d and field %q", c.name, n, err, c.count, c.field)
 		}

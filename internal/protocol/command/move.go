@@ -24,9 +24,11 @@ type MoveEvent struct {
 }
 
 func (c *MoveEvent) Validate() error {
-	least, most := 0, 0
+	least := 0
+	most := 0
 	if c.Step == MoveReceive {
-		least, most = 1, MovePartBytesMax
+		least = 1
+		most = MovePartBytesMax
 	}
 	return cmp.Or(
 		inRange("step", c.Step, MoveExport, MoveFinish),

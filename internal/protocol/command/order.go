@@ -110,7 +110,8 @@ type MoveTickets struct {
 func (c *MoveTickets) Validate() error {
 	err := inRange("tickets", len(c.Tickets), 1, holdfast.UnitsPerHoldMax)
 	for i := 0; err == nil && i < len(c.Tickets); i++ {
-		if err = validTicket(c.Tickets[i]); slices.Contains(c.Tickets[:i], c.Tickets[i]) {
+		err = validTicket(c.Tickets[i])
+		if slices.Contains(c.Tickets[:i], c.Tickets[i]) {
 			err = malformed("tickets", "ticket %d stands twice", c.Tickets[i])
 		}
 	}

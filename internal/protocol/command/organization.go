@@ -79,7 +79,8 @@ type PutTranslations struct {
 }
 
 func (c *PutTranslations) Validate() error {
-	err, bytes := validOrganization(c.Organization), 0
+	err := validOrganization(c.Organization)
+	bytes := 0
 	for _, t := range c.Translations {
 		bytes += t.Bytes()
 		err = cmp.Or(err,

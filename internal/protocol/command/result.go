@@ -126,7 +126,8 @@ func (r *Result) fields() (bits uint32) {
 
 // Append appends the encoded result to b.
 func (r *Result) Append(b []byte) []byte {
-	at, fields := len(b), r.fields()
+	at := len(b)
+	fields := r.fields()
 	b = append(b, 0, 0, byte(r.Outcome))
 	b = binary.LittleEndian.AppendUint32(b, fields)
 	if fields&hasHold != 0 {
@@ -244,7 +245,10 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	}
 	r := reader{b: b[2 : 2+n : 2+n]}
 	rest = b[2+n:]
-	seats, unavailable, alternatives, currency := result.Seats[:0], result.Unavailable[:0], result.Alternatives[:0], result.Amount.Currency
+	seats := result.Seats[:0]
+	unavailable := result.Unavailable[:0]
+	alternatives := result.Alternatives[:0]
+	currency := result.Amount.Currency
 	*result = Result{
 		Outcome:      holdfast.Outcome(r.u8()),
 		Seats:        seats,
@@ -374,7 +378,10 @@ type Output struct {
 }
 
 // Reset empties the output for the next entry.
-func (o *Output) Reset() { o.Results, o.Ends = o.Results[:0], o.Ends[:0] }
+func (o *Output) Reset() {
+	o.Results = o.Results[:0]
+	o.Ends = o.Ends[:0]
+}
 
 // Add appends a result.
 func (o *Output) Add(r *Result) {

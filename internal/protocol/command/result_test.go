@@ -25,7 +25,8 @@ func TestResultsSurviveTheRoundTrip(t *testing.T) {
 		for i := range want {
 			out.Add(&want[i])
 		}
-		rest, begin := out.Results, uint32(0)
+		rest := out.Results
+		begin := uint32(0)
 		for i := range want {
 			packed := rest
 			var err error
@@ -52,12 +53,19 @@ func TestResultsSurviveTheRoundTrip(t *testing.T) {
 
 // sameResult reports whether two results are equal. Like the encoding, it does not distinguish an empty list from nil.
 func sameResult(a, b *command.Result) bool {
-	x, y := *a, *b
+	x := *a
+	y := *b
 	same := slices.Equal(x.Seats, y.Seats) && slices.Equal(x.Unavailable, y.Unavailable) &&
 		slices.Equal(x.Alternatives, y.Alternatives)
 	same = same && slices.Equal(x.Tickets, y.Tickets)
-	x.Tickets, y.Tickets = nil, nil
-	x.Seats, x.Unavailable, x.Alternatives, y.Seats, y.Unavailable, y.Alternatives = nil, nil, nil, nil, nil, nil
+	x.Tickets = nil
+	y.Tickets = nil
+	x.Seats = nil
+	x.Unavailable = nil
+	x.Alternatives = nil
+	y.Seats = nil
+	y.Unavailable = nil
+	y.Alternatives = nil
 	return same && reflect.DeepEqual(x, y)
 }
 

@@ -28,19 +28,24 @@ func cutSpecVersion(cmd []byte) (version uint32, rest []byte) {
 	case kindSetPriceTypes:
 		if decoded, err := Decode(cmd); err == nil {
 			c := decoded.(*SetPriceTypes)
-			version, c.SpecVersion = c.SpecVersion, 0
+			version = c.SpecVersion
+			c.SpecVersion = 0
 			return version, Encode(c)
 		}
 	case kindStaffHold:
 		if c, err := DecodeAs[StaffHold](new(Decoder), cmd); err == nil {
-			version, c.SpecVersion = c.SpecVersion, 0
+			version = c.SpecVersion
+			c.SpecVersion = 0
 			return version, Encode(c)
 		}
 	}
 	return 0, cmd
 }
 
-var kindSetPriceTypes, kindStaffHold = KindFor[SetPriceTypes](), KindFor[StaffHold]()
+var (
+	kindSetPriceTypes = KindFor[SetPriceTypes]()
+	kindStaffHold     = KindFor[StaffHold]()
+)
 
 // appendSpecVersion ends a Hold or a Swap whose count of selections is b[count].
 func appendSpecVersion(b []byte, count int, version uint32) []byte {

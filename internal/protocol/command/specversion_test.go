@@ -10,7 +10,8 @@ import (
 
 func TestSpecVersionIsNoPartOfARequest(t *testing.T) {
 	selections := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
-	keyed, hold := command.Header{Event: 1, IdempotencyKey: holdfast.IdempotencyKey{1}}, holdfast.HoldID{1}
+	keyed := command.Header{Event: 1, IdempotencyKey: holdfast.IdempotencyKey{1}}
+	hold := holdfast.HoldID{1}
 	for _, with := range []func(version uint32, buyer holdfast.BuyerID) command.Command{
 		func(v uint32, b holdfast.BuyerID) command.Command {
 			return &command.Hold{Buyer: b, Selections: selections, SpecVersion: v}
@@ -39,7 +40,9 @@ func TestSpecVersionIsNoPartOfARequest(t *testing.T) {
 			return cmd
 		}
 		encoded(0, 1)
-		first, later, other := encoded(1, 1), encoded(70_000, 1), encoded(1, 2)
+		first := encoded(1, 1)
+		later := encoded(70_000, 1)
+		other := encoded(1, 2)
 		if command.Fingerprint(first) != command.Fingerprint(later) ||
 			command.RequestFingerprint(first) != command.RequestFingerprint(later) {
 			t.Errorf("the version changes the fingerprint of a %s", command.KindOf(first))

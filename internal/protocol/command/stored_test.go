@@ -21,12 +21,13 @@ func TestIdempotencyKeysAreStable(t *testing.T) {
 	if got := hex.EncodeToString(key[:]); got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if none := command.NewIdempotencyKey(
+	none := command.NewIdempotencyKey(
 		"",
 		command.KindSwap,
 		holdfast.BuyerID{1},
 		holdfast.HoldID{5},
-	); none != (holdfast.IdempotencyKey{}) {
+	)
+	if none != (holdfast.IdempotencyKey{}) {
 		t.Errorf("no text gives the key %x", none)
 	}
 }

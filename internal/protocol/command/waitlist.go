@@ -40,7 +40,8 @@ func (c *JoinWaitlist) Validate() error {
 
 // A repeated request has a new id for the future offer, and a newly encrypted email address.
 func (c *JoinWaitlist) clearRandomFields() {
-	c.Offer, c.Person = holdfast.HoldID{}, make([]byte, min(len(c.Person), 1))
+	c.Offer = holdfast.HoldID{}
+	c.Person = make([]byte, min(len(c.Person), 1))
 }
 
 // ClaimOffer transfers seats that were offered by email to someone on the waitlist. They go to the buyer who opened the

@@ -126,7 +126,10 @@ const pagesMax = 2*holdfast.UnitsPerEventMax/1000 + 1
 // whole shard goes to event.Shard.
 func AllPages[Q, A any](ctx context.Context, c Client, event holdfast.EventRef,
 	read query.Read[Q, A], q Q, opts ...ReadOption) (pages []A, _ error) {
-	restart := func() bool { pages = nil; return true }
+	restart := func() bool {
+		pages = nil
+		return true
+	}
 	err := readPages(ctx, Of(c), event, read, q, opts, restart, func(page A) bool {
 		pages = append(pages, page)
 		return len(pages) <= pagesMax

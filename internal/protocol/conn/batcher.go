@@ -62,7 +62,8 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 	b := found.(*batcher[Q, A])
 	b.mu.Lock()
 	if now := time.Now(); !b.busy && !now.Before(b.nextSend) {
-		b.busy, b.nextSend = true, c.pacer.next(now)
+		b.busy = true
+		b.nextSend = c.pacer.next(now)
 		b.mu.Unlock()
 		defer b.handOver()
 		answers, err := b.call(ctx, []Q{request})
@@ -76,8 +77,10 @@ func (m *BatchMethod[Q, A]) Ask(ctx context.Context, c *Conn, cc *grpc.ClientCon
 		return none, &holdfast.Error{Kind: holdfast.Overloaded,
 			Message: "too many requests are queued in this client; nothing was changed"}
 	}
-	r, idle := &batchedRequest[Q, A]{ctx: ctx, request: request, done: make(chan struct{})}, !b.busy
-	b.waiting, b.busy = append(b.waiting, r), true
+	r := &batchedRequest[Q, A]{ctx: ctx, request: request, done: make(chan struct{})}
+	idle := !b.busy
+	b.waiting = append(b.waiting, r)
+	b.busy = true
 	b.mu.Unlock()
 	if idle {
 		b.handOver()
@@ -120,7 +123,8 @@ func (b *batcher[Q, A]) sendWaiting() {
 		answers, err := b.call(ctx, requests)
 		cancel()
 		for i, r := range batch {
-			if r.err = err; err == nil {
+			r.err = err
+			if err == nil {
 				r.answer = answers[i]
 			}
 			close(r.done)
@@ -134,9 +138,11 @@ func (b *batcher[Q, A]) take() (batch []*batchedRequest[Q, A], requests []Q) {
 	defer b.mu.Unlock()
 	for len(b.waiting) > 0 && len(batch) < b.RequestsMax {
 		if r := b.waiting[0]; r.ctx.Err() == nil {
-			batch, requests = append(batch, r), append(requests, r.request)
+			batch = append(batch, r)
+			requests = append(requests, r.request)
 		}
-		b.waiting[0], b.waiting = nil, b.waiting[1:]
+		b.waiting[0] = nil
+		b.waiting = b.waiting[1:]
 	}
 	if len(b.waiting) == 0 { // otherwise the next call is due at once
 		b.nextSend = b.conn.pacer.next(time.Now())

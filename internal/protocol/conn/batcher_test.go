@@ -37,7 +37,8 @@ func newDoubler(t *testing.T, opts ...Option) *doubler {
 			d.mu.Unlock()
 			time.Sleep(10 * time.Millisecond)
 			for _, n := range requests {
-				if answers = append(answers, 2*n); n < 0 {
+				answers = append(answers, 2*n)
+				if n < 0 {
 					return nil, errors.New("negative")
 				}
 			}

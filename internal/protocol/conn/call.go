@@ -20,7 +20,8 @@ func (sc *shardConn) execute(
 	cmds []command.Command,
 	results []Result,
 ) (err error) {
-	call, inUse := sc.conn.newCall(deadline), false
+	call := sc.conn.newCall(deadline)
+	inUse := false
 	defer func() {
 		if !inUse {
 			sc.conn.freeCall(call)
@@ -91,14 +92,18 @@ func (c *Conn) newCall(deadline time.Time) *call {
 }
 
 func (c *Conn) freeCall(call *call) {
-	call.err, call.results = nil, nil
+	call.err = nil
+	call.results = nil
 	c.calls.Put(call)
 }
 
 // pack encodes the commands into call.packed and validates them as the server would. One malformed command would make
 // the server refuse the whole batch, including the commands of other callers.
 func (call *call) pack(cmds ...command.Command) error {
-	call.id, call.packed, call.count, call.priority = cmds[0].Head().ID, call.packed[:0], len(cmds), true
+	call.id = cmds[0].Head().ID
+	call.packed = call.packed[:0]
+	call.count = len(cmds)
+	call.priority = true
 	for _, cmd := range cmds {
 		before := len(call.packed)
 		call.packed = command.Append(call.packed, cmd)
@@ -122,7 +127,8 @@ func (call *call) pack(cmds ...command.Command) error {
 
 // unpack decodes the results of an answered call.
 func (call *call) unpack(cmds []command.Command, results []Result) (err error) {
-	rest, logPosition := call.results, call.logPosition
+	rest := call.results
+	logPosition := call.logPosition
 	for i := range results {
 		results[i].Amount.Currency = call.currency
 		if rest, err = command.DecodeResult(rest, &results[i].Result); err != nil {
@@ -144,7 +150,9 @@ func (call *call) unpack(cmds []command.Command, results []Result) (err error) {
 // complete ends one try of a call and hands the result to the waiting caller. If the caller has stopped waiting, it
 // frees the call instead.
 func (c *Conn) complete(call *call, from uint32, err error, results []byte, logPosition holdfast.LogPosition) {
-	call.err, call.results, call.logPosition = err, results, logPosition
+	call.err = err
+	call.results = results
+	call.logPosition = logPosition
 	if call.state.CompareAndSwap(from, ended) {
 		call.done <- struct{}{}
 		return

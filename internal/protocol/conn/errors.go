@@ -81,7 +81,8 @@ func ToError(err error) *holdfast.Error {
 	s := status.Convert(err)
 	e := &holdfast.Error{Kind: holdfast.Internal, Message: s.Message()}
 	if kind, ok := kindsByCode[s.Code()]; ok {
-		e.Kind, e.Err = kind, contextErrors[s.Code()]
+		e.Kind = kind
+		e.Err = contextErrors[s.Code()]
 	}
 	if advice := tlsAdvice(e.Message); advice != "" && s.Code() == codes.Unavailable && len(s.Details()) == 0 {
 		e.Subcode = holdfast.SubcodeTLS
@@ -103,11 +104,14 @@ func ToError(err error) *holdfast.Error {
 		meta := info.GetMetadata()
 		shard, _ := strconv.ParseUint(meta["shard"], 10, 32)
 		wait, _ := strconv.ParseUint(meta["retry_after_ms"], 10, 32)
-		e.Field, e.Leader, e.Shard, e.RetryAfter = meta["field"], meta["leader"], holdfast.ShardID(
+		e.Field = meta["field"]
+		e.Leader = meta["leader"]
+		e.Shard = holdfast.ShardID(
 			shard,
-		), time.Duration(
+		)
+		e.RetryAfter = time.Duration(
 			wait,
-		)*time.Millisecond
+		) * time.Millisecond
 	}
 	return e
 }

@@ -46,7 +46,8 @@ func TestErrorsKeepAllFieldsOverTheWire(t *testing.T) {
 
 func TestCallQueueIsFIFO(t *testing.T) {
 	var q callQueue
-	next, want := 0, 0
+	next := 0
+	want := 0
 	for round := range 200 {
 		for range round % 7 {
 			q.push(&call{count: next})

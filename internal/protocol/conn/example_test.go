@@ -27,7 +27,8 @@ var concert = eventspec.Spec{
 func ExampleConn_SubmitBatch() {
 	cluster := clienttest.New(clienttest.Config{})
 	defer cluster.Close()
-	event, c := cluster.LoadEvent(concert), cluster.Client(identity.Operator)
+	event := cluster.LoadEvent(concert)
+	c := cluster.Client(identity.Operator)
 
 	var cmds []command.Command
 	for buyer := range byte(3) {

@@ -21,7 +21,8 @@ func TestATicketEntersOnceDuringFailovers(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{Members: 3})
 	event := cluster.LoadEvent(eventspec.Spec{Name: "gala", Currency: "eur", Tiers: []eventspec.Tier{{Name: "free"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 10}}})
-	c, ctx := cluster.Client(), t.Context()
+	c := cluster.Client()
+	ctx := t.Context()
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -61,12 +62,14 @@ func TestATicketEntersOnceDuringFailovers(t *testing.T) {
 			})
 		}
 		cluster.StepDown()
-		if doors.Wait(); admitted.Load() != 1 {
+		doors.Wait()
+		if admitted.Load() != 1 {
 			t.Errorf("%d doors admitted %s", admitted.Load(), ticket.Ref)
 		}
 	}
 	a, err := conn.Ask(ctx, c, event, query.Attendance, query.None{})
-	if must(err); a.Inside != 4 || a.Conflicts != 0 || len(a.Doors) != 4 {
+	must(err)
+	if a.Inside != 4 || a.Conflicts != 0 || len(a.Doors) != 4 {
 		t.Errorf("the attendance is %+v", a)
 	}
 }

@@ -50,7 +50,8 @@ func (c *Conn) HoldFromResult(
 	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
-		current.RemainingLimit, current.Repeated = hold.RemainingLimit, true
+		current.RemainingLimit = hold.RemainingLimit
+		current.Repeated = true
 		return current, nil
 	case errors.As(err, &refused):
 		return holdfast.Hold{}, err

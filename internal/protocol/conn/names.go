@@ -98,7 +98,8 @@ func (c *Conn) SubmitNamed(ctx context.Context, op string, event holdfast.EventR
 		return result, WithOp(op, err)
 	}
 	d := c.descriptions.of(event.ID)
-	earlier, outdated := d.started.Load(), uint64(0)
+	earlier := d.started.Load()
+	outdated := uint64(0)
 	for range editsMax + 1 {
 		known, failed := d.after(ctx, c, event, outdated)
 		if failed != nil {
@@ -106,7 +107,8 @@ func (c *Conn) SubmitNamed(ctx context.Context, op string, event holdfast.EventR
 		}
 		cmd, failed := build(&known.event)
 		if failed != nil {
-			result, err = EventResult{}, WithOp(op, failed)
+			result = EventResult{}
+			err = WithOp(op, failed)
 			if known.read > earlier {
 				break
 			}

@@ -83,6 +83,7 @@ type Tracer interface {
 // WithTracer makes each call add spans to the trace in its context.
 func WithTracer(t Tracer) Option {
 	return func(c *Conn) {
-		c.tracer, c.dialOptions = t, append(c.dialOptions, grpc.WithChainUnaryInterceptor(t.Invoke))
+		c.tracer = t
+		c.dialOptions = append(c.dialOptions, grpc.WithChainUnaryInterceptor(t.Invoke))
 	}
 }

@@ -20,7 +20,10 @@ type ReadOption func(*readState)
 // AllowStale lets any member answer a read from its local state, which may lag behind the leader's. The result's
 // LogPosition.Stale says how old the data may be.
 func AllowStale() ReadOption {
-	return func(r *readState) { r.stale, r.timeout = true, staleReadTimeout }
+	return func(r *readState) {
+		r.stale = true
+		r.timeout = staleReadTimeout
+	}
 }
 
 // MemberTimeout sets how long a read waits for one member, for reads that are expensive to answer.
@@ -28,7 +31,10 @@ func MemberTimeout(d time.Duration) ReadOption { return func(r *readState) { r.t
 
 // Blocking marks a read that the leader may hold for up to d before it answers.
 func Blocking(d time.Duration) ReadOption {
-	return func(r *readState) { r.timeout, r.serverWait = readTimeout+d, d }
+	return func(r *readState) {
+		r.timeout = readTimeout + d
+		r.serverWait = d
+	}
 }
 
 // ReadOptions converts a list of client.ReadOption.
@@ -113,7 +119,10 @@ func (r *readState) tryContext(ctx context.Context, address string) (context.Con
 		return ctx, cancel
 	}
 	timer := r.c.cancelOnLeaderChange(ctx, cancel, r.shard, address, r.serverWait+retry.AnswerTimeout)
-	return ctx, func() { timer.Stop(); cancel() }
+	return ctx, func() {
+		timer.Stop()
+		cancel()
+	}
 }
 
 // cancelOnLeaderChange calls cancel if the member at address stops being the shard's leader. It checks in the
@@ -149,7 +158,8 @@ func (r *readState) awaitRetry(ctx context.Context, err error) error {
 	failure := ToError(err)
 	if failure.Moved() && r.event != nil {
 		r.c.RecordMove(r.event.ID, failure.Shard)
-		r.shard, r.event.Shard = failure.Shard, failure.Shard
+		r.shard = failure.Shard
+		r.event.Shard = failure.Shard
 	}
 	if failure.Leader != "" {
 		r.c.routes.recordRedirect(r.shard, failure.Leader)

@@ -54,9 +54,12 @@ const (
 )
 
 func (r *routes) init(c *Conn, endpoints []string) {
-	r.c, r.endpoints = c, endpoints
+	r.c = c
+	r.endpoints = endpoints
 	r.members = append([]string(nil), endpoints...)
-	r.leaders, r.inFlight, r.unresponsiveAt = map[holdfast.ShardID]retry.Leader{}, map[string]bool{}, map[string]time.Time{}
+	r.leaders = map[holdfast.ShardID]retry.Leader{}
+	r.inFlight = map[string]bool{}
+	r.unresponsiveAt = map[string]time.Time{}
 }
 
 // leader returns the client address of the shard's leader, if it is known.
@@ -124,7 +127,8 @@ func (r *routes) currentMember() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if now := time.Now(); !now.Before(r.currentUntil) {
-		r.current, r.currentUntil = r.advance(), now.Add(turnLength)
+		r.current = r.advance()
+		r.currentUntil = now.Add(turnLength)
 	}
 	return r.current
 }
@@ -171,7 +175,8 @@ func (r *routes) refreshAfter(interval time.Duration) *refreshRound {
 	}
 	if n.waiting == 0 {
 		// No request was sent: either no member has answered its previous request yet, or the client is closed.
-		n.err, n.done = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no member answers"}, true
+		n.err = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no member answers"}
+		n.done = true
 		close(n.answered)
 	}
 	r.lastRound = n
@@ -215,7 +220,8 @@ func (r *routes) ask(n *refreshRound, address string) {
 	if !n.done {
 		n.err = err
 		if err == nil || n.waiting == 0 {
-			n.done, r.lastFailure = true, nil
+			n.done = true
+			r.lastFailure = nil
 			if err != nil {
 				r.lastFailure = ToError(err)
 			}
@@ -253,7 +259,8 @@ func (r *routes) merge(from string, answer *api.RoutesResponse) (moved []holdfas
 		}
 	}
 	for _, route := range answer.GetShards() {
-		shard, known := holdfast.ShardID(route.GetShard()), r.leaders[holdfast.ShardID(route.GetShard())]
+		shard := holdfast.ShardID(route.GetShard())
+		known := r.leaders[holdfast.ShardID(route.GetShard())]
 		r.c.ObserveClock(shard, holdfast.Clock(route.GetClockUs()))
 		now := known.UpdateFromMember(route.GetLeaderAddress(), route.GetTerm())
 		r.leaders[shard] = now

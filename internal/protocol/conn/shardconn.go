@@ -160,7 +160,8 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 	}
 	b := batches.Get().(*batch)
 	q := &sc.priority
-	if b.priority = q.len() > 0; !b.priority {
+	b.priority = q.len() > 0
+	if !b.priority {
 		q = &sc.normal
 	}
 	var deadline time.Time
@@ -192,7 +193,9 @@ func (sc *shardConn) nextBatch(stream *leaderStream) *batch {
 	sc.batchNumber++
 	b.sentAt = time.Now()
 	b.refCount.Store(2)
-	b.msg.Number, b.msg.Shard, b.msg.Commands = sc.batchNumber, uint32(sc.shard), b.buf
+	b.msg.Number = sc.batchNumber
+	b.msg.Shard = uint32(sc.shard)
+	b.msg.Commands = b.buf
 	b.msg.TimeoutMs = uint32(max(time.Until(deadline).Milliseconds(), 1))
 	stream.inFlight[sc.batchNumber] = b
 	return b
@@ -225,12 +228,14 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 	}
 	ctx, cancel := context.WithCancel(sc.conn.ctx)
 	sc.mu.Lock()
-	sc.dialing, sc.stopDialing = address, cancel
+	sc.dialing = address
+	sc.stopDialing = cancel
 	sc.mu.Unlock()
 	connected, err := api.NewClaimsClient(conn).Stream(ctx)
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
-	sc.dialing, sc.stopDialing = "", nil
+	sc.dialing = ""
+	sc.stopDialing = nil
 	if err != nil {
 		cancel()
 		return nil, atMember(address, err)
@@ -240,7 +245,8 @@ func (sc *shardConn) connect() (*leaderStream, error) {
 		cancel()
 		return nil, errClosed
 	}
-	sc.stream, sc.connectErr = stream, nil
+	sc.stream = stream
+	sc.connectErr = nil
 	return stream, nil
 }
 
@@ -445,7 +451,8 @@ func (q *callQueue) push(call *call) {
 	if q.head > len(q.calls)/2 && len(q.calls) == cap(q.calls) {
 		n := copy(q.calls, q.calls[q.head:])
 		clear(q.calls[n:])
-		q.calls, q.head = q.calls[:n], 0
+		q.calls = q.calls[:n]
+		q.head = 0
 	}
 	q.calls = append(q.calls, call)
 }
@@ -453,8 +460,10 @@ func (q *callQueue) push(call *call) {
 func (q *callQueue) pop() *call {
 	call := q.calls[q.head]
 	q.calls[q.head] = nil
-	if q.head++; q.head == len(q.calls) {
-		q.calls, q.head = q.calls[:0], 0
+	q.head++
+	if q.head == len(q.calls) {
+		q.calls = q.calls[:0]
+		q.head = 0
 	}
 	return call
 }
@@ -476,8 +485,10 @@ var batches = sync.Pool{New: func() any { return new(batch) }}
 
 func (b *batch) release() {
 	if b.refCount.Add(-1) == 0 {
-		b.msg.Commands, b.msg.Traces = nil, nil
-		b.buf, b.count = b.buf[:0], 0
+		b.msg.Commands = nil
+		b.msg.Traces = nil
+		b.buf = b.buf[:0]
+		b.count = 0
 		clear(b.calls)
 		b.calls = b.calls[:0]
 		batches.Put(b)

@@ -22,12 +22,15 @@ func idleConn(t *testing.T) *shardConn {
 func (sc *shardConn) add(t *testing.T, count, bytes int, priority bool) (*call, error) {
 	t.Helper()
 	k := sc.conn.newCall(time.Now().Add(time.Minute))
-	k.count, k.priority, k.packed = count, priority, make([]byte, bytes)
+	k.count = count
+	k.priority = priority
+	k.packed = make([]byte, bytes)
 	return k, sc.enqueue(k)
 }
 
 func TestBatchSizeIsLimited(t *testing.T) {
-	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc := idleConn(t)
+	k := &leaderStream{inFlight: map[uint64]*batch{}}
 	for _, q := range []struct{ count, bytes int }{{1000, 60_000}, {1000, 60_000}, {100, 6_000}, {4000, 300_000}, {1, 60}, {1, batchBytesMax}} {
 		if _, err := sc.add(t, q.count, q.bytes, false); err != nil {
 			t.Fatal(err)
@@ -48,7 +51,8 @@ func TestBatchSizeIsLimited(t *testing.T) {
 // Priority commands, such as payments, must not wait behind a flood of new holds. They must also be sent in separate
 // batches, because the server's reserved capacity is only for batches that contain nothing but priority commands.
 func TestPriorityCommandsAreSentFirst(t *testing.T) {
-	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc := idleConn(t)
+	k := &leaderStream{inFlight: map[uint64]*batch{}}
 	for i := range 6 {
 		if _, err := sc.add(t, 1, 60, i%2 == 1); err != nil {
 			t.Fatal(err)
@@ -82,13 +86,15 @@ func TestFullQueueIsOverloaded(t *testing.T) {
 // If a caller stops waiting before its call has been sent, the call is dropped: it is never sent, and does not stay in
 // memory.
 func TestAbandonedCallsAreDropped(t *testing.T) {
-	sc, k := idleConn(t), &leaderStream{inFlight: map[uint64]*batch{}}
+	sc := idleConn(t)
+	k := &leaderStream{inFlight: map[uint64]*batch{}}
 	for range 3 {
 		gone, _ := sc.add(t, 1, 60, false)
-		if inUse, err := sc.abandon(
+		inUse, err := sc.abandon(
 			gone,
 			context.Canceled,
-		); !errors.Is(err, holdfast.Unavailable) || !inUse ||
+		)
+		if !errors.Is(err, holdfast.Unavailable) || !inUse ||
 			!errors.Is(err, context.Canceled) {
 			t.Errorf("a call that was not sent ended as %v", err)
 		}

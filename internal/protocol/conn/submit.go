@@ -130,7 +130,8 @@ func (c *Conn) sendToEvent(
 			return Invalid("command_id", "%s is not the id of a request for a hold in %s", head.ID, event.ID)
 		}
 	}
-	callerSetIDs, deadline := cmds[0].Head().ID != holdfast.CommandID{}, c.Deadline(ctx)
+	callerSetIDs := cmds[0].Head().ID != holdfast.CommandID{}
+	deadline := c.Deadline(ctx)
 	for backoff := (retry.Backoff{}); ; {
 		err := c.sendToShard(ctx, event.Shard, deadline, cmds, results)
 		if err != nil || results[0].Outcome != holdfast.EventMoved {

@@ -57,7 +57,8 @@ func (c Caller) roleName() string {
 
 // Role returns the role by which the caller is authorized.
 func (c Caller) Role() role.Set {
-	name, all := c.roleName(), programRoles
+	name := c.roleName()
+	all := programRoles
 	if c.User.Role != holdfast.NoRole {
 		all = userRoles
 	}

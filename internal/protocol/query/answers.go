@@ -95,9 +95,11 @@ func InPages[T any](items iter.Seq[T], sizeMax int, size func(T) int, send func(
 			if err := send(page); err != nil {
 				return err
 			}
-			page, used = page[:0], 0
+			page = page[:0]
+			used = 0
 		}
-		if page = append(page, item); size != nil {
+		page = append(page, item)
+		if size != nil {
 			used += size(item)
 		} else {
 			used++

@@ -85,7 +85,10 @@ type completer func(v reflect.Value, from *Origin) error
 func completerOf(t reflect.Type) completer {
 	switch t {
 	case reflect.TypeFor[holdfast.LogPosition]():
-		return completing(func(at *holdfast.LogPosition, from *Origin) error { *at = from.At; return nil })
+		return completing(func(at *holdfast.LogPosition, from *Origin) error {
+			*at = from.At
+			return nil
+		})
 	case reflect.TypeFor[holdfast.EventRef]():
 		return completing(completeRef)
 	case reflect.TypeFor[view.Event]():
@@ -116,7 +119,8 @@ func completeRef(ref *holdfast.EventRef, from *Origin) error {
 // completeEvent does not validate the description. The shard has done that, and Call.HideHashes may since have removed
 // parts that a valid one needs.
 func completeEvent(e *view.Event, from *Origin) (err error) {
-	e.Shard, e.LogPosition = from.At.Shard, from.At
+	e.Shard = from.At.Shard
+	e.LogPosition = from.At
 	spec := e.Spec // the layout keeps its own copy, because callers change e.Spec to edit the event
 	e.Layout, err = eventspec.NewLayout(&spec, e.GrowthSteps)
 	return err
@@ -147,7 +151,8 @@ func fieldsCompleter(t reflect.Type) completer {
 			continue
 		}
 		if c := completerOf(t.Field(i).Type); c != nil {
-			indexes, completers = append(indexes, i), append(completers, c)
+			indexes = append(indexes, i)
+			completers = append(completers, c)
 		}
 	}
 	if len(indexes) == 0 {

@@ -26,7 +26,8 @@ func (c *Call) HideHashes(answer any) {
 		c.hideInEvent(&a.Event)
 	case *holdfast.Order:
 		if c.Role&readsOrderHashes == 0 {
-			a.Promo, a.MailHash = holdfast.PromoCode{}, holdfast.MailHash{}
+			a.Promo = holdfast.PromoCode{}
+			a.MailHash = holdfast.MailHash{}
 			for i := range a.Transfers {
 				a.Transfers[i].MailHash = holdfast.MailHash{}
 			}

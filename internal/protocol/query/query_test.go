@@ -93,7 +93,10 @@ func TestPagesAreFullAndNeverMissing(t *testing.T) {
 			slices.Values(c.items),
 			3,
 			c.size,
-			func(page []int) error { got += fmt.Sprint(page); return nil },
+			func(page []int) error {
+				got += fmt.Sprint(page)
+				return nil
+			},
 		)
 		if err != nil || got != c.want {
 			t.Errorf("%v gave %s, %v, want %s", c.items, got, err, c.want)
@@ -133,7 +136,8 @@ func FuzzDecodeRequest(f *testing.F) {
 
 // BenchmarkAnswers encodes and decodes the answers on a sale's path.
 func BenchmarkAnswers(b *testing.B) {
-	eur, seats := holdfast.Money{AmountMinor: 10_300, Currency: "eur"}, []holdfast.SeatIndex{40_000, 40_001}
+	eur := holdfast.Money{AmountMinor: 10_300, Currency: "eur"}
+	seats := []holdfast.SeatIndex{40_000, 40_001}
 	prices := []holdfast.SeatPrice{{AmountMinor: 5000}, {AmountMinor: 5000}}
 	items := []holdfast.LineItem{{Kind: holdfast.LineItemSeats, AmountMinor: 10_000},
 		{Kind: holdfast.LineItemFee, AmountMinor: 300}}

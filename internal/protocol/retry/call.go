@@ -107,7 +107,8 @@ func (c *Call) NextAction(
 	timeLeft func() time.Duration,
 	random func(time.Duration) time.Duration,
 ) Action {
-	err, expired := result.Err, false
+	err := result.Err
+	expired := false
 	if err == nil && c.maybeExecuted {
 		err, expired = c.inconclusive(result.Results)
 	}
@@ -117,19 +118,22 @@ func (c *Call) NextAction(
 	if err == nil {
 		return Action{}
 	}
-	next, policy := Action{Err: err}, policies[err.Kind]
+	next := Action{Err: err}
+	policy := policies[err.Kind]
 	c.maybeExecuted = c.maybeExecuted || policy == RetrySameID
 	if policy == RetryAtLeader && err.Leader != "" {
 		next.Leader = err.Leader
 		if !c.usedHint {
-			c.usedHint, next.Kind = true, ActionRetry
+			c.usedHint = true
+			next.Kind = ActionRetry
 			return next
 		}
 	}
 	if !result.Abandoned && policy != NoRetry && !expired {
 		// Retry only if the delay ends before the call's deadline.
 		if delay := max(c.backoff.Next(random), err.RetryAfter); timeLeft() > delay {
-			next.Kind, next.Delay = ActionRetryLater, delay
+			next.Kind = ActionRetryLater
+			next.Delay = delay
 			return next
 		}
 	}
@@ -168,7 +172,8 @@ func (c *Call) inconclusive(results []byte) (err *holdfast.Error, expired bool) 
 // offloaded returns an error that leads to a retry if a command was refused because its event is not in memory. The
 // leader reloads the event meanwhile.
 func (c *Call) offloaded(results []byte) *holdfast.Error {
-	refused, kind := false, holdfast.Unavailable
+	refused := false
+	kind := holdfast.Unavailable
 	for rest := results; len(rest) > 0; _, rest = SplitResults(rest, 1) {
 		if holdfast.Outcome(rest[2]) == holdfast.EventOffloaded {
 			refused = true
@@ -194,7 +199,8 @@ func SplitResults(b []byte, count int) (results, rest []byte) {
 		if len(b)-at < resultBytesMin {
 			return nil, nil
 		}
-		if at += 2 + int(binary.LittleEndian.Uint16(b[at:])); at > len(b) {
+		at += 2 + int(binary.LittleEndian.Uint16(b[at:]))
+		if at > len(b) {
 			return nil, nil
 		}
 	}

@@ -63,7 +63,10 @@ func says(o holdfast.Outcome) TryResult {
 }
 
 func TestNextAction(t *testing.T) {
-	const aMoment, long = 100 * time.Microsecond, time.Minute
+	const (
+		aMoment = 100 * time.Microsecond
+		long    = time.Minute
+	)
 	hint := TryResult{Err: &holdfast.Error{Kind: holdfast.NotLeader, Leader: "n2"}}
 	gone := TryResult{Err: NoAnswer(1, nil), Abandoned: true}
 	for name, c := range map[string]struct {
@@ -85,7 +88,8 @@ func TestNextAction(t *testing.T) {
 		"abandoned before it was sent":                   {[]TryResult{{Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionReturn}, holdfast.Unavailable},
 		"abandoned in the queue after an unknown try":    {[]TryResult{fails(holdfast.Unknown), {Err: NotSent(nil, nil), Abandoned: true}}, long, []ActionKind{ActionRetryLater, ActionReturn}, holdfast.Unknown},
 	} {
-		call, id := Call{Shard: 1, ID: holdfast.CommandID{7}}, holdfast.CommandID{7}
+		call := Call{Shard: 1, ID: holdfast.CommandID{7}}
+		id := holdfast.CommandID{7}
 		for i, end := range c.ends {
 			next := call.NextAction(end, func() time.Duration { return c.left }, least)
 			if next.Kind != c.do[i] {
@@ -109,11 +113,12 @@ func TestNextAction(t *testing.T) {
 	}
 	call := Call{}
 	over := TryResult{Err: &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second}}
-	if next := call.NextAction(
+	next := call.NextAction(
 		over,
 		func() time.Duration { return long },
 		least,
-	); next.Kind != ActionRetryLater ||
+	)
+	if next.Kind != ActionRetryLater ||
 		next.Delay != time.Second {
 		t.Errorf("with RetryAfter the action is %+v", next)
 	}
@@ -126,9 +131,10 @@ func TestShardClockExpires(t *testing.T) {
 	}
 	c.Observe(1000, time.Hour)
 	c.Observe(10, time.Hour+time.Second) // an older reading that arrives late must not move the clock back
-	if until, ok := c.ValidUntil(
+	until, ok := c.ValidUntil(
 		time.Hour + time.Second + clockAgeMax,
-	); !ok ||
+	)
+	if !ok ||
 		until != holdfast.Clock(1000).Add(Validity) {
 		t.Errorf("valid until %d, %v", until, ok)
 	}

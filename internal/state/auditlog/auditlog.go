@@ -87,7 +87,8 @@ func (l *Log) Add(r *Record) {
 	s := &l.shares[at]
 	l.added++
 	s.records = append(s.records, ordered{r, l.added})
-	s.bytes, l.bytes = s.bytes+r.bytes(), l.bytes+r.bytes()
+	s.bytes = s.bytes + r.bytes()
+	l.bytes = l.bytes + r.bytes()
 	for len(s.records) > 1 && (len(s.records) > RecordsMax || s.bytes > BytesMax) {
 		l.dropOldest(at)
 	}
@@ -105,7 +106,9 @@ func (l *Log) Add(r *Record) {
 func (l *Log) dropOldest(at int) {
 	s := &l.shares[at]
 	size := s.records[0].bytes()
-	s.records, s.bytes, l.bytes = s.records[1:], s.bytes-size, l.bytes-size
+	s.records = s.records[1:]
+	s.bytes = s.bytes - size
+	l.bytes = l.bytes - size
 	if len(s.records) == 0 {
 		l.shares = slices.Delete(l.shares, at, at+1)
 	}
@@ -154,17 +157,21 @@ func (l *Log) Write(f *frame.Writer) {
 func (l *Log) Read(f *frame.Reader) {
 	for range f.Count("audit records", AllBytesMax/recordBytesMin) {
 		r := &Record{Index: f.U64(), WallMs: int64(f.U64()), Outcome: holdfast.Outcome(f.U8())}
-		author, command, before := f.Count(
+		author := f.Count(
 			"bytes of an author",
 			authorBytesMax,
-		), f.Count(
-			"bytes of a command",
-			BytesMax,
-		), f.Count(
+		)
+		command := f.Count(
 			"bytes of a command",
 			BytesMax,
 		)
-		r.Author, r.Command, r.Before = string(f.Long(author)), f.Long(command), f.Long(before)
+		before := f.Count(
+			"bytes of a command",
+			BytesMax,
+		)
+		r.Author = string(f.Long(author))
+		r.Command = f.Long(command)
+		r.Before = f.Long(before)
 		r.Organization = string(f.Long(f.Count("bytes of an organization", holdfast.NameBytesMax)))
 		if f.Failed() {
 			return

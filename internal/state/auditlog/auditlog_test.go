@@ -15,7 +15,8 @@ func TestRecordsDisplaceOnlyTheirOwnShare(t *testing.T) {
 	for _, r := range kept {
 		l.Add(r)
 	}
-	view, large := l.Freeze(), make([]byte, holdfast.SpecBytesMax)
+	view := l.Freeze()
+	large := make([]byte, holdfast.SpecBytesMax)
 	for range 20 {
 		l.Add(&Record{Organization: "acme", Outcome: holdfast.EventChanged, Command: large})
 	}

@@ -56,8 +56,10 @@ func TestFrozenViewsDoNotChange(t *testing.T) {
 					t.Skip("nothing to write to")
 				}
 				for range 20 {
-					i, v := rapid.IntRange(0, len(now)-1).Draw(t, "at")/97*97, rapid.Uint64().Draw(t, "value")
-					*p.Edit(uint32(i)), now[i] = v, v
+					i := rapid.IntRange(0, len(now)-1).Draw(t, "at") / 97 * 97
+					v := rapid.Uint64().Draw(t, "value")
+					*p.Edit(uint32(i)) = v
+					now[i] = v
 				}
 			},
 			"cut": func(t *rapid.T) {
@@ -97,7 +99,8 @@ func TestPagesAreCopiedOnlyWhileShared(t *testing.T) {
 		*p.Edit(i)++
 		return p.At(i) != before
 	}
-	first, second := new(Pin), new(Pin)
+	first := new(Pin)
+	second := new(Pin)
 	p.Freeze(first)
 	if !moved(0) || moved(0) {
 		t.Error("while a view exists, only the first write to a page must copy it")
@@ -130,7 +133,8 @@ func TestViewIsReadWhileTheOwnerWrites(t *testing.T) {
 	var readers sync.WaitGroup
 	for range 4 {
 		l := new(Pin)
-		view, want := p.Freeze(l), *p.At(0)
+		view := p.Freeze(l)
+		want := *p.At(0)
 		readers.Go(func() {
 			defer l.Release()
 			for i := range uint32(view.Len()) {

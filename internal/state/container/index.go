@@ -78,7 +78,8 @@ func (x *Index) Add(hash uint64, slot uint32) {
 		invariant.Fail("slot 0 means none and cannot be indexed")
 	}
 	if x.old.size == 0 && uint64(x.count) >= uint64(x.current.size)*4/5 {
-		x.old, x.moved = x.current, 0
+		x.old = x.current
+		x.moved = 0
 		x.current = hashTable{size: max(x.old.size+x.old.size/2, tableSizeMin)}
 	}
 	if x.old.size > 0 {
@@ -141,7 +142,8 @@ func (x *Index) moveCells() {
 				if last := x.moved / cellsPerPage; int(last) < len(x.old.pages) {
 					x.recycle(x.old.pages[last])
 				}
-				x.old, x.moved = hashTable{}, 0
+				x.old = hashTable{}
+				x.moved = 0
 				return
 			}
 			if n >= cellsMovedPerAdd {
@@ -153,9 +155,11 @@ func (x *Index) moveCells() {
 			for next == 0 && x.current.at(at) != 0 {
 				at++
 			}
-			x.current.page(at, x.pool)[at%cellsPerPage], next = cell, at+1
+			x.current.page(at, x.pool)[at%cellsPerPage] = cell
+			next = at + 1
 		}
-		if x.moved++; x.moved%cellsPerPage == 0 {
+		x.moved++
+		if x.moved%cellsPerPage == 0 {
 			done := x.moved/cellsPerPage - 1
 			x.recycle(x.old.pages[done])
 			x.old.pages[done] = nil
@@ -211,7 +215,8 @@ func (t *hashTable) insert(cell uint64, pool *Pool[uint64]) {
 		page := t.page(i, pool)
 		for at, here := range page[i%cellsPerPage:] {
 			if here > cell || here == 0 {
-				page[i%cellsPerPage+uint32(at)], cell = cell, here
+				page[i%cellsPerPage+uint32(at)] = cell
+				cell = here
 			}
 			if cell == 0 {
 				return
@@ -273,7 +278,8 @@ func Hash(seed uint64, key []byte) uint64 {
 // words of the 128-bit result. The seed is mixed into both halves, and again before a second round. Otherwise an
 // attacker could cause collisions by choosing ids that make one factor zero.
 func HashID[ID ~[16]byte](seed uint64, id ID) uint64 {
-	a, b := binary.LittleEndian.Uint64(id[:8]), binary.LittleEndian.Uint64(id[8:])
+	a := binary.LittleEndian.Uint64(id[:8])
+	b := binary.LittleEndian.Uint64(id[8:])
 	h := mix(a^seed^hashOdd1, b^bits.RotateLeft64(seed, 29)^hashOdd2)
 	return mix(h^seed, hashOdd3)
 }

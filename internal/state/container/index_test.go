@@ -81,9 +81,11 @@ func TestIndexAgainstAMap(t *testing.T) {
 // from the old table to the new one. The tables must stay empty enough for searches to be short.
 func TestIndexGrowsInSteps(t *testing.T) {
 	var x Index
-	grown, most := 0, uint32(0)
+	grown := 0
+	most := uint32(0)
 	for i := range uint32(300_000) {
-		old, moved := x.old.size, x.moved
+		old := x.old.size
+		moved := x.moved
 		x.Add(Hash(1, binary.LittleEndian.AppendUint32(nil, i)), i+1)
 		if old == 0 && x.old.size != 0 {
 			grown++
@@ -116,7 +118,8 @@ func TestIndexGrowsInSteps(t *testing.T) {
 func longestRun(c *hashTable) (longest int) {
 	run := 0
 	for i := range uint32(len(c.pages) * cellsPerPage) {
-		if run++; c.at(i) == 0 {
+		run++
+		if c.at(i) == 0 {
 			run = 0
 		}
 		longest = max(longest, run)
@@ -128,10 +131,13 @@ func TestIndexPanicsOnInvalidSlots(t *testing.T) {
 	var x Index
 	x.Add(5, 1)
 	wantPanics(t, map[string]func(){
-		"slot none":     func() { x.Add(7, 0) },
-		"other hash":    func() { x.Remove(6<<32, 1) },
-		"other slot":    func() { x.Remove(5, 2) },
-		"dropped twice": func() { x.Remove(5, 1); x.Remove(5, 1) },
+		"slot none":  func() { x.Add(7, 0) },
+		"other hash": func() { x.Remove(6<<32, 1) },
+		"other slot": func() { x.Remove(5, 2) },
+		"dropped twice": func() {
+			x.Remove(5, 1)
+			x.Remove(5, 1)
+		},
 	})
 }
 

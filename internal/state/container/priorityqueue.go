@@ -59,7 +59,8 @@ func (q *PriorityQueue) Add(slot uint32, priority Priority) {
 	left, right := q.split(*link, priority)
 	*link = slot
 	n := q.nodes.Edit(slot)
-	n.left, n.right = left, right
+	n.left = left
+	n.right = right
 	q.count++
 }
 

@@ -162,7 +162,8 @@ func (s *Slab[T]) Read(f *frame.Reader, read func(*T, *frame.Reader)) {
 			f.Fail("slot %d has the invalid next slot %d", slot, next)
 		}
 	}
-	at, onStack := s.free, uint32(0)
+	at := s.free
+	onStack := uint32(0)
 	for ; at != 0 && !f.Failed(); onStack++ {
 		if at > slots || s.Has(at) || onStack == freeSlots {
 			f.Fail("the free slots do not form one stack")

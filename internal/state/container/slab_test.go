@@ -25,9 +25,11 @@ func TestSlabAgainstAMap(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				v := rapid.Uint64().Draw(t, "record")
-				slot, expect := s.Add(v), next
+				slot := s.Add(v)
+				expect := next
 				if n := len(free); n > 0 {
-					expect, free = free[n-1], free[:n-1]
+					expect = free[n-1]
+					free = free[:n-1]
 				} else {
 					next++
 				}
@@ -57,7 +59,8 @@ func TestSlabAgainstAMap(t *testing.T) {
 					if slot <= last {
 						t.Fatalf("slot %d comes after %d", slot, last)
 					}
-					got[slot], last = *v, slot
+					got[slot] = *v
+					last = slot
 				}
 				if !maps.Equal(got, want) {
 					t.Fatalf("%v, want %v", got, want)

@@ -94,7 +94,8 @@ func (w *Wheel) Remove(slot uint32) {
 // Due finds the records whose deadline is at or before the given time, and appends their indexes to slots. They are
 // ordered by deadline, then by hold id. The caller must remove them from the wheel before calling Due again.
 func (w *Wheel) Due(clock holdfast.Clock, slots []uint32, idOf func(slot uint32) holdfast.HoldID) []uint32 {
-	from, to := w.now/bucketMicros, clock/bucketMicros
+	from := w.now / bucketMicros
+	to := clock / bucketMicros
 	w.now = max(w.now, clock)
 	if w.count == 0 {
 		return slots

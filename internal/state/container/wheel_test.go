@@ -24,7 +24,8 @@ func (m wheelModel) due(clock holdfast.Clock, idOf func(uint32) holdfast.HoldID)
 		if m[a] != m[b] {
 			return int(int64(m[a]) - int64(m[b]))
 		}
-		idA, idB := idOf(a), idOf(b)
+		idA := idOf(a)
+		idB := idOf(b)
 		return bytes.Compare(idA[:], idB[:])
 	})
 	return slots
@@ -68,7 +69,8 @@ func TestWheelAgainstAModel(t *testing.T) {
 			},
 			"step": func(t *rapid.T) {
 				clock += holdfast.Clock(after.Draw(t, "step"))
-				got, expect := w.Due(clock, nil, scrambledID), want.due(clock, scrambledID)
+				got := w.Due(clock, nil, scrambledID)
+				expect := want.due(clock, scrambledID)
 				if !slices.Equal(got, expect) {
 					t.Fatalf("due at %d: %v, want %v", clock, got, expect)
 				}

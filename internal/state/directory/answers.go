@@ -40,7 +40,8 @@ var answers = query.Table(
 		}
 		p := m.recordsOf(q.Organization).Public
 		if q.Known == p.Revision {
-			p.Logo, p.Translations = nil, nil
+			p.Logo = nil
+			p.Translations = nil
 		}
 		return p, nil
 	}),

@@ -38,7 +38,9 @@ func (m *Machine) Check() []Violation {
 	broken := func(rule, format string, args ...any) {
 		found = append(found, Violation{Rule: rule, Detail: fmt.Sprintf(format, args...)})
 	}
-	names, events, specBytes := map[string]bool{}, make([]int, m.shardCount), 0
+	names := map[string]bool{}
+	events := make([]int, m.shardCount)
+	specBytes := 0
 	for i, a := range m.assignments {
 		if int(a.Event) != i+1 {
 			broken(ruleNumbers, "the event at index %d has the number %d", i+1, a.Event)

@@ -27,7 +27,8 @@ func (d *driver) putKey(k holdfast.FrontendKey) holdfast.Outcome {
 
 func TestAKeyIsKnownUntilItExpires(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
-	first, next := frontendKey(1, 0, 5), frontendKey(2, 2, 1_000_000)
+	first := frontendKey(1, 0, 5)
+	next := frontendKey(2, 2, 1_000_000)
 	for _, k := range []holdfast.FrontendKey{next, first, first} { // putting the same key twice must not duplicate it
 		if o := d.putKey(k); o != holdfast.OK {
 			t.Fatal(o)
@@ -56,9 +57,10 @@ func TestKeysAreLimited(t *testing.T) {
 			t.Fatalf("key %d: %s", i, o)
 		}
 	}
-	if o := d.putKey(
+	o := d.putKey(
 		frontendKey(200, 0, 1_000_000),
-	); o != holdfast.KeysFull ||
+	)
+	if o != holdfast.KeysFull ||
 		len(d.m.Keys()) != holdfast.FrontendKeysMax {
 		t.Errorf("one key too many: %s", o)
 	}
@@ -97,7 +99,8 @@ func TestCheckSeesBrokenKeys(t *testing.T) {
 		d := driver{t: t, m: New(Config{Shards: 1})}
 		d.putKey(frontendKey(1, 0, 1_000_000))
 		d.putKey(frontendKey(2, 0, 1_000_000))
-		if damage(d.m); len(d.m.Check()) == 0 {
+		damage(d.m)
+		if len(d.m.Check()) == 0 {
 			t.Errorf("damage to the keys' %s was not detected", name)
 		}
 	}

@@ -80,14 +80,17 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 	e, err := command.OpenEntry(entry)
 	invariant.Require(err == nil, "entry %d: %v", index, err)
 
-	m.index, m.hashRequested = index, false
+	m.index = index
+	m.hashRequested = false
 	m.clock += holdfast.Clock(min(e.ClockDeltaMicros, command.ClockDeltaMax))
 	m.wallMs = max(m.wallMs, e.WallMs)
 
-	rest, author := e.Commands, ""
+	rest := e.Commands
+	author := ""
 	for slot := range e.Count {
 		for len(e.Authors) > 0 && int(e.Authors[0].FirstCommand) <= slot {
-			author, e.Authors = e.Authors[0].Author, e.Authors[1:]
+			author = e.Authors[0].Author
+			e.Authors = e.Authors[1:]
 		}
 		var cmd []byte
 		cmd, rest, err = command.Split(rest)
@@ -223,7 +226,8 @@ func (m *Machine) reassign(c *command.ReassignEvent) holdfast.Outcome {
 	case c.MoveNumber > a.MoveCount:
 		m.eventsPerShard[a.Shard-1]--
 		m.eventsPerShard[c.To-1]++
-		a.Shard, a.MoveCount = c.To, c.MoveNumber
+		a.Shard = c.To
+		a.MoveCount = c.MoveNumber
 		m.assignments = slices.Clone(m.assignments) // copy, because a StateView may still read the old slice
 		m.assignments[a.Event-1] = a
 	}

@@ -49,7 +49,8 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	if len(out.Ends) != len(cmds) {
 		d.t.Fatalf("%d results for %d commands", len(out.Ends), len(cmds))
 	}
-	results, rest := make([]command.Result, len(cmds)), out.Results
+	results := make([]command.Result, len(cmds))
+	rest := out.Results
 	for i := range results {
 		var err error
 		if rest, err = command.DecodeResult(rest, &results[i]); err != nil {
@@ -187,10 +188,12 @@ func TestAFullDirectoryRefuses(t *testing.T) {
 
 func TestHashRequestLastsOneEntry(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
-	if d.apply(&command.HashState{}, &command.AssignEvent{Spec: spec("a", 1)}); !d.m.HashRequested() {
+	d.apply(&command.HashState{}, &command.AssignEvent{Spec: spec("a", 1)})
+	if !d.m.HashRequested() {
 		t.Error("StateHash is false after an entry with a HashState command")
 	}
-	if d.apply(&command.AssignEvent{Spec: spec("b", 1)}); d.m.HashRequested() {
+	d.apply(&command.AssignEvent{Spec: spec("b", 1)})
+	if d.m.HashRequested() {
 		t.Error("StateHash is true after an entry without a HashState command")
 	}
 }
@@ -238,14 +241,16 @@ func TestASnapshotIsTheState(t *testing.T) {
 						&command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))},
 					)
 				}
-				if shard := created + rapid.IntRange(1, 3).Draw(rt, "add"); rapid.Bool().Draw(rt, "adds") {
+				shard := created + rapid.IntRange(1, 3).Draw(rt, "add")
+				if rapid.Bool().Draw(rt, "adds") {
 					cmds = append(cmds, addShard(shard))
 				}
 				d.apply(cmds...)
 			}
 		}
 		step(rapid.IntRange(0, 6).Draw(rt, "before"))
-		view, snapshot := d.m.StateView(), bytes.Buffer{}
+		view := d.m.StateView()
+		snapshot := bytes.Buffer{}
 		step(2) // apply more entries, which must not affect the view taken above
 		n, err := view.WriteTo(&snapshot)
 		if err != nil || n != int64(snapshot.Len()) {
@@ -324,7 +329,8 @@ func TestCheckFindsViolations(t *testing.T) {
 		d.assign(spec("a", 1))
 		d.assign(spec("b", 1))
 		d.apply(addShard(3))
-		if damage(d.m); len(d.m.Check()) == 0 {
+		damage(d.m)
+		if len(d.m.Check()) == 0 {
 			t.Errorf("damage to the %s was not detected", name)
 		}
 	}
@@ -332,7 +338,8 @@ func TestCheckFindsViolations(t *testing.T) {
 
 func TestADeletedEventFreesItsName(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
-	first, gone := spec("a", 1), spec("a", 1)
+	first := spec("a", 1)
+	gone := spec("a", 1)
 	gone = gone.Deleted()
 	if got := d.apply(&command.AssignEvent{Header: command.Header{Event: 1}, Spec: gone})[0]; got.Outcome != holdfast.EventUnknown {
 		t.Errorf("deleting an unknown event: %s", got.Outcome)

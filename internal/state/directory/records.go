@@ -54,7 +54,8 @@ func (m *Machine) recordsOf(name string) records {
 // store replaces an organization's records, unless they grow and there is no room.
 func (m *Machine) store(r records) holdfast.Outcome {
 	before := r.bytes
-	if r.bytes = r.size(); r.bytes > before && m.recordsBytes+r.bytes-before > AllRecordsBytesMax {
+	r.bytes = r.size()
+	if r.bytes > before && m.recordsBytes+r.bytes-before > AllRecordsBytesMax {
 		return holdfast.OrganizationFull
 	}
 	m.recordsBytes += r.bytes - before
@@ -68,7 +69,8 @@ func (m *Machine) store(r records) holdfast.Outcome {
 
 func (m *Machine) putProfile(c *command.PutProfile) holdfast.Outcome {
 	r := m.recordsOf(c.Organization)
-	p, logo := &r.Public, c.Logo
+	p := &r.Public
+	logo := c.Logo
 	if c.Profile.Logo.Hash == "" {
 		logo = nil
 	} else if len(logo) == 0 {
@@ -80,7 +82,10 @@ func (m *Machine) putProfile(c *command.PutProfile) holdfast.Outcome {
 	case p.Version != c.Version:
 		return holdfast.ProfileChanged
 	}
-	p.Profile, p.Logo, p.Version, p.Revision = c.Profile, bytes.Clone(logo), p.Version+1, p.Revision+1
+	p.Profile = c.Profile
+	p.Logo = bytes.Clone(logo)
+	p.Version = p.Version + 1
+	p.Revision = p.Revision + 1
 	return m.store(r)
 }
 
@@ -95,7 +100,8 @@ func (m *Machine) putTranslations(c *command.PutTranslations) holdfast.Outcome {
 	if translationBytes(all) > organization.TranslationsBytesMax {
 		return holdfast.OrganizationFull
 	}
-	r.Public.Translations, r.Public.Revision = all, r.Public.Revision+1
+	r.Public.Translations = all
+	r.Public.Revision = r.Public.Revision + 1
 	return m.store(r)
 }
 
@@ -165,7 +171,8 @@ func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
 		return holdfast.NameTaken
 	case at >= 0:
 		e := &r.Endpoints[at]
-		e.Webhook, e.Secret = c.Webhook, cmp.Or(c.Secret, e.Secret)
+		e.Webhook = c.Webhook
+		e.Secret = cmp.Or(c.Secret, e.Secret)
 	case c.Secret == organization.Secret{}:
 		return holdfast.WebhookUnknown
 	case len(r.Endpoints) == organization.WebhooksMax:
@@ -184,15 +191,18 @@ func (m *Machine) recordDelivery(c *command.RecordDelivery) holdfast.Outcome {
 	}
 	all := append(make([]organization.Delivery, 0, len(r.Endpoints[at].Deliveries)+1), c.Delivery)
 	all[0].Tries = 1
-	failures, oldestSuccess := 0, 0
+	failures := 0
+	oldestSuccess := 0
 	for _, d := range r.Endpoints[at].Deliveries {
 		if d.Message == c.Delivery.Message {
-			if all[0].Tries = d.Tries; d.AtMs != c.Delivery.AtMs || d.Result != c.Delivery.Result { // not a repeat
+			all[0].Tries = d.Tries
+			if d.AtMs != c.Delivery.AtMs || d.Result != c.Delivery.Result { // not a repeat
 				all[0].Tries++
 			}
 			continue
 		}
-		if all = append(all, d); d.Delivered {
+		all = append(all, d)
+		if d.Delivered {
 			oldestSuccess = len(all) - 1
 		} else {
 			failures++
@@ -212,7 +222,8 @@ func (m *Machine) recordDelivery(c *command.RecordDelivery) holdfast.Outcome {
 func (m *Machine) checkRecords(broken func(rule, format string, args ...any)) {
 	total := 0
 	for i, r := range m.records {
-		p, name := &r.Public, r.Public.Organization
+		p := &r.Public
+		name := r.Public.Organization
 		err := cmp.Or((&command.PutProfile{Organization: name, Profile: p.Profile, Logo: p.Logo}).Validate(),
 			(&command.PutTranslations{Organization: name, Translations: p.Translations}).Validate())
 		fits := len(r.Invitations) <= organization.InvitationsMax && len(r.Endpoints) <= organization.WebhooksMax

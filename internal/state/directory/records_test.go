@@ -27,7 +27,10 @@ func (d *driver) expect(want holdfast.Outcome, author string, c command.Command)
 	}
 }
 
-const operator, anna = "operator/ben", "acme/anna@example.org"
+const (
+	operator = "operator/ben"
+	anna     = "acme/anna@example.org"
+)
 
 func TestProfilesAndTranslations(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}

@@ -98,11 +98,13 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	b = binary.LittleEndian.AppendUint64(b, uint64(v.clock))
 	b = binary.LittleEndian.AppendUint64(b, uint64(v.wallMs))
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(v.assignments)))
-	total, sum := int64(0), uint32(0)
+	total := int64(0)
+	sum := uint32(0)
 	flush := func() error {
 		sum = crc32.Update(sum, castagnoli, b)
 		n, err := w.Write(b)
-		total, b = total+int64(n), b[:0]
+		total = total + int64(n)
+		b = b[:0]
 		return err
 	}
 	for _, a := range v.assignments {
@@ -133,7 +135,8 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 // Restore reads a snapshot. It returns an error if the snapshot is damaged, of another format, or from a cluster that
 // was created with a different number of shards than cfg.Shards.
 func Restore(cfg Config, r io.Reader) (*Machine, error) {
-	m, in := New(cfg), &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
+	m := New(cfg)
+	in := &checksumReader{r: bufio.NewReaderSize(r, 64<<10)}
 	b, err := in.take(snapshotHeaderBytes)
 	if err != nil {
 		return nil, err
@@ -141,7 +144,8 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	if string(b[:4]) != snapshotMagic {
 		return nil, damaged("it does not begin like one")
 	}
-	u32, u64 := binary.LittleEndian.Uint32, binary.LittleEndian.Uint64
+	u32 := binary.LittleEndian.Uint32
+	u64 := binary.LittleEndian.Uint64
 	if format := u32(b[4:]); format != snapshotFormat {
 		return nil, damaged(
 			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
@@ -154,7 +158,9 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, damaged("it is of a cluster of %d shards, and this node is told of %d", shards, cfg.Shards)
 	}
 	m.setShards(int(shards))
-	m.index, m.clock, m.wallMs = u64(b[12:]), holdfast.Clock(u64(b[20:])), int64(u64(b[28:]))
+	m.index = u64(b[12:])
+	m.clock = holdfast.Clock(u64(b[20:]))
+	m.wallMs = int64(u64(b[28:]))
 	for i := range u32(b[36:]) {
 		if err := m.restoreAssignment(in); err != nil {
 			return nil, fmt.Errorf("event %d: %w", i+1, err)
@@ -188,11 +194,13 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if err != nil {
 		return err
 	}
-	shard, moves, size := binary.LittleEndian.Uint16(
+	shard := binary.LittleEndian.Uint16(
 		b,
-	), binary.LittleEndian.Uint16(
+	)
+	moves := binary.LittleEndian.Uint16(
 		b[2:],
-	), binary.LittleEndian.Uint32(
+	)
+	size := binary.LittleEndian.Uint32(
 		b[4:],
 	)
 	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
@@ -255,8 +263,11 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 		slices.Contains(tables.Records, nil) {
 		return damaged("its tables cannot be decoded: %v", err)
 	}
-	m.keys, m.users, m.addedShards = tables.Keys, tables.Users, tables.AddedShards
-	m.organizations, m.ticketSalt = tables.Organizations, tables.TicketSalt
+	m.keys = tables.Keys
+	m.users = tables.Users
+	m.addedShards = tables.AddedShards
+	m.organizations = tables.Organizations
+	m.ticketSalt = tables.TicketSalt
 	m.records = tables.Records
 	for _, r := range m.records {
 		r.bytes = r.size()

@@ -68,7 +68,8 @@ func (m *Machine) undoCommand(cmd []byte) (undo []byte, organization string) {
 	switch c := decoded.(type) {
 	case *command.PutUser:
 		old := c.User
-		if old.Role = m.Role(old.Organization, old.Mail); old.Role != holdfast.NoRole {
+		old.Role = m.Role(old.Organization, old.Mail)
+		if old.Role != holdfast.NoRole {
 			undo = command.Encode(&command.PutUser{User: old})
 		}
 		return undo, old.Organization

@@ -201,7 +201,8 @@ func (f *Reader) next() {
 	if !f.fill(whole[HeadBytes:]) {
 		return
 	}
-	payload, sum := whole[:len(whole)-SumBytes], binary.LittleEndian.Uint32(whole[len(whole)-SumBytes:])
+	payload := whole[:len(whole)-SumBytes]
+	sum := binary.LittleEndian.Uint32(whole[len(whole)-SumBytes:])
 	if crc32.Checksum(payload, castagnoli) != sum {
 		f.Fail("wrong checksum: the snapshot is damaged")
 		return
@@ -306,7 +307,8 @@ func (f *Reader) Count(itemName string, max int) int {
 // Finish reads the last frame and checks that the stream ends there.
 func (f *Reader) Finish() error {
 	f.Begin(End)
-	read, sum := f.U64(), f.U32()
+	read := f.U64()
+	sum := f.U32()
 	if read != uint64(f.read) || sum != f.sum || len(f.rest) > 0 {
 		f.Fail("frames are missing, repeated or out of order")
 	}

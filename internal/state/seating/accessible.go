@@ -93,9 +93,12 @@ func (inv *Inventory) pickWheelchair(
 	sel *command.SeatSelection,
 	spaces uint32,
 ) []holdfast.SeatIndex {
-	g, count := inv.geometry, uint32(sel.Count)
+	g := inv.geometry
+	count := uint32(sel.Count)
 	// fewestWheelchairs starts at the impossible value count+1, which means that no seats have been found yet.
-	bestFirst, fewestWheelchairs, bestSection := uint32(0), count+1, holdfast.AnySection
+	bestFirst := uint32(0)
+	fewestWheelchairs := count + 1
+	bestSection := holdfast.AnySection
 	from, to := g.zonesFor(req.Allocation, sel.Section)
 	for i := from; i < to; i++ {
 		z := &g.zones[i]
@@ -109,7 +112,9 @@ func (inv *Inventory) pickWheelchair(
 			first, wheelchairs := inv.wheelchairRun(s, count, spaces)
 			if wheelchairs < fewestWheelchairs ||
 				wheelchairs == fewestWheelchairs && fewestWheelchairs <= count && first < bestFirst {
-				bestFirst, fewestWheelchairs, bestSection = first, wheelchairs, z.section
+				bestFirst = first
+				fewestWheelchairs = wheelchairs
+				bestSection = z.section
 			}
 		}
 	}
@@ -138,7 +143,8 @@ func (inv *Inventory) wheelchairRun(s, count, spaces uint32) (first, wheelchairs
 			}
 		}
 		if n > 0 && n < wheelchairs && (spaces == anySpaces || n == spaces) {
-			first, wheelchairs = u, n
+			first = u
+			wheelchairs = n
 		}
 	}
 	return first, wheelchairs

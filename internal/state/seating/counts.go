@@ -16,7 +16,9 @@ func (c Counts) Public() holdfast.Counts {
 // extras such as parking.
 func (inv *Inventory) VisibleCounts(spec *eventspec.Spec) (total holdfast.Counts,
 	sections, tiers, allocations []holdfast.Counts) {
-	bySection, byTier, byAllocation := inv.BySection(), inv.ByTier(), inv.BySpecAllocation()
+	bySection := inv.BySection()
+	byTier := inv.ByTier()
+	byAllocation := inv.BySpecAllocation()
 	for z, units := range inv.geometry.removedUnits {
 		uncount := func(c *Counts) { c[holdfast.Blocked] -= min(c[holdfast.Blocked], uint32(units)) }
 		uncount(&bySection[z.section])

@@ -65,7 +65,8 @@ func (inv *Inventory) Reselect(units []holdfast.SeatIndex) []command.SeatSelecti
 		if inv.IsExtra(u) {
 			all = append(all, command.SeatSelection{Kind: command.SelectExtra, Section: inv.Section(u), Count: 1})
 		} else {
-			all[0].Seats, all[0].Count = append(all[0].Seats, u), all[0].Count+1
+			all[0].Seats = append(all[0].Seats, u)
+			all[0].Count = all[0].Count + 1
 		}
 	}
 	return all
@@ -84,7 +85,8 @@ func (p *Picker) pickExtras(inv *Inventory, req *Request) holdfast.Outcome {
 	for i := range req.Selections {
 		if sel := &req.Selections[i]; sel.Kind == command.SelectExtra {
 			want := len(p.Units) + int(sel.Count)
-			if p.Units = inv.pickGeneral(p.Units, Extras, sel.Section, uint32(sel.Count)); len(p.Units) < want {
+			p.Units = inv.pickGeneral(p.Units, Extras, sel.Section, uint32(sel.Count))
+			if len(p.Units) < want {
 				return holdfast.ExtraUnavailable
 			}
 		}

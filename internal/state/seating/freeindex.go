@@ -62,7 +62,8 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 	w := from / 64
 	word := (f.bits[w] ^ flip) >> (from % 64) << (from % 64)
 	for word == 0 {
-		if w++; w*64 >= to {
+		w++
+		if w*64 >= to {
 			return to
 		}
 		word = f.bits[w] ^ flip
@@ -74,7 +75,8 @@ func (f *freeIndex) scan(from, to uint32, flip uint64) uint32 {
 // at the unit with index from.
 func (f *freeIndex) runStart(u, from uint32) uint32 {
 	for u > from {
-		w, last := (u-1)/64, (u-1)%64
+		w := (u - 1) / 64
+		last := (u - 1) % 64
 		if taken := ^f.bits[w] << (63 - last); taken != 0 {
 			return max(from, u-uint32(bits.LeadingZeros64(taken)))
 		}
@@ -99,9 +101,11 @@ func (f *freeIndex) longestRun(from, to, lengthMax uint32) (length uint32) {
 // markFree marks unit u of row segment s as free. Where needed, it raises the upper bounds on adjacent free seats that
 // are stored for the segment, its group and its zone.
 func (inv *Inventory) markFree(u, s uint32) {
-	f, g := &inv.free, inv.geometry
+	f := &inv.free
+	g := inv.geometry
 	f.set(u)
-	from, to := g.segments[s].first, g.segmentEnd(s)
+	from := g.segments[s].first
+	to := g.segmentEnd(s)
 	if uint32(f.segmentBounds[g.segments[s].searchPosition]) >= min(to-from, runLengthMax) {
 		return // the segment's bound is already at its maximum
 	}
@@ -113,7 +117,8 @@ func (inv *Inventory) markFree(u, s uint32) {
 // raiseBounds records in the search index that row segment s has the given number of adjacent free seats. It raises the
 // stored maximum for s, and for the larger areas (group and zone) that contain s.
 func (inv *Inventory) raiseBounds(s uint32, length uint8) {
-	f, seg := &inv.free, &inv.geometry.segments[s]
+	f := &inv.free
+	seg := &inv.geometry.segments[s]
 	z := &inv.geometry.zones[seg.zone]
 	for _, bound := range []*uint8{&f.segmentBounds[seg.searchPosition], &f.groupBounds[z.group(seg.searchPosition)], &f.zoneBounds[seg.zone]} {
 		*bound = max(*bound, length)
@@ -158,20 +163,25 @@ func (f *freeIndex) lowerGroupBound(group, from, to uint32) {
 // It returns the length, capped at lengthMax, and the first row segment with such a run. The length is 0 if no run
 // exceeds longerThan. As a side effect, it corrects stored upper bounds that it finds to be too high.
 func (inv *Inventory) longestRunInZone(zoneIndex int, longerThan, lengthMax uint32) (length, seg uint32) {
-	f, z := &inv.free, &inv.geometry.zones[zoneIndex]
+	f := &inv.free
+	z := &inv.geometry.zones[zoneIndex]
 	if uint32(f.zoneBounds[zoneIndex]) <= longerThan {
 		return 0, 0
 	}
-	best, zoneBound := longerThan, uint8(0)
+	best := longerThan
+	zoneBound := uint8(0)
 	for from := z.from; from < z.to; from += segmentsPerGroup {
-		group, to := z.group(from), min(from+segmentsPerGroup, z.to)
+		group := z.group(from)
+		to := min(from+segmentsPerGroup, z.to)
 		if uint32(f.groupBounds[group]) > best {
 			for position := from; position < to; position++ {
 				if uint32(f.segmentBounds[position]) <= best {
 					continue
 				}
 				if n := inv.longestRunAt(position, lengthMax); n > best {
-					best, length, seg = n, n, inv.geometry.searchOrder[position]
+					best = n
+					length = n
+					seg = inv.geometry.searchOrder[position]
 				}
 				if length == lengthMax {
 					return length, seg

@@ -16,7 +16,10 @@ func TestBitScansAgainstLoops(t *testing.T) {
 		to := rapid.Uint32Range(from, units).Draw(t, "to")
 		enough := rapid.Uint32Range(1, runLengthMax).Draw(t, "enough")
 
-		free, taken, start, longest := from, from, to, uint32(0)
+		free := from
+		taken := from
+		start := to
+		longest := uint32(0)
 		for free < to && !f.has(free) {
 			free++
 		}
@@ -27,7 +30,8 @@ func TestBitScansAgainstLoops(t *testing.T) {
 			start--
 		}
 		for u, run := from, uint32(0); u < to; u++ {
-			if run++; !f.has(u) {
+			run++
+			if !f.has(u) {
 				run = 0
 			}
 			longest = max(longest, run)

@@ -183,7 +183,8 @@ func buildGeometry(spec *eventspec.Spec, growthSteps []eventspec.Growth, soldAs 
 		g.removedUnits[z] += units
 	}
 	if soldAs != nil {
-		g.specAllocations, allocation = allocation, slices.Clone(allocation)
+		g.specAllocations = allocation
+		allocation = slices.Clone(allocation)
 		for u, inSpec := range allocation {
 			allocation[u] = soldAs[inSpec]
 			g.allocationCount = max(g.allocationCount, 1+int(soldAs[inSpec]))
@@ -262,7 +263,8 @@ func (g *geometry) splitRows(spec *eventspec.Spec, allocation []holdfast.Allocat
 		if !g.isGeneralAdmission[row.section] {
 			seatRanges = spec.Sections[row.section].Rows[row.ordinal].Runs
 		}
-		tier, nextRangeAt := row.tier, uint32(0)
+		tier := row.tier
+		nextRangeAt := uint32(0)
 		for i := range uint32(row.count) {
 			u := row.first + i
 			split := i == 0 || allocation[u] != allocation[u-1]
@@ -318,7 +320,8 @@ func (g *geometry) groupByZone() {
 		segments[i].zone = uint32(zoneIndex)
 		g.zones[zoneIndex].to++ // temporarily used as the zone's segment count
 	}
-	position, groups := uint32(0), uint32(0)
+	position := uint32(0)
+	groups := uint32(0)
 	for zoneIndex, key := range g.zoneKeys {
 		count := g.zones[zoneIndex].to
 		section := holdfast.SectionIndex(key >> 8)
@@ -377,9 +380,11 @@ func (g *geometry) allocation(u holdfast.SeatIndex) holdfast.AllocationIndex {
 // zonesFor returns the bounds of the elements of g.zones that belong to allocation a (a reserved share of the seats)
 // and section s, which may be AnySection. The range includes all price tiers, so the caller must filter by tier.
 func (g *geometry) zonesFor(a holdfast.AllocationIndex, s holdfast.SectionIndex) (from, to int) {
-	low, high := zoneKey(a, 0, 0), zoneKey(a, holdfast.AnySection, holdfast.AnyTier)
+	low := zoneKey(a, 0, 0)
+	high := zoneKey(a, holdfast.AnySection, holdfast.AnyTier)
 	if s != holdfast.AnySection {
-		low, high = zoneKey(a, s, 0), zoneKey(a, s, holdfast.AnyTier)
+		low = zoneKey(a, s, 0)
+		high = zoneKey(a, s, holdfast.AnyTier)
 	}
 	from, _ = slices.BinarySearch(g.zoneKeys, low)
 	to, _ = slices.BinarySearch(g.zoneKeys, high)

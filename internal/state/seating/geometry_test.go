@@ -19,13 +19,15 @@ func TestUnitsKeepTheirNumbers(t *testing.T) {
 		versions := []*eventspec.Spec{drawSpec(t)}
 		g := newGeometry(versions[0], nil, nil)
 		for range rapid.IntRange(0, 4).Draw(t, "updates") {
-			before, plainBefore := g, newReferenceInventory(versions...)
+			before := g
+			plainBefore := newReferenceInventory(versions...)
 			versions = append(versions, drawUpdate(t, versions[len(versions)-1]))
 			g = newGeometry(versions[len(versions)-1], before, nil)
 
 			h := newReferenceInventory(versions...)
 			for u := range plainBefore.units {
-				was, is := plainBefore.units[u], h.units[u]
+				was := plainBefore.units[u]
+				is := h.units[u]
 				was.allocation = is.allocation // ignore the allocation, which an update may change
 				if was != is {
 					t.Fatalf("unit %d was %+v, is %+v", u, was, is)
@@ -61,7 +63,8 @@ func samePlaces(t *rapid.T, g *geometry, h *referenceInventory) {
 		// Skip the comparison of row and position for general admission. Only the real implementation splits such
 		// sections into artificial rows; the reference implementation does not.
 		if got.general {
-			got.row, got.position = plain.row, plain.position
+			got.row = plain.row
+			got.position = plain.position
 		}
 		if got != plain {
 			t.Fatalf("unit %d is %+v, in the reference %+v", u, got, plain)
@@ -149,7 +152,8 @@ func TestRowWithThreeAllocations(t *testing.T) {
 			{Name: "artist", Spans: []eventspec.Span{{First: 3, Last: 4}}},
 		},
 	}
-	inv, drawn := newInventory(t, spec), ""
+	inv := newInventory(t, spec)
+	drawn := ""
 	for u := range holdfast.SeatIndex(8) {
 		drawn += fmt.Sprint(inv.geometry.allocation(u))
 	}

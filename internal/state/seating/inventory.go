@@ -177,7 +177,8 @@ func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatSta
 	stored := inv.units.Edit(uint32(u))
 	stored.stateAndOwner = pack(to, owner)
 	if to == holdfast.Free {
-		stored.next, stored.priceMinor = 0, 0
+		stored.next = 0
+		stored.priceMinor = 0
 	}
 
 	s := inv.geometry.segmentOf(u)
@@ -257,7 +258,8 @@ func (inv *Inventory) Price(u holdfast.SeatIndex) int64 { return inv.units.At(ui
 // SetPrice sets the price type, such as "child", and the price of a unit that is in a hold.
 func (inv *Inventory) SetPrice(u holdfast.SeatIndex, t holdfast.PriceTypeIndex, minor int64) {
 	stored := inv.units.Edit(uint32(u))
-	stored.next, stored.priceMinor = stored.next&linkMask|uint32(t)<<linkBits, minor
+	stored.next = stored.next&linkMask | uint32(t)<<linkBits
+	stored.priceMinor = minor
 }
 
 // noSeat marks the end of a hold's list of units. It must equal fsm.NoSeat.
@@ -412,7 +414,8 @@ func (inv *Inventory) Read(f *frame.Reader, spec *eventspec.Spec) {
 	units := uint64(0) // lower bound on the number of units: a whole row counts as one
 	for range f.Count("growth steps", holdfast.UnitsPerEventMax) {
 		g := eventspec.Growth{Section: holdfast.SectionIndex(f.U16()), Count: f.U32()}
-		if units += uint64(g.Count); units > holdfast.UnitsPerEventMax {
+		units += uint64(g.Count)
+		if units > holdfast.UnitsPerEventMax {
 			f.Fail("the event has %d rows and places", units)
 		}
 		if f.Failed() {

@@ -17,7 +17,13 @@ import (
 // TestTransitionPanicsOnUnexpectedState checks that Transition panics on state changes that only a buggy caller would
 // request.
 func TestTransitionPanicsOnUnexpectedState(t *testing.T) {
-	const free, held, paying, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked
+	const (
+		free    = holdfast.Free
+		held    = holdfast.Held
+		paying  = holdfast.Paying
+		sold    = holdfast.Sold
+		blocked = holdfast.Blocked
+	)
 	for _, c := range []struct {
 		what     string
 		is       holdfast.SeatState // the seat's actual state; unless free or blocked, it belongs to hold 7
@@ -69,18 +75,21 @@ func putInState(inv *Inventory, u holdfast.SeatIndex, to holdfast.SeatState, own
 func TestCountersEqualARecount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := drawSpec(t)
-		inv, h := newInventory(t, spec), newReferenceInventory(spec)
+		inv := newInventory(t, spec)
+		h := newReferenceInventory(spec)
 		for range rapid.IntRange(0, 8).Draw(t, "moves") {
 			changeRandomStates(t, inv, h)
 		}
 		var total Counts
-		sections, tiers, allocations := make(
+		sections := make(
 			[]Counts,
 			len(spec.Sections),
-		), make(
+		)
+		tiers := make(
 			[]Counts,
 			len(spec.Tiers),
-		), make(
+		)
+		allocations := make(
 			[]Counts,
 			1+len(spec.Allocations),
 		)
@@ -138,7 +147,8 @@ func TestLinksFollowTheUnitsOfAHold(t *testing.T) {
 func TestFrozenInventoryDoesNotChange(t *testing.T) {
 	inv := newInventory(t, stadium(1, 100))
 	inv.hold(scattered(3))
-	before, l := inv.AppendStates(nil), &container.Pin{}
+	before := inv.AppendStates(nil)
+	l := &container.Pin{}
 	frozen := inv.Freeze(l)
 	inv.hold(scattered(2))
 	inv.setGeometry(newGeometry(stadium(2, 100), inv.geometry, nil))

@@ -27,7 +27,8 @@ func (inv *Inventory) wouldBeOrphan(r *row, u, side int64) bool {
 	// u is the seat next to those being taken. An aisle between them and u (nearSide) means that taking them cannot
 	// isolate u. afterAisle stores each aisle under the seat that follows it: u for an aisle before u, and u+1 for one
 	// after u.
-	nearSide, farSide := uint32(u+1), uint32(u)
+	nearSide := uint32(u + 1)
+	farSide := uint32(u)
 	if side > 0 {
 		nearSide, farSide = farSide, nearSide
 	}

@@ -54,7 +54,8 @@ type Picker struct {
 // Pick chooses distinct seats for all selections of the request, stores them in p.Units, and returns OK. If a selection
 // cannot be satisfied, it stops, leaves p.Units empty, and returns the reason. It does not change the inventory.
 func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
-	p.Units, p.Alternatives = p.Units[:0], p.Alternatives[:0]
+	p.Units = p.Units[:0]
+	p.Alternatives = p.Alternatives[:0]
 	inv.treatAsFree(req.CurrentUnits)
 	outcome := p.pickSpecificSeats(inv, req)
 	leavesOrphan := outcome == holdfast.OK && req.NoOrphans && p.breaksOrphanRule(inv, req)
@@ -81,7 +82,9 @@ func (p *Picker) Pick(inv *Inventory, req *Request) holdfast.Outcome {
 // Explain adds details to a refusal that Pick returned: it sets p.Unavailable to the requested seats that cannot be
 // held now, and p.Alternatives to seats that could be held instead.
 func (p *Picker) Explain(inv *Inventory, req *Request, outcome holdfast.Outcome) {
-	p.Units, p.Unavailable, p.Alternatives = p.Units[:0], p.Unavailable[:0], p.Alternatives[:0]
+	p.Units = p.Units[:0]
+	p.Unavailable = p.Unavailable[:0]
+	p.Alternatives = p.Alternatives[:0]
 	switch outcome {
 	case holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld:
 		for i := range req.Selections {
@@ -188,7 +191,8 @@ func (inv *Inventory) pickBestOnSale(
 	req *Request,
 	sel *command.SeatSelection,
 ) []holdfast.SeatIndex {
-	before, accessible := len(units), inv.geometry.accessible.Allocation
+	before := len(units)
+	accessible := inv.geometry.accessible.Allocation
 	units = inv.pickBest(units, req, sel)
 	if len(units) > before || req.Allocation != holdfast.Public || accessible == holdfast.Public {
 		return units
@@ -314,7 +318,8 @@ func (inv *Inventory) bestRow(
 	sel *command.SeatSelection,
 	minLength, maxLength uint32,
 ) (length, row uint32) {
-	zones, segments := inv.geometry.zones, inv.geometry.segments
+	zones := inv.geometry.zones
+	segments := inv.geometry.segments
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
 	for best := minLength - 1; from < to && best < maxLength; {
 		// A section has one zone of seats per price tier. Search them all, because any may contain the frontmost row.
@@ -326,7 +331,9 @@ func (inv *Inventory) bestRow(
 			}
 			n, seg := inv.longestRunInZone(from, bestOfEarlierSections, maxLength)
 			if n > best || n > 0 && n == best && segments[seg].row < row {
-				best, length, row = n, n, segments[seg].row
+				best = n
+				length = n
+				row = segments[seg].row
 			}
 		}
 	}
@@ -357,7 +364,8 @@ type candidate struct {
 
 // bestRunInRow finds the best target.count adjacent free seats in a row.
 func (inv *Inventory) bestRunInRow(r *row, target runTarget) (best candidate) {
-	g, f := inv.geometry, &inv.free
+	g := inv.geometry
+	f := &inv.free
 	for s, end := r.firstSegment, r.first+uint32(r.count); g.segments[s].first < end; s++ {
 		if z := &g.zones[g.segments[s].zone]; z.allocation != target.allocation ||
 			target.tier != holdfast.AnyTier && target.tier != z.tier || target.skippedTiers.Has(z.tier) {
@@ -417,18 +425,20 @@ func (p *Picker) sortSpecificSeats(req *Request) {
 // as the buyer asked for, first in the same row and then in the nearest row with the same section and tier. For general
 // admission, it suggests any free places of the section.
 func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex) {
-	g, count := inv.geometry, uint32(len(p.specificSeats))
+	g := inv.geometry
+	count := uint32(len(p.specificSeats))
 	if count > holdfast.UnitsPerHoldMax || inv.IsExtra(u) {
 		return
 	}
 	r := g.rowOf(u)
 	if g.isGeneralAdmission[r.section] {
-		if p.Alternatives = inv.pickGeneral(
+		p.Alternatives = inv.pickGeneral(
 			p.Alternatives,
 			req.Allocation,
 			r.section,
 			count,
-		); len(
+		)
+		if len(
 			p.Alternatives,
 		) < int(
 			count,
@@ -481,7 +491,8 @@ func (inv *Inventory) nearestRow(r *row, a holdfast.AllocationIndex, t holdfast.
 	position := z.from + uint32(segmentsInFront)
 	rowOf := func(position uint32) *row { return &g.rows[g.segments[g.searchOrder[position]].row] }
 
-	front, back := inv.lastRunBefore(z, position, count), inv.firstRunFrom(z, position, count)
+	front := inv.lastRunBefore(z, position, count)
+	back := inv.firstRunFrom(z, position, count)
 	switch {
 	case front == z.to && back == z.to:
 		return nil

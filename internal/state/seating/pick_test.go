@@ -126,7 +126,11 @@ func TestBestSeats(t *testing.T) {
 		Tier:     holdfast.AnyTier,
 		Adjacent: true,
 	}
-	in := func(s holdfast.SectionIndex) command.SeatSelection { sel := any; sel.Section = s; return sel }
+	in := func(s holdfast.SectionIndex) command.SeatSelection {
+		sel := any
+		sel.Section = s
+		return sel
+	}
 	far := any
 	far.Tier = 1
 	apart := any
@@ -181,7 +185,12 @@ func TestBestSeats(t *testing.T) {
 // TestRefusalsAndAlternatives requests seats that are unavailable. Each case has a drawing of the venue (rows), and
 // three more drawings in which * marks the requested, the unavailable and the suggested seats.
 func TestRefusalsAndAlternatives(t *testing.T) {
-	const notForYou, sold, paying, held = holdfast.SeatRestricted, holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld
+	const (
+		notForYou = holdfast.SeatRestricted
+		sold      = holdfast.SeatSold
+		paying    = holdfast.SeatInPayment
+		held      = holdfast.SeatHeld
+	)
 	for _, c := range []struct {
 		rule                              string
 		rows                              []string

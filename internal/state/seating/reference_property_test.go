@@ -228,25 +228,30 @@ func drawRequest(t *rapid.T, spec *eventspec.Spec, h *referenceInventory, own []
 		s := rapid.IntRange(0, len(spec.Sections)-1).Draw(t, "in section")
 		switch kind := rapid.IntRange(0, 3).Draw(t, "want"); {
 		case kind > 1:
-			u, n := rapid.IntRange(0, len(h.units)-1).Draw(t, "unit"), rapid.IntRange(1, 6).Draw(t, "units")
+			u := rapid.IntRange(0, len(h.units)-1).Draw(t, "unit")
+			n := rapid.IntRange(1, 6).Draw(t, "units")
 			for ; n > 0 && u < len(h.units); n, u = n-1, u+rapid.IntRange(1, 3).Draw(t, "skip") {
 				if !slices.Contains(named, holdfast.SeatIndex(u)) {
-					sel.Seats, named = append(sel.Seats, holdfast.SeatIndex(u)), append(named, holdfast.SeatIndex(u))
+					sel.Seats = append(sel.Seats, holdfast.SeatIndex(u))
+					named = append(named, holdfast.SeatIndex(u))
 				}
 			}
 			sel.Count = uint8(len(sel.Seats))
 		case spec.Sections[s].General():
-			sel.Kind, sel.Section, sel.Count = command.SelectGeneral, holdfast.SectionIndex(
+			sel.Kind = command.SelectGeneral
+			sel.Section = holdfast.SectionIndex(
 				s,
-			), uint8(
+			)
+			sel.Count = uint8(
 				rapid.IntRange(1, 9).Draw(t, "places"),
 			)
 		default:
-			sel.Kind, sel.Adjacent, sel.Count = command.SelectBest, rapid.Bool().
-				Draw(t, "adjacent"),
-				uint8(
-					rapid.IntRange(1, 9).Draw(t, "seats"),
-				)
+			sel.Kind = command.SelectBest
+			sel.Adjacent = rapid.Bool().
+				Draw(t, "adjacent")
+			sel.Count = uint8(
+				rapid.IntRange(1, 9).Draw(t, "seats"),
+			)
 			if rapid.IntRange(0, 9).Draw(t, "group") == 0 {
 				sel.Count = uint8(rapid.IntRange(30, holdfast.UnitsPerHoldMax).Draw(t, "many"))
 			}

@@ -65,7 +65,8 @@ func newReferenceInventory(versions ...*eventspec.Spec) *referenceInventory {
 		h.units[u].allocation = referenceAllocation(last, h.units[u])
 	}
 	h.state = make([]holdfast.SeatState, len(h.units))
-	h.own, h.picked = make([]bool, len(h.units)), make([]bool, len(h.units))
+	h.own = make([]bool, len(h.units))
+	h.picked = make([]bool, len(h.units))
 	return h
 }
 
@@ -142,7 +143,9 @@ func (h *referenceInventory) bestRun(
 		far := max(2*first+n-1-middle, middle-2*first-n+1)
 		alone := req.NoOrphans && h.createsOrphan(row, run)
 		if best == nil || orphans && !alone || orphans == alone && far < bestFar {
-			best, orphans, bestFar = run, alone, far
+			best = run
+			orphans = alone
+			bestFar = far
 		}
 	}
 	return best, orphans
@@ -222,7 +225,8 @@ func (h *referenceInventory) pickByQuantity(req *Request, sel *command.SeatSelec
 	if sel.Kind == command.SelectGeneral {
 		for u := range h.units {
 			if len(got) < int(sel.Count) && h.fits(req, sel, u) && h.free(u) {
-				got, h.picked[u] = append(got, u), true
+				got = append(got, u)
+				h.picked[u] = true
 			}
 		}
 		return got
@@ -267,7 +271,8 @@ func (h *referenceInventory) fits(req *Request, sel *command.SeatSelection, u in
 }
 
 func (h *referenceInventory) shortage(req *Request, sel *command.SeatSelection, chosen []int) holdfast.Outcome {
-	left, heldByOthers := 0, 0
+	left := 0
+	heldByOthers := 0
 	for u := range h.units {
 		if !h.fits(req, sel, u) || slices.Contains(chosen, u) {
 			continue
@@ -298,15 +303,17 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 			}
 			if !h.units[row[0]].general && h.createsOrphan(row, chosen) {
 				middle := h.units[chosen[0]].position + h.units[chosen[len(chosen)-1]].position
-				if instead, orphans := h.bestRun(
+				instead, orphans := h.bestRun(
 					row,
 					req,
 					holdfast.AnyTier,
 					len(chosen),
 					middle,
-				); instead != nil &&
+				)
+				if instead != nil &&
 					!orphans {
-					chosen, broken = instead, true
+					chosen = instead
+					broken = true
 				}
 			}
 			near = append(near, chosen...)
@@ -318,7 +325,8 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 
 // suggestNear suggests other seats near the requested ones. missed is the first requested seat that was unavailable.
 func (h *referenceInventory) suggestNear(req *Request, named []int, missed int) []int {
-	at, n := h.units[missed], len(named)
+	at := h.units[missed]
+	n := len(named)
 	section := h.rows[at.section]
 	if at.general {
 		got := h.pickByQuantity(
@@ -335,10 +343,12 @@ func (h *referenceInventory) suggestNear(req *Request, named []int, missed int) 
 		}
 		return got
 	}
-	low, high := len(section[at.row]), -1
+	low := len(section[at.row])
+	high := -1
 	for p, u := range section[at.row] {
 		if slices.Contains(named, u) {
-			low, high = min(low, p), max(high, p)
+			low = min(low, p)
+			high = max(high, p)
 		}
 	}
 	if run, _ := h.bestRun(section[at.row], req, at.tier, n, low+high); run != nil {

@@ -35,7 +35,8 @@ func (inv *Inventory) PlanRemoval(spec, next *eventspec.Spec) (r Removal) {
 	// toRemove will hold the number of units still to be removed, per numbered seat or general-admission section. It
 	// starts as all units that next removes, and the loop below subtracts those already removed. A negative number
 	// means that next brings units back.
-	alreadyRemoved, toRemove := spec.RemovedUnits(), next.RemovedUnits()
+	alreadyRemoved := spec.RemovedUnits()
+	toRemove := next.RemovedUnits()
 	if len(alreadyRemoved) == 0 && len(toRemove) == 0 {
 		return r
 	}
@@ -98,7 +99,8 @@ func (inv *Inventory) CanUnblock(spec *eventspec.Spec, units []holdfast.SeatInde
 	if len(removed) == 0 {
 		return true
 	}
-	keyOf, blocked := inv.Layout(spec).RemovalKey, map[eventspec.SeatLocation]int{}
+	keyOf := inv.Layout(spec).RemovalKey
+	blocked := map[eventspec.SeatLocation]int{}
 	for unit := range holdfast.SeatIndex(inv.Len()) {
 		if inv.State(unit) == holdfast.Blocked {
 			blocked[keyOf(unit)]++

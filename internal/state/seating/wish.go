@@ -106,8 +106,10 @@ func (inv *Inventory) pickApart(
 ) []holdfast.SeatIndex {
 	others := sel.Count - spaces
 	for range spaces {
-		before, companions := len(units), min(others, 1)
-		sel.Count, others = 1+companions, others-companions
+		before := len(units)
+		companions := min(others, 1)
+		sel.Count = 1 + companions
+		others = others - companions
 		if units = inv.pickWheelchair(units, req, &sel, 1); len(units) == before {
 			return units
 		}

@@ -57,7 +57,8 @@ func Open(dir disk.Dir, shard holdfast.ShardID, shards int, limits Limits) (*Arc
 		return nil, fmt.Errorf("archive: %w", err)
 	}
 	a := &Archive{files: files, durableIndex: files.lastIndex, writerDone: make(chan struct{})}
-	a.pending.lastIndex, a.pending.chain = files.lastIndex, files.chain
+	a.pending.lastIndex = files.lastIndex
+	a.pending.chain = files.chain
 	a.changed.L = &a.mu
 	a.flushTimer = time.AfterFunc(flushInterval, a.requestFlush)
 	go a.runWriter()
@@ -102,7 +103,8 @@ func (a *Archive) Sync() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	want := a.pending.lastIndex
-	a.syncRequestedIndex, a.flushDue = max(a.syncRequestedIndex, want), true
+	a.syncRequestedIndex = max(a.syncRequestedIndex, want)
+	a.flushDue = true
 	a.changed.Broadcast()
 	for a.durableIndex < want && a.err == nil {
 		a.changed.Wait()
@@ -175,16 +177,19 @@ func (a *Archive) writeLoop() {
 		for !a.flushDue && !a.closeRequested {
 			a.changed.Wait()
 		}
-		closing, sync := a.closeRequested, a.syncRequestedIndex > a.durableIndex
+		closing := a.closeRequested
+		sync := a.syncRequestedIndex > a.durableIndex
 		b := a.pending
-		a.pending, a.flushDue = recordBatch{records: spare[:0], lastIndex: b.lastIndex, chain: b.chain}, false
+		a.pending = recordBatch{records: spare[:0], lastIndex: b.lastIndex, chain: b.chain}
+		a.flushDue = false
 		a.mu.Unlock()
 		err := a.files.write(b)
 		if err == nil && (sync || closing) {
 			err = a.files.sync()
 		}
 		a.mu.Lock()
-		a.err, spare = err, b.records
+		a.err = err
+		spare = b.records
 		if err == nil && (sync || closing) {
 			a.durableIndex = b.lastIndex
 		}

@@ -37,8 +37,11 @@ const saleEvent = holdfast.EventID(7)
 
 // newSale generates the history of an event: the sale opens, and holds are created, sold, released or left to expire.
 func newSale(seed uint64, entries int) *sale {
-	s, random := &sale{}, rand.New(rand.NewPCG(seed, 3))
-	index, ids, clock := uint64(2), uint64(0), holdfast.Clock(0)
+	s := &sale{}
+	random := rand.New(rand.NewPCG(seed, 3))
+	index := uint64(2)
+	ids := uint64(0)
+	clock := holdfast.Clock(0)
 	add := func(stepMs uint32, cmds ...command.Command) {
 		b := command.BeginEntry(nil)
 		for _, c := range cmds {
@@ -46,7 +49,8 @@ func newSale(seed uint64, entries int) *sale {
 			ids++
 			binary.BigEndian.PutUint64(r[:], ids)
 			head := c.Head()
-			head.ID, head.Event = holdfast.NewCommandID(clock+40_000_000, r), saleEvent
+			head.ID = holdfast.NewCommandID(clock+40_000_000, r)
+			head.Event = saleEvent
 			b = command.Append(b, c)
 		}
 		index += 1 + random.Uint64N(2)
@@ -159,7 +163,8 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 // and was reopened in between.
 func TestReplayReachesTheSameState(t *testing.T) {
 	disktest.Each(t, func(t *testing.T, c disktest.Computer) {
-		s, limits := newSale(1, 900), archive.Limits{SegmentBytes: 20 << 10, TotalBytes: 1 << 30}
+		s := newSale(1, 900)
+		limits := archive.Limits{SegmentBytes: 20 << 10, TotalBytes: 1 << 30}
 		for part := range 3 {
 			disk := c.Mount(t)
 			a, _ := openArchive(t, disk, limits)
@@ -233,7 +238,8 @@ func TestArchiveSurvivesCrashes(t *testing.T) {
 			TotalBytes:   rapid.Int64Range(1, 200<<10).Draw(t, "total"),
 		}
 		a, _ := openArchive(t, disk.Mount(), limits)
-		done, durable := 0, 0
+		done := 0
+		durable := 0
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {
 			switch rapid.IntRange(0, 4).Draw(t, "step") {
 			case 0, 1:
@@ -282,7 +288,8 @@ func TestArchiveKeepsSizeLimit(t *testing.T) {
 			s.base(t, a, n+50)
 			bases++
 		}
-		total, state := 0, 0
+		total := 0
+		state := 0
 		for name, size := range disk.Files("archive") {
 			total += size
 			if strings.HasSuffix(name, ".base") {

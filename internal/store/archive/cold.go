@@ -23,7 +23,8 @@ func VerifyWith(path string, read ExportReader) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	v.exports, v.readExport = map[holdfast.EventID]*fsm.ColdEvent{}, read
+	v.exports = map[holdfast.EventID]*fsm.ColdEvent{}
+	v.readExport = read
 	return v.verify(nil)
 }
 

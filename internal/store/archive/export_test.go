@@ -18,7 +18,9 @@ import (
 // An export of an archive must fail if a bit is flipped in any of the archive's files, or if a file of log entries is
 // missing. A gap in the entries is allowed if a checkpoint (a copy of the full state) follows it.
 func TestExportDetectsDamage(t *testing.T) {
-	s, d, limits := newSale(5, 200), memcluster.NewDisk(1, 1<<30), archive.Limits{SegmentBytes: 1}
+	s := newSale(5, 200)
+	d := memcluster.NewDisk(1, 1<<30)
+	limits := archive.Limits{SegmentBytes: 1}
 	a, _ := openArchive(t, d.Mount(), limits)
 	s.base(t, a, 20)
 	for n := 20; n < 140; n += 40 {

@@ -20,7 +20,10 @@ func TestReadAfterSkipsNoEntry(t *testing.T) {
 	check := func(after uint64, wantErr error, want ...uint64) {
 		t.Helper()
 		var got []uint64
-		err := a.ReadAfter(after, func(r Record) error { got = append(got, r.Index); return nil })
+		err := a.ReadAfter(after, func(r Record) error {
+			got = append(got, r.Index)
+			return nil
+		})
 		if !errors.Is(err, wantErr) || err == nil && !slices.Equal(got, want) {
 			t.Errorf("after %d: %v, %v; want %v, %v", after, got, err, want, wantErr)
 		}

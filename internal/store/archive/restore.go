@@ -30,7 +30,8 @@ func Replay(path string, until time.Time) (State, error) {
 	if err != nil {
 		return State{}, err
 	}
-	v.until, v.exports = until, map[holdfast.EventID]*fsm.ColdEvent{}
+	v.until = until
+	v.exports = map[holdfast.EventID]*fsm.ColdEvent{}
 	if err := v.run(nil); err != nil && !errors.Is(err, errTimeReached) {
 		return State{}, err
 	}

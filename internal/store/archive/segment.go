@@ -101,7 +101,8 @@ func newSegmentReader(r io.Reader) (*segmentReader, error) {
 	if _, err := io.ReadFull(s.r, b); err != nil {
 		return nil, asTorn(err)
 	}
-	body, sum := b[:segmentHeadBytes-4], binary.LittleEndian.Uint32(b[segmentHeadBytes-4:])
+	body := b[:segmentHeadBytes-4]
+	sum := binary.LittleEndian.Uint32(b[segmentHeadBytes-4:])
 	if string(b[:8]) != segmentMagic || crc32.Checksum(body, disk.CRC32C) != sum {
 		return nil, fmt.Errorf("%w: the file does not begin with a segment head", errTorn)
 	}
@@ -109,7 +110,8 @@ func newSegmentReader(r io.Reader) (*segmentReader, error) {
 		Shard: holdfast.ShardID(binary.LittleEndian.Uint32(b[8:])), Shards: binary.LittleEndian.Uint32(b[12:]),
 		Before: binary.LittleEndian.Uint64(b[16:]), Chain: binary.LittleEndian.Uint32(b[24:]),
 	}
-	s.chain, s.lastIndex = s.head.Chain, s.head.Before
+	s.chain = s.head.Chain
+	s.lastIndex = s.head.Before
 	return s, nil
 }
 
@@ -137,7 +139,8 @@ func (s *segmentReader) next() (Record, error) {
 	if chain != binary.LittleEndian.Uint32(b[20:]) {
 		return Record{}, fmt.Errorf("%w after entry %d: the checksum does not match", errTorn, s.lastIndex)
 	}
-	s.chain, s.lastIndex = chain, r.Index
+	s.chain = chain
+	s.lastIndex = r.Index
 	s.end += recordHeadBytes + int64(length)
 	return r, nil
 }

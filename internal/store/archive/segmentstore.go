@@ -84,7 +84,8 @@ func openSegmentStore(dir disk.Dir, shard holdfast.ShardID, shards int, limits L
 	// If the newest checkpoint is ahead of the last archived log entry, the node has installed a Raft snapshot. The
 	// archive then continues after that checkpoint, in a new segment file.
 	if n := len(s.checkpoints); n > 0 && s.checkpoints[n-1].index > s.lastIndex {
-		s.lastIndex, s.chain = s.checkpoints[n-1].index, 0
+		s.lastIndex = s.checkpoints[n-1].index
+		s.chain = 0
 		if s.file != nil {
 			f := s.file
 			s.file = nil
@@ -139,7 +140,10 @@ func (s *segmentStore) reopenLast() error {
 		return errors.Join(err, f.Close())
 	}
 	s.segments[n].bytes = r.end
-	s.file, s.size, s.lastIndex, s.chain = f, r.end, r.lastIndex, r.chain
+	s.file = f
+	s.size = r.end
+	s.lastIndex = r.lastIndex
+	s.chain = r.chain
 	return nil
 }
 
@@ -167,7 +171,8 @@ func (s *segmentStore) write(b recordBatch) error {
 	if _, err := s.file.Write(b.records); err != nil {
 		return err
 	}
-	s.lastIndex, s.chain = b.lastIndex, b.chain
+	s.lastIndex = b.lastIndex
+	s.chain = b.chain
 	s.addSize(int64(len(b.records)))
 	if s.unsynced >= disk.SyncBytes {
 		return s.sync()
@@ -177,10 +182,12 @@ func (s *segmentStore) write(b recordBatch) error {
 
 // addSize adds newly written bytes to the size of the last segment file, and to the related counters.
 func (s *segmentStore) addSize(bytes int64) {
-	s.size, s.unsynced = s.size+bytes, s.unsynced+bytes
+	s.size = s.size + bytes
+	s.unsynced = s.unsynced + bytes
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.segments[len(s.segments)-1].bytes, s.bytesSinceCheckpoint = s.size, s.bytesSinceCheckpoint+bytes
+	s.segments[len(s.segments)-1].bytes = s.size
+	s.bytesSinceCheckpoint = s.bytesSinceCheckpoint + bytes
 }
 
 // startSegment ends the current segment and begins another. The old one is synced first, so that only the last segment
@@ -203,7 +210,8 @@ func (s *segmentStore) startSegment(head segmentHead) error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	s.file, s.size = f, segmentHeadBytes
+	s.file = f
+	s.size = segmentHeadBytes
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.segments = append(s.segments, archiveFile{head.Before, segmentHeadBytes})
@@ -270,10 +278,12 @@ func (s *segmentStore) addCheckpoint(checkpoint archiveFile) (dropped []string) 
 		switch {
 		case len(s.segments) > 1 && s.segments[1].index <= s.checkpoints[0].index:
 			// All entries of the first segment file are older than the oldest checkpoint, so no replay needs them.
-			dropped, total = append(dropped, segmentName(s.segments[0].index)), total-s.segments[0].bytes
+			dropped = append(dropped, segmentName(s.segments[0].index))
+			total = total - s.segments[0].bytes
 			s.segments = s.segments[1:]
 		case len(s.checkpoints) > 1:
-			dropped, total = append(dropped, checkpointName(s.checkpoints[0].index)), total-s.checkpoints[0].bytes
+			dropped = append(dropped, checkpointName(s.checkpoints[0].index))
+			total = total - s.checkpoints[0].bytes
 			s.checkpoints = s.checkpoints[1:]
 		default:
 			return dropped

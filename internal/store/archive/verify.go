@@ -175,7 +175,8 @@ func (v *verifier) verify(progress func(Report)) (Report, error) {
 	if err := v.checkColdEvents(); err != nil {
 		return v.summary(), err
 	}
-	v.report.Digest, v.report.StateBytes = v.machine.digest(), int64(len(v.lastGoodState))
+	v.report.Digest = v.machine.digest()
+	v.report.StateBytes = int64(len(v.lastGoodState))
 	return v.summary(), nil
 }
 
@@ -186,7 +187,8 @@ func newVerifier(dir disk.Dir, onlySegment string) (*verifier, error) {
 	}
 	if onlySegment != "" {
 		index, ok := parseFileName(onlySegment, segmentSuffix)
-		if files.segments = []uint64{index}; !ok {
+		files.segments = []uint64{index}
+		if !ok {
 			return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "verify", Field: "path",
 				Message: onlySegment + " is not a segment of an archive"}
 		}
@@ -242,7 +244,9 @@ func (v *verifier) skipTo(checkpoint uint64) error {
 }
 
 func (v *verifier) summary() Report {
-	v.report.Index, v.report.Clock, v.report.Sold = v.machine.Index(), v.machine.Clock(), v.machine.sold()
+	v.report.Index = v.machine.Index()
+	v.report.Clock = v.machine.Clock()
+	v.report.Sold = v.machine.sold()
 	return v.report
 }
 
@@ -284,7 +288,8 @@ func (v *verifier) replaySegment(before uint64, isLast bool) error {
 	if !errors.Is(err, io.EOF) {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	v.lastIndex, v.chain = r.lastIndex, r.chain
+	v.lastIndex = r.lastIndex
+	v.chain = r.chain
 	return nil
 }
 
@@ -293,7 +298,8 @@ func (v *verifier) replaySegment(before uint64, isLast bool) error {
 func (v *verifier) checkContinuity(head segmentHead) error {
 	first := v.machine == nil
 	if first {
-		v.report.Shard, v.shards = head.Shard, int(head.Shards)
+		v.report.Shard = head.Shard
+		v.shards = int(head.Shards)
 	}
 	switch {
 	case head.Shard != v.report.Shard:
@@ -360,7 +366,9 @@ func (v *verifier) startMachine(snapshot []byte) (err error) {
 	if err != nil {
 		return err
 	}
-	v.lastGoodState, v.recordsSinceCheck, v.commandsSinceCheck = snapshot, nil, 0
+	v.lastGoodState = snapshot
+	v.recordsSinceCheck = nil
+	v.commandsSinceCheck = 0
 	return v.checkInvariants()
 }
 
@@ -383,14 +391,17 @@ func (v *verifier) apply(rec Record) error {
 	if err := v.checkTime(entry); err != nil {
 		return err
 	}
-	rec.Entry, v.term = slices.Clone(rec.Entry), rec.Term
+	rec.Entry = slices.Clone(rec.Entry)
+	v.term = rec.Term
 	v.recordsSinceCheck = append(v.recordsSinceCheck, rec)
 	if failure := applyRecord(v.machine, rec); failure != "" {
 		return v.locateViolation()
 	}
 	v.keepExports()
-	v.report.Entries, v.report.Commands = v.report.Entries+1, v.report.Commands+uint64(entry.Count)
-	if v.commandsSinceCheck += max(entry.Count, 1); v.commandsSinceCheck >= commandsPerCheck {
+	v.report.Entries = v.report.Entries + 1
+	v.report.Commands = v.report.Commands + uint64(entry.Count)
+	v.commandsSinceCheck += max(entry.Count, 1)
+	if v.commandsSinceCheck >= commandsPerCheck {
 		if err := v.checkInvariants(); err != nil {
 			return err
 		}
@@ -427,7 +438,9 @@ func (v *verifier) checkInvariants() error {
 		return v.locateViolation()
 	}
 	v.report.Checks++
-	v.lastGoodState, v.recordsSinceCheck, v.commandsSinceCheck = v.machine.snapshot(), nil, 0
+	v.lastGoodState = v.machine.snapshot()
+	v.recordsSinceCheck = nil
+	v.commandsSinceCheck = 0
 	return nil
 }
 

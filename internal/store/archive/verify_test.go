@@ -22,7 +22,8 @@ func (c *counter) Apply(index uint64, entry []byte, _ *command.Output) {
 	if err != nil {
 		panic(err)
 	}
-	c.index, c.commands = index, c.commands+uint64(e.Count)
+	c.index = index
+	c.commands = c.commands + uint64(e.Count)
 }
 
 func (c *counter) violations() []string {
@@ -57,7 +58,8 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 		v := &verifier{newMachine: func(snapshot []byte) (replayMachine, error) {
 			c := &counter{breaksAt: uint64(breaksAt)}
 			if snapshot != nil {
-				c.index, c.commands = binary.LittleEndian.Uint64(snapshot), binary.LittleEndian.Uint64(snapshot[8:])
+				c.index = binary.LittleEndian.Uint64(snapshot)
+				c.commands = binary.LittleEndian.Uint64(snapshot[8:])
 			}
 			return c, nil
 		}}
@@ -65,10 +67,13 @@ func TestVerifyFindsTheFirstBrokenSlot(t *testing.T) {
 			t.Fatal(err)
 		}
 		var err error
-		wantIndex, wantSlot, before := uint64(0), 0, 0
+		wantIndex := uint64(0)
+		wantSlot := 0
+		before := 0
 		for i, n := range sizes {
 			if before < breaksAt && before+n >= breaksAt {
-				wantIndex, wantSlot = uint64(i+1), breaksAt-before-1
+				wantIndex = uint64(i + 1)
+				wantSlot = breaksAt - before - 1
 			}
 			before += n
 			mark := command.HashState{}

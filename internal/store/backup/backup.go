@@ -105,7 +105,8 @@ func List(ctx context.Context, from Location) (Listing, error) {
 	if err != nil {
 		return Listing{}, unavailable(err)
 	}
-	all, logs := Listing{Unreadable: map[string]error{}}, map[string][]string{}
+	all := Listing{Unreadable: map[string]error{}}
+	logs := map[string][]string{}
 	for _, name := range names {
 		backup, file, _ := strings.Cut(strings.TrimPrefix(name, backupsDir), "/")
 		if _, ok := copyTime(name); ok && strings.HasPrefix(file, logDir) {
@@ -125,7 +126,9 @@ func List(ctx context.Context, from Location) (Listing, error) {
 			all.Unreadable[backup] = err
 			continue
 		}
-		m.Until, m.log = m.Time, logs[backup] // "log/" sorts before "manifest.json"
+		// "log/" sorts before "manifest.json".
+		m.Until = m.Time
+		m.log = logs[backup]
 		if len(m.log) > 0 {
 			m.Until, _ = copyTime(m.log[len(m.log)-1])
 		}

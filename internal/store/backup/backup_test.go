@@ -91,7 +91,8 @@ var hall = eventspec.Spec{
 // sell sells a seat by invoice, and stores an encryption key for the buyer's personal data.
 func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast.HoldID {
 	t.Helper()
-	event, ctx := client.Named("hall"), t.Context()
+	event := client.Named("hall")
+	ctx := t.Context()
 	hold, err := s.Hold(
 		ctx,
 		client.HoldRequest{
@@ -170,7 +171,9 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 	server, address := newBucket(t)
 	to, err := backup.Open(address)
 	must(t, err)
-	dir, key, personal := t.TempDir(), newKey(t), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
+	personal := newKey(t)
 	options := backup.Options{Recipient: key.Recipient(), PersonalRecipient: personal.Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
 	s.openHall(t, 1)
@@ -212,7 +215,8 @@ func TestClusterIsRestoredFromS3(t *testing.T) {
 // exist but are empty.
 func TestAddedShardIsRestored(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
@@ -257,7 +261,10 @@ func TestAddedShardIsRestored(t *testing.T) {
 // name the new shard.
 func TestMovedEventIsRestored(t *testing.T) {
 	t.Parallel()
-	dir, key, ctx, event := t.TempDir(), newKey(t), t.Context(), client.Named("hall")
+	dir := t.TempDir()
+	key := newKey(t)
+	ctx := t.Context()
+	event := client.Named("hall")
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "old")))
@@ -358,7 +365,8 @@ type cutWriter struct {
 
 func (w *cutWriter) Write(b []byte) (int, error) {
 	n, err := w.ResponseWriter.Write(b[:min(len(b), w.left)])
-	if w.left -= n; err == nil && w.left == 0 {
+	w.left -= n
+	if err == nil && w.left == 0 {
 		w.ResponseWriter.(http.Flusher).Flush()
 		panic(http.ErrAbortHandler)
 	}
@@ -367,7 +375,8 @@ func (w *cutWriter) Write(b []byte) (int, error) {
 
 func TestOldBackupsAreDeleted(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
@@ -383,13 +392,14 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 	)
 	var deleted []string
 	for range 3 {
-		if _, err := backup.Create(
+		_, err := backup.Create(
 			t.Context(),
 			s.Client,
 			to,
 			backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2,
 				OnDelete: func(what string) { deleted = append(deleted, what) }},
-		); err != nil {
+		)
+		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(1100 * time.Millisecond) // backups are named after the current second, and the names must differ
@@ -445,7 +455,8 @@ func (p pausedLocation) Put(ctx context.Context, name string, content io.Reader)
 
 func TestBackupKeepsTheFilesOfOneThatIsStillRunning(t *testing.T) {
 	t.Parallel()
-	dir, options := t.TempDir(), backup.Options{Recipient: newKey(t).Recipient()}
+	dir := t.TempDir()
+	options := backup.Options{Recipient: newKey(t).Recipient()}
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))

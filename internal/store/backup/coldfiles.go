@@ -144,7 +144,8 @@ func (b *coldCopier) copyFile(
 	if _, err := coldstore.Decompress(bytes.NewReader(content), id.Hash, int(id.Bytes)); err != nil {
 		return f, err
 	}
-	f.Shard, f.Path = shard, coldDir+b.name+"/"+coldstore.FileName(id.Hash)+ageSuffix
+	f.Shard = shard
+	f.Path = coldDir + b.name + "/" + coldstore.FileName(id.Hash) + ageSuffix
 	f.Bytes, f.SHA256, err = storeEncrypted(ctx, b.to, f.Path, b.recipient, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err

@@ -37,10 +37,13 @@ func coldFilesIn(t *testing.T, pattern ...string) []string {
 
 func TestOffloadedEventsAreRestored(t *testing.T) {
 	t.Parallel()
-	dir, key, ctx := t.TempDir(), newKey(t), t.Context()
+	dir := t.TempDir()
+	key := newKey(t)
+	ctx := t.Context()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
-	options, restores := backup.Options{Recipient: key.Recipient(), KeepCount: 1}, 0
+	options := backup.Options{Recipient: key.Recipient(), KeepCount: 1}
+	restores := 0
 	var last backup.Manifest
 	create := func(s server, wantFiles int) {
 		t.Helper()

@@ -53,7 +53,8 @@ const (
 // erasures every few seconds. It logs failures and tries again. When ctx ends it copies once more and returns, so end it
 // before the cluster stops. The members export the age of what was copied as metrics.
 func Run(ctx context.Context, cfg Config) {
-	cfg.Every, cfg.CopyEvery = cmp.Or(cfg.Every, time.Hour), cmp.Or(cfg.CopyEvery, CopyEveryDefault)
+	cfg.Every = cmp.Or(cfg.Every, time.Hour)
+	cfg.CopyEvery = cmp.Or(cfg.CopyEvery, CopyEveryDefault)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	if cfg.Options.OnMemberSkipped == nil {
 		cfg.Options.OnMemberSkipped = func(member string, err error) {
@@ -101,12 +102,15 @@ func (s *service) makeBackups(ctx context.Context) {
 	for pause := time.Second; ; {
 		began := time.Now()
 		err := s.makeBackup(ctx)
-		wait, needed := time.Until(began.Add(s.Every)), s.backupNeeded
+		wait := time.Until(began.Add(s.Every))
+		needed := s.backupNeeded
 		if err == nil {
 			pause = time.Second
 		} else if ctx.Err() == nil {
 			s.Log.Error("no backup was made", "error", err, "retry_in", pause)
-			wait, needed, pause = pause, nil, min(2*pause, retryPauseMax)
+			wait = pause
+			needed = nil
+			pause = min(2*pause, retryPauseMax)
 		}
 		select {
 		case <-ctx.Done():
@@ -191,7 +195,8 @@ type copiedShard struct {
 func (s *service) copyOnce(ctx context.Context) (more bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
-	cluster, t := admin.Of(s.Client), s.tail
+	cluster := admin.Of(s.Client)
+	t := s.tail
 	routes, err := cluster.Routes(ctx, client.AllowStale())
 	if err != nil {
 		return false, err
@@ -237,13 +242,16 @@ func (s *service) readEntries(
 			err = errors.Join(err, fmt.Errorf("shard %d has no leader", shard))
 			continue
 		}
-		after, size := s.tail.indexes[shard], 0
+		after := s.tail.indexes[shard]
+		size := 0
 		entries, failed := admin.Of(s.Client).
 			CopyLog(ctx, route.GetLeaderAddress(), shard, s.tail.backup.RestoreEpoch, after, copyBytesMax)
 		for _, e := range entries {
 			size += len(e.Data)
 		}
-		if err, more = errors.Join(err, failed), more || size >= copyBytesMax; len(entries) > 0 {
+		err = errors.Join(err, failed)
+		more = more || size >= copyBytesMax
+		if len(entries) > 0 {
 			all = append(all, copiedShard{shard, after, entries})
 		}
 	}

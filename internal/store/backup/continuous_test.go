@@ -31,7 +31,10 @@ func (s server) run(t *testing.T, to backup.Location, options backup.Options) (s
 	})
 	t.Cleanup(running.Wait)
 	s.awaitCopy(t)
-	return func() { cancel(); running.Wait() }
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // awaitCopy waits until the node has been told that everything before the call is in the backup.
@@ -67,7 +70,10 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	_, address := newBucket(t)
 	bucket, err := backup.Open(address)
 	must(t, err)
-	dir, key, personal, to := t.TempDir(), newKey(t), newKey(t), &failingLocation{Location: bucket}
+	dir := t.TempDir()
+	key := newKey(t)
+	personal := newKey(t)
+	to := &failingLocation{Location: bucket}
 	old := nodeConfig(t, filepath.Join(dir, "old"))
 	old.SnapshotEntries = 2
 	s := start(t, old)
@@ -141,7 +147,8 @@ func TestCopiedLogIsRestored(t *testing.T) {
 
 func (s server) soldAt(t *testing.T, seat holdfast.SeatIndex) time.Time {
 	for order, err := range s.Orders(t.Context(), client.Named("hall")) {
-		if must(t, err); order.Seats[0] == seat {
+		must(t, err)
+		if order.Seats[0] == seat {
 			return order.SoldAt.Add(time.Millisecond)
 		}
 	}
@@ -153,7 +160,8 @@ func (s server) soldAt(t *testing.T, seat holdfast.SeatIndex) time.Time {
 // backup, long before the next one is due.
 func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
 	cfg := nodeConfig(t, filepath.Join(dir, "old"))

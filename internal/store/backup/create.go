@@ -159,7 +159,8 @@ func (m *Manifest) follow(existing Listing) (since map[holdfast.ShardID]uint64, 
 	case last.RestoreEpoch != m.RestoreEpoch:
 		return nil, nil // the restored cluster has other entries at the same indexes
 	}
-	since, m.Since = map[holdfast.ShardID]uint64{}, last.Time
+	since = map[holdfast.ShardID]uint64{}
+	m.Since = last.Time
 	for _, f := range last.Files {
 		since[f.Shard] = f.Index
 	}
@@ -224,7 +225,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 		sources = append(sources, members[i])
 	}
 	for _, m := range sources {
-		if f.Bytes, f.SHA256, err = storeEncrypted(
+		f.Bytes, f.SHA256, err = storeEncrypted(
 			ctx,
 			to,
 			shardPath(name, f.Shard),
@@ -237,7 +238,8 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 				}
 				return err
 			},
-		); err == nil ||
+		)
+		if err == nil ||
 			ctx.Err() != nil {
 			return f, err
 		}
@@ -256,7 +258,8 @@ func storeEncrypted(
 ) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()
-	h, written := sha256.New(), make(chan error, 1)
+	h := sha256.New()
+	written := make(chan error, 1)
 	go func() {
 		out, err := age.Encrypt(io.MultiWriter(pipe, h), r)
 		if err == nil {

@@ -76,7 +76,8 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 // A member whose archive is damaged is skipped and reported. If all are damaged, there is no backup.
 func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	s := startThree(t, dir)
 	s.openHall(t, 1)
 	s.sell(t, 1, 3)
@@ -130,7 +131,8 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 // A damaged manifest is reported. It does not keep other backups from being made or restored, and its files stay.
 func TestDamagedManifestHarmsNoOtherBackup(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
@@ -178,10 +180,11 @@ func TestFolderObjectsAreNotListed(t *testing.T) {
 	)
 	must(t, err)
 	for _, prefix := range []string{"", "backups/"} {
-		if names, err := from.List(
+		names, err := from.List(
 			t.Context(),
 			prefix,
-		); !slices.Equal(names, []string{"backups/a/file"}) ||
+		)
+		if !slices.Equal(names, []string{"backups/a/file"}) ||
 			requests > 5 {
 			t.Errorf("%q: %q after %d requests, %v", prefix, names, requests, err)
 		}
@@ -192,7 +195,8 @@ func TestFolderObjectsAreNotListed(t *testing.T) {
 // certificate.
 func TestRestoreChecksItsInputFirst(t *testing.T) {
 	t.Parallel()
-	dir, key := t.TempDir(), newKey(t)
+	dir := t.TempDir()
+	key := newKey(t)
 	s := start(t, nodeConfig(t, filepath.Join(dir, "node")))
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)

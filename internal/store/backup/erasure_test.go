@@ -21,12 +21,18 @@ import (
 // also if the restored cluster is backed up and restored again, exactly the data that was not erased can be read.
 func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 	t.Parallel()
-	ctx, dir, key, personal, masterKeys := t.Context(), t.TempDir(), newKey(t), newKey(t), person.RandomMasterKeys()
+	ctx := t.Context()
+	dir := t.TempDir()
+	key := newKey(t)
+	personal := newKey(t)
+	masterKeys := person.RandomMasterKeys()
 	s := start(t, nodeConfig(t, filepath.Join(dir, "original")))
-	vault, events := person.NewVault(masterKeys, person.StoreOf(s.Client)), map[string]holdfast.EventRef{}
+	vault := person.NewVault(masterKeys, person.StoreOf(s.Client))
+	events := map[string]holdfast.EventRef{}
 	for _, organization := range []string{"acme", "rival"} {
 		spec := hall
-		spec.Name, spec.Organization = organization, organization
+		spec.Name = organization
+		spec.Organization = organization
 		applied, err := eventplan.Put(ctx, s.Client, spec)
 		must(t, err)
 		must(t, conn.Of(s).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
@@ -47,7 +53,8 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 		erased[record{organization, mail, hold, string(blob)}] = false
 	}
 	buy := func(organization, mail string) holdfast.HoldID {
-		event, seat := events[organization], len(erased)
+		event := events[organization]
+		seat := len(erased)
 		h, err := s.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{1, byte(seat)},
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}}})
 		must(t, err)

@@ -62,7 +62,8 @@ func Open(address string) (Location, error) {
 		if err != nil || server.Host == "" || server.User != nil {
 			return nil, invalid("location", "AWS_ENDPOINT_URL must have the form https://HOST:PORT")
 		}
-		endpoint, options.Secure = server.Host, server.Scheme != "http"
+		endpoint = server.Host
+		options.Secure = server.Scheme != "http"
 	}
 	for key, values := range u.Query() {
 		switch key {

@@ -74,6 +74,7 @@ func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
 			// source can send the event's data again.
 			return move.To != shard
 		}
-		shard, expectedMove = to, move.Number
+		shard = to
+		expectedMove = move.Number
 	}
 }

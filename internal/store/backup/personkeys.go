@@ -25,7 +25,8 @@ func laterKeysDir(backup string) string { return personKeysDir + backup + "/" }
 
 // writeKeys writes each key once, except those of erased holds, which a member that is behind may still have sent.
 func writeKeys(w io.Writer, from admin.PersonKeys) error {
-	erased, seen := setOf(from.Erased), make(map[holdfast.PersonKey]bool, len(from.Keys))
+	erased := setOf(from.Erased)
+	seen := make(map[holdfast.PersonKey]bool, len(from.Keys))
 	return binary.Write(w, binary.LittleEndian, slices.DeleteFunc(from.Keys, func(k holdfast.PersonKey) bool {
 		skip := erased[k.Hold] || seen[k]
 		seen[k] = true

@@ -63,7 +63,8 @@ func Verify(ctx context.Context, from Location, m Manifest, key age.Identity) (r
 	}
 	for _, f := range m.Files {
 		report, err := archive.VerifyWith(shardDir(dir, f.Shard), cold.exportReader(ctx, from, key))
-		if reports = append(reports, report); err != nil {
+		reports = append(reports, report)
+		if err != nil {
 			return reports, err
 		}
 	}
@@ -342,7 +343,8 @@ func (d *download) Read(b []byte) (n int, err error) {
 		if err == nil {
 			continue
 		}
-		if d.failures++; d.failures == downloadTriesMax {
+		d.failures++
+		if d.failures == downloadTriesMax {
 			return 0, unavailable(fmt.Errorf("%s after %d of %d bytes: %w", d.name, d.offset, d.want.Bytes, err))
 		}
 		_ = d.close() // the error does not matter: the next attempt opens a new connection

@@ -49,9 +49,10 @@ func Open(dir disk.Dir) (*Store, error) {
 	names, err := dir.Names()
 	s := &Store{dir: dir, writing: make(chan struct{}, 1), stored: map[Hash]bool{}}
 	for _, name := range names {
-		if b, _ := hex.DecodeString(
+		b, _ := hex.DecodeString(
 			strings.TrimSuffix(name, suffix),
-		); len(b) == len(Hash{}) &&
+		)
+		if len(b) == len(Hash{}) &&
 			name == FileName(Hash(b)) {
 			s.stored[Hash(b)] = true
 		}
@@ -76,7 +77,8 @@ func (s *Store) Hashes() []Hash {
 func (s *Store) setStored(hash Hash, stored bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.stored[hash] = true; !stored {
+	s.stored[hash] = true
+	if !stored {
 		delete(s.stored, hash)
 	}
 }

@@ -95,7 +95,8 @@ type syncingWriter struct {
 
 func (w *syncingWriter) Write(b []byte) (int, error) {
 	n, err := w.file.Write(b)
-	if w.unsynced += n; err == nil && w.unsynced >= SyncBytes {
+	w.unsynced += n
+	if err == nil && w.unsynced >= SyncBytes {
 		w.unsynced = 0
 		err = w.file.Sync()
 	}
@@ -117,7 +118,8 @@ func VerifyChecksum(dir Dir, name string) error {
 
 // CheckContent reads a checksummed file of the given size, checksum included, from r and compares its checksum.
 func CheckContent(r io.Reader, size int64) error {
-	sum, last := crc32.New(CRC32C), make([]byte, checksumBytes)
+	sum := crc32.New(CRC32C)
+	last := make([]byte, checksumBytes)
 	_, err := io.CopyN(sum, r, size-checksumBytes)
 	if err == nil {
 		_, err = io.ReadFull(r, last)

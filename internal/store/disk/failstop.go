@@ -57,7 +57,10 @@ type failStopDir struct {
 }
 
 func (d failStopDir) Append(name string) (f File, err error) {
-	err = d.failStop.Run(func() error { f, err = d.Dir.Append(name); return err })
+	err = d.failStop.Run(func() error {
+		f, err = d.Dir.Append(name)
+		return err
+	})
 	return failStopFile{f, d.failStop}, err
 }
 
@@ -86,7 +89,10 @@ type failStopFile struct {
 }
 
 func (f failStopFile) Write(b []byte) (n int, err error) {
-	err = f.failStop.Run(func() error { n, err = f.File.Write(b); return err })
+	err = f.failStop.Run(func() error {
+		n, err = f.File.Write(b)
+		return err
+	})
 	return n, err
 }
 

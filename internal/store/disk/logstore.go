@@ -32,9 +32,11 @@ const (
 
 func (d *folder) Raft(name string, create bool) (RaftStore, error) {
 	dir := filepath.Join(d.path, filepath.FromSlash(name))
-	current, file := WAL, votesFile
+	current := WAL
+	file := votesFile
 	if _, err := os.Stat(filepath.Join(dir, votesFile)); errors.Is(err, fs.ErrNotExist) {
-		current, file = Bolt, raftFile
+		current = Bolt
+		file = raftFile
 	}
 	bolt, err := openBolt(filepath.Join(dir, file), create)
 	if err != nil {

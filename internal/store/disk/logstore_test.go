@@ -89,7 +89,8 @@ func TestLostEntriesAreNoticed(t *testing.T) {
 // The log is stored in segment files. It must accept appends after a crash that happens when one file is full and the
 // next is not registered yet.
 func TestLogContinuesAfterAFullSegment(t *testing.T) {
-	dir, key := t.TempDir(), []byte("Segments")
+	dir := t.TempDir()
+	key := []byte("Segments")
 	disktest.Must(t, withLog(t, dir, disk.WAL, func(log disk.RaftStore) {
 		before, err := log.Get(key)
 		disktest.Must(t, err)

@@ -48,7 +48,8 @@ type throttledWriter struct {
 
 func (w *throttledWriter) Write(b []byte) (int, error) {
 	n, err := w.to.Write(b)
-	if w.written += n; err == nil && w.written >= throttleBytes {
+	w.written += n
+	if err == nil && w.written >= throttleBytes {
 		w.written = 0
 		w.throttle.Pause()
 	}

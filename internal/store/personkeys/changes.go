@@ -26,7 +26,8 @@ func newRecentChanges() recentChanges { return recentChanges{first: 1 + rand.Uin
 
 func (c *recentChanges) add(hold holdfast.HoldID) {
 	if len(c.holds) == changesMax {
-		c.holds, c.first = slices.Delete(c.holds, 0, changesMax/2), c.first+changesMax/2
+		c.holds = slices.Delete(c.holds, 0, changesMax/2)
+		c.first = c.first + changesMax/2
 	}
 	c.holds = append(c.holds, hold)
 }

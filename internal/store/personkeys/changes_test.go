@@ -21,7 +21,8 @@ func TestExportSendsOnlyChangesIfItKnowsThePosition(t *testing.T) {
 			}
 			return nil
 		})
-		if slices.Sort(keys); err != nil || !slices.Equal(keys, wantKeys) || !slices.Equal(erased, wantErased) {
+		slices.Sort(keys)
+		if err != nil || !slices.Equal(keys, wantKeys) || !slices.Equal(erased, wantErased) {
 			t.Errorf("keys %v, erased %v, %v; want %v, %v", keys, erased, err, wantKeys, wantErased)
 		}
 		return position

@@ -143,8 +143,10 @@ func (f *keyFiles) openSegments(numbers []uint32, index *keyIndex) error {
 	visit := func(record []byte) { keys = append(keys, readKey(record)) }
 	for _, number := range numbers {
 		var err error
-		hasErasedKeys, name := false, segmentFileName(number)
-		if keys = keys[:0]; number != f.activeNumber {
+		hasErasedKeys := false
+		name := segmentFileName(number)
+		keys = keys[:0]
+		if number != f.activeNumber {
 			err = readSegment(f.dir, name, visit)
 			hasErasedKeys = index.addSegment(number, keys)
 		} else {
@@ -277,7 +279,8 @@ func (f *keyFiles) addKeys(keys []holdfast.PersonKey) (segment uint32, err error
 			return 0, err
 		}
 	}
-	b, start := make([]byte, 0, len(keys)*keyRecordBytes), magicBytes+f.activeRecords*keyRecordBytes
+	b := make([]byte, 0, len(keys)*keyRecordBytes)
+	start := magicBytes + f.activeRecords*keyRecordBytes
 	for i := range keys {
 		at := len(b)
 		b = appendChecksum(appendKey(b, &keys[i]), at, start)
@@ -295,13 +298,14 @@ func (f *keyFiles) nextSegment() error {
 	}
 	f.activeNumber++
 	var err error
-	if f.active, f.activeRecords, err = openRecords(
+	f.active, f.activeRecords, err = openRecords(
 		f.dir,
 		segmentFileName(f.activeNumber),
 		keyMagic,
 		keyRecordBytes,
 		func([]byte) {},
-	); err != nil {
+	)
+	if err != nil {
 		return err
 	}
 	return f.dir.Sync()
@@ -326,7 +330,8 @@ func (f *keyFiles) addErased(holds []holdfast.HoldID) error {
 // separate write. If the whole file counted as one write, later corruption would look like a write interrupted by a
 // crash, and splitRecords would ignore it.
 func (f *keyFiles) rewriteSegment(number uint32, index *keyIndex) error {
-	name, kept := segmentFileName(number), []byte(keyMagic)
+	name := segmentFileName(number)
+	kept := []byte(keyMagic)
 	err := readSegment(f.dir, name, func(record []byte) {
 		if !index.isErased(readKey(record).Hold) {
 			at := len(kept)

@@ -274,7 +274,8 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32, err error) {
 		segments = append(segments, k.segment)
 		x.updateBucket(hold, keyDigest(&k.PersonKey), -1)
 		x.segments.Remove(container.HashID(x.seed, hold), k.segment)
-		if x.keyCount[k.segment]--; x.keyCount[k.segment] == 0 {
+		x.keyCount[k.segment]--
+		if x.keyCount[k.segment] == 0 {
 			delete(x.keyCount, k.segment)
 		}
 	}
@@ -304,7 +305,8 @@ func (x *keyIndex) keysIn(
 	} else if x.keyCount[number] > 0 {
 		x.mu.Unlock()
 		all, err = x.read(number)
-		if x.mu.Lock(); err != nil && x.keyCount[number] > 0 {
+		x.mu.Lock()
+		if err != nil && x.keyCount[number] > 0 {
 			return nil, err
 		}
 	}
@@ -351,7 +353,8 @@ func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from uint32) (holds []ho
 				func(k storedKey) bool { return k.Event == event && k.segment < segments[i] },
 			)
 		}
-		if seen[k.Hold] = true; !listed {
+		seen[k.Hold] = true
+		if !listed {
 			holds = append(holds, k.Hold)
 		}
 	}
@@ -418,7 +421,9 @@ func (x *keyIndex) diff(theirs *digests, from uint16) (syncBatch, error) {
 			out.more = true
 			break
 		}
-		chosen[b], total, out.next = true, total+x.counts[b], (b+1)%bucketCount
+		chosen[b] = true
+		total = total + x.counts[b]
+		out.next = (b + 1) % bucketCount
 	}
 	x.mu.Unlock()
 	if total == 0 {

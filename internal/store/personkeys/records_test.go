@@ -11,10 +11,11 @@ import (
 func FuzzSyncBatch(f *testing.F) {
 	var b bytes.Buffer
 	key := holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{1}, Salt: [8]byte{2}, Wrapped: [64]byte{3}}
-	if err := writeSyncBatch(
+	err := writeSyncBatch(
 		&b,
 		syncBatch{erased: []holdfast.HoldID{{4}}, keys: []holdfast.PersonKey{key}, next: 7, more: true},
-	); err != nil {
+	)
+	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())
@@ -47,9 +48,11 @@ func FuzzKeyFile(f *testing.F) {
 	f.Add(b)
 	f.Add(b[:len(b)-5])
 	f.Fuzz(func(t *testing.T, b []byte) {
-		again, start := []byte(keyMagic), magicBytes
+		again := []byte(keyMagic)
+		start := magicBytes
 		whole, err := splitRecords("keys", b, keyMagic, keyRecordBytes, func(record []byte) {
-			at, k := len(again), readKey(record)
+			at := len(again)
+			k := readKey(record)
 			if alone := appendChecksum(appendKey(nil, &k), 0, at); bytes.Equal(alone, record) {
 				start = at
 			}

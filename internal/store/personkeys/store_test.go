@@ -78,7 +78,8 @@ func TestDamagedKeyFileIsRefused(t *testing.T) {
 // A key store that is too large to send to another member in one batch must still be copied completely.
 func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 	const many = 20_000
-	teacher, pupil := newKeyIndex(), newKeyIndex()
+	teacher := newKeyIndex()
+	pupil := newKeyIndex()
 	for i := range many {
 		k := personKey(i)
 		k.Salt = [8]byte{byte(i), byte(i >> 8)}
@@ -101,7 +102,8 @@ func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 		for i := range batch.keys {
 			pupil.add(&batch.keys[i], 1)
 		}
-		if from = batch.next; !batch.more {
+		from = batch.next
+		if !batch.more {
 			break
 		}
 	}
@@ -117,7 +119,8 @@ func TestSyncTransfersLargeStoreInBatches(t *testing.T) {
 func TestOldKeysAreReadFromDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const segments = cachedSegmentsMax + 3
-		files, ctx := memcluster.NewDisk(1, 4<<30), t.Context()
+		files := memcluster.NewDisk(1, 4<<30)
+		ctx := t.Context()
 		withStore := func(use func(*Store)) {
 			s, err := Open(Config{Disk: files.Mount(), FailStop: &disk.FailStop{Fatal: func(error) {}},
 				IsDiskLow: func() bool { return false }, Log: slog.New(slog.DiscardHandler)})
@@ -152,11 +155,13 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 			if got := s.Status(); got != before || got.Keys != len(keys) {
 				t.Errorf("after a restart: %+v, before: %+v", got, before)
 			}
-			holds, exported := 0, 0
+			holds := 0
+			exported := 0
 			for from, first := uint32(0), true; first || from != 0; first = false {
 				page, next, err := s.HoldsOfEvent(1, from)
 				disktest.Must(t, err)
-				holds, from = holds+len(page), next
+				holds = holds + len(page)
+				from = next
 			}
 			disktest.Must(t, s.All(func(keys []holdfast.PersonKey, _ []holdfast.HoldID) error {
 				exported += len(keys)
@@ -172,10 +177,11 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 			}
 			disktest.Must(t, s.Erase(ctx, []holdfast.HoldID{corrected.Hold}))
 			for number := range uint32(segments + 1) {
-				if data, _ := readWhole(
+				data, _ := readWhole(
 					s.files.dir,
 					segmentFileName(number+1),
-				); bytes.Contains(
+				)
+				if bytes.Contains(
 					data,
 					corrected.Hold[:],
 				) {
@@ -188,10 +194,11 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 				disktest.Must(t, err)
 			}
 			files.Damage("persons/keys-00000001", 100)
-			if _, err := s.Get(
+			_, err := s.Get(
 				keys[2].Hold,
 				keys[2].Salt,
-			); !errors.Is(err, holdfast.Unavailable) ||
+			)
+			if !errors.Is(err, holdfast.Unavailable) ||
 				s.FailStop.Failed() == nil {
 				t.Errorf("a key in a damaged segment: %v", err)
 			}

@@ -103,8 +103,10 @@ func readSyncBatch(r io.Reader) (batch syncBatch, err error) {
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return batch, err
 	}
-	batch.next, batch.more = binary.LittleEndian.Uint16(head[:])%bucketCount, head[2] != 0
-	holds, keys := binary.LittleEndian.Uint32(head[3:]), binary.LittleEndian.Uint32(head[7:])
+	batch.next = binary.LittleEndian.Uint16(head[:]) % bucketCount
+	batch.more = head[2] != 0
+	holds := binary.LittleEndian.Uint32(head[3:])
+	keys := binary.LittleEndian.Uint32(head[7:])
 	if holds > syncAnswerRecordsMax || keys > syncAnswerRecordsMax {
 		return batch, errSyncTooLong
 	}

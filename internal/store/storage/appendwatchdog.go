@@ -56,7 +56,8 @@ func (w *watchdog) begin() {
 func (w *watchdog) end() (took time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.last, w.began = Interval{w.began, time.Now()}, time.Time{}
+	w.last = Interval{w.began, time.Now()}
+	w.began = time.Time{}
 	return w.last.Took()
 }
 

@@ -44,9 +44,11 @@ func (c *logCache) StoreLogs(entries []*raft.Log) error {
 	defer c.mu.Unlock()
 	for _, e := range entries {
 		if n := len(c.tail); n > 0 && e.Index != c.tail[n-1].Index+1 {
-			c.tail, c.bytes = nil, 0
+			c.tail = nil
+			c.bytes = 0
 		}
-		c.tail, c.bytes = append(c.tail, e), c.bytes+len(e.Data)
+		c.tail = append(c.tail, e)
+		c.bytes = c.bytes + len(e.Data)
 	}
 	drop := 0
 	for ; c.bytes > logCacheBytes; drop++ {
@@ -62,7 +64,8 @@ func (c *logCache) DeleteRange(first, last uint64) error {
 	// Drop the whole cache if the deleted range overlaps it. This is rare, because Raft mostly deletes old entries and
 	// the cache has only the newest.
 	if n := len(c.tail); n > 0 && last >= c.tail[0].Index && first <= c.tail[n-1].Index {
-		c.tail, c.bytes = nil, 0
+		c.tail = nil
+		c.bytes = 0
 	}
 	c.mu.Unlock()
 	return c.LogStore.DeleteRange(first, last)

@@ -32,7 +32,10 @@ func (s *logStore) FirstIndex() (uint64, error) { return s.index(s.inner.FirstIn
 func (s *logStore) LastIndex() (uint64, error)  { return s.index(s.inner.LastIndex) }
 
 func (s *logStore) index(read func() (uint64, error)) (i uint64, err error) {
-	err = s.failStop.Run(func() error { i, err = read(); return err })
+	err = s.failStop.Run(func() error {
+		i, err = read()
+		return err
+	})
 	return i, err
 }
 
@@ -79,9 +82,11 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	}
 	throttle := disk.NewThrottle(s.shouldThrottle)
 	for fromEnd := last >= lastInLog; first <= last; {
-		from, to := first, min(last, first+deleteStepEntries-1)
+		from := first
+		to := min(last, first+deleteStepEntries-1)
 		if fromEnd {
-			from, to = max(first, last-min(last, deleteStepEntries-1)), last
+			from = max(first, last-min(last, deleteStepEntries-1))
+			to = last
 			last = from - 1
 		} else {
 			first = to + 1

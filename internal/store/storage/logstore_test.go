@@ -52,13 +52,22 @@ func TestFirstWriteErrorStopsAllStores(t *testing.T) {
 	disk.SetFaults(memcluster.Faults{})
 	var e raft.Log
 	for name, try := range map[string]func() error{
-		"append":            func() error { return one.Log.StoreLogs(entries(4, 5)) },
-		"read":              func() error { _, err := one.Log.FirstIndex(); return err },
-		"truncate":          func() error { return one.Log.DeleteRange(1, 2) },
-		"save the term":     func() error { return one.Stable.SetUint64([]byte("CurrentTerm"), 3) },
-		"read the term":     func() error { _, err := one.Stable.GetUint64([]byte("CurrentTerm")); return err },
-		"vote":              func() error { return one.Stable.SetUint64([]byte("LastVoteTerm"), 3) },
-		"write a file":      func() error { _, err := one.Snapshots.Create(1, 1, 1, raft.Configuration{}, 1, nil); return err },
+		"append": func() error { return one.Log.StoreLogs(entries(4, 5)) },
+		"read": func() error {
+			_, err := one.Log.FirstIndex()
+			return err
+		},
+		"truncate":      func() error { return one.Log.DeleteRange(1, 2) },
+		"save the term": func() error { return one.Stable.SetUint64([]byte("CurrentTerm"), 3) },
+		"read the term": func() error {
+			_, err := one.Stable.GetUint64([]byte("CurrentTerm"))
+			return err
+		},
+		"vote": func() error { return one.Stable.SetUint64([]byte("LastVoteTerm"), 3) },
+		"write a file": func() error {
+			_, err := one.Snapshots.Create(1, 1, 1, raft.Configuration{}, 1, nil)
+			return err
+		},
 		"save the identity": func() error { return s.UpdateIdentity(func(*storage.Identity) {}) },
 	} {
 		if err := try(); !errors.Is(err, syscall.EIO) {
@@ -135,7 +144,8 @@ type breakableStore struct {
 }
 
 func (s breakableStore) DeleteRange(first, last uint64) error {
-	if s.disk.left--; s.disk.left < 0 {
+	s.disk.left--
+	if s.disk.left < 0 {
 		return errors.New("the power is gone")
 	}
 	return s.RaftStore.DeleteRange(first, last)
@@ -149,7 +159,8 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 		from := rapid.Uint64Range(1, last).Draw(t, "from")
 		to := last
 		if rapid.Bool().Draw(t, "head") {
-			from, to = 1, rapid.Uint64Range(1, last).Draw(t, "to")
+			from = 1
+			to = rapid.Uint64Range(1, last).Draw(t, "to")
 		}
 		memory := memcluster.NewDisk(1, 1<<32)
 		broken := &breakable{memory.Mount(), rapid.IntRange(0, 8).Draw(t, "steps")}
@@ -238,13 +249,15 @@ func TestCacheMatchesTheLog(t *testing.T) {
 			}
 			for i := uint64(1); i <= last+1; i++ {
 				var a, b raft.Log
-				if errA, errB := cached.GetLog(
+				errA := cached.GetLog(
 					i,
 					&a,
-				), plain.GetLog(
+				)
+				errB := plain.GetLog(
 					i,
 					&b,
-				); !errors.Is(errA, errB) || a.Index != b.Index ||
+				)
+				if !errors.Is(errA, errB) || a.Index != b.Index ||
 					len(a.Data) != len(b.Data) {
 					t.Fatalf("entry %d: %v %v, in the store %v %v", i, a.Index, errA, b.Index, errB)
 				}
@@ -327,7 +340,8 @@ func TestAcknowledgedSnapshotSurvivesCrash(t *testing.T) {
 	must(t, sink.Close())
 	s, _ = openFailing(t, disk.Mount())
 	list, err := closeAtEnd(t, openShard(t, s, 1)).Snapshots.List()
-	if must(t, err); len(list) != 1 {
+	must(t, err)
+	if len(list) != 1 {
 		t.Errorf("%d snapshots were listed, want 1", len(list))
 	}
 }

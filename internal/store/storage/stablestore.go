@@ -50,7 +50,8 @@ func (s *stableStore) Set(key, value []byte) error {
 
 func (s *stableStore) SetUint64(key []byte, value uint64) error {
 	if string(key) == keyVotedTerm {
-		s.votedTerm, s.termPending = value, true
+		s.votedTerm = value
+		s.termPending = true
 		return s.log.failStop.Failed()
 	}
 	return s.log.commit("save "+string(key), func() error { return s.inner.SetUint64(key, value) })
@@ -66,7 +67,10 @@ func (s *stableStore) Get(key []byte) ([]byte, error) {
 		return candidate, err
 	}
 	var value []byte
-	err := s.read(func() (err error) { value, err = s.inner.Get(key); return err })
+	err := s.read(func() (err error) {
+		value, err = s.inner.Get(key)
+		return err
+	})
 	return value, err
 }
 
@@ -76,14 +80,20 @@ func (s *stableStore) GetUint64(key []byte) (uint64, error) {
 		return term, err
 	}
 	var value uint64
-	err := s.read(func() (err error) { value, err = s.inner.GetUint64(key); return err })
+	err := s.read(func() (err error) {
+		value, err = s.inner.GetUint64(key)
+		return err
+	})
 	return value, err
 }
 
 // vote returns the last Raft vote for which both the term and the candidate were saved.
 func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 	var value []byte
-	err = s.read(func() (err error) { value, err = s.inner.Get(keyVote); return err })
+	err = s.read(func() (err error) {
+		value, err = s.inner.Get(keyVote)
+		return err
+	})
 	if err != nil {
 		return 0, nil, err
 	}

@@ -13,7 +13,8 @@ import (
 func TestGoroutineEndsWhenVoteCannotBeSaved(t *testing.T) {
 	l := &disk.FailStop{Fatal: func(error) {}}
 	_ = l.Fail(errors.New("the disk has failed"))
-	log, opened := &logStore{failStop: l}, &atomic.Bool{}
+	log := &logStore{failStop: l}
+	opened := &atomic.Bool{}
 	for what, do := range map[string]func() error{
 		"the term": func() error {
 			return failFastStableStore{&stableStore{log: log}, opened}.SetUint64([]byte("CurrentTerm"), 1)
@@ -22,7 +23,8 @@ func TestGoroutineEndsWhenVoteCannotBeSaved(t *testing.T) {
 	} {
 		for _, runs := range []bool{false, true} {
 			opened.Store(runs)
-			answer, ended := make(chan error, 1), make(chan struct{})
+			answer := make(chan error, 1)
+			ended := make(chan struct{})
 			go func() {
 				defer close(ended)
 				answer <- do()

@@ -258,7 +258,8 @@ func (s *Shard) Syncs() uint64 {
 func (s *Shard) Close() error { return errors.Join(s.Archive.Close(), s.raftStore.Close()) }
 
 func (id Identity) clone() Identity {
-	id.Founders, id.ShardsWithLog = slices.Clone(id.Founders), slices.Clone(id.ShardsWithLog)
+	id.Founders = slices.Clone(id.Founders)
+	id.ShardsWithLog = slices.Clone(id.ShardsWithLog)
 	return id
 }
 
@@ -271,7 +272,8 @@ func (s *Store) FailStop() *disk.FailStop { return s.failStop }
 // SetWatchdog installs w, which reports log appends that take too long. Call it before Raft starts. While
 // shouldThrottle returns true, old entries are deleted slowly to leave the disk free for appends.
 func (s *Shard) SetWatchdog(w AppendWatchdog, shouldThrottle func() bool) {
-	s.log.watchdog.AppendWatchdog, s.log.shouldThrottle = w, shouldThrottle
+	s.log.watchdog.AppendWatchdog = w
+	s.log.shouldThrottle = shouldThrottle
 }
 
 // LastAppend returns when the last completed write to the log started and ended. If a write in progress has already

@@ -18,8 +18,14 @@ import (
 	"github.com/holdfast-db/holdfast/internal/store/storage"
 )
 
-var must, closeAll = disktest.Must, disktest.CloseAll
-var entry, entries = disktest.Entry, disktest.Entries
+var (
+	must     = disktest.Must
+	closeAll = disktest.CloseAll
+)
+var (
+	entry   = disktest.Entry
+	entries = disktest.Entries
+)
 
 // open opens the storage of a member. The test fails if a write to the disk fails.
 func open(t testing.TB, c disktest.Computer, name string) *storage.Store {
@@ -56,7 +62,8 @@ func TestIdentitySurvivesRestart(t *testing.T) {
 			t.Fatalf("id %q", first.ID)
 		}
 		must(t, s.UpdateIdentity(func(id *storage.Identity) {
-			id.Cluster, id.Founders = "hf-1", []storage.Member{{ID: first.ID, Address: "n1:1"}}
+			id.Cluster = "hf-1"
+			id.Founders = []storage.Member{{ID: first.ID, Address: "n1:1"}}
 		}))
 		saved := s.Identity()
 		closeAll(t, s)
@@ -151,7 +158,8 @@ func TestTheLogComesBack(t *testing.T) {
 			}
 			var e raft.Log
 			for i := first; i <= last; i++ {
-				if must(t, s.Log.GetLog(i, &e)); e.Index != i || string(e.Data) != string(entry(i, 1).Data) {
+				must(t, s.Log.GetLog(i, &e))
+				if e.Index != i || string(e.Data) != string(entry(i, 1).Data) {
 					t.Fatalf("entry %d is %v", i, e)
 				}
 			}

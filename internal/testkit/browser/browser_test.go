@@ -186,7 +186,8 @@ func (v *tab) openTab(parent context.Context, options ...chromedp.ContextOption)
 // emulate makes the tab behave like the device v.screen.
 func (v *tab) emulate() {
 	v.t.Helper()
-	s, scheme := v.screen, "light"
+	s := v.screen
+	scheme := "light"
 	if s.dark {
 		scheme = "dark"
 	}

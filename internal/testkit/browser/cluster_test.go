@@ -109,7 +109,8 @@ func TestFrontendCrashKeepsHold(t *testing.T) {
 func TestEventStreamReconnectsAfterCrash(t *testing.T) {
 	s := startDemo(t)
 	s.sell("rows", rowsFile)
-	v, other := visit(t, s.Addresses[0], desktop), visit(t, s.Addresses[1], phone)
+	v := visit(t, s.Addresses[0], desktop)
+	other := visit(t, s.Addresses[1], phone)
 	v.about("rows")
 	v.joinAndWait()
 	v.openFirstSection()
@@ -302,7 +303,8 @@ func (v *tab) reloadUntil(what, selector, part string) {
 func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	s := startDemo(t)
 	s.sell("pair", pairFile)
-	first, second := visit(t, s.Addresses[0], desktop), visit(t, s.Addresses[1], phone)
+	first := visit(t, s.Addresses[0], desktop)
+	second := visit(t, s.Addresses[1], phone)
 	first.about("pair")
 	first.joinAndWait()
 	second.open("/e/pair")

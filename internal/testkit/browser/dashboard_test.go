@@ -64,7 +64,9 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 	v.untilText("the page says that it is not live", "[data-stream]", "Reconnecting")
 	v.wellBehaved()
 
-	seen, compared, sold := eval[map[string][]int64](v, "seen"), map[uint64]bool{}, map[int64]bool{}
+	seen := eval[map[string][]int64](v, "seen")
+	compared := map[uint64]bool{}
+	sold := map[int64]bool{}
 	// Replay the log of every node, because only the node that stopped last is certain to have all entries.
 	for _, node := range []string{"n1", "n2", "n3"} {
 		archives, err := archive.Find(filepath.Join(dir, node))
@@ -75,7 +77,8 @@ func TestDashboardEqualsTheShard(t *testing.T) {
 		if _, err := archive.Read(archives[1], 0, func(r archive.Record) error {
 			m.Apply(r.Index, r.Entry, &command.Output{})
 			if shown := seen[strconv.FormatUint(r.Index, 10)]; shown != nil {
-				compared[r.Index], sold[shown[1]] = true, true
+				compared[r.Index] = true
+				sold[shown[1]] = true
 				if want := figuresOf(m); !slices.Equal(shown, want) {
 					return fmt.Errorf("at index %d the page showed\n%v, but the shard had\n%v", r.Index, shown, want)
 				}
@@ -103,7 +106,8 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 		append([]string{"demo", "--exit", "--data-dir", dir}, strings.Fields(*crowd)...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	output, err := cmd.StdoutPipe()
-	if cmd.Stderr = cmd.Stdout; err == nil {
+	cmd.Stderr = cmd.Stdout
+	if err == nil {
 		err = cmd.Start()
 	}
 	must(t, err)
@@ -124,8 +128,10 @@ func startCrowd(t *testing.T, dir string) (link string, wait func()) {
 // visitor has bought a ticket, the test checks the dashboard's pages at each screen size.
 func TestDashboardControlsTheSale(t *testing.T) {
 	s := startDemo(t)
-	link, pages := strings.TrimPrefix(s.Dashboard, s.Addresses[0]), "/dashboard/events/"+s.Event
-	owner, buyer := visit(t, s.Addresses[0], desktop), visit(t, s.Addresses[1], phone)
+	link := strings.TrimPrefix(s.Dashboard, s.Addresses[0])
+	pages := "/dashboard/events/" + s.Event
+	owner := visit(t, s.Addresses[0], desktop)
+	buyer := visit(t, s.Addresses[1], phone)
 	owner.open(link)
 	owner.open(pages + "/controls")
 	press := func(button, says string) {

@@ -79,7 +79,10 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	for _, p := range s.Processes {
 		s.running[p.Name] = p
 	}
-	go func() { defer close(outputRead); s.listen(reader) }()
+	go func() {
+		defer close(outputRead)
+		s.listen(reader)
+	}()
 	if err != nil {
 		t.Fatalf("holdfast demo does not start: %v\n%s", err, errs)
 	}

@@ -53,7 +53,9 @@ func newVenue(t *testing.T) *venue {
 		skipIfExternal(t)
 	}
 	spec := moonlight()
-	spec.Organization, spec.Queue, spec.PaymentRules.AllowInvoices = "acme", eventspec.QueueRules{}, true
+	spec.Organization = "acme"
+	spec.Queue = eventspec.QueueRules{}
+	spec.PaymentRules.AllowInvoices = true
 	spec.Transfers.Enabled = true
 	spec.TimeZone.Name = "UTC"
 	spec.Details.Starts.UnixMs = time.Now().Add(time.Hour).Truncate(30 * time.Minute).UnixMilli()
@@ -63,7 +65,8 @@ func newVenue(t *testing.T) *venue {
 		secrets: clustersecret.New(secretfile.Secret{1}),
 	}
 	v.cluster.SetWall(time.Now())
-	v.event, v.client = v.cluster.LoadEvent(spec), v.cluster.Client()
+	v.event = v.cluster.LoadEvent(spec)
+	v.client = v.cluster.Client()
 	v.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(v.client))
 	must(t, conn.Of(v.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "door@example.org", Role: holdfast.RoleCheckIn}}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -136,7 +139,8 @@ type scanner struct {
 // openScanner signs in and waits for the offline list. host is 127.0.0.1, which browsers trust like HTTPS, or
 // plainHost.
 func (v *venue) openScanner(door, host string) *scanner {
-	s, proxy := &scanner{}, httputil.NewSingleHostReverseProxy(v.url)
+	s := &scanner{}
+	proxy := httputil.NewSingleHostReverseProxy(v.url)
 	network := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.down.Load() {
 			panic(http.ErrAbortHandler)
@@ -162,12 +166,17 @@ func (v *venue) openScanner(door, host string) *scanner {
 // film holds a code before the fake camera. Chromium reads the file, one frame in the format Y4M, when the camera starts.
 func (s *scanner) film(code string) {
 	s.t.Helper()
-	const width, height, module = 640, 480, 6
+	const (
+		width  = 640
+		height = 480
+		module = 6
+	)
 	drawn, err := qr.Encode(code, qr.M)
 	must(s.t, err)
 	frame := []byte(fmt.Sprintf("YUV4MPEG2 W%d H%d F5:1 Ip A1:1 C420jpeg\nFRAME\n", width, height))
 	for i := range width * height {
-		x, y := i%width-width/2+drawn.Size*module/2, i/width-height/2+drawn.Size*module/2
+		x := i%width - width/2 + drawn.Size*module/2
+		y := i/width - height/2 + drawn.Size*module/2
 		switch margin := 4 * module; {
 		case min(x, y) < -margin || max(x, y) >= drawn.Size*module+margin:
 			frame = append(frame, 90)
@@ -306,7 +315,8 @@ func TestDoorsGoOnOfflineAndNameConflicts(t *testing.T) {
 	order, codes := v.sell("Ada Lovelace", 95, 96, 97, 98)
 	must(t, conn.Of(v.client).Send(t.Context(), v.event, &command.ReseatOrder{Order: order.ID, From: []holdfast.SeatIndex{96}, To: []holdfast.SeatIndex{0}}))
 	v.passOn(order.ID, 3, "Charles Babbage")
-	north, south := v.openScanner("North", "127.0.0.1"), v.openScanner("South", plainHost)
+	north := v.openScanner("North", "127.0.0.1")
+	south := v.openScanner("South", plainHost)
 	north.until("the page is stored", `navigator.serviceWorker.controller`)
 	south.until("the page warns of plain HTTP", `!insecure.hidden && camera.hidden`)
 	north.down.Store(true)

@@ -69,7 +69,8 @@ func (o *organizerTab) look(name string) {
 	o.t.Helper()
 	own := o.screen
 	screens := []screen{own, phone, {name: own.name, width: own.width, height: own.height, dark: true}}
-	if o.looks++; *shots == "" && !soak.Enabled() {
+	o.looks++
+	if *shots == "" && !soak.Enabled() {
 		screens = screens[o.looks%len(screens):][:1]
 	}
 	for _, o.screen = range screens {
@@ -91,13 +92,15 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	}
 	addresses, err := loopback.Reserve(1)
 	must(t, err)
-	dir, site := t.TempDir(), "http://"+addresses[0]
+	dir := t.TempDir()
+	site := "http://" + addresses[0]
 	link, _ := startServe(t, dir, addresses[0], "/setup/")
 	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
 	o.open(strings.TrimPrefix(link, site))
 	o.fill("organization", "City Theatre", "mail", "olga@example.org")
 	o.press("main button", "Create an event")
-	o.clicks, o.fields = 0, 0
+	o.clicks = 0
+	o.fields = 0
 	today := time.Now()
 	day := func(days int, clock string) string {
 		return today.AddDate(0, 0, days).Format("2006-01-02T") + clock
@@ -121,12 +124,15 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.do("choose a picture", chromedp.SetUploadFiles(chromedp.CSS(named("picture")), []string{picture}))
 	o.until("the picture shows", `document.querySelector('.is-picture canvas')`)
 	o.fill("description", "A **musical for everyone from eight years**, with a storm on stage.")
-	clicks, fields := o.clicks, o.fields
+	clicks := o.clicks
+	fields := o.fields
 	o.fill("contact.mail", "box office", "doors", day(91, "18:45"))
 	o.press("#continue", "these 2 things")
 	o.look("2-mistakes")
 	o.fill("contact.mail", "", "doors", "")
-	o.clicks, o.fields = clicks, fields // the mistakes do not count
+	// The mistakes do not count.
+	o.clicks = clicks
+	o.fields = fields
 	for n := 1; n <= 2; n++ {
 		o.press(`[name=add][value=dates]`, "Further dates")
 		o.fill(fmt.Sprintf("dates[#%d].starts", n), day(90+n, "19:30"))
@@ -149,7 +155,8 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.look("4-prices")
 	o.press("#continue", "Add an allocation")
 
-	clicks, fields = o.clicks, o.fields
+	clicks = o.clicks
+	fields = o.fields
 	o.press(`[name=add]`, "Give the marked seats to")
 	o.fill("allocations[#1].name", "Press")
 	o.click(".seatmap g:nth-of-type(4) text")
@@ -159,7 +166,9 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 	o.press(".save [name=stay]", "Press: 26")
 	o.look("5-allocations")
 	forDocs("editor-seats.png", "body")
-	o.clicks, o.fields = clicks, fields // neither does the allocation
+	// Neither does the allocation.
+	o.clicks = clicks
+	o.fields = fields
 	o.press("#continue", "Add a phase")
 
 	o.press(`[name=add]`, "Who may buy")

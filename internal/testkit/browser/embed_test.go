@@ -113,7 +113,8 @@ func TestBuyOnAnotherSite(t *testing.T) {
 // With Stripe, a way of payment that leads to a bank's site continues in a tab, with the same payment.
 func TestStripeLeavesAFrameForTheBank(t *testing.T) {
 	shop, site, frame := embeddedShop(t, func(p *checkout.ProviderInfo) {
-		p.Name, p.Methods = "stripe", []string{"card", "ideal"}
+		p.Name = "stripe"
+		p.Methods = []string{"card", "ideal"}
 	})
 	frame.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 	frame.reserveInFrame(shop)

@@ -22,9 +22,11 @@ func theatre(s *eventspec.Spec) {
 		var points []eventspec.Point
 		for i := range 2 * side {
 			// distance is measured from the middle of the row, in seat widths.
-			number, distance := 2*(side-i)-1, float64(i-side)-0.5
+			number := 2*(side-i) - 1
+			distance := float64(i-side) - 0.5
 			if i >= side {
-				number, distance = 2*(i-side)+2, float64(i-side)+1.5
+				number = 2*(i-side) + 2
+				distance = float64(i-side) + 1.5
 			}
 			seat := eventspec.Seat{Label: fmt.Sprint(number), Aisle: i == side}
 			if end := min(i, 2*side-1-i); accessible && end < 4 {
@@ -47,10 +49,11 @@ func theatre(s *eventspec.Spec) {
 		row.Points = points
 		return row
 	}
-	stalls, balcony := eventspec.Section{
+	stalls := eventspec.Section{
 		Name: "Stalls",
 		Tier: eventspec.TierOf(0),
-	}, eventspec.Section{
+	}
+	balcony := eventspec.Section{
 		Name: "Balcony",
 		Tier: eventspec.TierOf(2),
 	}
@@ -100,7 +103,8 @@ func theatre(s *eventspec.Spec) {
 func TestHallIsDrawnAsItIs(t *testing.T) {
 	s := testShop(t, theatre)
 	for i, screen := range []screen{desktop, phone} {
-		v, end := visit(t, s.URL, screen), []string{kb.Home, kb.End}[i]
+		v := visit(t, s.URL, screen)
+		end := []string{kb.Home, kb.End}[i]
 		v.joinAndWait()
 		v.open("/e/" + *event + "/seats")
 		v.until("the seat map is ready", `document.body.dataset.ready === 'seats'`)
@@ -130,11 +134,13 @@ func TestHallIsDrawnAsItIs(t *testing.T) {
 func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	s := testShop(t, func(s *eventspec.Spec) {
 		theatre(s)
-		s.Allocations, s.Accessible = nil, eventspec.Accessible{}
+		s.Allocations = nil
+		s.Accessible = eventspec.Accessible{}
 		for i := range s.Sections {
 			rows := s.Sections[i].Rows[:5]
 			for r := range rows {
-				seats, points := rows[r].SeatList()[6:22], rows[r].Points[6:22]
+				seats := rows[r].SeatList()[6:22]
+				points := rows[r].Points[6:22]
 				for j := range points {
 					points[j].Y -= int32(i) * 4500
 				}

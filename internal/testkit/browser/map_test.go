@@ -21,8 +21,13 @@ func hallOf(t testing.TB, example []byte) func(*eventspec.Spec) {
 	must(t, err)
 	return func(s *eventspec.Spec) {
 		e := &file.Spec
-		s.Tiers, s.Prices, s.Sections, s.Shapes = e.Tiers, e.Prices, e.Sections, e.Shapes
-		s.Allocations, s.Accessible, s.Queue.Enabled = e.Allocations[:1], e.Accessible, true
+		s.Tiers = e.Tiers
+		s.Prices = e.Prices
+		s.Sections = e.Sections
+		s.Shapes = e.Shapes
+		s.Allocations = e.Allocations[:1]
+		s.Accessible = e.Accessible
+		s.Queue.Enabled = true
 	}
 }
 

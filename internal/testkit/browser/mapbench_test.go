@@ -104,7 +104,8 @@ func (v *tab) pan() float64 {
 		requestAnimationFrame(count);
 		return [box.x + box.width / 2, box.y + box.height / 2];
 	})()`)
-	places, source := map[string]bool{}, input.GestureSourceType("touch")
+	places := map[string]bool{}
+	source := input.GestureSourceType("touch")
 	if eval[bool](v, `!document.querySelector('.seat-layer')`) {
 		source = "mouse" // a map that is a scrolling box moves with the wheel
 	}

@@ -31,7 +31,9 @@ func TestTicketsOpenOffline(t *testing.T) {
 	skipIfExternal(t)
 	spec := moonlight()
 	spec.Tiers[0].PriceMinor = 0
-	s, ctx := frontendtest.New(t, "", spec), t.Context() // without -proxy: the test has a proxy of its own
+	// Without -proxy: the test has a proxy of its own.
+	s := frontendtest.New(t, "", spec)
+	ctx := t.Context()
 	target, err := url.Parse(s.URL)
 	must(t, err)
 	var network atomic.Int32
@@ -52,7 +54,10 @@ func TestTicketsOpenOffline(t *testing.T) {
 			forward.ServeHTTP(w, r)
 		}
 	}))
-	t.Cleanup(func() { site.CloseClientConnections(); site.Close() })
+	t.Cleanup(func() {
+		site.CloseClientConnections()
+		site.Close()
+	})
 
 	buyer := visitor.New(visitor.Config{Frontends: []string{s.URL}, Event: eventName})
 	_, err = buyer.Join(ctx)
@@ -78,10 +83,11 @@ func TestTicketsOpenOffline(t *testing.T) {
 		v.open(link + "&from=mail")
 		v.untilText("the copy says what it is", "#copy:not([hidden])", "These are your tickets as of")
 		saved() // its scripts run
-		if n := eval[int](
+		n := eval[int](
 			v,
 			`[...document.querySelectorAll('.stub img')].filter(i => i.naturalWidth).length`,
-		); n != codes ||
+		)
+		if n != codes ||
 			!strings.Contains(v.text(".ticket"), "Ada Lovelace") ||
 			eval[bool](v, `getComputedStyle(document.querySelector('.ticket')).overflow !== 'hidden'`) {
 			t.Fatalf("the copy has %d codes, want %d, with the name and the style sheet:\n%s", n, codes, v.text("main"))

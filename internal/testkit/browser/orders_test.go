@@ -11,7 +11,8 @@ import (
 func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	s := startDemo(t)
 	pages := "/dashboard/events/" + s.Event
-	owner, buyer := visit(t, s.Addresses[0], phone), visit(t, s.Addresses[1], desktop)
+	owner := visit(t, s.Addresses[0], phone)
+	buyer := visit(t, s.Addresses[1], desktop)
 	buyer.about(s.Event)
 	buyer.hold()
 	buyer.buy("pm_card_visa", "anna@example.org")

@@ -24,7 +24,8 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	}
 	addresses, err := loopback.Reserve(1)
 	must(t, err)
-	dir, site := t.TempDir(), "http://"+addresses[0]
+	dir := t.TempDir()
+	site := "http://" + addresses[0]
 	link, _ := startServe(t, dir, addresses[0], "/setup/")
 	o := &organizerTab{tab: visit(t, site, screen{name: "1280", width: 1280, height: 900})}
 	o.open(strings.TrimPrefix(link, site))

@@ -45,7 +45,10 @@ func TestPictures(t *testing.T) {
 		return v
 	}
 	s.until("the draw", func() bool { return strings.Contains(s.must("queue", "show", s.Event), "drawn") })
-	const ahead, behind = 140, 180
+	const (
+		ahead  = 140
+		behind = 180
+	)
 	var others sync.WaitGroup
 	t.Cleanup(others.Wait)
 	var visitors []*visitor.Visitor
@@ -175,7 +178,8 @@ func commonColours(picture image.Image) (palette color.Palette) {
 	taken := map[[3]uint8]bool{}
 	for _, c := range slices.SortedFunc(maps.Keys(counts), func(a, b color.RGBA) int { return counts[b] - counts[a] }) {
 		if like := [3]uint8{c.R >> 4, c.G >> 4, c.B >> 4}; len(palette) < 256 && (!taken[like] || counts[c] > 2000) {
-			palette, taken[like] = append(palette, c), true
+			palette = append(palette, c)
+			taken[like] = true
 		}
 	}
 	return palette

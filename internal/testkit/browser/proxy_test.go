@@ -17,7 +17,8 @@ func TestProxyAnswersThePolls(t *testing.T) {
 	v.do("join", click("#join button"))
 	v.until("the page polls", requests("/events/"+*event+"/queue")+` > 0`)
 	// The proxy asks a frontend once a second, so a slow machine needs more polls to reach the ratio.
-	polls, reached := 0, 0
+	polls := 0
+	reached := 0
 	for polls < 200 || reached*10 > polls {
 		polls += eval[int](v, fmt.Sprintf(`Promise.all(Array.from({ length: 50 }, async () =>
 			(await fetch('/api/v1/events/%s/queue')).json())).then(all => all.length)`, *event))

@@ -14,7 +14,10 @@ import (
 )
 
 func TestBrowserSolvesProofOfWork(t *testing.T) {
-	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
+	s := testShop(t, func(e *eventspec.Spec) {
+		e.Queue.Challenge = eventspec.ChallengeWork
+		e.Queue.WorkBits = 8
+	})
 	v := visit(t, s.URL, desktop)
 	v.open("/e/" + *event)
 	v.do("join", click("#join button"))
@@ -55,7 +58,8 @@ func rush(t *testing.T, site string) {
 		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).
 			Get(t.Context(), fmt.Sprintf("/e/%s?visit=%d", *event, i))
 		must(t, err)
-		if inARow++; page.SharedFor == 0 {
+		inARow++
+		if page.SharedFor == 0 {
 			inARow = 0
 		} else if inARow == 4 {
 			return
@@ -71,9 +75,13 @@ func requests(suffix string) string {
 
 // A waiting visitor must fetch only responses that are the same for everyone, so that a CDN can absorb a traffic spike.
 func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
-	s := testShop(t, func(e *eventspec.Spec) { e.Queue.Challenge, e.Queue.WorkBits = eventspec.ChallengeWork, 8 })
+	s := testShop(t, func(e *eventspec.Spec) {
+		e.Queue.Challenge = eventspec.ChallengeWork
+		e.Queue.WorkBits = 8
+	})
 	s.PauseQueue()
-	leaving, v := visit(t, s.URL, desktop), visit(t, s.URL, phone)
+	leaving := visit(t, s.URL, desktop)
+	v := visit(t, s.URL, phone)
 	rush(t, s.URL)
 	for i, tab := range []*tab{leaving, v} {
 		tab.open("/e/" + *event)
@@ -110,7 +118,8 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	document, err := json.Marshal(d)
 	must(t, err)
 	for i := range 25 {
-		number, key := holdfast.QueueNumber(i*5000), holdfast.QueueKey{byte(i)}
+		number := holdfast.QueueNumber(i * 5000)
+		key := holdfast.QueueKey{byte(i)}
 		position, _ := d.Position(number, key)
 		if o := d.Outlook(position); !o.TurnHasCome {
 			v.eval(

@@ -84,7 +84,8 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 				1,
 			)
 			r.Body.Close()
-			r.Body, r.ContentLength = io.NopCloser(strings.NewReader(whole)), -1
+			r.Body = io.NopCloser(strings.NewReader(whole))
+			r.ContentLength = -1
 			r.Header.Del("Content-Length")
 			return err
 		},
@@ -185,20 +186,23 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 			path = draw.Path(leaves, drawNumber-base)
 		}
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
-		r.Batches, r.Chain, r.Participants = append(
+		r.Batches = append(
 			r.Batches,
 			h,
-		), draw.ExtendChain(
+		)
+		r.Chain = draw.ExtendChain(
 			r.Chain,
 			&h,
-		), r.Participants+uint32(
+		)
+		r.Participants = r.Participants + uint32(
 			n,
 		)
 	}
 	round := &holdfast.BeaconRound{Round: draw.RoundFor(&r.Beacon, r.FrozenMs), Previous: [64]byte{1, 2, 3}}
 	message := draw.SignedMessage(round.Round, &round.Previous)
 	round.Signature = [64]byte(ed25519.Sign(signer, message[:]))
-	r.Round, r.Seed = round, draw.Seed(secret, r.Chain, r.Participants, round)
+	r.Round = round
+	r.Seed = draw.Seed(secret, r.Chain, r.Participants, round)
 	switch forged {
 	case "":
 	case withQuicknet:
@@ -212,10 +216,14 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 // useQuicknet sets the draw's source of randomness to the given round of Quicknet, a public drand beacon. The signature
 // is always the real one of round 1000, so any other round is invalid. The callback can corrupt the signature.
 func useQuicknet(r *draw.Record, round uint64, change func(signature []byte)) {
-	r.Beacon, r.Round = holdfast.Quicknet(), &holdfast.BeaconRound{Round: round}
+	r.Beacon = holdfast.Quicknet()
+	r.Round = &holdfast.BeaconRound{Round: round}
 	copy(r.Round.Signature[:], quicknetRound1000())
 	change(r.Round.Signature[:draw.QuicknetSignatureBytes])
-	r.OpenedMs, r.DrawMs, r.FrozenMs, r.DrawnMs = 1, 0, r.Beacon.RoundTimeMs(round)-1, r.Beacon.RoundTimeMs(round)+1
+	r.OpenedMs = 1
+	r.DrawMs = 0
+	r.FrozenMs = r.Beacon.RoundTimeMs(round) - 1
+	r.DrawnMs = r.Beacon.RoundTimeMs(round) + 1
 	r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, r.Round)
 }
 
@@ -240,10 +248,22 @@ var forgeries = map[string]func(*draw.Record){
 	"round":                 func(r *draw.Record) { r.Round.Round++ },
 	"round of drand":        func(r *draw.Record) { useQuicknet(r, 1001, func([]byte) {}) },
 	"sign of drand's point": func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { s[0] ^= 0x20 }) },
-	"point, at infinity":    func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { clear(s); s[0] = 0xc0 }) },
-	"point, of order 3":     func(r *draw.Record) { useQuicknet(r, 1000, func(s []byte) { clear(s); s[0] = 0x80 }) },
+	"point, at infinity": func(r *draw.Record) {
+		useQuicknet(r, 1000, func(s []byte) {
+			clear(s)
+			s[0] = 0xc0
+		})
+	},
+	"point, of order 3": func(r *draw.Record) {
+		useQuicknet(r, 1000, func(s []byte) {
+			clear(s)
+			s[0] = 0x80
+		})
+	},
 	"fallback": func(r *draw.Record) {
-		r.Round, r.Fallback, r.DrawnMs = nil, true, 2001
+		r.Round = nil
+		r.Fallback = true
+		r.DrawnMs = 2001
 		r.Seed = draw.Seed(holdfast.QueueSecret(r.Secret), r.Chain, r.Participants, nil)
 	},
 }

@@ -68,9 +68,10 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 		whenShown("#unavailable"),
 	)
 	v.shoot("seat-unavailable")
-	if text := v.text(
+	text := v.text(
 		"#unavailable",
-	); !strings.Contains(text, "Just reserved by another buyer: ") ||
+	)
+	if !strings.Contains(text, "Just reserved by another buyer: ") ||
 		!strings.Contains(text, "Nearest available: Stalls centre, row") {
 		t.Errorf("the page shows %q", text)
 	}

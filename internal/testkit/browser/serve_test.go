@@ -26,7 +26,10 @@ func startServe(t *testing.T, dir, address, pattern string) (line string, kill f
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
-	kill = sync.OnceFunc(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	kill = sync.OnceFunc(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
 	t.Cleanup(kill)
 	defer time.AfterFunc(*stepTimeout, kill).Stop()
 	for lines := bufio.NewScanner(out); lines.Scan(); {
@@ -47,7 +50,8 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	}
 	addresses, err := loopback.Reserve(1)
 	must(t, err)
-	dir, site := t.TempDir(), "http://"+addresses[0]
+	dir := t.TempDir()
+	site := "http://" + addresses[0]
 	link, kill := startServe(t, dir, addresses[0], "/setup/")
 	sees := func(v *tab, name, text string) {
 		t.Helper()

@@ -35,7 +35,10 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 		{payment.Methods{"card", "ideal"}, []string{"card", "ideal"}, "automatic"},
 	} {
 		t.Run(strings.Join(c.methods, "+"), func(t *testing.T) {
-			shop := testShop(t, nil, func(p *checkout.ProviderInfo) { p.Name, p.Methods = "stripe", c.methods })
+			shop := testShop(t, nil, func(p *checkout.ProviderInfo) {
+				p.Name = "stripe"
+				p.Methods = c.methods
+			})
 			v := visit(t, shop.URL, desktop)
 			v.beforeEveryPage("install the stand-in for Stripe.js", stripeStub)
 			v.joinAndWait()

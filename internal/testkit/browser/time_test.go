@@ -12,7 +12,9 @@ import (
 // lastMinute gives buyers so little time that the warning is due at once. An extension ends it. These tests must be
 // done within that minute.
 func lastMinute(s *eventspec.Spec) {
-	s.Queue.IdleMs, s.HoldRules.HoldTTLMs, s.HoldRules.ExtensionMs = 60_000, 60_000, 1_200_000
+	s.Queue.IdleMs = 60_000
+	s.HoldRules.HoldTTLMs = 60_000
+	s.HoldRules.ExtensionMs = 1_200_000
 }
 
 // Using the map is reported as activity, and a warned buyer gets more time with the keyboard alone.
@@ -46,7 +48,10 @@ func TestMoreTime(t *testing.T) {
 func TestMoreTimeWithoutJavaScript(t *testing.T) {
 	s := phone
 	s.noScripts = true
-	v := visit(t, testShop(t, func(s *eventspec.Spec) { lastMinute(s); s.Queue.IdleMs = 0 }).URL, s)
+	v := visit(t, testShop(t, func(s *eventspec.Spec) {
+		lastMinute(s)
+		s.Queue.IdleMs = 0
+	}).URL, s)
 	v.open("/e/" + *event)
 	v.do("join", click("#join button"))
 	v.goIn()

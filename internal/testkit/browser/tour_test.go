@@ -194,7 +194,8 @@ func (v *tour) step(name, selector string) {
 // writeSheets writes the steps side by side: five of a phone or two of a desktop in each row, and two rows in a file.
 func (v *tour) writeSheets() {
 	for _, s := range tourScreens {
-		perRow, n := 2, 0
+		perRow := 2
+		n := 0
 		if s.mobile {
 			perRow = 5
 		}

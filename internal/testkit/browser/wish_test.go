@@ -25,7 +25,8 @@ func (v *tab) makeWish(count int, fields map[string]string) {
 func TestBuyWithAWishWithoutATap(t *testing.T) {
 	s := testShop(t, func(e *eventspec.Spec) { e.HoldRules.ManyOpenHolds = true })
 	s.PauseQueue()
-	v, picky := visit(t, s.URL, phone), visit(t, s.URL, phone)
+	v := visit(t, s.URL, phone)
+	picky := visit(t, s.URL, phone)
 	rush(t, s.URL) // picky then sees only pages that all visitors share
 	v.makeWish(3, map[string]string{"#wish-price": "6400", "#wish-section-0": "1"})
 	picky.makeWish(2, map[string]string{"#wish-price": "6400", "#wish-section-0": "1"})
@@ -48,15 +49,19 @@ func TestBuyWithAWishWithoutATap(t *testing.T) {
 
 	s.ResumeQueue()
 	// The tab that comes second opens the checkout too, or else links to it.
-	const paying, linked = `document.querySelector('#pay')`, `document.querySelector('#queue a[href$="/checkout"]')`
+	const (
+		paying = `document.querySelector('#pay')`
+		linked = `document.querySelector('#queue a[href$="/checkout"]')`
+	)
 	var holds []string
 	for _, tab := range []*tab{v, second} {
 		tab.until("the seats are reserved", paying+" || "+linked)
 		if eval[bool](tab, "!!"+paying) {
 			holds = append(holds, eval[string](tab, `document.querySelector('#checkout').dataset.hold`))
-			if order := tab.text(
+			order := tab.text(
 				"#checkout",
-			); !strings.Contains(order, "Circle") ||
+			)
+			if !strings.Contains(order, "Circle") ||
 				!strings.Contains(order, "€192.00") {
 				t.Errorf("the checkout shows %s", order)
 			}

@@ -105,7 +105,8 @@ func selections(random *rand.Rand) []command.SeatSelection {
 				s.Seats = append(s.Seats, holdfast.SeatIndex(number(random)%holdfast.UnitsPerEventMax))
 			}
 		case command.SelectBest, command.SelectWheelchair:
-			s.Tier, s.Adjacent = holdfast.TierIndex(number(random)), random.IntN(2) == 0
+			s.Tier = holdfast.TierIndex(number(random))
+			s.Adjacent = random.IntN(2) == 0
 			fallthrough
 		default:
 			s.Section = holdfast.SectionIndex(number(random))

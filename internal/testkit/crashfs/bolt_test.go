@@ -181,7 +181,8 @@ func powerCut(t *testing.T, d *Disk, plan string, nth int, seed uint64) (confirm
 	frozen := make(chan error, 1)
 	go func() { frozen <- d.FreezeAt(nth, 10*time.Second) }()
 	cmd := exec.Command(os.Args[0])
-	cmd.Env, cmd.Stderr = append(os.Environ(), helperEnvVar+"="+plan), os.Stderr
+	cmd.Env = append(os.Environ(), helperEnvVar+"="+plan)
+	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	must(t, err)
 	must(t, cmd.Start())
@@ -207,7 +208,8 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 	d := startDisk(t, loseSyncs)
 	path := filepath.Join(d.Path(), "bolt.db")
 	var counts Counts
-	half, all := 0, uint64(0)
+	half := 0
+	all := uint64(0)
 	for i := range cuts {
 		var confirmed uint64
 		// Pick the disk operation at which the power fails. A transaction takes about five operations, so the failure
@@ -218,7 +220,8 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 			nth = 1 + r.IntN(12)
 			_ = os.Remove(path) // ignore the error: the file may not exist yet
 			must(t, d.Sync())
-			all, m = all+m.last, &boltModel{values: map[string]string{}}
+			all = all + m.last
+			m = &boltModel{values: map[string]string{}}
 		}
 		confirmed, counts = powerCut(t, d, path+fault, nth, r.Uint64())
 		err := m.check(path, confirmed)

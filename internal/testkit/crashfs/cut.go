@@ -89,7 +89,8 @@ func (s *Store) crashFile(inode *Inode, sectorBytes int64, r *rand.Rand) error {
 	if n == 0 {
 		return nil
 	}
-	outcome, first := r.IntN(outcomeCount), r.IntN(n)
+	outcome := r.IntN(outcomeCount)
+	first := r.IntN(n)
 	if inode.syncLost {
 		outcome = nothingKept
 	}
@@ -107,7 +108,9 @@ func (s *Store) crashFile(inode *Inode, sectorBytes int64, r *rand.Rand) error {
 			return r.IntN(n + 1)
 		}
 	}
-	sectors, truncationsUntil, end := map[int64]int{}, drawSurvivors(), int64(math.MaxInt64)
+	sectors := map[int64]int{}
+	truncationsUntil := drawSurvivors()
+	end := int64(math.MaxInt64)
 	for i, c := range inode.changes {
 		if c.data == nil {
 			if i >= truncationsUntil {
@@ -141,7 +144,9 @@ func (s *Store) crashFile(inode *Inode, sectorBytes int64, r *rand.Rand) error {
 // crashNames randomly decides which unsynced directory operations survive the power failure. In each folder, the
 // operations up to a random point survive. A move between two folders survives in both or in neither.
 func (s *Store) crashNames(r *rand.Rand) {
-	total, kept, survivors := map[*Inode]int{}, map[*Inode]int{}, map[*Inode]int{}
+	total := map[*Inode]int{}
+	kept := map[*Inode]int{}
+	survivors := map[*Inode]int{}
 	for _, c := range s.nameChanges {
 		for _, dir := range c.dirs() {
 			total[dir]++
@@ -197,7 +202,9 @@ func (s *Store) renewInodes() {
 }
 
 func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
-	dir.entries, dir.durableEntries, dir.syncLost = map[string]*Inode{}, map[string]*Inode{}, false
+	dir.entries = map[string]*Inode{}
+	dir.durableEntries = map[string]*Inode{}
+	dir.syncLost = false
 	for _, name := range slices.Sorted(maps.Keys(disk)) {
 		was := disk[name]
 		was.removed = true
@@ -214,7 +221,8 @@ func (s *Store) renewFolder(dir *Inode, disk map[string]*Inode) {
 		}
 		s.nextNumber++
 		s.inodes[inode.number] = inode
-		dir.entries[name], dir.durableEntries[name] = inode, inode
+		dir.entries[name] = inode
+		dir.durableEntries[name] = inode
 		if was.isFolder {
 			s.renewFolder(inode, was.durableEntries)
 		}

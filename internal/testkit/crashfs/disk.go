@@ -65,7 +65,8 @@ func Start(cfg Config) (_ *Disk, err error) {
 		return nil, err
 	}
 	d := &Disk{mountPoint: cfg.Mount, cmd: exec.Command(cfg.Command[0], cfg.Command[1:]...)}
-	d.cmd.Env, d.cmd.Stderr = append(os.Environ(), cfg.Env...), os.Stderr
+	d.cmd.Env = append(os.Environ(), cfg.Env...)
+	d.cmd.Stderr = os.Stderr
 	// Give the child its own process group, so that terminal signals such as Ctrl-C do not reach it.
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if d.in, err = d.cmd.StdinPipe(); err != nil {

@@ -175,8 +175,10 @@ func (s *Store) persist(inode *Inode, n int) error {
 
 func (s *Store) dropChanges(inode *Inode, n int) {
 	s.unsyncedBytes -= sizeOf(inode.changes[:n])
-	if inode.changes = slices.Delete(inode.changes, 0, n); len(inode.changes) == 0 {
-		inode.changes, inode.syncLost = nil, false
+	inode.changes = slices.Delete(inode.changes, 0, n)
+	if len(inode.changes) == 0 {
+		inode.changes = nil
+		inode.syncLost = false
 	}
 }
 

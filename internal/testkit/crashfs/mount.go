@@ -25,7 +25,8 @@ const (
 // mount mounts a store at the given path. The kernel must not cache file names, since a power failure can change them.
 // Caching file contents is safe, since a power failure replaces every inode.
 func mount(s *Store, at string) (*fuse.Server, error) {
-	attributes, names := attributeTTL, time.Duration(0)
+	attributes := attributeTTL
+	names := time.Duration(0)
 	return fs.Mount(at, &node{store: s, inode: s.Root()}, &fs.Options{
 		EntryTimeout: &names, NegativeTimeout: &names, AttrTimeout: &attributes, NullPermissions: true,
 		RootStableAttr: &fs.StableAttr{Ino: rootNumber},
@@ -80,8 +81,12 @@ func typeOf(st Stat) uint32 {
 }
 
 func fill(out *fuse.Attr, st Stat) {
-	out.Ino, out.Mode, out.Size, out.Nlink = st.Number, typeOf(st)|st.Mode, uint64(st.Size), 1
-	out.Blocks, out.Blksize = uint64(st.Size+511)/512, 4096
+	out.Ino = st.Number
+	out.Mode = typeOf(st) | st.Mode
+	out.Size = uint64(st.Size)
+	out.Nlink = 1
+	out.Blocks = uint64(st.Size+511) / 512
+	out.Blksize = 4096
 	out.SetTimes(&st.Created, &st.Created, &st.Created)
 }
 

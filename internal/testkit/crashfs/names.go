@@ -94,7 +94,8 @@ func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, noRe
 		return err
 	}
 	defer s.mu.Unlock()
-	inode, old := from.entries[name], to.entries[newName]
+	inode := from.entries[name]
+	old := to.entries[newName]
 	switch {
 	case inode == nil:
 		return syscall.ENOENT
@@ -124,14 +125,16 @@ func (s *Store) Rename(from *Inode, name string, to *Inode, newName string, noRe
 func (s *Store) changeNames(bindings ...nameBinding) {
 	for _, b := range bindings {
 		if old := b.dir.entries[b.name]; old != nil {
-			old.parent, old.name = nil, ""
+			old.parent = nil
+			old.name = ""
 			delete(b.dir.entries, b.name)
 		}
 	}
 	for _, b := range bindings {
 		if b.inode != nil {
 			b.dir.entries[b.name] = b.inode
-			b.inode.parent, b.inode.name = b.dir, b.name
+			b.inode.parent = b.dir
+			b.inode.name = b.name
 		}
 	}
 	s.nameChanges = append(s.nameChanges, nameChange{time.Now(), bindings})
@@ -144,9 +147,11 @@ func (s *Store) changeNames(bindings ...nameBinding) {
 // persistNames makes the pending file creations, renames and removals in dir durable. If a file was moved between dir
 // and another folder, the earlier such operations in that folder become durable too.
 func (s *Store) persistNames(dir *Inode) {
-	dirs, due := map[*Inode]bool{dir: true}, make([]bool, len(s.nameChanges))
+	dirs := map[*Inode]bool{dir: true}
+	due := make([]bool, len(s.nameChanges))
 	for i, c := range slices.Backward(s.nameChanges) {
-		if due[i] = c.touches(dirs); due[i] {
+		due[i] = c.touches(dirs)
+		if due[i] {
 			for _, b := range c.bindings {
 				dirs[b.dir] = true
 			}

@@ -35,7 +35,8 @@ type (
 // Serve is the main loop of the child process behind a Disk. It answers requests until it is asked to close or its
 // input ends, and then unmounts the file system.
 func Serve(in io.Reader, out io.Writer) error {
-	lines, answers := bufio.NewScanner(in), json.NewEncoder(out)
+	lines := bufio.NewScanner(in)
+	answers := json.NewEncoder(out)
 	srv := &server{}
 	defer srv.close()
 	for lines.Scan() {
@@ -49,7 +50,8 @@ func Serve(in io.Reader, out io.Writer) error {
 			a.Counts = srv.store.Counts()
 		}
 		if err != nil {
-			a.Error, a.Unsupported = err.Error(), errors.Is(err, ErrUnsupported)
+			a.Error = err.Error()
+			a.Unsupported = errors.Is(err, ErrUnsupported)
 		}
 		if err := answers.Encode(a); err != nil {
 			return err
@@ -110,7 +112,9 @@ func (srv *server) start(cfg *Config) (err error) {
 	if srv.fuse, err = mount(store, cfg.Mount); err != nil {
 		return fmt.Errorf("%w: mount: %w", ErrUnsupported, err)
 	}
-	srv.store, srv.mountPoint, srv.done = store, cfg.Mount, make(chan struct{})
+	srv.store = store
+	srv.mountPoint = cfg.Mount
+	srv.done = make(chan struct{})
 	if o.WriteBack > 0 {
 		go srv.writeBack(time.NewTicker(o.WriteBack/5 + 1))
 	}

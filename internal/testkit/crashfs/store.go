@@ -146,7 +146,8 @@ func (s *Store) lock(inodes ...*Inode) error {
 func (s *Store) lockForChange(inodes ...*Inode) error {
 	s.mu.Lock()
 	if s.freezeCountdown > 0 && s.power == powered {
-		if s.freezeCountdown--; s.freezeCountdown == 0 {
+		s.freezeCountdown--
+		if s.freezeCountdown == 0 {
 			s.power = frozen
 			s.powerChanged.Broadcast()
 		}
@@ -240,7 +241,8 @@ func (s *Store) Open(inode *Inode) error {
 func (s *Store) Release(inode *Inode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if inode.opens--; inode.opens == 0 && inode.parent == nil && !inode.removed {
+	inode.opens--
+	if inode.opens == 0 && inode.parent == nil && !inode.removed {
 		s.collectGarbage()
 	}
 }
@@ -272,7 +274,8 @@ func (s *Store) newInode(folder bool, mode uint32) (*Inode, error) {
 	}
 	inode := &Inode{number: s.nextNumber, isFolder: folder, mode: mode & 0o7777, created: time.Now()}
 	if folder {
-		inode.entries, inode.durableEntries = map[string]*Inode{}, map[string]*Inode{}
+		inode.entries = map[string]*Inode{}
+		inode.durableEntries = map[string]*Inode{}
 	} else {
 		f, err := os.OpenFile(
 			filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)),
@@ -365,7 +368,8 @@ func (s *Store) export(dir *Inode, to string) error {
 		return err
 	}
 	for name, inode := range dir.durableEntries {
-		path, err := filepath.Join(to, name), error(nil)
+		path := filepath.Join(to, name)
+		err := error(nil)
 		if inode.isFolder {
 			err = s.export(inode, path)
 		} else {

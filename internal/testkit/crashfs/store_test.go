@@ -150,13 +150,19 @@ func TestUnsyncedDataMayBeLost(t *testing.T) {
 		want []string
 	}{
 		{"a name, though the file was synced", func(s *Store) { must(t, s.Sync(write(t, s, "f", "one"))) }, []string{"", "f=one"}},
-		{"contents, though the name was synced", func(s *Store) { write(t, s, "f", "one"); must(t, s.Sync(s.Root())) }, []string{"f=", "f=one"}},
+		{"contents, though the name was synced", func(s *Store) {
+			write(t, s, "f", "one")
+			must(t, s.Sync(s.Root()))
+		}, []string{"f=", "f=one"}},
 		{"what is in a folder whose own name was not synced", func(s *Store) {
 			dir := mkdir(t, s, "d")
 			create(t, s, dir, "f")
 			must(t, s.Sync(dir))
 		}, []string{"", "d/= d/f="}},
-		{"a write over what was there", func(s *Store) { synced(s); write(t, s, "f", "two") }, []string{"f=one", "f=two"}},
+		{"a write over what was there", func(s *Store) {
+			synced(s)
+			write(t, s, "f", "two")
+		}, []string{"f=one", "f=two"}},
 		{"two writes to one sector, the later first", func(s *Store) {
 			inode := synced(s)
 			writeAt(t, s, inode, []byte("2"), 0)
@@ -168,8 +174,14 @@ func TestUnsyncedDataMayBeLost(t *testing.T) {
 			must(t, s.Truncate(inode, 0))
 			writeAt(t, s, inode, []byte("12345"), 0)
 		}, []string{"f=one", "f=", "f=12345"}},
-		{"a removal", func(s *Store) { synced(s); must(t, s.Unlink(s.Root(), "f")) }, []string{"f=one", ""}},
-		{"a rename", func(s *Store) { synced(s); must(t, s.Rename(s.Root(), "f", s.Root(), "g", false)) }, []string{"f=one", "g=one"}},
+		{"a removal", func(s *Store) {
+			synced(s)
+			must(t, s.Unlink(s.Root(), "f"))
+		}, []string{"f=one", ""}},
+		{"a rename", func(s *Store) {
+			synced(s)
+			must(t, s.Rename(s.Root(), "f", s.Root(), "g", false))
+		}, []string{"f=one", "g=one"}},
 		{"a rename in place of another file", func(s *Store) {
 			synced(s)
 			must(t, s.Sync(write(t, s, "g", "two")))
@@ -210,7 +222,9 @@ func TestARenameBetweenFoldersHappensInBothOrInNone(t *testing.T) {
 
 func TestALargeWriteIsTornAtSectorsAndNowhereElse(t *testing.T) {
 	const size = 64 << 10
-	torn, whole, sizes := 0, 0, map[int]bool{}
+	torn := 0
+	whole := 0
+	sizes := map[int]bool{}
 	for seed := range uint64(100) {
 		s := newStore(t, Options{})
 		inode := write(t, s, "f", strings.Repeat("a", size))
@@ -271,7 +285,8 @@ func TestEveryByteIsOneThatWasWritten(t *testing.T) {
 				must(t, s.Truncate(inode, int64(size)))
 				model = append(slices.Clone(model[:min(size, len(model))]), make([]byte, max(0, size-len(model)))...)
 			default:
-				off, data := r.IntN(5000), bytes.Repeat([]byte{step + 1}, 1+r.IntN(3000))
+				off := r.IntN(5000)
+				data := bytes.Repeat([]byte{step + 1}, 1+r.IntN(3000))
 				writeAt(t, s, inode, data, int64(off))
 				model = append(model, make([]byte, max(0, off+len(data)-len(model)))...)
 				copy(model[off:], data)
@@ -383,7 +398,10 @@ func TestPowerCutDiscardsUnfinishedSync(t *testing.T) {
 		s.Freeze()
 		told := error(nil)
 		ended := make(chan struct{})
-		go func() { told = s.Sync(inode); close(ended) }()
+		go func() {
+			told = s.Sync(inode)
+			close(ended)
+		}()
 		synctest.Wait()
 		select {
 		case <-ended:

@@ -58,13 +58,17 @@ type Shop struct {
 func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*checkout.ProviderInfo)) *Shop {
 	tb.Helper()
 	s := &Shop{tb: tb, cluster: testcluster.New(tb, testcluster.Config{})}
-	s.Event, s.client = s.cluster.LoadEvent(spec), s.cluster.Client()
+	s.Event = s.cluster.LoadEvent(spec)
+	s.client = s.cluster.Client()
 	s.must(queue.Open(tb.Context(), s.client, s.Event))
 	s.must(conn.Of(s.client).Send(tb.Context(), s.Event, &command.Draw{}))
 
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	tb.Cleanup(func() { cancel(); running.Wait() })
+	tb.Cleanup(func() {
+		cancel()
+		running.Wait()
+	})
 	running.Go(func() { s.run(ctx) })
 
 	var secret secretfile.Secret
@@ -80,7 +84,8 @@ func New(tb testing.TB, proxy string, spec eventspec.Spec, options ...func(*chec
 		return s
 	}
 	p := proxytest.New(tb)
-	s.URL, cfg.PublicURL = p.URL, p.URL
+	s.URL = p.URL
+	cfg.PublicURL = p.URL
 	cfg.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}
 	other := cfg
 	other.StaticSuffix = "\n"
@@ -93,7 +98,9 @@ func (s *Shop) serve(cfg frontend.Config) string {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	s.must(err)
 	address := listener.Addr().String()
-	cfg.Name, cfg.Listener, cfg.PublicURL = address, listener, cmp.Or(cfg.PublicURL, "http://"+address)
+	cfg.Name = address
+	cfg.Listener = listener
+	cfg.PublicURL = cmp.Or(cfg.PublicURL, "http://"+address)
 	server, err := frontend.New(cfg)
 	s.must(err)
 	s.must(server.Open(s.tb.Context()))
@@ -131,7 +138,10 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	s.must(err)
 	s.Provider = sandboxServer
 	web := httptest.NewServer(sandboxServer.Handler())
-	s.tb.Cleanup(func() { web.Close(); sandboxServer.Close() })
+	s.tb.Cleanup(func() {
+		web.Close()
+		sandboxServer.Close()
+	})
 	secret, publishable := sandboxServer.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	s.must(err)
@@ -143,7 +153,11 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
-	s.tb.Cleanup(func() { cancel(); running.Wait(); worker.Close() })
+	s.tb.Cleanup(func() {
+		cancel()
+		running.Wait()
+		worker.Close()
+	})
 	public := checkout.ProviderInfo{
 		Name:           "sandbox",
 		PublishableKey: publishable.Reveal(),

@@ -73,7 +73,8 @@ func TestTenantsAreApart(t *testing.T) {
 		tr.state = now
 	}
 	for _, kind := range command.Kinds() {
-		if tr.tryCommand(kind); kind.Roles()&role.AnyUser != 0 {
+		tr.tryCommand(kind)
+		if kind.Roles()&role.AnyUser != 0 {
 			unchanged("the command " + kind.String())
 		}
 	}
@@ -112,7 +113,10 @@ func (t *tenant) aim(v reflect.Value, field string) (known, unknown []reflect.Ty
 		v.Set(reflect.ValueOf(values[i]))
 		return []reflect.Type{v.Type()}, nil
 	}
-	add := func(k, u []reflect.Type) { known, unknown = append(known, k...), append(unknown, u...) }
+	add := func(k, u []reflect.Type) {
+		known = append(known, k...)
+		unknown = append(unknown, u...)
+	}
 	switch kind := v.Kind(); {
 	case v.Type() == reflect.TypeFor[*command.Wish](): // it names nothing, and most selections must not have one
 	case v.Type() == reflect.TypeFor[command.Header](), slices.Contains(plainTypes, v.Type()):
@@ -166,7 +170,10 @@ func (tr *trial) tryCommand(kind command.Kind) {
 		denied(tr.eve, tr.victim.event, commandtest.Of(kind, 0))
 		return
 	}
-	own, nobody, reached, looksUp := tr.tenant("rival"), tr.imaginary("nobody"), false, false
+	own := tr.tenant("rival")
+	nobody := tr.imaginary("nobody")
+	reached := false
+	looksUp := false
 	var onOtherDate holdfast.HoldID
 	if _, moves := commandtest.Of(kind, 0).(*command.MoveTickets); moves {
 		onOtherDate = tr.holdOnAnotherDate(own)
@@ -179,7 +186,10 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				Amount:   holdfast.Money{AmountMinor: 10_00, Currency: "eur"},
 			}
 		}
-		naming := func(t *tenant) command.Command { tr.aimAt(t, kind.String(), kind.Roles(), cmd); return cmd }
+		naming := func(t *tenant) command.Command {
+			tr.aimAt(t, kind.String(), kind.Roles(), cmd)
+			return cmd
+		}
 		named := tr.aimAt(tr.victim, kind.String(), kind.Roles(), cmd)
 		if _, err := command.Decode(command.Encode(cmd)); err != nil {
 			tr.Fatalf("%s is invalid with ids in all its fields; make a valid one in tryCommand: %v", kind, err)
@@ -205,7 +215,8 @@ func (tr *trial) tryCommand(kind command.Kind) {
 			answer := func(t *tenant) string {
 				switch c := naming(t).(type) { // random values would be refused before anything is looked up
 				case *command.Scan:
-					c.Scan, c.Ticket = organizer.NewScanID(), holdfast.TicketRef{Order: t.orderCode, Number: 1}
+					c.Scan = organizer.NewScanID()
+					c.Ticket = holdfast.TicketRef{Order: t.orderCode, Number: 1}
 				case *command.MoveTickets:
 					if seed > 0 { // the order is looked up only after the hold has been found
 						c.To = onOtherDate
@@ -227,11 +238,13 @@ func (tr *trial) tryCommand(kind command.Kind) {
 				}
 				return fmt.Sprintf("%+v, %v", result, err)
 			}
-			got, want := answer(tr.victim), answer(nobody)
+			got := answer(tr.victim)
+			want := answer(nobody)
 			if got != want {
 				tr.Errorf("%s with acme's ids is answered\n%s\nand with ids that do not exist\n%s", kind, got, want)
 			}
-			looksUp, reached = true, reached || answer(own) != want
+			looksUp = true
+			reached = reached || answer(own) != want
 		}
 	}
 	if looksUp && !reached {
@@ -243,7 +256,8 @@ func (tr *trial) tryCommand(kind command.Kind) {
 // holdOnAnotherDate gives a tenant's show a second date, and holds one of its seats for the staff.
 func (tr *trial) holdOnAnotherDate(t *tenant) holdfast.HoldID {
 	spec := t.spec
-	spec.Name, spec.Details.Show = t.spec.Name+"-later", t.spec.ShowName()
+	spec.Name = t.spec.Name + "-later"
+	spec.Details.Show = t.spec.ShowName()
 	date, err := eventplan.Put(tr.Context(), tr.client, spec)
 	tr.must(err)
 	tr.must(conn.Of(tr.client).Send(tr.Context(), date.EventRef, &command.SetSale{State: holdfast.SaleOpen}))
@@ -346,7 +360,8 @@ func (tr *trial) tryRead(row *query.Row, own *tenant) {
 // tryHashes makes every read about the victim as an edge frontend and as each of its users, and looks for the hashes that
 // would serve as a code, or confirm an address.
 func (tr *trial) tryHashes(staff map[holdfast.UserRole]caller) {
-	v, edge := tr.victim, tr.program(identity.Edge)
+	v := tr.victim
+	edge := tr.program(identity.Edge)
 	for _, c := range append(slices.Collect(maps.Values(staff)), edge) {
 		var all []byte
 		for _, row := range query.All() {
@@ -379,7 +394,8 @@ func isForStaff(pattern string) bool {
 func (tr *trial) tryRoutes(own *tenant) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	tr.must(err)
-	site, secrets := "http://"+listener.Addr().String(), clustersecret.New(secretfile.Secret{1})
+	site := "http://" + listener.Addr().String()
+	secrets := clustersecret.New(secretfile.Secret{1})
 	server, err := frontend.New(frontend.Config{Name: "f1", Listener: listener, PublicURL: site, Secret: secrets,
 		Persons: tr.vault, Identity: tr.frontend,
 		Client: tr.cluster.Client(client.WithCredentials(tr.frontend.ClientCredentials()))})
@@ -432,9 +448,11 @@ func (tr *trial) tryRoutes(own *tenant) {
 		defer cancel()
 		csrf := sha256.Sum256([]byte("csrf " + session))
 		values.Set("csrf", base64.RawURLEncoding.EncodeToString(csrf[:]))
-		content, contentType := values.Encode(), "application/x-www-form-urlencoded"
+		content := values.Encode()
+		contentType := "application/x-www-form-urlencoded"
 		if strings.HasPrefix(path, organizer.Path) {
-			content, contentType = "{}", "application/json"
+			content = "{}"
+			contentType = "application/json"
 		}
 		request, err := http.NewRequestWithContext(ctx, method, site+path, strings.NewReader(content))
 		tr.must(err)
@@ -452,14 +470,18 @@ func (tr *trial) tryRoutes(own *tenant) {
 		}
 		return response.StatusCode, body
 	}
-	v, nobody := tr.victim, tr.imaginary("nobody")
-	eve, max, checkIn := signIn("eve"), signIn("max"), signIn("staff-check-in")
-	if _, body := try(
+	v := tr.victim
+	nobody := tr.imaginary("nobody")
+	eve := signIn("eve")
+	max := signIn("max")
+	checkIn := signIn("staff-check-in")
+	_, body := try(
 		max,
 		"GET /dashboard/events/{event}/orders/{order}",
 		own,
 		own,
-	); !bytes.Contains(
+	)
+	if !bytes.Contains(
 		body,
 		[]byte(own.person.Name),
 	) {
@@ -472,9 +494,11 @@ func (tr *trial) tryRoutes(own *tenant) {
 		tr.Fatalf("an owner cannot read an order, so this test shows nothing: %s", body)
 	}
 	for r := holdfast.NoRole; r <= holdfast.RoleAuditor; r++ {
-		session, want := "none", http.StatusUnauthorized
+		session := "none"
+		want := http.StatusUnauthorized
 		if r != holdfast.NoRole {
-			session, want = signIn("staff-"+r.String()), http.StatusForbidden
+			session = signIn("staff-" + r.String())
+			want = http.StatusForbidden
 		}
 		for _, row := range organizer.All() {
 			if slices.Contains(row.Roles, r) {
@@ -491,7 +515,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 		func(s string) bool { return s == v.order.String() || s == v.hold.String() },
 	)
 	for _, pattern := range server.Patterns() {
-		forStaff, ofEvent := isForStaff(pattern), strings.Contains(pattern, "{event}")
+		forStaff := isForStaff(pattern)
+		ofEvent := strings.Contains(pattern, "{event}")
 		ofObject := strings.Contains(pattern, "{order}") || strings.Contains(pattern, "{hold}")
 		status, body := try(eve, pattern, v, v)
 		tr.lacks(pattern, body, hidden...)

@@ -42,7 +42,10 @@ func newSite(t *testing.T) *site {
 		Client: w.cluster.Client(client.WithCredentials(w.frontend.ClientCredentials()))})
 	w.must(err)
 	w.must(server.Open(t.Context()))
-	t.Cleanup(func() { http.DefaultClient.CloseIdleConnections(); w.must(server.Close()) })
+	t.Cleanup(func() {
+		http.DefaultClient.CloseIdleConnections()
+		w.must(server.Close())
+	})
 	return s
 }
 
@@ -101,7 +104,8 @@ func TestAProgramWorksWithAnAPIKey(t *testing.T) {
 	s.must(
 		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}),
 	)
-	owner, rival := s.key("acme", holdfast.RoleOwner), s.key("rival", holdfast.RoleOwner)
+	owner := s.key("acme", holdfast.RoleOwner)
+	rival := s.key("rival", holdfast.RoleOwner)
 	s.describeEvent(owner, rival)
 	s.changeOnce(owner)
 	s.sellAndRefund(owner, s.key("acme", holdfast.RoleBoxOffice), s.key("acme", holdfast.RoleViewer))
@@ -156,7 +160,8 @@ func (s *site) makeMistakes(owner *organizer.Client) {
 }
 
 func (s *site) describeEvent(owner, rival *organizer.Client) {
-	file, event := organizer.EventFile{File: gala}, organizer.EventRef{Event: "gala"}
+	file := organizer.EventFile{File: gala}
+	event := organizer.EventRef{Event: "gala"}
 	_, err := organizer.CreateEvent.Call(s.Context(), owner,
 		organizer.EventFile{Spec: json.RawMessage(`{"name": "a", "currency": "eur", "tiers": 1, "tite": "x"}`)})
 	if e, ok := errors.AsType[*organizer.Error](err); !ok || len(e.Errors) < 2 || e.Field != e.Errors[0].Field {
@@ -225,7 +230,8 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 
 // changeOnce repeats requests after later ones have undone them.
 func (s *site) changeOnce(owner *organizer.Client) {
-	open, pause := organizer.EventAction{Event: "gala"}, organizer.EventAction{Event: "gala", IdempotencyKey: "pause"}
+	open := organizer.EventAction{Event: "gala"}
+	pause := organizer.EventAction{Event: "gala", IdempotencyKey: "pause"}
 	do(s, owner, organizer.OpenSale, open)
 	s.equal("the sale", do(s, owner, organizer.PauseSale, pause).Sale, "paused")
 	do(s, owner, organizer.OpenSale, open)
@@ -262,12 +268,14 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 			for _, o := range page.Items {
 				orders = append(orders, o.Order+" "+o.Name)
 			}
-			feed.Cursor, more = page.NextCursor, page.HasMore
+			feed.Cursor = page.NextCursor
+			more = page.HasMore
 		}
 		return orders
 	}
 	s.equal("the empty feed", changed(), "[]")
-	ann, ben := sell("ann"), sell("ben")
+	ann := sell("ann")
+	ben := sell("ben")
 	s.equal("the feed of sales", changed(), []string{ann + " ", ben + " "})
 	do(s, boxOffice, organizer.ChangeBuyer, organizer.BuyerChange{
 		OrderAction: organizer.OrderAction{Event: "gala", Order: ben},

@@ -48,7 +48,8 @@ func newWorld(t *testing.T) *world {
 	w.must(err)
 	w.cluster = testcluster.New(t, testcluster.Config{Identity: w.identity(identity.Member), Loopback: true})
 	w.client = w.cluster.Client(client.WithCredentials(w.identity(identity.Operator).ClientCredentials()))
-	w.operator, w.frontend = w.program(identity.Operator), w.identity(identity.Settlement)
+	w.operator = w.program(identity.Operator)
+	w.frontend = w.identity(identity.Settlement)
 	w.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(w.client))
 	return w
 }
@@ -211,10 +212,12 @@ func (w *world) imaginary(organization string) *tenant {
 
 // tenant creates an event of an organization, with its objects.
 func (w *world) tenant(name string) *tenant {
-	t, ctx := w.imaginary(name), w.Context()
+	t := w.imaginary(name)
+	ctx := w.Context()
 	applied, err := eventplan.Put(ctx, w.client, t.spec)
 	w.must(err)
-	t.event, t.mailHash = applied.ID, w.vault.MailHash(applied.ID, t.person.Mail)
+	t.event = applied.ID
+	t.mailHash = w.vault.MailHash(applied.ID, t.person.Mail)
 	do := func(cmd command.Command) command.Result {
 		w.Helper()
 		result, err := w.operator.submit(t.event, cmd)
@@ -234,8 +237,10 @@ func (w *world) tenant(name string) *tenant {
 	do(&command.SetSale{State: holdfast.SaleOpen})
 	do(&command.PutPicture{Data: []byte(t.spec.Name)})
 	do(&command.PutCodes{Codes: []holdfast.AccessCode{t.code}})
-	sold, amount := hold(0, 1), holdfast.Money{AmountMinor: 20_00, Currency: "eur"}
-	t.hold, t.order = hold(2), sold.Order()
+	sold := hold(0, 1)
+	amount := holdfast.Money{AmountMinor: 20_00, Currency: "eur"}
+	t.hold = hold(2)
+	t.order = sold.Order()
 	blob, err := w.vault.Encrypt(ctx, t.event, sold, t.person)
 	w.must(err)
 	do(&command.PutPerson{Hold: sold, Ciphertext: blob})

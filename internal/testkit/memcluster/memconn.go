@@ -35,7 +35,8 @@ func newPair(n *Network, a, b string) (here, there *conn) {
 	here = &conn{network: n, local: a}
 	there = &conn{network: n, local: b, peer: here}
 	here.peer = there
-	n.conns[here], n.conns[there] = struct{}{}, struct{}{}
+	n.conns[here] = struct{}{}
+	n.conns[there] = struct{}{}
 	return here, there
 }
 
@@ -109,7 +110,8 @@ func (c *conn) read(b []byte) (n int, changed <-chan struct{}, arrival <-chan ti
 				c.wake()
 			}
 			c.arrivingBytes -= n
-			if first.data = first.data[n:]; len(first.data) == 0 {
+			first.data = first.data[n:]
+			if len(first.data) == 0 {
 				c.arriving = c.arriving[1:]
 			}
 			return n, nil, nil, nil
@@ -239,7 +241,8 @@ func (c *conn) Close() error {
 		c.send(nil)
 	}
 	c.closed = true
-	c.arriving, c.arrivingBytes = nil, 0
+	c.arriving = nil
+	c.arrivingBytes = 0
 	delete(c.network.conns, c)
 	c.wake()
 	return nil
@@ -249,7 +252,10 @@ func (c *conn) LocalAddr() net.Addr  { return addr(c.local) }
 func (c *conn) RemoteAddr() net.Addr { return addr(c.peer.local) }
 
 func (c *conn) SetDeadline(t time.Time) error {
-	return c.set(func() { c.readDeadline, c.writeDeadline = t, t })
+	return c.set(func() {
+		c.readDeadline = t
+		c.writeDeadline = t
+	})
 }
 
 func (c *conn) SetReadDeadline(t time.Time) error { return c.set(func() { c.readDeadline = t }) }

@@ -113,13 +113,16 @@ func (d *Disk) PowerOff() *Disk {
 	defer d.mu.Unlock()
 	survivor := &Disk{random: d.random, faults: d.faults, hook: d.hook, capacity: d.capacity, reserved: d.reserved}
 	survivor.dirs, survivor.raftLogs = d.afterCrash()
-	d.random, d.hook, d.faults = rand.New(rand.NewPCG(d.random.Uint64(), 1)), nil, Faults{}
+	d.random = rand.New(rand.NewPCG(d.random.Uint64(), 1))
+	d.hook = nil
+	d.faults = Faults{}
 	return survivor
 }
 
 // afterCrash returns a copy of the folders and Raft logs as they would be after a crash.
 func (d *Disk) afterCrash() (dirs map[string]*dir, rafts map[string]*raftLog) {
-	dirs, rafts = map[string]*dir{}, map[string]*raftLog{}
+	dirs = map[string]*dir{}
+	rafts = map[string]*raftLog{}
 	for _, name := range slices.Sorted(maps.Keys(d.dirs)) {
 		dirs[name] = d.dirs[name].afterCrash(d)
 	}
@@ -134,7 +137,9 @@ func (d *Disk) Wipe() {
 	d.Crash()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.dirs, d.raftLogs, d.reserved = map[string]*dir{}, map[string]*raftLog{}, 0
+	d.dirs = map[string]*dir{}
+	d.raftLogs = map[string]*raftLog{}
+	d.reserved = 0
 }
 
 // Fill adjusts the disk's capacity so that exactly the given number of bytes is free.
@@ -337,4 +342,9 @@ func (m *mount) Reserve(bytes uint64) error {
 }
 
 // Close unmounts the disk without syncing it. The next Mount discards unsynced data, as a crash would.
-func (m *mount) Close() error { return m.locked(func(d *Disk) error { d.currentMount++; return nil }) }
+func (m *mount) Close() error {
+	return m.locked(func(d *Disk) error {
+		d.currentMount++
+		return nil
+	})
+}

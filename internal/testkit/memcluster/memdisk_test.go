@@ -164,7 +164,8 @@ func TestARaftLogIsDurableWhenItAnswers(t *testing.T) {
 		last, err := log.LastIndex()
 		must(t, err)
 		term, err := log.GetUint64([]byte("term"))
-		if must(t, err); last != 2 || term != 7 {
+		must(t, err)
+		if last != 2 || term != 7 {
 			t.Errorf("the log has entries to %d and term %d, want 2 and 7", last, term)
 		}
 		if _, err := d.Mount().Raft("b", false); !errors.Is(err, fs.ErrNotExist) {

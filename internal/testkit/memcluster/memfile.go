@@ -69,14 +69,18 @@ func (h *dirHandle) notExistError(op, name string) error {
 }
 
 func (h *dirHandle) Names() (names []string, err error) {
-	err = h.locked(func(folder *dir, _ *Disk) error { names = slices.Sorted(maps.Keys(folder.visible)); return nil })
+	err = h.locked(func(folder *dir, _ *Disk) error {
+		names = slices.Sorted(maps.Keys(folder.visible))
+		return nil
+	})
 	return names, err
 }
 
 func (h *dirHandle) Open(name string) (disk.File, error) {
 	out := &fileHandle{mount: h.mount, name: h.name + "/" + name, readOnly: true}
 	err := h.locked(func(folder *dir, _ *Disk) error {
-		if out.file = folder.visible[name]; out.file == nil {
+		out.file = folder.visible[name]
+		if out.file == nil {
 			return h.notExistError("open", name)
 		}
 		return nil
@@ -87,7 +91,8 @@ func (h *dirHandle) Open(name string) (disk.File, error) {
 func (h *dirHandle) Append(name string) (disk.File, error) {
 	out := &fileHandle{mount: h.mount, name: h.name + "/" + name}
 	err := h.locked(func(folder *dir, d *Disk) error {
-		if out.file = folder.visible[name]; out.file != nil {
+		out.file = folder.visible[name]
+		if out.file != nil {
 			return nil
 		}
 		f := &file{}
@@ -127,7 +132,8 @@ func (h *dirHandle) Remove(name string) error {
 func (h *dirHandle) Sync() error {
 	return h.mount.sync(Step{Name: h.name, Op: SyncNames}, func(d *Disk) {
 		folder := d.dirs[h.name]
-		folder.durable, folder.journal = maps.Clone(folder.visible), nil
+		folder.durable = maps.Clone(folder.visible)
+		folder.journal = nil
 	})
 }
 
@@ -168,7 +174,10 @@ func (h *fileHandle) Write(b []byte) (n int, err error) {
 }
 
 func (h *fileHandle) Size() (size int64, err error) {
-	err = h.mount.locked(func(*Disk) error { size = int64(len(h.file.data)); return nil })
+	err = h.mount.locked(func(*Disk) error {
+		size = int64(len(h.file.data))
+		return nil
+	})
 	return size, err
 }
 

@@ -83,8 +83,14 @@ func (n *Network) Set(from, to string, l Link) {
 }
 
 // Cut cuts both directions between two hosts.
-func (n *Network) Cut(a, b string)  { n.Set(a, b, Link{Cut: true}); n.Set(b, a, Link{Cut: true}) }
-func (n *Network) Heal(a, b string) { n.Set(a, b, Link{}); n.Set(b, a, Link{}) }
+func (n *Network) Cut(a, b string) {
+	n.Set(a, b, Link{Cut: true})
+	n.Set(b, a, Link{Cut: true})
+}
+func (n *Network) Heal(a, b string) {
+	n.Set(a, b, Link{})
+	n.Set(b, a, Link{})
+}
 
 // HealAll restores every link.
 func (n *Network) HealAll() {
@@ -140,7 +146,8 @@ func (n *Network) wakeAll() {
 // arrivalTime returns when data that is sent now arrives, if the link is not cut.
 func (n *Network) arrivalTime(from, to string, bytes int) time.Time {
 	link := [2]string{from, to}
-	l, at := n.links[link], time.Now()
+	l := n.links[link]
+	at := time.Now()
 	if l.PerKiB > 0 { // with limited bandwidth, new data queues behind earlier data
 		if n.busyUntil[link].After(at) {
 			at = n.busyUntil[link]
@@ -196,7 +203,9 @@ func (h host) Listen(address string) (net.Listener, error) {
 
 // Dial connects to address after one simulated round trip. Over a cut link, it fails after the full timeout.
 func (h host) Dial(address string, timeout time.Duration) (net.Conn, error) {
-	n, to, began := h.network, hostOf(address), time.Now()
+	n := h.network
+	to := hostOf(address)
+	began := time.Now()
 	n.mu.Lock()
 	cut := h.dead() || n.links[[2]string{h.name, to}].Cut || n.links[[2]string{to, h.name}].Cut
 	trip := n.arrivalTime(h.name, to, handshakeBytes).Sub(began) + n.arrivalTime(to, h.name, handshakeBytes).Sub(began)

@@ -31,7 +31,11 @@ func connect(t *testing.T, n *memcluster.Network) (a, b net.Conn) {
 	must(t, err)
 	b, err = l.Accept()
 	must(t, err)
-	t.Cleanup(func() { a.Close(); b.Close(); l.Close() })
+	t.Cleanup(func() {
+		a.Close()
+		b.Close()
+		l.Close()
+	})
 	return a, b
 }
 
@@ -63,7 +67,8 @@ func TestBytesArriveInOrderAfterTheirDelay(t *testing.T) {
 		began = time.Now()
 		_, err := b.Write([]byte("back"))
 		must(t, err)
-		if read(t, a, 4); time.Since(began) != 0 {
+		read(t, a, 4)
+		if time.Since(began) != 0 {
 			t.Errorf("the way back took %v", time.Since(began))
 		}
 	})
@@ -86,7 +91,10 @@ func TestOverACutLinkNothingArrivesUntilItHeals(t *testing.T) {
 			t.Errorf("over the cut link: %v", err)
 		}
 		b.SetReadDeadline(time.Time{})
-		go func() { time.Sleep(time.Minute); n.Heal("a", "b") }()
+		go func() {
+			time.Sleep(time.Minute)
+			n.Heal("a", "b")
+		}()
 		if got := read(t, b, 4); got != "late" {
 			t.Errorf("got %q", got)
 		}

@@ -93,7 +93,12 @@ func (h *raftHandle) change(what Op, bytes int, do func(*raftState)) error {
 	}
 	// Clear the pending change when the sync ends. Ignore the error: the call fails only after a simulated crash, and
 	// then the pending change no longer matters.
-	defer func() { _ = h.mount.locked(func(*Disk) error { h.log.pending = nil; return nil }) }()
+	defer func() {
+		_ = h.mount.locked(func(*Disk) error {
+			h.log.pending = nil
+			return nil
+		})
+	}()
 	return h.mount.sync(Step{Name: h.name, Op: what}, func(*Disk) { do(h.log.durable) })
 }
 
@@ -137,7 +142,8 @@ func (h *raftHandle) GetLog(index uint64, out *raft.Log) error {
 func (h *raftHandle) StoreLog(e *raft.Log) error { return h.StoreLogs([]*raft.Log{e}) }
 
 func (h *raftHandle) StoreLogs(entries []*raft.Log) error {
-	bytes, copies := 0, make([]raft.Log, len(entries))
+	bytes := 0
+	copies := make([]raft.Log, len(entries))
 	for i, e := range entries {
 		copies[i] = *e
 		copies[i].Data = slices.Clone(e.Data)
@@ -159,7 +165,8 @@ func (h *raftHandle) DeleteRange(first, last uint64) error {
 }
 
 func (h *raftHandle) Set(key, value []byte) error {
-	k, v := string(key), slices.Clone(value)
+	k := string(key)
+	v := slices.Clone(value)
 	return h.change(SetValue, len(key)+len(value), func(s *raftState) { s.values[k] = v })
 }
 

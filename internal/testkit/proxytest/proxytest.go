@@ -57,7 +57,9 @@ func New(tb testing.TB) *Proxy {
 	p := &Proxy{tb: tb, dir: tb.TempDir()}
 	addresses, err := loopback.Reserve(3)
 	p.must(err)
-	p.https, p.http, p.varnish = addresses[0], addresses[1], addresses[2]
+	p.https = addresses[0]
+	p.http = addresses[1]
+	p.varnish = addresses[2]
 	p.URL = "https://" + p.https
 	return p
 }
@@ -98,7 +100,8 @@ func (p *Proxy) Start(name string, frontends [2]string) {
 	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		answer, err := client.Get(p.URL + "/readyz")
 		if err == nil {
-			if answer.Body.Close(); answer.StatusCode == http.StatusOK {
+			answer.Body.Close()
+			if answer.StatusCode == http.StatusOK {
 				return
 			}
 			err = fmt.Errorf("status %d", answer.StatusCode)
@@ -139,14 +142,18 @@ func (p *Proxy) write(name, text string) {
 
 // run starts a program. Its output is shown if the test fails.
 func (p *Proxy) run(program string, args ...string) {
-	cmd, output := exec.Command(program, args...), &bytes.Buffer{}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = p.dir, output, output
+	cmd := exec.Command(program, args...)
+	output := &bytes.Buffer{}
+	cmd.Dir = p.dir
+	cmd.Stdout = output
+	cmd.Stderr = output
 	cmd.Env = append(os.Environ(), "XDG_DATA_HOME="+p.dir, "XDG_CONFIG_HOME="+p.dir)
 	p.must(cmd.Start())
 	p.tb.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		defer time.AfterFunc(20*time.Second, func() { _ = cmd.Process.Kill() }).Stop()
-		if err := cmd.Wait(); p.tb.Failed() {
+		err := cmd.Wait()
+		if p.tb.Failed() {
 			p.tb.Logf("%s ended with %v:\n%.4000s", program, err, output)
 		}
 	})

@@ -11,7 +11,10 @@ import (
 // This file has the rules for access codes. It counts the uses of a code by scanning all holds.
 
 func (m *model) putCodes(e *modelEvent, c *command.PutCodes) holdfast.Outcome {
-	unknown := filter(c.Codes, func(code holdfast.AccessCode) bool { _, known := e.codes[code]; return !known })
+	unknown := filter(c.Codes, func(code holdfast.AccessCode) bool {
+		_, known := e.codes[code]
+		return !known
+	})
 	switch {
 	case c.Revoked && len(unknown) > 0:
 		return holdfast.CodeInvalid

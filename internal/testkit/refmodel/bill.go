@@ -38,7 +38,8 @@ func spread(amount int64, weights []int64) (parts []int64) {
 	for _, w := range weights {
 		upTo += w
 		part := rounded(amount, upTo, whole) - given
-		parts, given = append(parts, part), given+part
+		parts = append(parts, part)
+		given = given + part
 	}
 	return parts
 }
@@ -74,7 +75,8 @@ func (h *modelHold) bill(code holdfast.PromoCode) modelBill {
 	currency, _ := h.event.spec.Currency.Rule()
 	b.extrasDiscount = spread(b.discount/currency.ChargeStep, []int64{b.price - b.extras, b.extras})[1] * currency.ChargeStep
 	if b.price > b.discount {
-		b.feePerSeat, b.orderFee = rules.FeePerUnitMinor, rules.FeePerOrderMinor
+		b.feePerSeat = rules.FeePerUnitMinor
+		b.orderFee = rules.FeePerOrderMinor
 		b.percentFee = rounded(b.price-b.discount, int64(rules.FeeBps), 10_000)
 	}
 	b.fees = b.feePerSeat*int64(len(filter(h.units, h.incursSeatFee))) + b.percentFee + b.orderFee
@@ -128,26 +130,31 @@ func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfas
 	var rates []uint16
 	for _, u := range h.units {
 		price := h.prices[u].AmountMinor
-		if prices = append(prices, price); h.event.isExtra(u) {
-			ofTickets, ofExtras, rates = append(
+		prices = append(prices, price)
+		if h.event.isExtra(u) {
+			ofTickets = append(
 				ofTickets,
 				0,
-			), append(
+			)
+			ofExtras = append(
 				ofExtras,
 				price,
-			), append(
+			)
+			rates = append(
 				rates,
 				b.extraBps,
 				b.feeBps,
 			)
 		} else {
-			ofTickets, ofExtras, rates = append(
+			ofTickets = append(
 				ofTickets,
 				price,
-			), append(
+			)
+			ofExtras = append(
 				ofExtras,
 				0,
-			), append(
+			)
+			rates = append(
 				rates,
 				b.ticketBps,
 				b.feeBps,
@@ -166,7 +173,8 @@ func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfas
 		}
 		taxed = append(taxed, discounted[i], fees[i])
 	}
-	taxed, rates = append(taxed, b.orderFee), append(rates, b.feeBps)
+	taxed = append(taxed, b.orderFee)
+	rates = append(rates, b.feeBps)
 	taxes := make([]int64, len(taxed))
 	for _, bps := range b.rates() {
 		weights := make([]int64, len(taxed))

@@ -44,7 +44,8 @@ func (m *model) staffHold(e *modelEvent, c *command.StaffHold) holdfast.Outcome 
 	next := h.clone()
 	next.units = pick.units
 	for i, u := range next.units {
-		if next.setType(u, 0); i < len(c.Types) {
+		next.setType(u, 0)
+		if i < len(c.Types) {
 			next.setType(u, c.Types[i])
 		}
 	}

@@ -45,7 +45,9 @@ func (e *modelEvent) updatePresence(t *modelTicket) {
 	if scans := e.timeline(t, nil); len(scans) > 0 {
 		last = scans[len(scans)-1]
 	}
-	t.Inside, t.Door, t.ScannedAt = !last.Out, last.Door, last.At
+	t.Inside = !last.Out
+	t.Door = last.Door
+	t.ScannedAt = last.At
 }
 
 func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
@@ -64,7 +66,8 @@ func (m *model) scan(e *modelEvent, c *command.Scan) holdfast.Outcome {
 		}
 		s.Verdict, s.ticket = e.verdict(c, atMs)
 	}
-	if passed := s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye; c.OfflineMs != 0 {
+	passed := s.Verdict == holdfast.ScanWelcome || s.Verdict == holdfast.ScanGoodbye
+	if c.OfflineMs != 0 {
 		s.Offline = s.Offline || !repeated || !passed
 		switch s.Verdict {
 		case holdfast.ScanAlreadyIn:
@@ -92,7 +95,8 @@ func (m *model) hasRoomFor(e *modelEvent, s *modelScan) bool {
 }
 
 func (e *modelEvent) verdict(c *command.Scan, atMs int64) (holdfast.Verdict, *modelTicket) {
-	code, hasCode := c.Ticket, c.Ticket.Check != 0
+	code := c.Ticket
+	hasCode := c.Ticket.Check != 0
 	if code.Event != 0 && code.Event != e.id {
 		return holdfast.ScanWrongEvent, nil
 	}
@@ -157,14 +161,21 @@ func (e *modelEvent) scanView(id holdfast.ScanID) *holdfast.Scan {
 	if s.ticket == nil {
 		return &v
 	}
-	v.Known, v.Seat, v.Type = true, s.ticket.Seat, s.ticket.Type
-	scans, entered := e.timeline(s.ticket, s), s.counts() && !s.Out
+	v.Known = true
+	v.Seat = s.ticket.Seat
+	v.Type = s.ticket.Type
+	scans := e.timeline(s.ticket, s)
+	entered := s.counts() && !s.Out
 	at := slices.Index(scans, s)
 	switch {
 	case (entered || s.Verdict == holdfast.ScanAlreadyIn) && at > 0 && !scans[at-1].Out:
-		v.Conflict, v.OtherDoor, v.OtherAt = entered, scans[at-1].Door, scans[at-1].At
+		v.Conflict = entered
+		v.OtherDoor = scans[at-1].Door
+		v.OtherAt = scans[at-1].At
 	case entered && at+1 < len(scans) && !scans[at+1].Out:
-		v.Conflict, v.OtherDoor, v.OtherAt = true, scans[at+1].Door, scans[at+1].At
+		v.Conflict = true
+		v.OtherDoor = scans[at+1].Door
+		v.OtherAt = scans[at+1].At
 	}
 	return &v
 }

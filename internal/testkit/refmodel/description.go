@@ -30,7 +30,8 @@ func seatsOf(s *eventspec.Spec, described bool) (names []seatName, at map[seatNa
 		}
 		for i := range count {
 			name := seatName{s.Sections[section].Name, label, i}
-			names, at[name] = append(names, name), modelUnit{section: section, row: row, position: i}
+			names = append(names, name)
+			at[name] = modelUnit{section: section, row: row, position: i}
 		}
 	}
 	for i, section := range s.Sections {
@@ -81,9 +82,12 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	case e.isDeleted():
 		return holdfast.EventUnknown
 	}
-	anew, next := m.isUnused(e) && len(e.spec.Removed) == 0, c.Spec.Clone()
+	anew := m.isUnused(e) && len(e.spec.Removed) == 0
+	next := c.Spec.Clone()
 	valid := len(next.Removed) == 0
-	if next.Status, next.Postponed = e.spec.Status, e.spec.Postponed; valid && !anew {
+	next.Status = e.spec.Status
+	next.Postponed = e.spec.Postponed
+	if valid && !anew {
 		next = merged(e.spec.Clone(), next)
 	}
 	allocated, toBlock := e.keepAllocated(&next)
@@ -104,7 +108,9 @@ func (m *model) putEvent(e *modelEvent, c *command.PutEvent) holdfast.Outcome {
 	if needsConfirmation && !c.Confirm {
 		return holdfast.ConfirmationRequired
 	}
-	e.codes, e.allocated, e.watchersReload = codes, allocated, true
+	e.codes = codes
+	e.allocated = allocated
+	e.watchersReload = true
 	e.changeSeats(next, anew, toBlock)
 	e.tellBuyers(notices...)
 	m.specChanged(e)
@@ -134,7 +140,8 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 	fresh := next.Sections
 	next.Sections = nil
 	for i, old := range stored.Sections {
-		section, index := eventspec.Section{Name: old.Name, Tier: old.Tier}, holdfast.SectionIndex(i)
+		section := eventspec.Section{Name: old.Name, Tier: old.Tier}
+		index := holdfast.SectionIndex(i)
 		if at := slices.IndexFunc(fresh, func(s eventspec.Section) bool { return s.Name == old.Name }); at >= 0 {
 			section = fresh[at]
 			fresh = slices.Delete(fresh, at, at+1)
@@ -147,10 +154,11 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 			section.Capacity = old.Capacity
 		}
 		for j, row := range old.Rows {
-			if at := slices.IndexFunc(
+			at := slices.IndexFunc(
 				section.Rows,
 				func(r eventspec.Row) bool { return r.Label == row.Label },
-			); at >= 0 {
+			)
+			if at >= 0 {
 				old.Rows[j] = section.Rows[at]
 				section.Rows = slices.Delete(section.Rows, at, at+1)
 			} else {
@@ -171,7 +179,8 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 			if rows := written.Sections[span.Section].Rows; len(rows) > 0 {
 				name.row = rows[span.Row].Label
 			}
-			a.Spans[i].Section, a.Spans[i].Row = holdfast.SectionIndex(at[name].section), uint16(at[name].row)
+			a.Spans[i].Section = holdfast.SectionIndex(at[name].section)
+			a.Spans[i].Row = uint16(at[name].row)
 		}
 	}
 	return next
@@ -187,7 +196,8 @@ func (m *model) conflicts(e *modelEvent, next *eventspec.Spec) bool {
 	}
 	paid := len(e.payments)+len(e.paidWith) > 0 ||
 		slices.ContainsFunc(e.units, func(u modelUnit) bool { return u.state == holdfast.Paying })
-	was, is := old.PaymentRules, next.PaymentRules
+	was := old.PaymentRules
+	is := next.PaymentRules
 	return next.Name != old.Name || next.Organization != old.Organization || next.Validate() != nil ||
 		old.Details.Starts.IsSet() && next.Details.Starts != old.Details.Starts &&
 			len(e.orders)+len(e.postponements) > 0 ||
@@ -238,7 +248,8 @@ func (e *modelEvent) codesAfter(
 					(anew || !e.isGeneralAdmission(u) && removedFrom(&e.spec, e.units[u].section, e.units[u].row) == 0)
 		}
 		if gone {
-			lost, terms = lost || !terms.Revoked, holdfast.CodeTerms{Revoked: true}
+			lost = lost || !terms.Revoked
+			terms = holdfast.CodeTerms{Revoked: true}
 		}
 		codes[code] = terms
 	}
@@ -260,12 +271,14 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 				e.removedBlocks[e.nameOf(u).group()]++
 			}
 		}
-		e.units, e.rows = nil, nil
+		e.units = nil
+		e.rows = nil
 	}
 	for s, rows := range e.rows {
 		for r, row := range rows {
 			more := removedFrom(&next, s, r) - removedFrom(&e.spec, s, r)
-			free, blocked := inState(row.units, holdfast.Free), inState(row.units, holdfast.Blocked)
+			free := inState(row.units, holdfast.Free)
+			blocked := inState(row.units, holdfast.Blocked)
 			e.setUnits(blocked[len(blocked)-max(-more, 0):], nil, holdfast.Free)
 			e.setUnits(free[len(free)-min(max(more, 0), len(free)):], nil, holdfast.Blocked)
 			for _, u := range blocked[:max(more-len(free), 0)] {
@@ -281,7 +294,8 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 		}
 	}
 	for _, u := range slices.Backward(e.unitsWhere(func(u holdfast.SeatIndex) bool { return e.units[u].state == holdfast.Free })) {
-		if group := e.nameOf(u).group(); !toBlock[e.nameOf(u)] {
+		group := e.nameOf(u).group()
+		if !toBlock[e.nameOf(u)] {
 			if e.removedBlocks[group] == 0 || grown[group] == 0 {
 				continue
 			}
@@ -302,7 +316,8 @@ func allocationNamed(s *eventspec.Spec, name string) holdfast.AllocationIndex {
 // keepAllocated changes a description so that the seats which Allocate has moved stay where they are. It returns the
 // seats to remember from now on, and those whose allocation is gone.
 func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName]string, toBlock map[seatName]bool) {
-	allocated, toBlock = maps.Clone(e.allocated), map[seatName]bool{}
+	allocated = maps.Clone(e.allocated)
+	toBlock = map[seatName]bool{}
 	_, at := seatsOf(next, true)
 	moves := map[seatName]holdfast.AllocationIndex{}
 	for seat, name := range e.allocated {
@@ -325,13 +340,16 @@ func (e *modelEvent) keepAllocated(next *eventspec.Spec) (allocated map[seatName
 // reallocate moves seats to other allocations. The spans of those that gain or lose a seat are written anew.
 func reallocate(s *eventspec.Spec, moves map[seatName]holdfast.AllocationIndex) (changed bool) {
 	names, at := seatsOf(s, false)
-	spans, touched := map[holdfast.AllocationIndex][]eventspec.Span{}, map[holdfast.AllocationIndex]bool{}
+	spans := map[holdfast.AllocationIndex][]eventspec.Span{}
+	touched := map[holdfast.AllocationIndex]bool{}
 	last := holdfast.Public
 	for _, name := range names {
 		u := at[name]
 		in := allocationIn(s, u)
 		if to, moved := moves[name]; moved && to != in {
-			touched[in], touched[to], in = true, true, to
+			touched[in] = true
+			touched[to] = true
+			in = to
 		}
 		if u.position == 0 || in != last {
 			spans[in] = append(
@@ -343,7 +361,8 @@ func reallocate(s *eventspec.Spec, moves map[seatName]holdfast.AllocationIndex) 
 				},
 			)
 		}
-		spans[in][len(spans[in])-1].Last, last = uint32(u.position), in
+		spans[in][len(spans[in])-1].Last = uint32(u.position)
+		last = in
 	}
 	s.Allocations = slices.Clone(s.Allocations)
 	for a := range touched {
@@ -378,7 +397,8 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 		return holdfast.SeatTaken
 	}
 	for seat := range moves {
-		if e.allocated[seat] = c.Allocation; to == holdfast.Public {
+		e.allocated[seat] = c.Allocation
+		if to == holdfast.Public {
 			delete(e.allocated, seat)
 		}
 	}

@@ -16,7 +16,8 @@ func directedRun(t *dice, reached reachedPairs) {
 	send := func(event holdfast.EventID, want holdfast.Outcome, c command.Command) holdfast.HoldID {
 		t.Helper()
 		h := d.header(event)
-		c.Head().ID, c.Head().Event = h.ID, event
+		c.Head().ID = h.ID
+		c.Head().Event = event
 		if got := d.send(t, c); got != want {
 			t.Fatalf("%s: %s, want %s", formatCommand(c), got.String(), want.String())
 		}
@@ -35,7 +36,8 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(1, ok, &command.PutEvent{Spec: spec})
 	spec.Name = "other"
 	send(2, ok, &command.PutEvent{Spec: spec})
-	place, price := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}, d.events[0].money(1000)
+	place := []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}
+	price := d.events[0].money(1000)
 
 	// An order that is disputed cannot be returned after a postponement.
 	order := send(1, ok, &command.Hold{Buyer: people[0], Selections: place})
@@ -60,7 +62,8 @@ func directedRun(t *dice, reached reachedPairs) {
 	send(1, ok, &command.Dispute{State: holdfast.DisputeWon, Amount: price, Payment: "pi_1"})
 	send(1, holdfast.DisputeAlreadyWon,
 		&command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1", UnlessWon: true})
-	paid, cent := d.model.paymentByRef("pi_1"), d.events[0].money(1)
+	paid := d.model.paymentByRef("pi_1")
+	cent := d.events[0].money(1)
 	oneMore := func() command.Command {
 		return &command.ReportRefunds{Header: d.header(1), Payment: "pi_1", RecordedMinor: paid.refundedByProvider(),
 			Refunded: paid.event.money(paid.refundedByProvider() + 1)}

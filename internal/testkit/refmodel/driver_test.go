@@ -92,8 +92,11 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 		}
 	}
 	d.shard = d.shards[0]
-	a, b := d.shards[0].model, d.shards[1].model
-	b.keysByRoot, b.keysByLeaf, b.exports = a.keysByRoot, a.keysByLeaf, a.exports
+	a := d.shards[0].model
+	b := d.shards[1].model
+	b.keysByRoot = a.keysByRoot
+	b.keysByLeaf = a.keysByLeaf
+	b.exports = a.exports
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, c := range d.trace[max(len(d.trace)-*traceLength, 0):] {
@@ -123,7 +126,8 @@ func (d *driver) goTo(m *model) { d.shard = d.other(d.other(m).model) }
 
 // do applies a log entry with up to count commands, and then compares everything with the model.
 func (d *driver) do(t *dice, stepMicros uint32, count int, draw func() command.Command) {
-	if d.apply(t, stepMicros, count, draw); d.hasReloaded() {
+	d.apply(t, stepMicros, count, draw)
+	if d.hasReloaded() {
 		d.collectGarbage(t)
 	}
 	d.verify(t)
@@ -150,7 +154,8 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 			break
 		}
 		r := d.decide(t, c)
-		cmds, want = append(cmds, c), append(want, r)
+		cmds = append(cmds, c)
+		want = append(want, r)
 	}
 	d.model.finishEntry()
 	d.past = append(d.past, cmds...)
@@ -167,7 +172,8 @@ func (d *driver) apply(t *dice, stepMicros uint32, count int, draw func() comman
 	for i := range max(len(cmds), 1) {
 		d.singlyIndex++
 		entry := d.pack(stepMicros, wallMs, d.forSingly(cmds[min(i, len(cmds)):min(i+1, len(cmds))])...)
-		got, stepMicros = append(got, d.applyTo(t, d.singly, d.singlyIndex, entry)...), 0
+		got = append(got, d.applyTo(t, d.singly, d.singlyIndex, entry)...)
+		stepMicros = 0
 	}
 	d.compare(t, cmds, got, want)
 
@@ -193,11 +199,13 @@ func (d *driver) decide(t *dice, c command.Command) command.Result {
 		t.Fatalf("the generator made an invalid command, %s: %v", formatCommand(c), err)
 	}
 	r := d.model.decide(c)
-	r.Seats, r.Unavailable, r.Alternatives = slices.Clone(
+	r.Seats = slices.Clone(
 		r.Seats,
-	), slices.Clone(
+	)
+	r.Unavailable = slices.Clone(
 		r.Unavailable,
-	), slices.Clone(
+	)
+	r.Alternatives = slices.Clone(
 		r.Alternatives,
 	)
 	d.checkAlternatives(t, c, r)
@@ -237,7 +245,8 @@ func (d *driver) compare(t *dice, cmds []command.Command, got, want []command.Re
 // model.
 func (d *driver) follow(t *dice, changes []fsm.Change) {
 	for _, c := range changes {
-		e, w := d.model.events[c.Event], d.watched[c.Event]
+		e := d.model.events[c.Event]
+		w := d.watched[c.Event]
 		if e == nil {
 			continue
 		}
@@ -249,7 +258,8 @@ func (d *driver) follow(t *dice, changes []fsm.Change) {
 			w = &mirror{}
 			d.watched[c.Event] = w
 		}
-		if w.revision++; c.Revision != w.revision {
+		w.revision++
+		if c.Revision != w.revision {
 			t.Fatalf("a change of %s has revision %d, want %d", c.Event, c.Revision, w.revision)
 		}
 		w.sale = c.Sale
@@ -267,7 +277,8 @@ func (d *driver) follow(t *dice, changes []fsm.Change) {
 	for id, e := range d.model.events {
 		want := &mirror{e.revision, e.states(), e.sale}
 		if e.watchersReload {
-			d.watched[id], e.watchersReload = want, false
+			d.watched[id] = want
+			e.watchersReload = false
 		}
 		if w := d.watched[id]; w == nil || w.revision != want.revision || w.sale != want.sale ||
 			!slices.Equal(w.states, want.states) {

@@ -26,11 +26,13 @@ func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked 
 	code holdfast.AccessCode, selections []command.SeatSelection) (*modelHold, holdfast.Outcome) {
 	e := h.event
 	req := e.newSeatRequest(e.allocationFor(asked, code), selections, h.units)
-	req.tooDear, req.ordinary = tooDear, e.allocationFor(holdfast.Public, code)
+	req.tooDear = tooDear
+	req.ordinary = e.allocationFor(holdfast.Public, code)
 	tickets, extras := splitSelections(selections)
 	req.selections = tickets
 	if only := e.codes[code].Seats; len(only) > 0 && len(tickets) > 0 { // any n seats are the code's first free ones
-		named, free := req.namedSeats(), filter(only, e.freeFor(req, req.namedSeats()))
+		named := req.namedSeats()
+		free := filter(only, e.freeFor(req, req.namedSeats()))
 		more := ticketsRequested(tickets) - len(named)
 		if more > len(free) {
 			return nil, holdfast.SeatRestricted
@@ -51,7 +53,8 @@ func (m *model) chooseWithout(tooDear []holdfast.TierIndex, h *modelHold, asked 
 		return nil, pick.outcome
 	}
 	next := h.clone()
-	next.units, next.code = pick.units, code
+	next.units = pick.units
+	next.code = code
 	next.setTypes(h)
 	return next, m.checkAndPrice(next, h)
 }
@@ -103,7 +106,8 @@ func (h *modelHold) setType(u holdfast.SeatIndex, t holdfast.PriceTypeIndex) {
 
 // setTypes sets the price types of a hold whose seats or code have changed.
 func (h *modelHold) setTypes(before *modelHold) {
-	e, otherCode := h.event, h.code != before.code
+	e := h.event
+	otherCode := h.code != before.code
 	tickets := e.withoutExtras(h.units)
 	added := filter(tickets, func(u holdfast.SeatIndex) bool { return !before.has(u) })
 	givenUp := filter(e.withoutExtras(before.units), func(u holdfast.SeatIndex) bool { return !h.has(u) })
@@ -126,7 +130,8 @@ func (h *modelHold) setTypes(before *modelHold) {
 
 // checkNumber returns OK if the limits of an order and of a person let the hold have this many tickets.
 func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
-	e, rules := h.event, h.event.rules()
+	e := h.event
+	rules := h.event.rules()
 	switch others := m.ticketsInShow(e, h.buyer) - len(e.withoutExtras(h.units)); {
 	case tickets > int(rules.SeatsPerHold):
 		return holdfast.HoldTooLarge
@@ -139,7 +144,8 @@ func (m *model) checkNumber(h *modelHold, tickets int) holdfast.Outcome {
 // checkAndPrice judges the final tickets of a hold, and prices those that are new or have another type.
 func (m *model) checkAndPrice(h, before *modelHold) holdfast.Outcome {
 	e := h.event
-	tickets, had := e.withoutExtras(h.units), e.withoutExtras(before.units)
+	tickets := e.withoutExtras(h.units)
+	had := e.withoutExtras(before.units)
 	if len(tickets) != len(had) || len(filter(tickets, before.has)) != len(had) {
 		if outcome := e.checkAccessible(tickets); outcome != holdfast.OK {
 			return outcome
@@ -163,28 +169,33 @@ func (h *modelHold) changedFrom(before *modelHold) []holdfast.SeatIndex {
 
 // price gives the changed units of a hold the price of this moment.
 func (m *model) price(h, before *modelHold) {
-	e, changed := h.event, h.changedFrom(before)
+	e := h.event
+	changed := h.changedFrom(before)
 	priced := filter(h.units, func(u holdfast.SeatIndex) bool { return !slices.Contains(changed, u) })
 	for _, u := range priced {
 		h.prices[u] = before.prices[u]
 	}
 	for _, u := range changed {
-		tier, t := e.units[u].tier, h.prices[u].Type
+		tier := e.units[u].tier
+		t := h.prices[u].Type
 		inTier := func(other holdfast.SeatIndex) bool { return e.units[other].tier == tier }
 		taken := e.takenIn(tier) - len(filter(before.units, inTier)) + len(filter(priced, inTier))
-		h.prices[u], priced = holdfast.SeatPrice{Type: t, AmountMinor: m.priceNow(e, tier, t, taken)}, append(priced, u)
+		h.prices[u] = holdfast.SeatPrice{Type: t, AmountMinor: m.priceNow(e, tier, t, taken)}
+		priced = append(priced, u)
 	}
 }
 
 // holdAgain gives the seats of an ended hold to the buyer whose money came late, if they could be held now for the same
 // price. It returns the new hold, or nil.
 func (m *model) holdAgain(p *modelPayment) *modelHold {
-	e, old := p.event, p.wanted
+	e := p.event
+	old := p.wanted
 	if old == nil || p.ledger.Captured != p.total || m.holds[p.hold] != nil || e.sale != holdfast.SaleOpen ||
 		e.audience() != eventspec.ForEveryone {
 		return nil
 	}
-	empty, seats := e.newHold(p.hold, old.buyer), e.withoutExtras(old.units)
+	empty := e.newHold(p.hold, old.buyer)
+	seats := e.withoutExtras(old.units)
 	promo, promoKnown := e.promo(p.promo)
 	if m.hasOtherHold(e, old.buyer) || m.checkNumber(empty, len(seats)) != holdfast.OK || !promoKnown ||
 		m.promoUsedUp(empty, promo) {
@@ -244,7 +255,8 @@ func (e *modelEvent) isAccessible(a holdfast.AllocationIndex) bool {
 
 // isReleased reports whether the unit is an accessible seat that is on general sale.
 func (e *modelEvent) isReleased(u holdfast.SeatIndex) bool {
-	seat, release := e.units[u], e.spec.Accessible.Release
+	seat := e.units[u]
+	release := e.spec.Accessible.Release
 	if !e.isAccessible(seat.allocation) || release == eventspec.ReleaseNever {
 		return false
 	}

@@ -90,7 +90,8 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 	}
 	m.addEvent(e)
 	e.setSpec(c.Spec)
-	if e.spec.Postponed = (eventspec.Postponement{}); e.spec.Status != eventspec.StatusUnset {
+	e.spec.Postponed = (eventspec.Postponement{})
+	if e.spec.Status != eventspec.StatusUnset {
 		e.spec.Status = eventspec.StatusDraft
 	}
 	m.specChanged(e)
@@ -98,7 +99,9 @@ func (m *model) createEvent(c *command.PutEvent) holdfast.Outcome {
 }
 
 func (m *model) addEvent(e *modelEvent) {
-	m.events[e.id], m.arrived, e.shard = e, append(m.arrived, e), m
+	m.events[e.id] = e
+	m.arrived = append(m.arrived, e)
+	e.shard = m
 }
 
 // specChanged gives the event a new version, and follows its new description.
@@ -200,7 +203,8 @@ func (e *modelEvent) setSpec(spec eventspec.Spec) {
 		}
 	}
 	for u := range e.units {
-		e.units[u].tier, e.units[u].specAllocation = tierIn(&spec, e.units[u]), allocationIn(&spec, e.units[u])
+		e.units[u].tier = tierIn(&spec, e.units[u])
+		e.units[u].specAllocation = allocationIn(&spec, e.units[u])
 		e.units[u].access = accessIn(&spec, e.units[u])
 	}
 }
@@ -266,10 +270,12 @@ func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state ho
 	for _, u := range units {
 		at := &e.units[u]
 		if at.state != state {
-			if e.revision++; e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held {
+			e.revision++
+			if e.spec.Accessible.Allocation != holdfast.Public && state != holdfast.Held {
 				e.mayHaveOffers() // accessible seats may be released now
 			}
-			switch row := e.rows[at.section][at.row]; {
+			row := e.rows[at.section][at.row]
+			switch {
 			case at.state == holdfast.Free:
 				row.taken++
 			case state == holdfast.Free:
@@ -277,7 +283,8 @@ func (e *modelEvent) setUnits(units []holdfast.SeatIndex, h *modelHold, state ho
 				e.mayHaveOffers()
 			}
 		}
-		at.state, at.hold = state, h
+		at.state = state
+		at.hold = h
 	}
 }
 

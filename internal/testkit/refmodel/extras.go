@@ -43,7 +43,8 @@ func (e *modelEvent) pickAll(req seatRequest, extras []command.SeatSelection) mo
 	for _, selection := range extras {
 		for u := range holdfast.SeatIndex(len(e.units)) {
 			if selection.Count > 0 && e.units[u].section == int(selection.Section) && e.freeFor(req, nil)(u) {
-				got.units, selection.Count = append(got.units, u), selection.Count-1
+				got.units = append(got.units, u)
+				selection.Count = selection.Count - 1
 			}
 		}
 		if selection.Count > 0 {

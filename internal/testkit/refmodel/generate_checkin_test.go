@@ -22,14 +22,16 @@ func (d *driver) scan(t *dice, h command.Header, e *modelEvent) command.Command 
 	}
 	if often(t, "with a code", 3, 4) {
 		c.Ticket.Event = one(t, "event", e.id, e.id, e.id, e.id, e.id, unknownEvent)
-		c.Ticket.Check, c.Ticket.Version = held.id.Order().Check(), one[uint32](t, "version", 0, 0, 0, 1)
+		c.Ticket.Check = held.id.Order().Check()
+		c.Ticket.Version = one[uint32](t, "version", 0, 0, 0, 1)
 		if often(t, "of a lost order", 1, 12) {
 			c.Ticket.Check = c.Ticket.Check%100 + 1
 		}
 	}
 	if len(e.scans) > 0 && often(t, "a ticket that was scanned", 1, 2) {
 		earlier := one(t, "scan", e.scans...)
-		if c.Ticket = earlier.Ticket; often(t, "the same id", 1, 3) {
+		c.Ticket = earlier.Ticket
+		if often(t, "the same id", 1, 3) {
 			c.Scan = earlier.ID
 		}
 	}

@@ -63,7 +63,8 @@ func drawSpec(t *dice, id holdfast.EventID) eventspec.Spec {
 // drawDetails gives the event a picture and a date.
 func drawDetails(t *dice, s *eventspec.Spec) {
 	s.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(drawPicture(t)), Width: 1, Height: 1}
-	s.TimeZone.Name, s.Details.Venue.Name = "UTC", one(t, "venue", "Hall", "Hall", "Tent", "")
+	s.TimeZone.Name = "UTC"
+	s.Details.Venue.Name = one(t, "venue", "Hall", "Hall", "Tent", "")
 	s.Details.Performers = one(t, "performers", []string{"Ann"}, []string{"Ann", "Bob"})
 	if !s.Details.Starts.IsSet() || often(t, "another date", 1, 4) {
 		s.Details.Starts.UnixMs = t.wallMs + one[int64](t, "starts", 1500, 3_600_000, 3_600_000, 90*dayMs)
@@ -74,8 +75,12 @@ func drawDetails(t *dice, s *eventspec.Spec) {
 func drawPicture(t *dice) []byte { return []byte{between[byte](t, "picture", 1, 3)} }
 
 // The promotion codes of events with payment rules, and one that no event has.
-var promoPercent, promoAmount, promoFree, promoUnknown = holdfast.PromoCode{1}, holdfast.PromoCode{2},
-	holdfast.PromoCode{3}, holdfast.PromoCode{4}
+var (
+	promoPercent = holdfast.PromoCode{1}
+	promoAmount  = holdfast.PromoCode{2}
+	promoFree    = holdfast.PromoCode{3}
+	promoUnknown = holdfast.PromoCode{4}
+)
 
 var ownRates = []eventspec.OwnRate{{}, {Set: true}, {Set: true, Bps: 1925}, {Set: true, Bps: 2100}}
 
@@ -118,7 +123,8 @@ func addWheelchairPlaces(t *dice, s *eventspec.Spec) {
 		allocation.Spans = append(allocation.Spans, eventspec.Span{Section: holdfast.SectionIndex(len(s.Sections)),
 			Row: uint16(r), Last: uint32(len(strings.TrimRight(pattern, ".")) - 1)})
 	}
-	s.Sections, s.Allocations = append(s.Sections, section), append(s.Allocations, allocation)
+	s.Sections = append(s.Sections, section)
+	s.Allocations = append(s.Allocations, allocation)
 	s.Accessible = eventspec.Accessible{Allocation: holdfast.AllocationIndex(len(s.Allocations)),
 		Release: between(t, "release", eventspec.ReleaseVenue, eventspec.ReleaseNever)}
 }
@@ -128,10 +134,14 @@ var invited = []holdfast.AccessCode{{8}, {9}}
 
 // drawPhases gives two of five events sale phases, and dates on which allocations are released.
 func drawPhases(t *dice, s *eventspec.Spec) {
-	if s.Phases = nil; !often(t, "phases", 2, 5) {
+	s.Phases = nil
+	if !often(t, "phases", 2, 5) {
 		return
 	}
-	s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
+	s.Queue.OpensMs = 0
+	s.Queue.DrawMs = 0
+	s.Queue.SaleMs = 0
+	s.Queue.Beacon.Round = 0
 	at := t.wallMs + one[int64](t, "begins", -600, -300, 0)
 	for i := range between(t, "phases", 2, 3) {
 		p := eventspec.Phase{Name: fmt.Sprint(i), SeatsPerOrder: one[uint8](t, "per order", 0, 0, 3),
@@ -140,13 +150,16 @@ func drawPhases(t *dice, s *eventspec.Spec) {
 		case audience == "codes":
 			p.Audience = eventspec.ForCodes
 		case audience == "addresses" && s.Queue.Identity == eventspec.ByLink:
-			p.Audience, p.Addresses = eventspec.ForAddresses, invited
+			p.Audience = eventspec.ForAddresses
+			p.Addresses = invited
 		}
-		if p.WaitingRoom = s.Queue.Enabled && often(t, "waiting room", 2, 3); p.WaitingRoom {
+		p.WaitingRoom = s.Queue.Enabled && often(t, "waiting room", 2, 3)
+		if p.WaitingRoom {
 			p.JoinLeadMs = 200
 		}
 		p.Opens.UnixMs = at + one[int64](t, "opens", 200, 200, 400)
-		if at = p.Opens.UnixMs + one[int64](t, "closes", 300, 900, 1500); often(t, "closes", 1, 2) {
+		at = p.Opens.UnixMs + one[int64](t, "closes", 300, 900, 1500)
+		if often(t, "closes", 1, 2) {
 			p.Closes.UnixMs = at
 		}
 		for a := range holdfast.AllocationIndex(1 + len(s.Allocations)) {
@@ -181,9 +194,11 @@ func (d *driver) putEvent(t *dice, h command.Header, e *modelEvent) command.Comm
 		Confirm:         often(t, "confirm", 3, 4),
 	}
 	if !e.isDeleted() {
-		c.Spec.Details.Starts, c.Spec.Details.Ends = e.spec.Details.Starts, e.spec.Details.Ends
+		c.Spec.Details.Starts = e.spec.Details.Starts
+		c.Spec.Details.Ends = e.spec.Details.Ends
 	}
-	if d.change(t, e, &c.Spec); c.Spec.Validate() != nil {
+	d.change(t, e, &c.Spec)
+	if c.Spec.Validate() != nil {
 		c.Spec = file
 	}
 	return c
@@ -238,11 +253,14 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 			addRow(t, s, section)
 		}
 	case "queue":
-		if s.Queue = drawQueueRules(t); e.spec.Queue.Enabled && often(t, "the same draw", 3, 4) {
+		s.Queue = drawQueueRules(t)
+		if e.spec.Queue.Enabled && often(t, "the same draw", 3, 4) {
 			fresh := s.Queue.WithDefaults()
 			s.Queue = e.spec.Queue
-			s.Queue.Ceiling, s.Queue.RatePerSecond = fresh.Ceiling, fresh.RatePerSecond
-			s.Queue.IdleMs, s.Queue.CallMs = fresh.IdleMs, fresh.CallMs
+			s.Queue.Ceiling = fresh.Ceiling
+			s.Queue.RatePerSecond = fresh.RatePerSecond
+			s.Queue.IdleMs = fresh.IdleMs
+			s.Queue.CallMs = fresh.CallMs
 		}
 		fitPhases(s, s.Phases)
 	case "phases":
@@ -263,7 +281,8 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 			section.Rows = section.Rows[:len(section.Rows)-1]
 		}
 	case "fewer-types":
-		s.Prices.Types, s.Prices.Steps = s.Prices.Types[:max(len(s.Prices.Types)-1, 0)], nil
+		s.Prices.Types = s.Prices.Types[:max(len(s.Prices.Types)-1, 0)]
+		s.Prices.Steps = nil
 	case "not":
 		d.makeInvalid(t, s, section)
 	}
@@ -274,23 +293,29 @@ func (d *driver) change(t *dice, e *modelEvent, s *eventspec.Spec) {
 func fitPhases(s *eventspec.Spec, phases []eventspec.Phase) {
 	s.Phases = slices.Clone(phases)
 	if len(s.Phases) > 0 {
-		s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
+		s.Queue.OpensMs = 0
+		s.Queue.DrawMs = 0
+		s.Queue.SaleMs = 0
+		s.Queue.Beacon.Round = 0
 	}
 	for i := range s.Phases {
 		p := &s.Phases[i]
-		if p.Allocations = slices.DeleteFunc(
+		p.Allocations = slices.DeleteFunc(
 			slices.Clone(p.Allocations),
 			func(a holdfast.AllocationIndex) bool { return int(a) > len(s.Allocations) },
-		); len(
+		)
+		if len(
 			p.Allocations,
 		) == 0 {
 			p.Allocations = nil
 		}
 		if p.Audience == eventspec.ForAddresses && s.Queue.Identity != eventspec.ByLink {
-			p.Audience, p.Addresses = eventspec.ForCodes, nil
+			p.Audience = eventspec.ForCodes
+			p.Addresses = nil
 		}
 		if !s.Queue.Enabled {
-			p.WaitingRoom, p.JoinLeadMs = false, 0
+			p.WaitingRoom = false
+			p.JoinLeadMs = 0
 		}
 	}
 }
@@ -304,7 +329,8 @@ func addPriceType(t *dice, s *eventspec.Spec) {
 			p.TierMinor = append(p.TierMinor, drawPrice(t))
 		}
 	}
-	s.Prices.Types, s.Prices.Steps = append(s.Prices.Types, p), nil
+	s.Prices.Types = append(s.Prices.Types, p)
+	s.Prices.Steps = nil
 }
 
 func drawSteps(t *dice, s *eventspec.Spec) (steps []eventspec.PriceStep) {
@@ -374,7 +400,8 @@ func drawAllocations(t *dice, s *eventspec.Spec) (allocations []eventspec.Alloca
 		a := eventspec.Allocation{Name: fmt.Sprint(i)}
 		for range between(t, "spans", 0, 3) {
 			at := below(t, "section", len(s.Sections))
-			span, size := eventspec.Span{Section: holdfast.SectionIndex(at)}, s.Sections[at].Capacity
+			span := eventspec.Span{Section: holdfast.SectionIndex(at)}
+			size := s.Sections[at].Capacity
 			if rows := s.Sections[at].Rows; len(rows) > 0 {
 				span.Row = uint16(below(t, "row", len(rows)))
 				size = uint32(rows[span.Row].Seats)
@@ -394,7 +421,8 @@ func drawAllocations(t *dice, s *eventspec.Spec) (allocations []eventspec.Alloca
 			s.Allocations = allocations
 			continue
 		}
-		if last.Spans = last.Spans[:len(last.Spans)-1]; len(last.Spans) == 0 {
+		last.Spans = last.Spans[:len(last.Spans)-1]
+		if len(last.Spans) == 0 {
 			last.Spans = nil // an empty slice is decoded as nil, and the test compares with the decoded spec
 		}
 	}

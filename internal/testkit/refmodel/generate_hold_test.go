@@ -12,7 +12,8 @@ import (
 
 func (d *driver) hold(t *dice, h command.Header, e *modelEvent) command.Command {
 	c := &command.Hold{Header: h, Buyer: d.visitorOf(t, e), Selections: d.buyersSelections(t, e), Code: drawCode(t, e)}
-	c.Allocation, c.SpecVersion = drawAllocation(t, e, c.Selections), d.specVersion(t, e)
+	c.Allocation = drawAllocation(t, e, c.Selections)
+	c.SpecVersion = d.specVersion(t, e)
 	return c
 }
 
@@ -22,7 +23,8 @@ func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelectio
 	if !often(t, "a wish", 1, 4) {
 		return selections
 	}
-	w, count := &command.Wish{}, one[uint8](t, "count", 1, 2, 2, 3, 4, 5, 10)
+	w := &command.Wish{}
+	count := one[uint8](t, "count", 1, 2, 2, 3, 4, 5, 10)
 	for range one(t, "sections", 0, 0, 1, 2, 3) {
 		section := d.section(t, e, often(t, "standing", 1, 3))
 		w.Sections = append(w.Sections, holdfast.SectionIndex(section)) // -1 is AnySection
@@ -43,7 +45,8 @@ func (d *driver) buyersSelections(t *dice, e *modelEvent) []command.SeatSelectio
 func (d *driver) swap(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, isOpen)
 	c := &command.Swap{Header: h, Buyer: d.ownerOf(t, held), Hold: held.id, Selections: d.buyersSelections(t, e)}
-	c.Allocation, c.SpecVersion = drawAllocation(t, e, c.Selections), d.specVersion(t, e)
+	c.Allocation = drawAllocation(t, e, c.Selections)
+	c.SpecVersion = d.specVersion(t, e)
 	if often(t, "with a code", 1, 2) {
 		c.Code = drawCode(t, e)
 	}
@@ -83,7 +86,8 @@ func (d *driver) block(t *dice, h command.Header, e *modelEvent) command.Command
 func (d *driver) putCodes(t *dice, h command.Header, e *modelEvent) command.Command {
 	first := between[byte](t, "code", 1, 3)
 	c := &command.PutCodes{Header: h, Codes: []holdfast.AccessCode{{first}, {first + 1}}[:between(t, "codes", 1, 2)]}
-	if c.Revoked = often(t, "revoked", 1, 6); c.Revoked {
+	c.Revoked = often(t, "revoked", 1, 6)
+	if c.Revoked {
 		return c
 	}
 	c.UsesMax = one[uint32](t, "uses", 0, 1, 2)

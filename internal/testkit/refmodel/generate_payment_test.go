@@ -16,10 +16,15 @@ func mayPay(h *modelHold) bool { return !isOrder(h) || h.order.state == holdfast
 func (d *driver) beginPayment(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, mayPay)
 	c := d.nextAttempt(t, h, held)
-	c.Buyer, c.Amount = d.ownerOf(t, held), drawAmount(t, c.Amount)
+	c.Buyer = d.ownerOf(t, held)
+	c.Amount = drawAmount(t, c.Amount)
 	switch p := held.attemptInProgress(); {
 	case p != nil && often(t, "the same again", 1, 5):
-		c.Attempt, c.Amount, c.Capture, c.Promo, c.MailHash = p.attempt, e.money(p.total), p.capture, p.promo, p.mail
+		c.Attempt = p.attempt
+		c.Amount = e.money(p.total)
+		c.Capture = p.capture
+		c.Promo = p.promo
+		c.MailHash = p.mail
 	case often(t, "another attempt", 1, 6):
 		c.Attempt = one(t, "attempt", max(held.attempt, 1), held.attempt+2)
 	}
@@ -92,7 +97,8 @@ func (d *driver) sell(t *dice, h command.Header, e *modelEvent) command.Command 
 		kind = between(t, "kind", holdfast.SoldByPayment, holdfast.SoldComplimentary)
 	}
 	c := d.sale(t, h, held, kind)
-	if c.Amount = drawAmount(t, c.Amount); kind != holdfast.SoldByPayment {
+	c.Amount = drawAmount(t, c.Amount)
+	if kind != holdfast.SoldByPayment {
 		return c
 	}
 	c.Payment = d.drawRef(t, &modelPayment{hold: held.id, attempt: c.Attempt, ref: c.Payment})
@@ -124,17 +130,22 @@ func saleKindFor(t *dice, held *modelHold) holdfast.SaleKind {
 
 // sale returns the command that sells the hold in the given way.
 func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.SaleKind) *command.Sell {
-	e, c := held.event, &command.Sell{Header: h, Hold: held.id, SaleKind: kind}
+	e := held.event
+	c := &command.Sell{Header: h, Hold: held.id, SaleKind: kind}
 	if kind == holdfast.SoldByPayment {
-		c.Attempt, c.Mode, c.Account = max(held.attempt, 1), e.spec.PaymentRules.Mode, e.spec.PaymentRules.Account
+		c.Attempt = max(held.attempt, 1)
+		c.Mode = e.spec.PaymentRules.Mode
+		c.Account = e.spec.PaymentRules.Account
 		c.Payment = refOf(held.id, c.Attempt)
 		c.CaptureBeforeMs = one(t, "capture before", 0, t.wallMs-1, t.wallMs+dayMs, t.wallMs+7*dayMs)
 	} else {
-		c.Promo, c.MailHash = drawPromo(t), drawMail(t)
+		c.Promo = drawPromo(t)
+		c.MailHash = drawMail(t)
 	}
 	c.Amount = e.money(held.due(c.Promo))
 	if p := held.attemptInProgress(); p != nil {
-		if c.Amount.AmountMinor = p.total; kind == holdfast.SoldByPayment {
+		c.Amount.AmountMinor = p.total
+		if kind == holdfast.SoldByPayment {
 			c.Payment = cmp.Or(p.ref, c.Payment)
 		}
 	}
@@ -142,16 +153,19 @@ func (d *driver) sale(t *dice, h command.Header, held *modelHold, kind holdfast.
 	case holdfast.SoldWithoutCharge:
 		c.Amount.AmountMinor = 0
 	case holdfast.SoldByInvoice:
-		c.Payment, c.InvoiceOpen = one(t, "invoice", "", "invoice 7"), often(t, "open", 2, 3)
+		c.Payment = one(t, "invoice", "", "invoice 7")
+		c.InvoiceOpen = often(t, "open", 2, 3)
 	case holdfast.SoldComplimentary:
-		c.Amount.AmountMinor, c.Promo = 0, holdfast.PromoCode{}
+		c.Amount.AmountMinor = 0
+		c.Promo = holdfast.PromoCode{}
 	}
 	return c
 }
 
 // nextStep returns the command that brings a hold closer to being a paid order, or nil if it is one.
 func (d *driver) nextStep(t *dice, held *modelHold) command.Command {
-	h, p := d.header(held.event.id), held.attemptInProgress()
+	h := d.header(held.event.id)
+	p := held.attemptInProgress()
 	switch {
 	case isOrder(held) && held.order.state == holdfast.OrderCapturing:
 		capture := held.order.payment.current
@@ -219,7 +233,8 @@ func (d *driver) reportUnmatchedPayment(t *dice, h command.Header, e *modelEvent
 	c := &command.ReportUnmatchedPayment{Header: h, Hold: p.hold, Attempt: p.attempt, Payment: d.drawRef(t, p),
 		Amount: drawAmount(t, e.money(p.total)), Captured: often(t, "captured", 3, 4),
 		Mode: e.spec.PaymentRules.Mode, Account: e.spec.PaymentRules.Account}
-	if c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1); often(t, "another account", 1, 16) {
+	c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1)
+	if often(t, "another account", 1, 16) {
 		c.Account = "other"
 	}
 	return c
@@ -266,7 +281,8 @@ func (d *driver) ackEffect(t *dice, h command.Header, e *modelEvent) command.Com
 	if x.kind == holdfast.EffectVoid && c.Result == holdfast.EffectFailed && often(t, "it was captured", 2, 3) {
 		c.Amount.AmountMinor = x.payment.total
 	}
-	if c.Amount = drawAmount(t, c.Amount); x.payment != nil && often(t, "with an id", 2, 3) {
+	c.Amount = drawAmount(t, c.Amount)
+	if x.payment != nil && often(t, "with an id", 2, 3) {
 		c.Payment = d.drawRef(t, x.payment)
 	}
 	return c
@@ -302,8 +318,11 @@ func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Comman
 	}
 	if often(t, "an amount", 1, 3) {
 		c.Amount = drawAmount(t, e.money(one[int64](t, "amount", 77, 450, 1700, 9000)))
-		if c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1); often(t, "no tickets", 1, 2) {
-			c.NoTickets, c.Seats, c.ReturnSeats = true, nil, false
+		c.Amount.AmountMinor = max(c.Amount.AmountMinor, 1)
+		if often(t, "no tickets", 1, 2) {
+			c.NoTickets = true
+			c.Seats = nil
+			c.ReturnSeats = false
 		}
 	} else if c.ManualReference != "" && c.Reason == holdfast.RefundOrganizer && len(c.Seats) == 0 && !c.ReturnSeats {
 		c.NoTickets = true // only what is owed

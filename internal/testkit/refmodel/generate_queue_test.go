@@ -68,7 +68,8 @@ func (d *driver) joinBatch(t *dice, h command.Header, e *modelEvent) command.Com
 		var codes []holdfast.AccessCode
 		leaves := leavesOf(id, tree)
 		for i, leaf := range leaves {
-			if d.model.keysByLeaf[leaf] = tree[i]; forCodes {
+			d.model.keysByLeaf[leaf] = tree[i]
+			if forCodes {
 				codes = append(codes, drawCode(t, e))
 			}
 		}

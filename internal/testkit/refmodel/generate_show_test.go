@@ -72,7 +72,8 @@ func (m *model) datesView(e *modelEvent) []holdfast.EventID {
 	for _, date := range m.datesOf(e) {
 		ids = append(ids, date.id)
 	}
-	if slices.Sort(ids); len(ids) == 1 {
+	slices.Sort(ids)
+	if len(ids) == 1 {
 		return nil
 	}
 	return ids
@@ -121,7 +122,8 @@ func directedShow(t *dice, reached reachedPairs) {
 	hold := func(event holdfast.EventID, n uint8) holdfast.HoldID {
 		return send(ok, event, &command.StaffHold{Selections: places(n)})
 	}
-	order, invoiced := hold(1, 3).Order(), hold(1, 1).Order()
+	order := hold(1, 3).Order()
+	invoiced := hold(1, 1).Order()
 	send(ok, 1, &command.Sell{Hold: order.Hold(), SaleKind: holdfast.SoldForCash, Amount: d.events[0].money(3000)})
 	send(ok, 1, &command.Sell{Hold: invoiced.Hold(), SaleKind: holdfast.SoldByInvoice, InvoiceOpen: true,
 		Amount: d.events[0].money(1000)})
@@ -159,7 +161,8 @@ func directedShow(t *dice, reached reachedPairs) {
 	send(ok, 2, &command.Sell{Hold: sold, SaleKind: holdfast.SoldComplimentary, Amount: d.events[0].money(0)})
 	move(holdfast.HoldAlreadySold, order, sold, 1)
 	move(holdfast.TicketNotValid, order, hold(2, 1), 2)
-	back, last := hold(1, 1), hold(2, 1)
+	back := hold(1, 1)
+	last := hold(2, 1)
 	move(ok, second.Order(), back, 1)
 	move(ok, back.Order(), last, 1)
 

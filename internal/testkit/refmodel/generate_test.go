@@ -158,7 +158,8 @@ func (d *driver) generate(t *dice, g generator, e *modelEvent) command.Command {
 		c.Head().IdempotencyKey = holdfast.IdempotencyKey{1, 15: between[byte](t, "key", 0, 99)}
 		d.lastKeyed = c
 	}
-	switch now := d.model.clock; {
+	now := d.model.clock
+	switch {
 	case len(d.past) > 0 && often(t, "reuse", 1, 40):
 		c.Head().ID = d.recent(t, 20).Head().ID
 	case often(t, "validity", 1, 16):
@@ -230,15 +231,21 @@ func (d *driver) moveEvent(t *dice, h command.Header, e *modelEvent) command.Com
 	c := &command.MoveEvent{Header: h, Step: between(t, "step", command.MoveExport, command.MoveFinish),
 		MoveNumber: 1, To: d.other(e.shard).model.shard}
 	if last := e.shard.moves[e.id]; last.to != 0 {
-		c.MoveNumber, c.To = last.number, last.to
+		c.MoveNumber = last.number
+		c.To = last.to
 	}
 	switch {
 	case h.Event != e.id:
-		c.Event, c.Step, c.MoveNumber, c.To = unknownEvent, command.MoveExport, 1, d.other(d.model).model.shard
+		c.Event = unknownEvent
+		c.Step = command.MoveExport
+		c.MoveNumber = 1
+		c.To = d.other(d.model).model.shard
 	case c.Step == command.MoveExport && d.model == e.shard:
-		c.MoveNumber, c.To = c.MoveNumber+one[uint16](t, "later", 0, 1, 2), one(t, "to", d.shards[:]...).model.shard
+		c.MoveNumber = c.MoveNumber + one[uint16](t, "later", 0, 1, 2)
+		c.To = one(t, "to", d.shards[:]...).model.shard
 	case c.Step == command.MoveReceive:
-		c.Offset, c.Data = one[uint32](t, "offset", 0, 1<<30), slices.Repeat([]byte{0xAA}, 3)
+		c.Offset = one[uint32](t, "offset", 0, 1<<30)
+		c.Data = slices.Repeat([]byte{0xAA}, 3)
 	}
 	return c
 }

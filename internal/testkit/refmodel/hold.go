@@ -44,7 +44,8 @@ func (e *modelEvent) newHold(id holdfast.HoldID, buyer holdfast.BuyerID) *modelH
 
 func (h *modelHold) clone() *modelHold {
 	c := *h
-	c.units, c.prices = slices.Clone(h.units), maps.Clone(h.prices)
+	c.units = slices.Clone(h.units)
+	c.prices = maps.Clone(h.prices)
 	return &c
 }
 
@@ -116,13 +117,15 @@ func (m *model) hasOtherHold(e *modelEvent, buyer holdfast.BuyerID) bool {
 }
 
 func (m *model) addHold(h *modelHold, deadline holdfast.Clock) {
-	m.holds[h.id], h.event.holdsOf[h.buyer] = h, append(h.event.holdsOf[h.buyer], h)
+	m.holds[h.id] = h
+	h.event.holdsOf[h.buyer] = append(h.event.holdsOf[h.buyer], h)
 	m.setDeadline(h, deadline)
 	h.event.setUnits(h.units, h, holdfast.Held)
 }
 
 func (m *model) setDeadline(h *modelHold, deadline holdfast.Clock) {
-	h.deadline, m.earliestDeadline = deadline, min(m.earliestDeadline, deadline)
+	h.deadline = deadline
+	m.earliestDeadline = min(m.earliestDeadline, deadline)
 }
 
 func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
@@ -130,7 +133,8 @@ func (m *model) swap(e *modelEvent, c *command.Swap) holdfast.Outcome {
 		return o
 	}
 	h, found := m.openHold(e, c.Hold, c.Buyer)
-	count, given := ticketsRequested(c.Selections), c.Code != holdfast.AccessCode{}
+	count := ticketsRequested(c.Selections)
+	given := c.Code != holdfast.AccessCode{}
 	choosesSeats := h != nil && count > 0
 	if (choosesSeats || given && h == nil) && !e.hasTurn(c.Buyer) {
 		return holdfast.SessionRequired
@@ -174,7 +178,8 @@ func (m *model) extend(e *modelEvent, c *command.Extend) holdfast.Outcome {
 	if h.extended || e.rules().NoExtension {
 		return holdfast.HoldNotExtendable
 	}
-	h.extended, h.deadline = true, h.deadline.Add(ms(e.rules().ExtensionMs))
+	h.extended = true
+	h.deadline = h.deadline.Add(ms(e.rules().ExtensionMs))
 	return holdfast.OK
 }
 
@@ -182,7 +187,8 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 	h, o := m.openHold(e, c.Hold, c.Buyer)
 	if o == holdfast.OK {
 		m.endHold(h, holdfast.HoldReleased)
-		if rules := e.rules(); c.CoolDown {
+		rules := e.rules()
+		if c.CoolDown {
 			// The cool-down (the wait before the buyer may hold seats again) is proportional to the fraction of the
 			// hold's lifetime that has passed.
 			lifetime := ms(rules.HoldTTLMs)
@@ -239,7 +245,8 @@ func (m *model) expireHolds() {
 // expire ends a hold whose time is over. The buyer's cool-down starts at its deadline, or now if that has not come.
 func (m *model) expire(h *modelHold) {
 	m.endHold(h, holdfast.HoldExpired)
-	e, from := h.event, min(cmp.Or(h.deadline, m.clock), m.clock)
+	e := h.event
+	from := min(cmp.Or(h.deadline, m.clock), m.clock)
 	e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], from.Add(ms(e.rules().CoolDownMs)))
 }
 

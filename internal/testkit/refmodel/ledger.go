@@ -121,7 +121,8 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 			keys = append(keys, ledgerKey{kind: kind, bps: bps})
 		}
 	}
-	now, hasMoney := o.revenue(), false
+	now := o.revenue()
+	hasMoney := false
 	for _, key := range keys {
 		before, was := o.booked[key]
 		after, is := now[key]
@@ -136,7 +137,8 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 	if hasMoney {
 		entry.Receipt = m.nextReceipt(o.event)
 	}
-	if o.booked = now; len(entry.Parts) > 0 || !o.ledgerIsFull() {
+	o.booked = now
+	if len(entry.Parts) > 0 || !o.ledgerIsFull() {
 		o.entries = append(o.entries, entry)
 	}
 }
@@ -144,10 +146,12 @@ func (m *model) book(o *modelOrder, kind holdfast.LedgerEntryKind, amount int64)
 // nextReceipt returns the number of an event's next receipt or credit note. A restore begins a new series.
 func (m *model) nextReceipt(e *modelEvent) string {
 	if e.receiptEpoch != m.epoch {
-		e.receiptEpoch, e.receipts = m.epoch, 0
+		e.receiptEpoch = m.epoch
+		e.receipts = 0
 	}
 	series := fmt.Sprint("E", uint32(e.id))
-	if e.receipts++; m.epoch != 0 {
+	e.receipts++
+	if m.epoch != 0 {
 		series += "R" + strings.ToUpper(strconv.FormatInt(int64(m.epoch), 36))
 	}
 	return fmt.Sprintf("%s-%06d", series, e.receipts)

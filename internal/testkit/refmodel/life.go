@@ -21,7 +21,8 @@ func (e *modelEvent) isDeleted() bool   { return e.spec.Status == eventspec.Stat
 
 // isVisible reports whether visitors can see the event.
 func (e *modelEvent) isVisible() bool {
-	s, sale := &e.spec, e.sale
+	s := &e.spec
+	sale := e.sale
 	if e.over {
 		sale = e.saleAtEnd
 	}
@@ -44,10 +45,12 @@ func (m *model) isOver(e *modelEvent) bool {
 func (m *model) followEnd(e *modelEvent) {
 	switch over := e.isVisible() && m.isOver(e); {
 	case over && !e.over:
-		e.over, e.saleAtEnd = true, e.sale
+		e.over = true
+		e.saleAtEnd = e.sale
 		m.endSale(e, holdfast.HoldExpired)
 	case !over && e.over:
-		if e.over = false; e.saleAtEnd != holdfast.SaleClosed {
+		e.over = false
+		if e.saleAtEnd != holdfast.SaleClosed {
 			m.changeSale(e, e.saleAtEnd)
 		}
 	}
@@ -95,9 +98,14 @@ func (m *model) publishEvent(e *modelEvent, _ *command.PublishEvent) holdfast.Ou
 }
 
 func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.Outcome {
-	next, old, until := e.spec, e.spec.Details, c.RefundUntilMs
-	next.Details.Doors, next.Details.Starts, next.Details.Ends = c.Doors, c.Starts, c.Ends
-	sameStart, sameDeadline := c.Starts == old.Starts, until == e.spec.Postponed.RefundUntilMs
+	next := e.spec
+	old := e.spec.Details
+	until := c.RefundUntilMs
+	next.Details.Doors = c.Doors
+	next.Details.Starts = c.Starts
+	next.Details.Ends = c.Ends
+	sameStart := c.Starts == old.Starts
+	sameDeadline := until == e.spec.Postponed.RefundUntilMs
 	times := filter([]int64{c.Doors.UnixMs, c.Starts.UnixMs, c.Ends.UnixMs}, func(ms int64) bool { return ms != 0 })
 	switch {
 	case e.spec.Status == eventspec.StatusDraft, e.isCancelled():
@@ -116,7 +124,8 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 	p := modelPostponement{len(e.orders), m.wallMs, until}
 	if sameStart { // a correction of the latest postponement
 		latest := e.postponements[len(e.postponements)-1]
-		p.orders, p.atMs = latest.orders, latest.atMs
+		p.orders = latest.orders
+		p.atMs = latest.atMs
 		notices, _ := e.impactOf(&next)
 		e.tellBuyers(notices...)
 	} else {
@@ -134,7 +143,8 @@ func (m *model) postponeEvent(e *modelEvent, c *command.PostponeEvent) holdfast.
 
 // returnUntilMs returns until when the order can be returned because of a postponement, or 0.
 func (h *modelHold) returnUntilMs() (until int64) {
-	e, payment := h.event, h.order.payment
+	e := h.event
+	payment := h.order.payment
 	for _, p := range e.postponements {
 		if slices.Index(e.orders, h) < p.orders || payment != nil && payment.startedMs < p.atMs {
 			until = max(until, p.untilMs)
@@ -193,7 +203,8 @@ func (m *model) cancelEvent(e *modelEvent, c *command.CancelEvent) holdfast.Outc
 	case len(e.orders) > 0 && !c.Confirm:
 		return holdfast.ConfirmationRequired
 	}
-	e.spec.Status, e.saleAtEnd = eventspec.StatusCancelled, holdfast.SaleClosed
+	e.spec.Status = eventspec.StatusCancelled
+	e.saleAtEnd = holdfast.SaleClosed
 	m.endSale(e, holdfast.HoldReleased)
 	clear(e.toTell)
 	e.tellBuyers(holdfast.NotificationEventCancelled)
@@ -210,7 +221,10 @@ func (m *model) deleteEvent(e *modelEvent, _ *command.DeleteEvent) holdfast.Outc
 	}
 	next := e.spec.Deleted()
 	e.codes, _ = e.codesAfter(&next, true)
-	e.sale, e.units, e.rows, e.watchersReload = holdfast.SaleClosed, nil, nil, true
+	e.sale = holdfast.SaleClosed
+	e.units = nil
+	e.rows = nil
+	e.watchersReload = true
 	e.setSpec(next)
 	m.specChanged(e)
 	return holdfast.OK
@@ -221,7 +235,9 @@ func (e *modelEvent) impactOf(next *eventspec.Spec) (notices []holdfast.Notifica
 	if len(e.orders) == 0 || e.isCancelled() {
 		return nil, false
 	}
-	old, was, is := &e.spec, e.spec.Details, next.Details
+	old := &e.spec
+	was := e.spec.Details
+	is := next.Details
 	changes := func(was, is string) bool { return was != "" && was != is }
 	if changes(was.Venue.Name, is.Venue.Name) || changes(was.Venue.Address, is.Venue.Address) ||
 		changes(old.TimeZone.Name, next.TimeZone.Name) {
@@ -259,10 +275,12 @@ func (m *model) sweepOrders(e *modelEvent) {
 				continue
 			}
 			if reason == holdfast.NotificationEventCancelled {
-				tickets, o := h.order.ownTickets(), h.payer().order
+				tickets := h.order.ownTickets()
+				o := h.payer().order
 				paid := paidTickets(tickets)
 				if gets := m.refundInFull(h.payer(), paid); o.payment == nil && !o.onCredit && gets > 0 {
-					o.dueByHand, o.unsentTickets = o.dueByHand+gets, append(o.unsentTickets, numbersOf(paid)...)
+					o.dueByHand = o.dueByHand + gets
+					o.unsentTickets = append(o.unsentTickets, numbersOf(paid)...)
 				}
 				m.voidMoved(h, tickets)
 				m.afterRefund(h.payer())

@@ -94,7 +94,8 @@ func newModel(shard holdfast.ShardID, limits modelLimits) *model {
 // beginEntry starts a log entry. Like the real machine, it advances the clocks and expires holds and sessions before
 // any command runs.
 func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
-	m.index, m.hashRequested = index, false
+	m.index = index
+	m.hashRequested = false
 	m.clock += holdfast.Clock(
 		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond,
 	)
@@ -130,7 +131,9 @@ func ms(n uint32) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // decide returns a command's result. It executes the command, unless it is a retry or its id is not valid.
 func (m *model) decide(c command.Command) (r command.Result) {
-	kind, id, e := command.KindOfCommand(c), c.Head().ID, m.events[c.Head().Event]
+	kind := command.KindOfCommand(c)
+	id := c.Head().ID
+	e := m.events[c.Head().Event]
 	key := modelKey{c.Head().IdempotencyKey, c.Head().Event}
 	contents, specVersion := contentsOf(c)
 	offloaded := m.outcomeIfOffloaded(c)
@@ -207,13 +210,17 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 	c = withID(c, holdfast.CommandID{})
 	switch c := c.(type) {
 	case *command.Hold:
-		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
+		specVersion = c.SpecVersion
+		c.SpecVersion = min(c.SpecVersion, 1)
 	case *command.Swap:
-		specVersion, c.SpecVersion = c.SpecVersion, min(c.SpecVersion, 1)
+		specVersion = c.SpecVersion
+		c.SpecVersion = min(c.SpecVersion, 1)
 	case *command.StaffHold:
-		specVersion, c.SpecVersion = c.SpecVersion, 0
+		specVersion = c.SpecVersion
+		c.SpecVersion = 0
 	case *command.SetPriceTypes:
-		specVersion, c.SpecVersion = c.SpecVersion, 0
+		specVersion = c.SpecVersion
+		c.SpecVersion = 0
 	}
 	return string(command.Encode(c)), specVersion
 }
@@ -222,7 +229,8 @@ func contentsOf(c command.Command) (encoded string, specVersion uint32) {
 func requestOf(c command.Command) string {
 	if join, ok := c.(*command.JoinWaitlist); ok {
 		again := *join // a repeated request has a new id for the offer, and its address is encrypted anew
-		again.Offer, again.Person = holdfast.HoldID{}, make([]byte, min(len(join.Person), 1))
+		again.Offer = holdfast.HoldID{}
+		again.Person = make([]byte, min(len(join.Person), 1))
 		c = &again
 	}
 	encoded, _ := contentsOf(c)

@@ -219,7 +219,8 @@ func (m *model) movedTo(id holdfast.EventID) (to holdfast.ShardID, moved bool) {
 // refuseMoved keeps a command for an event that has ever moved from running twice. Only the shard for which its id was
 // made may run it or redirect it, and never both.
 func (m *model) refuseMoved(c command.Command, contents string) (r command.Result, refused bool) {
-	id, event := c.Head().ID, c.Head().Event
+	id := c.Head().ID
+	event := c.Head().Event
 	if _, isStep := c.(*command.MoveEvent); isStep || m.moves[event].number == 0 {
 		return r, false
 	}
@@ -238,7 +239,9 @@ func (m *model) refuseMoved(c command.Command, contents string) (r command.Resul
 	case !known && len(m.dedupTable) >= m.limits.outcomes:
 		r.Outcome = holdfast.DedupTableFull
 	default:
-		if r.Outcome, r.Shard = holdfast.EventMoved, to; !gone {
+		r.Outcome = holdfast.EventMoved
+		r.Shard = to
+		if !gone {
 			r.Shard = m.shard
 		}
 		if !known {

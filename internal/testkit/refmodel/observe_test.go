@@ -56,7 +56,8 @@ func differenceAt(path string, got, want reflect.Value) (text string) {
 }
 
 func (d *driver) observe(t *dice, m *fsm.Machine) {
-	model, stateView := d.model, m.StateView()
+	model := d.model
+	stateView := m.StateView()
 	defer stateView.Release()
 	if m != d.singly {
 		must(t, "index", []uint64{m.Index(), stateView.Index()}, []uint64{model.index, model.index})
@@ -112,14 +113,18 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView, e *modelEvent, got view.Event) {
 	states, revision, _ := stateView.Seats(e.id)
 	if m == d.singly { // a queue's changes count once per entry, and this machine has had more entries
-		got.Revision, revision = e.revision, e.revision
+		got.Revision = e.revision
+		revision = e.revision
 		d.checkNumbers(t, e, got)
 	}
-	got.GrowthSteps = nil                                // see checkNumbers
-	got.FullPrices, got.MoreTicketsAt = nil, time.Time{} // the model does not compute what is only shown
+	got.GrowthSteps = nil // see checkNumbers
+	// The model does not compute what is only shown.
+	got.FullPrices = nil
+	got.MoreTicketsAt = time.Time{}
 	want := d.viewOf(e)
 	if len(e.spec.Removed) > 0 { // nor from which allocation's count removed places are taken
-		got.Allocations, want.Allocations = nil, nil
+		got.Allocations = nil
+		want.Allocations = nil
 	}
 	must(t, "event", got, want)
 	must(t, "revision", revision, e.revision)
@@ -135,8 +140,10 @@ func (d *driver) observeEvent(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView, e *modelEvent) {
 	for _, h := range d.model.holdsIn(e) {
 		got, _ := m.Hold(h.id)
-		if got.Prices = nil; isOrder(h) {
-			got.Tickets, got.OrderFee = nil, holdfast.Amounts{}
+		got.Prices = nil
+		if isOrder(h) {
+			got.Tickets = nil
+			got.OrderFee = holdfast.Amounts{}
 		}
 		must(t, "hold", got, d.model.holdView(h))
 		if _, sold := m.Order(h.id.Order()); sold != isOrder(h) {
@@ -147,7 +154,9 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 			quote, outcome := m.Quote(e.id, h.id, promo)
 			wantQuote, wantOutcome := d.model.quoteView(h, promo)
 			if isOrder(h) {
-				quote.Tickets, quote.OrderFee, quote.LineItems = nil, holdfast.Amounts{}, nil
+				quote.Tickets = nil
+				quote.OrderFee = holdfast.Amounts{}
+				quote.LineItems = nil
 			}
 			must(t, "outcome of a quote", outcome, wantOutcome)
 			must(t, "quote", quote, wantQuote)
@@ -188,7 +197,8 @@ func (d *driver) observePayments(t *dice, m *fsm.Machine, e *modelEvent) {
 }
 
 func (d *driver) observeOutbox(t *dice, m *fsm.Machine) {
-	all, effects := d.model.allEffects(), m.Effects(0, 1<<30)
+	all := d.model.allEffects()
+	effects := m.Effects(0, 1<<30)
 	for i := range min(len(all), len(effects)) {
 		must(t, "effect", effects[i], effectView(all[i]))
 	}

@@ -80,7 +80,8 @@ func (m *model) reloadEvent(_ *modelEvent, c *command.ReloadEvent) holdfast.Outc
 	if cold == nil || int(c.Offset) != len(cold.inState) {
 		return holdfast.EventChanged
 	}
-	p, data := cold.parcel, slices.Concat(cold.inState, c.Data)
+	p := cold.parcel
+	data := slices.Concat(cold.inState, c.Data)
 	switch {
 	case len(data) > len(p.data):
 		return holdfast.EventChanged

@@ -23,7 +23,9 @@ func (d *driver) learnColdExports(t *dice) {
 			continue
 		}
 		record := d.answering.Cold(id)
-		cold.parcel.data, cold.inState, cold.hash = record.Data, record.Data, record.Hash
+		cold.parcel.data = record.Data
+		cold.inState = record.Data
+		cold.hash = record.Hash
 		d.coldExports[record.Hash] = exportPair{record, d.singly.Cold(id)}
 		m, err := record.Open(d.model.shard, record.Data)
 		if err != nil {
@@ -51,16 +53,20 @@ func (d *driver) forSingly(cmds []command.Command) (translated []command.Command
 			if !ok {
 				break
 			}
-			from, to := int(c.Offset), int(c.Offset)+len(c.Data)
+			from := int(c.Offset)
+			to := int(c.Offset) + len(c.Data)
 			offsetOf := func(at int) int {
 				if at <= firstPartBytes {
 					return at
 				}
 				return at + pair.singly.Bytes - pair.answering.Bytes
 			}
-			if c.Hash, c.Offset = pair.singly.Hash, uint32(offsetOf(from)); to <= pair.answering.Bytes {
+			c.Hash = pair.singly.Hash
+			c.Offset = uint32(offsetOf(from))
+			if to <= pair.answering.Bytes {
 				genuine := bytes.Equal(c.Data, pair.answering.Data[from:to])
-				if c.Data = pair.singly.Data[offsetOf(from):offsetOf(to)]; !genuine {
+				c.Data = pair.singly.Data[offsetOf(from):offsetOf(to)]
+				if !genuine {
 					c.Data = make([]byte, len(c.Data))
 				}
 			}
@@ -98,7 +104,8 @@ func (d *driver) reloadEvent(t *dice, h command.Header, e *modelEvent) command.C
 	case "zeros":
 		c.Data = make([]byte, len(c.Data))
 	case "elsewhere":
-		c.Offset, c.Data = 1, nil
+		c.Offset = 1
+		c.Data = nil
 	}
 	return c
 }
@@ -159,7 +166,8 @@ func (d *driver) continueOffload(t *dice, e *modelEvent) {
 
 // offloadAtTheEnd offloads an event of a random run, reloads it, and goes on with its orders.
 func (d *driver) offloadAtTheEnd(t *dice, e *modelEvent) {
-	if d.goTo(e.shard); d.model.events[e.id] == nil || !d.finishAndOffload(t, e) {
+	d.goTo(e.shard)
+	if d.model.events[e.id] == nil || !d.finishAndOffload(t, e) {
 		return
 	}
 	for i := 0; i < 20 && d.model.cold[e.id] != nil; i++ {
@@ -185,7 +193,8 @@ func directedOffload(t *dice, reached reachedPairs) {
 		To: d.other(d.model).model.shard})
 	send(holdfast.OK, &command.SetRestoreEpoch{Header: d.header(0), RestoreEpoch: 1, Reconciled: true})
 	send(holdfast.OK, &command.OffloadEvent{Header: d.header(1)})
-	e, cold := d.events[0], d.model.cold[1]
+	e := d.events[0]
+	cold := d.model.cold[1]
 	for range 2 { // a day later, visitors no longer cause a reload
 		for _, g := range generators {
 			if !g.kind.IsForOffloaded() {

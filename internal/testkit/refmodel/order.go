@@ -87,11 +87,17 @@ func numbersOf(tickets []*modelTicket) (numbers []holdfast.TicketNumber) {
 func (m *model) makeOrder(h *modelHold, o *modelOrder, bill modelBill) {
 	e := h.event
 	o.event = e
-	o.state, o.soldMs, o.bill, o.remaining = holdfast.OrderPaid, m.wallMs, bill, bill.totals().Total()
+	o.state = holdfast.OrderPaid
+	o.soldMs = m.wallMs
+	o.bill = bill
+	o.remaining = bill.totals().Total()
 	o.tickets, o.orderFee = bill.split(h)
-	h.order, h.state, h.deadline = o, holdfast.HoldSold, 0
+	h.order = o
+	h.state = holdfast.HoldSold
+	h.deadline = 0
 	m.book(o, holdfast.LedgerSale, o.remaining)
-	if e.orders = append(e.orders, h); o.kind == holdfast.SoldByPayment {
+	e.orders = append(e.orders, h)
+	if o.kind == holdfast.SoldByPayment {
 		e.paidWith[o.ref] = true
 	}
 	e.setUnits(h.units, h, holdfast.Sold)
@@ -105,19 +111,26 @@ func (m *model) ticketsIssued(h *modelHold) {
 
 // orderPaid records that the money has arrived. All tickets may have been refunded meanwhile.
 func (m *model) orderPaid(h *modelHold) {
-	if h.order.state = holdfast.OrderRefunded; len(h.order.openTickets()) > 0 {
+	h.order.state = holdfast.OrderRefunded
+	if len(h.order.openTickets()) > 0 {
 		h.order.state = holdfast.OrderPaid
 	}
 }
 
 // captureFailed takes a payment away from its order, and gives the buyer time to pay again.
 func (m *model) captureFailed(p *modelPayment) {
-	h, o := p.order, p.order.order
-	p.order, p.ledger.Owed = nil, 0
-	o.payment, o.state, o.kept, o.unsentTickets = nil, holdfast.OrderUnpaid, nil, nil
+	h := p.order
+	o := p.order.order
+	p.order = nil
+	p.ledger.Owed = 0
+	o.payment = nil
+	o.state = holdfast.OrderUnpaid
+	o.kept = nil
+	o.unsentTickets = nil
 	m.book(o, holdfast.LedgerCaptureFailed, p.total)
 	if len(o.openTickets()) == 0 {
-		if o.state = holdfast.OrderRefunded; p.promo == h.usesPromo {
+		o.state = holdfast.OrderRefunded
+		if p.promo == h.usesPromo {
 			h.usesPromo = holdfast.PromoCode{}
 		}
 		return
@@ -131,7 +144,10 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 	o := h.order
 	delete(h.event.paidWith, o.ref)
 	h.event.paidWith[p.ref] = true
-	if o.ref, o.state, h.deadline = p.ref, holdfast.OrderCapturing, 0; o.corrections == 0 {
+	o.ref = p.ref
+	o.state = holdfast.OrderCapturing
+	h.deadline = 0
+	if o.corrections == 0 {
 		o.mail = cmp.Or(p.mail, o.mail)
 	}
 	m.book(o, holdfast.LedgerSale, p.total)
@@ -141,7 +157,10 @@ func (m *model) paidAgain(h *modelHold, p *modelPayment) {
 func (m *model) cancelUnpaid(h *modelHold) {
 	m.abandonAttempt(h)
 	m.returnSeats(h, h.order.tickets)
-	h.deadline, h.usesPromo, h.order.state, h.order.remaining = 0, holdfast.PromoCode{}, holdfast.OrderCancelled, 0
+	h.deadline = 0
+	h.usesPromo = holdfast.PromoCode{}
+	h.order.state = holdfast.OrderCancelled
+	h.order.remaining = 0
 	m.notify(h, modelEffect{reason: holdfast.NotificationCancelled})
 }
 
@@ -149,7 +168,8 @@ func (m *model) cancelUnpaid(h *modelHold) {
 func (m *model) returnSeats(h *modelHold, tickets []*modelTicket) {
 	for _, t := range tickets {
 		if !t.SeatReturned {
-			t.SeatReturned, h.units = true, without(h.units, t.Seat)
+			t.SeatReturned = true
+			h.units = without(h.units, t.Seat)
 			h.event.setUnits([]holdfast.SeatIndex{t.Seat}, nil, holdfast.Free)
 		}
 	}
@@ -165,7 +185,8 @@ func (m *model) findOrder(e *modelEvent, id holdfast.OrderID) *modelHold {
 func (h *modelHold) hasAddress() bool { return h.order.mail != holdfast.MailHash{} }
 
 func (m *model) mailOrder(e *modelEvent, c *command.MailOrder) holdfast.Outcome {
-	h, given := m.findOrder(e, c.Order), c.MailHash != holdfast.MailHash{}
+	h := m.findOrder(e, c.Order)
+	given := c.MailHash != holdfast.MailHash{}
 	switch {
 	case h == nil:
 		return holdfast.OrderUnknown
@@ -234,7 +255,9 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	e.setUnits(c.To, h, holdfast.Sold)
 	for i, t := range tickets {
 		if t.Seat != c.To[i] {
-			t.Seat, t.Version, moved = c.To[i], t.Version+1, append(moved, t)
+			t.Seat = c.To[i]
+			t.Version = t.Version + 1
+			moved = append(moved, t)
 		}
 	}
 	h.units = nil

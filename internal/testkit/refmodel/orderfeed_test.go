@@ -19,7 +19,8 @@ type feedReader struct {
 // catchUp reads what is new, and fails the test unless the reader then knows every order as it is.
 func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 	if r.cursors == nil {
-		r.cursors, r.orders = map[holdfast.EventID]uint64{}, map[holdfast.OrderID]string{}
+		r.cursors = map[holdfast.EventID]uint64{}
+		r.orders = map[holdfast.OrderID]string{}
 	}
 	if m.Stats().Orders == 0 {
 		return
@@ -34,7 +35,8 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 				func() {},
 			)
 			for i := range page.Orders {
-				r.orders[page.Orders[i].ID], r.cursors[e.ID] = fedFields(&page.Orders[i]), page.Changes[i]
+				r.orders[page.Orders[i].ID] = fedFields(&page.Orders[i])
+				r.cursors[e.ID] = page.Changes[i]
 			}
 			more = page.More
 		}

@@ -63,7 +63,10 @@ func (e *modelEvent) effect(id holdfast.EffectID) *modelEffect {
 
 func (m *model) addEffect(e *modelEvent, x modelEffect) *modelEffect {
 	m.lastEffect++
-	x.id, x.event, x.notBefore, m.newEffect = m.lastEffect, e, m.clock, m.lastEffect
+	x.id = m.lastEffect
+	x.event = e
+	x.notBefore = m.clock
+	m.newEffect = m.lastEffect
 	e.effects = append(e.effects, &x)
 	return &x
 }
@@ -80,7 +83,8 @@ func dropEffect(x *modelEffect) {
 	if x == nil {
 		return
 	}
-	if x.event.effects = without(x.event.effects, x); x.payment != nil && x.payment.current == x {
+	x.event.effects = without(x.event.effects, x)
+	if x.payment != nil && x.payment.current == x {
 		x.payment.current = nil
 	}
 }
@@ -94,7 +98,9 @@ func (m *model) deadLetter(x *modelEffect) {
 
 // revive makes an effect due now, as if it had never been tried.
 func (m *model) revive(x *modelEffect) {
-	x.dead, x.tries, x.notBefore = false, 0, m.clock
+	x.dead = false
+	x.tries = 0
+	x.notBefore = m.clock
 	if x.canBePolled() {
 		x.deadlineMs = 0
 	}
@@ -107,7 +113,8 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 	if x == nil {
 		return holdfast.EffectNotFound
 	}
-	p, movesMoney := x.payment, x.kind == holdfast.EffectCapture || isRefund(x)
+	p := x.payment
+	movesMoney := x.kind == holdfast.EffectCapture || isRefund(x)
 	switch {
 	case c.Result == holdfast.EffectDone && movesMoney && c.Amount != e.money(x.amount),
 		c.Amount.AmountMinor > 0 && c.Amount.Currency != e.spec.Currency:
@@ -127,11 +134,13 @@ func (m *model) ackEffect(e *modelEvent, c *command.AckEffect) holdfast.Outcome 
 		m.effectFailed(x, c)
 	case c.Result == holdfast.EffectInProgress && x.canBePolled():
 		x.deadlineMs = cmp.Or(x.deadlineMs, m.wallMs+pollForMs)
-		x.tries, x.code = 1, c.ErrorCode
+		x.tries = 1
+		x.code = c.ErrorCode
 		pending := time.Duration(m.wallMs-(x.deadlineMs-pollForMs)) * time.Millisecond
 		m.tryAgain(x, pending, m.wallMs >= x.deadlineMs)
 	default:
-		x.tries, x.code = x.tries+1, c.ErrorCode
+		x.tries = x.tries + 1
+		x.code = c.ErrorCode
 		m.tryAgain(x, time.Second<<min(x.tries-1, 20), x.tries >= triesMax)
 	}
 	if isRefund(x) {
@@ -146,12 +155,14 @@ func (m *model) tryAgain(x *modelEffect, after time.Duration, giveUp bool) {
 		m.deadLetter(x)
 		return
 	}
-	x.dead, x.notBefore = false, m.clock.Add(min(max(after, time.Second), time.Hour))
+	x.dead = false
+	x.notBefore = m.clock.Add(min(max(after, time.Second), time.Hour))
 }
 
 func (m *model) effectDone(x *modelEffect) {
 	dropEffect(x)
-	switch p := x.payment; x.kind {
+	p := x.payment
+	switch x.kind {
 	case holdfast.EffectCapture:
 		m.captured(p, x.amount)
 		m.orderPaid(p.order)
@@ -159,7 +170,8 @@ func (m *model) effectDone(x *modelEffect) {
 	case holdfast.EffectVoid:
 		m.endPayment(p, holdfast.PaymentVoided)
 	case holdfast.EffectRefund:
-		p.ledger.Owed, p.ledger.Refunded = p.ledger.Owed-x.amount, p.ledger.Refunded+x.amount
+		p.ledger.Owed = p.ledger.Owed - x.amount
+		p.ledger.Refunded = p.ledger.Refunded + x.amount
 		if p.order != nil {
 			m.notifyBuyer(
 				p.order,
@@ -193,7 +205,8 @@ func (m *model) effectFailed(x *modelEffect, c *command.AckEffect) {
 		if isRefund(x) && !x.dead {
 			m.bookFor(p, holdfast.LedgerRefundFailed, x.amount)
 		}
-		x.tries, x.code = x.tries+1, c.ErrorCode
+		x.tries = x.tries + 1
+		x.code = c.ErrorCode
 		m.deadLetter(x)
 	}
 }
@@ -220,7 +233,8 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 	case !x.dead:
 		return holdfast.RefundPending
 	}
-	if x.payment.ledger.ManuallyRefunded += x.amount; x.payment.order != nil {
+	x.payment.ledger.ManuallyRefunded += x.amount
+	if x.payment.order != nil {
 		m.noteManualRefund(x.payment.order.order, x.amount, c.Reference)
 	}
 	m.effectDone(x)
@@ -230,7 +244,8 @@ func (m *model) markRefunded(e *modelEvent, c *command.MarkRefunded) holdfast.Ou
 func (m *model) setRestoreEpoch(_ *modelEvent, c *command.SetRestoreEpoch) holdfast.Outcome {
 	switch {
 	case c.RestoreEpoch > m.epoch && !c.Reconciled:
-		m.epoch, m.suspended = c.RestoreEpoch, true
+		m.epoch = c.RestoreEpoch
+		m.suspended = true
 		for _, e := range m.arrived {
 			m.updateTurnClock(e)
 		}
@@ -255,7 +270,8 @@ func (m *model) notify(h *modelHold, message modelEffect) {
 
 // notifyBuyer is like notify, but leaves out the friends who hold tickets.
 func (m *model) notifyBuyer(h *modelHold, message modelEffect) {
-	if message.order = h; h.hasAddress() {
+	message.order = h
+	if h.hasAddress() {
 		message.kind = holdfast.EffectReceipt
 		m.addEffect(h.event, message)
 	}

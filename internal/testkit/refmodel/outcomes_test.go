@@ -183,7 +183,8 @@ func (r reachedPairs) missing() (pairs []string) {
 func (r reachedPairs) check(t *testing.T) {
 	commands := 0
 	for p, n := range r {
-		if commands += n; !slices.Contains(outcomesOf(p.kind), p.outcome) {
+		commands += n
+		if !slices.Contains(outcomesOf(p.kind), p.outcome) {
 			t.Errorf("%s got %s, which possibleOutcomes does not list", p.kind, p.outcome)
 		}
 	}

@@ -122,7 +122,9 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 			capture: cmp.Or(c.Capture, holdfast.CaptureManual), total: c.Amount.AmountMinor, mail: c.MailHash,
 			startedMs: m.wallMs}
 		if h.order == nil {
-			p.bill, p.promo, h.usesPromo = h.bill(c.Promo), c.Promo, c.Promo
+			p.bill = h.bill(c.Promo)
+			p.promo = c.Promo
+			h.usesPromo = c.Promo
 		}
 		if p.capture == holdfast.CaptureAutomatic {
 			p.wanted = h.clone()
@@ -136,7 +138,8 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 		}
 		h.deadline = max(h.deadline, m.clock.Add(ms(window)))
 	}
-	if h.attempt = c.Attempt; h.order == nil {
+	h.attempt = c.Attempt
+	if h.order == nil {
 		h.state = holdfast.HoldPaying
 		e.setUnits(h.units, h, holdfast.Paying)
 	}
@@ -145,7 +148,9 @@ func (m *model) beginPayment(e *modelEvent, c *command.BeginPayment) holdfast.Ou
 
 // checkAttempt returns OK if the attempt may begin, or is the one that is in progress.
 func (m *model) checkAttempt(h *modelHold, c *command.BeginPayment) holdfast.Outcome {
-	e, p, again := h.event, h.attemptInProgress(), c.Attempt == h.attempt
+	e := h.event
+	p := h.attemptInProgress()
+	again := c.Attempt == h.attempt
 	promo, promoKnown := e.promo(c.Promo)
 	due := h.due(c.Promo)
 	if again && p != nil {
@@ -206,7 +211,8 @@ func (m *model) abandonAttempt(h *modelHold) {
 }
 
 func (m *model) void(p *modelPayment) {
-	p.state, p.endedMs = holdfast.PaymentVoidPending, 0
+	p.state = holdfast.PaymentVoidPending
+	p.endedMs = 0
 	m.startEffect(p, holdfast.EffectVoid)
 }
 
@@ -245,7 +251,8 @@ func (m *model) payDeadlinePassed(h *modelHold) {
 // endGracePeriod ends the hold. If the buyer may have been charged, it keeps its seats until the provider has answered.
 func (m *model) endGracePeriod(h *modelHold) {
 	if p := h.attemptInProgress(); p != nil && p.capture == holdfast.CaptureAutomatic && p.total > 0 {
-		h.state, h.deadline = holdfast.HoldCancelling, 0
+		h.state = holdfast.HoldCancelling
+		h.deadline = 0
 		m.startEffect(p, holdfast.EffectVoid).urgent = true
 		return
 	}
@@ -296,14 +303,16 @@ func (p *modelPayment) hasMoney() bool {
 
 func (m *model) paymentFailed(p *modelPayment) {
 	dropEffect(p.current)
-	if m.endPayment(p, holdfast.PaymentFailed); p.order != nil {
+	m.endPayment(p, holdfast.PaymentFailed)
+	if p.order != nil {
 		m.captureFailed(p)
 	}
 }
 
 // endPayment records that no money will come.
 func (m *model) endPayment(p *modelPayment, state holdfast.PaymentState) {
-	p.state, p.endedMs = state, m.wallMs
+	p.state = state
+	p.endedMs = m.wallMs
 	if h := m.waitingHold(p); h != nil {
 		m.expire(h)
 	}
@@ -313,7 +322,9 @@ func (m *model) endPayment(p *modelPayment, state holdfast.PaymentState) {
 }
 
 func (m *model) captured(p *modelPayment, amount int64) {
-	p.state, p.endedMs, p.ledger.Captured = holdfast.PaymentCaptured, 0, amount
+	p.state = holdfast.PaymentCaptured
+	p.endedMs = 0
+	p.ledger.Captured = amount
 }
 
 func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
@@ -321,7 +332,8 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	if outcome != holdfast.OK {
 		return outcome
 	}
-	online, p := c.SaleKind == holdfast.SoldByPayment, h.attemptInProgress()
+	online := c.SaleKind == holdfast.SoldByPayment
+	p := h.attemptInProgress()
 	if o := h.order; o != nil && (o.state != holdfast.OrderUnpaid || !online) {
 		if o.state != holdfast.OrderUnpaid && o.state != holdfast.OrderCancelled &&
 			h.sale() == (modelSale{c.SaleKind, c.Attempt, c.Amount, c.Payment}) {
@@ -335,7 +347,8 @@ func (m *model) sell(e *modelEvent, c *command.Sell) holdfast.Outcome {
 	switch {
 	case online && e.takesPayments():
 		p.ref = c.Payment
-		if m.sellPaid(h, p); p.current != nil && c.CaptureBeforeMs != 0 {
+		m.sellPaid(h, p)
+		if p.current != nil && c.CaptureBeforeMs != 0 {
 			p.current.deadlineMs = m.wallMs + max(c.CaptureBeforeMs-m.wallMs, 0)/7*6
 		}
 		return holdfast.OK
@@ -371,14 +384,19 @@ func (h *modelHold) sale() modelSale {
 }
 
 func (m *model) checkSale(h *modelHold, c *command.Sell) holdfast.Outcome {
-	e, p, rules := h.event, h.attemptInProgress(), h.event.spec.PaymentRules
-	online, free, inPayment := c.SaleKind == holdfast.SoldByPayment, c.SaleKind == holdfast.SoldWithoutCharge, h.state != holdfast.HoldHeld
+	e := h.event
+	p := h.attemptInProgress()
+	rules := h.event.spec.PaymentRules
+	online := c.SaleKind == holdfast.SoldByPayment
+	free := c.SaleKind == holdfast.SoldWithoutCharge
+	inPayment := h.state != holdfast.HoldHeld
 	promo, promoKnown := e.promo(c.Promo)
 	total := h.due(c.Promo)
 	if p != nil {
 		total = p.total
 	}
-	freeAttempt, stated := p != nil && total == 0 && p.ledger.Captured == 0, e.money(total)
+	freeAttempt := p != nil && total == 0 && p.ledger.Captured == 0
+	stated := e.money(total)
 	if free || c.SaleKind == holdfast.SoldComplimentary {
 		stated = e.money(0)
 	}
@@ -416,15 +434,19 @@ func (m *model) sellPaid(h *modelHold, p *modelPayment) {
 		m.paidAgain(h, p)
 	}
 	dropEffect(p.current)
-	if p.order, h.order.payment = h, p; p.capture == holdfast.CaptureAutomatic {
+	p.order = h
+	h.order.payment = p
+	if p.capture == holdfast.CaptureAutomatic {
 		m.captured(p, p.total)
 		m.orderPaid(h)
 		m.ticketsIssued(h)
 		return
 	}
-	p.state, h.order.state = holdfast.PaymentCapturing, holdfast.OrderCapturing
+	p.state = holdfast.PaymentCapturing
+	h.order.state = holdfast.OrderCapturing
 	capture := m.startEffect(p, holdfast.EffectCapture)
-	capture.amount, capture.deadlineMs = p.total, m.wallMs+6*dayMs
+	capture.amount = p.total
+	capture.deadlineMs = m.wallMs + 6*dayMs
 	m.ticketsIssued(h)
 }
 
@@ -452,7 +474,8 @@ func (m *model) reportUnmatchedPayment(e *modelEvent, c *command.ReportUnmatched
 			epoch: m.epoch, total: c.Amount.AmountMinor, startedMs: m.wallMs}
 		e.payments = append(e.payments, p)
 	}
-	switch p.ref = c.Payment; {
+	p.ref = c.Payment
+	switch {
 	case p.hasMoney():
 	case c.Captured:
 		m.capturedWithoutOrder(p, c.Amount.AmountMinor)
@@ -470,7 +493,8 @@ func (m *model) capturedWithoutOrder(p *modelPayment, amount int64) {
 		m.expire(h)
 	}
 	if h := m.holdAgain(p); h != nil {
-		h.attempt, h.usesPromo = p.attempt, p.promo
+		h.attempt = p.attempt
+		h.usesPromo = p.promo
 		m.sellPaid(h, p)
 		return
 	}

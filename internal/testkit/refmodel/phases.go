@@ -75,15 +75,18 @@ func queueOf(spec *eventspec.Spec, phase int) eventspec.QueueRules {
 	if len(spec.Phases) == 0 {
 		return queue
 	}
-	if queue.Enabled = phase < len(spec.Phases) && spec.Phases[phase].WaitingRoom; queue.Enabled {
-		queue.OpensMs, queue.DrawMs = joinTimeMs(spec.Phases[phase]), spec.Phases[phase].Opens.UnixMs
+	queue.Enabled = phase < len(spec.Phases) && spec.Phases[phase].WaitingRoom
+	if queue.Enabled {
+		queue.OpensMs = joinTimeMs(spec.Phases[phase])
+		queue.DrawMs = spec.Phases[phase].Opens.UnixMs
 	}
 	return queue
 }
 
 // sameDrawRules reports whether a and b agree on the rules that cannot change once the queue is open.
 func sameDrawRules(a, b *eventspec.QueueRules) bool {
-	x, y := *a, *b
+	x := *a
+	y := *b
 	for _, l := range []*eventspec.QueueRules{&x, &y} {
 		*l = eventspec.QueueRules{
 			Enabled:    l.Enabled,
@@ -100,7 +103,8 @@ func sameDrawRules(a, b *eventspec.QueueRules) bool {
 // keepsDrawRules reports whether the new spec leaves the rules of the queue's draw unchanged. It always returns true
 // before the queue has opened, because the rules may change until then.
 func (m *model) keepsDrawRules(e *modelEvent, spec *eventspec.Spec) bool {
-	next, before := queueOf(spec, e.phase), e.queueSpec()
+	next := queueOf(spec, e.phase)
+	before := e.queueSpec()
 	return e.queue == nil || sameDrawRules(&next, &before)
 }
 

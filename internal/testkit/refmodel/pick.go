@@ -13,7 +13,8 @@ import (
 
 // validSelections reports whether all requested seats, sections and tiers exist, and no seat is requested twice.
 func (e *modelEvent) validSelections(allocation holdfast.AllocationIndex, selections []command.SeatSelection) bool {
-	named, extras := map[holdfast.SeatIndex]bool{}, map[holdfast.SectionIndex]bool{}
+	named := map[holdfast.SeatIndex]bool{}
+	extras := map[holdfast.SectionIndex]bool{}
 	for _, selection := range selections {
 		known := int(selection.Section) < len(e.spec.Sections)
 		switch selection.Kind {
@@ -176,7 +177,8 @@ func (e *modelEvent) shortageOutcome(
 	selection command.SeatSelection,
 	chosen []holdfast.SeatIndex,
 ) holdfast.Outcome {
-	free, others := 0, 0
+	free := 0
+	others := 0
 	for u := range holdfast.SeatIndex(len(e.units)) {
 		switch state := e.units[u].state; {
 		case !e.fits(req, selection, u) || slices.Contains(chosen, u):
@@ -214,7 +216,8 @@ func (e *modelEvent) pickAny(
 		units = e.pickBest(req, selection, chosen)
 		if accessible := e.spec.Accessible.Allocation; units == nil && req.allocation == holdfast.Public &&
 			accessible != holdfast.Public {
-			req.allocation, req.released = accessible, true
+			req.allocation = accessible
+			req.released = true
 			units = e.pickBest(req, selection, chosen)
 		}
 	}
@@ -350,7 +353,8 @@ func (e *modelEvent) leavesOrphan(req seatRequest, row, take, chosen []holdfast.
 	alone := func(i int, free func(holdfast.SeatIndex) bool) bool {
 		return free(row[i]) && (i == 0 || !free(row[i-1])) && (i == len(row)-1 || !free(row[i+1]))
 	}
-	before, after := e.freeFor(req, chosen), e.freeFor(req, slices.Concat(chosen, take))
+	before := e.freeFor(req, chosen)
+	after := e.freeFor(req, slices.Concat(chosen, take))
 	for i := range row {
 		if alone(i, after) && !alone(i, before) {
 			return true
@@ -372,7 +376,8 @@ func (e *modelEvent) orphanFreeAlternative(req seatRequest) (instead []holdfast.
 		if !e.isGeneralAdmission(units[0]) && e.leavesOrphan(req, row, units, nil) {
 			run := e.bestRun(req, row, len(units), units[0]+units[len(units)-1], nil)
 			if run != nil && !e.leavesOrphan(req, row, run, nil) {
-				best, broken = run, true
+				best = run
+				broken = true
 			}
 		}
 		instead = append(instead, best...)
@@ -388,7 +393,8 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 	var last modelUnit
 	for i, u := range slices.Sorted(slices.Values(units)) {
 		if at := e.units[u]; i == 0 || at.section != last.section || at.row != last.row {
-			rows, last = append(rows, nil), at
+			rows = append(rows, nil)
+			last = at
 		}
 		rows[len(rows)-1] = append(rows[len(rows)-1], u)
 	}
@@ -400,7 +406,8 @@ func (e *modelEvent) byRow(units []holdfast.SeatIndex) (rows [][]holdfast.SeatIn
 // section and tier. In general admission, it accepts any free places of the section.
 func (e *modelEvent) nearbyAlternative(req seatRequest, missed holdfast.SeatIndex) (units []holdfast.SeatIndex) {
 	req.ownSeats = nil // do not suggest the buyer's own seats
-	named, at := req.namedSeats(), e.units[missed]
+	named := req.namedSeats()
+	at := e.units[missed]
 	if e.isGeneralAdmission(missed) {
 		return e.pickAny(
 			req,

@@ -470,7 +470,8 @@ func (s *transcript) mustApply(lines string) {
 // tables, which would take too long with the reference model. The returned function `do` applies commands as one log
 // entry, and counts their outcomes.
 func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do func(...command.Command)) {
-	m, outcomes = fsm.New(fsm.Config{}), outcomeCounts{}
+	m = fsm.New(fsm.Config{})
+	outcomes = outcomeCounts{}
 	serial := uint64(0)
 	do = func(cmds ...command.Command) {
 		b := command.BeginEntry(nil)

@@ -131,7 +131,8 @@ func (d *driver) largeCommand(t *dice, e *modelEvent) command.Command {
 // every n-th seat to leave gaps.
 func (d *driver) largeBlock(t *dice, h command.Header, e *modelEvent) command.Command {
 	c := &command.Block{Header: h, Unblock: often(t, "unblock", 1, 3)}
-	every, first := one(t, "every", 1, 2, 3, 7, 50), below(t, "first", len(e.units))
+	every := one(t, "every", 1, 2, 3, 7, 50)
+	first := below(t, "first", len(e.units))
 	most := one(t, "most", 300, 1200, holdfast.UnitsPerBlockMax)
 	for i := range e.units {
 		u := (first + i) % len(e.units)

@@ -19,7 +19,9 @@ import (
 //
 //	go test ./internal/testkit/refmodel -run 'TestMachineAgainstTheModel/seed=17$' -commands 100
 func TestMachineAgainstTheModel(t *testing.T) {
-	reached, runs, filtered := reachedPairs{}, soak.Pick(30, 5000), false
+	reached := reachedPairs{}
+	runs := soak.Pick(30, 5000)
+	filtered := false
 	t.Run("directed", func(t *testing.T) { directedRun(newDice(t, 0), reached) })
 	t.Run("directed offload", func(t *testing.T) { directedOffload(newDice(t, 0), reached) })
 	t.Run("directed scans", func(t *testing.T) { directedScans(newDice(t, 0), reached) })
@@ -31,7 +33,8 @@ func TestMachineAgainstTheModel(t *testing.T) {
 	}
 	// A change to a generator changes all runs. If rareSeeds then miss an outcome, some more runs may reach it.
 	for i, seed := range slices.Insert(seeds, runs, rareSeeds...) {
-		missing, ran := len(reached.missing()), false
+		missing := len(reached.missing())
+		ran := false
 		if i >= runs && missing == 0 {
 			break
 		}
@@ -39,7 +42,8 @@ func TestMachineAgainstTheModel(t *testing.T) {
 			ran = true
 			randomRun(newDice(t, seed), reached)
 		})
-		if filtered = filtered || !ran; !ok && !*keepGoing {
+		filtered = filtered || !ran
+		if !ok && !*keepGoing {
 			return
 		}
 		if i >= runs && len(reached.missing()) < missing {
@@ -73,7 +77,8 @@ func randomRun(t *dice, reached reachedPairs) {
 	// In a third of the runs, the events with odd ids are the dates of one show. The others have a show of the same
 	// name, in another organization.
 	events := 2
-	if d.hasShows = often(t, "shows", 1, 3); d.hasShows && cfg.TablesMax == 0 {
+	d.hasShows = often(t, "shows", 1, 3)
+	if d.hasShows && cfg.TablesMax == 0 {
 		events = 3
 	}
 	for len(d.events) < events {
@@ -82,7 +87,8 @@ func randomRun(t *dice, reached reachedPairs) {
 	for range stepsPerRun {
 		t.wallMs += one[int64](t, "time of day", 0, 1, 10, 50, 100)
 		e := one(t, "event", d.events...)
-		if d.goTo(e.shard); d.model.cold[e.id] != nil {
+		d.goTo(e.shard)
+		if d.model.cold[e.id] != nil {
 			d.continueOffload(t, e)
 			continue
 		}
@@ -91,7 +97,8 @@ func randomRun(t *dice, reached reachedPairs) {
 			continue
 		}
 		d.keepSelling(t, e)
-		if d.step(t, e); d.hasShows && often(t, "move tickets", 1, 4) {
+		d.step(t, e)
+		if d.hasShows && often(t, "move tickets", 1, 4) {
 			d.goTo(e.shard)
 			d.changeDates(t, e)
 		}
@@ -293,7 +300,8 @@ func (d *driver) crowd(t *dice, e *modelEvent) {
 	wish := *d.hold(t, command.Header{}, e).(*command.Hold)
 	d.do(t, 250_000, between(t, "crowd", 2, 12), func() command.Command {
 		c := wish
-		c.Header, c.Buyer = d.header(e.id), d.visitorOf(t, e)
+		c.Header = d.header(e.id)
+		c.Buyer = d.visitorOf(t, e)
 		return &c
 	})
 }
@@ -344,7 +352,8 @@ func (d *driver) latePayments(t *dice, e *modelEvent) {
 	d.do(t, 0, 3, func() command.Command { return d.simpleHold(t, e) })
 	for _, held := range filter(d.model.holdsIn(e), isOpen) {
 		c := d.nextAttempt(t, d.header(e.id), held)
-		if c.Capture = holdfast.CaptureAutomatic; d.send(t, c) == holdfast.OK {
+		c.Capture = holdfast.CaptureAutomatic
+		if d.send(t, c) == holdfast.OK {
 			d.send(t, &command.FailPayment{Header: d.header(e.id), Hold: held.id, Attempt: c.Attempt})
 		}
 	}
@@ -352,7 +361,8 @@ func (d *driver) latePayments(t *dice, e *modelEvent) {
 	d.commands(t, e, word(t, "meanwhile", "holds event"), 4)
 	late := filter(e.payments, func(p *modelPayment) bool { return p.wanted != nil && d.model.holds[p.hold] == nil })
 	d.do(t, 0, len(late), func() command.Command {
-		p, rules := late[0], e.spec.PaymentRules
+		p := late[0]
+		rules := e.spec.PaymentRules
 		late = late[1:]
 		return &command.ReportUnmatchedPayment{
 			Header:   d.header(e.id),
@@ -371,15 +381,17 @@ func (d *driver) latePayments(t *dice, e *modelEvent) {
 
 // insist repeats one thing until a limit stops it: attempts to pay, refunds of a cent, or tries of an effect.
 func (d *driver) insist(t *dice, e *modelEvent) {
-	if held := d.holdOf(t, e, mayPay); often(t, "attempts", 1, 2) {
+	held := d.holdOf(t, e, mayPay)
+	if often(t, "attempts", 1, 2) {
 		d.do(t, 0, 2*holdfast.AttemptsMax, func() command.Command { return d.nextAttempt(t, d.header(e.id), held) })
 		return
 	}
-	if p := d.paymentOf(
+	p := d.paymentOf(
 		t,
 		e,
 		func(p *modelPayment) bool { return isCaptured(p) && p.order != nil },
-	); p.order != nil &&
+	)
+	if p.order != nil &&
 		often(t, "refunds", 1, 2) {
 		more := func() command.Command {
 			return &command.ReportRefunds{Header: d.header(e.id), Payment: p.ref, RecordedMinor: p.refundedByProvider(),
@@ -419,22 +431,28 @@ func (d *driver) idle(t *dice, entries int) {
 
 // continueMove applies the step that is due to move the event to the other shard.
 func (d *driver) continueMove(t *dice, e *modelEvent) {
-	home, away := e.shard, d.other(e.shard).model
+	home := e.shard
+	away := d.other(e.shard).model
 	c := &command.MoveEvent{Step: command.MoveExport, MoveNumber: home.moves[e.id].number, To: away.shard}
 	at := home
 	switch received := away.moves[e.id]; {
 	case home.cold[e.id] != nil:
 		return
 	case home.events[e.id] != nil && received.parcel != nil:
-		at, c.Step, c.To = away, command.MoveFinish, home.shard
+		at = away
+		c.Step = command.MoveFinish
+		c.To = home.shard
 	case home.events[e.id] != nil:
 		c.MoveNumber++
 	case e.parcel.data == nil: // the source was told to finish too early, so the event is lost
 		return
 	case bytes.Equal(received.data, e.parcel.data):
-		at, c.Step = away, command.MoveImport
+		at = away
+		c.Step = command.MoveImport
 	default:
-		if at, c.Step = away, command.MoveReceive; received.number == c.MoveNumber &&
+		at = away
+		c.Step = command.MoveReceive
+		if received.number == c.MoveNumber &&
 			bytes.HasPrefix(e.parcel.data, received.data) {
 			c.Offset = uint32(len(received.data))
 		}

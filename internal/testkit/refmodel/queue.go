@@ -171,16 +171,19 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	joinedWith := maps.Clone(q.joinedWith)
 	for i, leaf := range c.Leaves {
 		key := m.keysByLeaf[leaf]
-		if _, joined := e.listedEntry(
+		_, joined := e.listedEntry(
 			key,
-		); joined || slices.Contains(b.listed, key) ||
+		)
+		if joined || slices.Contains(b.listed, key) ||
 			m.checkJoinCode(e, c, i, joinedWith) != holdfast.OK {
 			continue
 		}
-		if b.listed = append(b.listed, key); e.audience() == eventspec.ForCodes && len(c.Codes) > 0 {
+		b.listed = append(b.listed, key)
+		if e.audience() == eventspec.ForCodes && len(c.Codes) > 0 {
 			joinedWith[key] = c.Codes[i]
 		}
-		b.count, b.root = b.count+1, draw.Root(leavesOf(e.id, b.listed))
+		b.count = b.count + 1
+		b.root = draw.Root(leavesOf(e.id, b.listed))
 		m.keysByRoot[b.root] = b.listed
 	}
 	switch {
@@ -227,9 +230,11 @@ func (m *model) applySchedule(e *modelEvent) {
 	if e.spec.Status == eventspec.StatusDraft {
 		return
 	}
-	rules, q := e.queueSpec(), e.queue
+	rules := e.queueSpec()
+	q := e.queue
 	if q != nil && q.state == holdfast.QueueUnopened && rules.OpensMs <= m.wallMs {
-		q.state, q.changed = holdfast.QueueOpen, true
+		q.state = holdfast.QueueOpen
+		q.changed = true
 	}
 	if q != nil && q.state == holdfast.QueueOpen && rules.DrawMs > 0 && rules.DrawMs <= m.wallMs {
 		m.freeze(e)
@@ -241,11 +246,15 @@ func (m *model) applySchedule(e *modelEvent) {
 
 func (m *model) freeze(e *modelEvent) {
 	e.queue.frozen = true
-	e.queue.state, e.queue.frozenMs, e.queue.cohortSize, e.queue.changed = holdfast.QueueFrozen, m.wallMs, e.queue.issued, true
+	e.queue.state = holdfast.QueueFrozen
+	e.queue.frozenMs = m.wallMs
+	e.queue.cohortSize = e.queue.issued
+	e.queue.changed = true
 }
 
 func (m *model) changeSale(e *modelEvent, to holdfast.SaleState) {
-	switch e.sale = to; to {
+	e.sale = to
+	switch to {
 	case holdfast.SaleOpen:
 		e.publishDraft()
 	case holdfast.SaleClosed:
@@ -268,7 +277,8 @@ func (m *model) updateTurnClock(e *modelEvent) {
 	}
 	stop := q.paused || e.sale != holdfast.SaleOpen || m.suspended
 	if stop && !q.turnClockStopped {
-		q.turnClockStopped, q.stoppedAt = true, m.clock
+		q.turnClockStopped = true
+		q.stoppedAt = m.clock
 	}
 	if !stop && q.turnClockStopped {
 		for i := range q.calls {
@@ -332,7 +342,11 @@ func (m *model) draw(e *modelEvent, c *command.Draw) holdfast.Outcome {
 		m.freeze(e)
 	}
 	q.drawn = true
-	q.state, q.drawnMs, q.round, q.drawnWithoutBeacon, q.changed = holdfast.QueueDrawn, m.wallMs, round, fallback, true
+	q.state = holdfast.QueueDrawn
+	q.drawnMs = m.wallMs
+	q.round = round
+	q.drawnWithoutBeacon = fallback
+	q.changed = true
 	q.seed = draw.Seed(q.secret, q.chain(e.id), q.cohortSize, round)
 	return holdfast.OK
 }

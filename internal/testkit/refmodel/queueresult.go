@@ -26,13 +26,18 @@ type modelEntry struct {
 func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 	addEvent := func() {
 		if e != nil {
-			r.Event, r.Shard, r.Version = e.id, m.shard, e.version
+			r.Event = e.id
+			r.Shard = m.shard
+			r.Version = e.version
 		}
 	}
 	addEntry := func(p *command.Proof) {
 		if e != nil && m.validProof(e, p) {
 			v := m.entryView(e, p)
-			r.QueueNumber, r.Position, r.CalledUpTo, r.SessionDeadline = v.Number, v.Position, v.CalledUpTo, v.Until
+			r.QueueNumber = v.Number
+			r.Position = v.Position
+			r.CalledUpTo = v.CalledUpTo
+			r.SessionDeadline = v.Until
 		}
 	}
 	noEntry := r.Outcome == holdfast.EventUnknown || r.Outcome == holdfast.QueueNotOpen ||
@@ -94,10 +99,11 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 		if !joined {
 			entry.Refusal = m.checkJoinCode(e, c, i, e.queue.joinedWith)
 		}
-		if r.Entries = append(
+		r.Entries = append(
 			r.Entries,
 			entry,
-		); entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
+		)
+		if entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
 			r.Entries = nil
 			return
 		}
@@ -111,9 +117,13 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 	v := q.visitors[p.Key.Buyer()]
 	switch {
 	case v != nil:
-		out.Number, out.State, out.Position, out.MissedTurns, out.Waitlist = v.number, v.state, v.position, uint8(
+		out.Number = v.number
+		out.State = v.state
+		out.Position = v.position
+		out.MissedTurns = uint8(
 			v.missedTurns,
-		), e.waitlistRank(
+		)
+		out.Waitlist = e.waitlistRank(
 			p.Key.Buyer(),
 		) >= 0
 		unsold := m.unsoldHolds(e, p.Key.Buyer())
@@ -128,7 +138,8 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 			v.state == holdfast.EntryRequeued,
 			v.state == holdfast.EntrySessionExpired:
 			if turn, until := m.turnState(e, v.position); turn != holdfast.EntryWaiting {
-				out.State, out.Until = turn, until
+				out.State = turn
+				out.Until = until
 			}
 		}
 	case out.Drawn:

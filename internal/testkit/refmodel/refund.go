@@ -11,7 +11,8 @@ import (
 // This file has the rules for money that goes back: refunds and chargebacks. See "Refunds" in docs/concepts/money.md.
 
 func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
-	h, amount := m.findOrder(e, c.Order), c.Amount.AmountMinor
+	h := m.findOrder(e, c.Order)
+	amount := c.Amount.AmountMinor
 	currency, _ := e.spec.Currency.Rule()
 	switch {
 	case amount > 0 && (c.Amount.Currency != e.spec.Currency || amount%currency.ChargeStep != 0):
@@ -22,7 +23,8 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 	named, ok := h.order.ticketsNamedBy(c)
 	own := filter(named, func(t *modelTicket) bool { return !t.Refunded })
 	holder := h
-	h, fresh := h.payer(), paidTickets(own)
+	h = h.payer()
+	fresh := paidTickets(own)
 	o := h.order
 	reference := cmp.Or(c.ManualReference,
 		map[holdfast.SaleKind]string{holdfast.SoldForCash: "cash", holdfast.SoldByCard: "card"}[o.kind])
@@ -41,10 +43,13 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		return holdfast.LedgerFull
 	}
 	gets := m.refundTickets(h, fresh, amount, c.Reason == holdfast.RefundBuyer && e.spec.PaymentRules.KeepFees)
-	total, paidFor := gets, numbersOf(fresh)
+	total := gets
+	paidFor := numbersOf(fresh)
 	if byHand && (!c.NoTickets || amount == 0) && o.dueByHand > 0 {
-		total, paidFor = total+o.dueByHand, slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
-		o.dueByHand, o.unsentTickets = 0, nil
+		total = total + o.dueByHand
+		paidFor = slices.Sorted(slices.Values(append(paidFor, o.unsentTickets...)))
+		o.dueByHand = 0
+		o.unsentTickets = nil
 	}
 	if byHand && total > 0 {
 		if o.payment != nil {
@@ -57,7 +62,8 @@ func (m *model) refund(e *modelEvent, c *command.Refund) holdfast.Outcome {
 		o.owe(gets, fresh)
 		m.tellOfVoidTickets(h, fresh, gets)
 	}
-	if m.voidMoved(holder, own); c.ReturnSeats {
+	m.voidMoved(holder, own)
+	if c.ReturnSeats {
 		m.returnSeats(holder, named)
 	}
 	m.afterRefund(h)
@@ -97,7 +103,8 @@ func (m *model) refundTickets(h *modelHold, tickets []*modelTicket, amount int64
 	value := min(lines.sum(), o.remaining)
 	o.remaining -= value
 	for _, t := range tickets {
-		t.Refunded, t.withEvent = true, h.event.isCancelled()
+		t.Refunded = true
+		t.withEvent = h.event.isCancelled()
 	}
 	var keep byRate
 	switch {
@@ -133,7 +140,8 @@ func (m *model) afterRefund(h *modelHold) {
 		m.abandonAttempt(h)
 	}
 	if len(o.openTickets()) == 0 && o.state != holdfast.OrderCapturing {
-		o.state, h.deadline = holdfast.OrderRefunded, 0
+		o.state = holdfast.OrderRefunded
+		h.deadline = 0
 	}
 	if o.payment != nil {
 		m.payOut(o.payment)
@@ -180,23 +188,29 @@ func (m *model) payOut(p *modelPayment) {
 		return
 	}
 	p.current = nil // it stays in the outbox
-	amount, refund := p.unsent(), m.startEffect(p, holdfast.EffectRefund)
-	if refund.amount = amount; p.order != nil {
-		refund.tickets, p.order.order.unsentTickets = slices.Sorted(slices.Values(p.order.order.unsentTickets)), nil
+	amount := p.unsent()
+	refund := m.startEffect(p, holdfast.EffectRefund)
+	refund.amount = amount
+	if p.order != nil {
+		refund.tickets = slices.Sorted(slices.Values(p.order.order.unsentTickets))
+		p.order.order.unsentTickets = nil
 	}
 }
 
 // refundEnded starts the payment's next refund. Money without an order is returned when nothing of it is owed.
 func (m *model) refundEnded(p *modelPayment) {
-	if m.payOut(p); p.order == nil && p.ledger.Owed == 0 && p.state == holdfast.PaymentCaptured {
-		p.state, p.endedMs = holdfast.PaymentReturned, m.wallMs
+	m.payOut(p)
+	if p.order == nil && p.ledger.Owed == 0 && p.state == holdfast.PaymentCaptured {
+		p.state = holdfast.PaymentReturned
+		p.endedMs = m.wallMs
 	}
 }
 
 // settleByChargeback sets the amount of a refused refund against what the bank has taken too much.
 func (m *model) settleByChargeback(p *modelPayment, x *modelEffect) {
 	covered := min(x.amount, p.ledger.ChargebackLoss)
-	p.ledger.Owed, p.ledger.ChargebackLoss = p.ledger.Owed-covered, p.ledger.ChargebackLoss-covered
+	p.ledger.Owed = p.ledger.Owed - covered
+	p.ledger.ChargebackLoss = p.ledger.ChargebackLoss - covered
 	if p.order != nil && covered < x.amount { // the refund of the rest is for the same tickets
 		p.order.order.unsentTickets = append(p.order.order.unsentTickets, x.tickets...)
 	}
@@ -208,7 +222,8 @@ func (m *model) deduct(p *modelPayment, kind holdfast.LedgerEntryKind, amount in
 	if p.order != nil {
 		o := p.order.order
 		credit := min(amount, o.remaining)
-		o.remaining, rest = o.remaining-credit, o.takeKept(amount-credit)
+		o.remaining = o.remaining - credit
+		rest = o.takeKept(amount - credit)
 	}
 	notSent := min(rest, p.unsent())
 	p.ledger.Owed -= notSent
@@ -246,14 +261,17 @@ func (m *model) dispute(e *modelEvent, c *command.Dispute) holdfast.Outcome {
 	if p.dispute == holdfast.DisputeWon && c.State == holdfast.DisputeOpened && c.UnlessWon {
 		return holdfast.DisputeAlreadyWon
 	}
-	if p.dispute = c.State; p.current != nil && p.isDisputed() {
+	p.dispute = c.State
+	if p.current != nil && p.isDisputed() {
 		m.deadLetter(p.current)
 	} else if p.current != nil {
 		m.revive(p.current)
 	}
-	switch amount := c.Amount.AmountMinor; c.State {
+	amount := c.Amount.AmountMinor
+	switch c.State {
 	case holdfast.DisputeOpened:
-		if m.bookFor(p, holdfast.LedgerDisputeOpened, amount); p.order != nil {
+		m.bookFor(p, holdfast.LedgerDisputeOpened, amount)
+		if p.order != nil {
 			m.notify(p.order, modelEffect{reason: holdfast.NotificationDisputed})
 		}
 	case holdfast.DisputeWon:
@@ -279,7 +297,8 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 	case more > 0 && p.order != nil && p.order.order.ledgerIsFull():
 		return holdfast.LedgerFull
 	}
-	if p.ledger.Refunded += more; more > 0 {
+	p.ledger.Refunded += more
+	if more > 0 {
 		m.deduct(p, holdfast.LedgerProviderRefund, more)
 		return holdfast.OK
 	}
@@ -287,7 +306,9 @@ func (m *model) reportRefunds(e *modelEvent, c *command.ReportRefunds) holdfast.
 	covered := min(-more, p.ledger.ChargebackLoss)
 	p.ledger.ChargebackLoss -= covered
 	if owed := -more - covered; owed > 0 {
-		p.state, p.endedMs, p.ledger.Owed = holdfast.PaymentCaptured, 0, p.ledger.Owed+owed
+		p.state = holdfast.PaymentCaptured
+		p.endedMs = 0
+		p.ledger.Owed = p.ledger.Owed + owed
 		failed := m.addEffect(e, modelEffect{kind: holdfast.EffectRefund, payment: p, order: p.order, amount: owed,
 			dead: true, code: c.ErrorCode})
 		if p.current == nil {

@@ -19,7 +19,9 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 	case *command.PutEvent, *command.SetSale, *command.PublishEvent, *command.PostponeEvent, *command.ChangeVenue,
 		*command.CancelEvent, *command.DeleteEvent, *command.Allocate:
 		if e != nil {
-			r.Event, r.Shard, r.Version = e.id, m.shard, e.version
+			r.Event = e.id
+			r.Shard = m.shard
+			r.Version = e.version
 		}
 	case *command.AckEffect:
 		r.Effect = c.Effect
@@ -37,7 +39,8 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 		}
 	case *command.ReportUnmatchedPayment:
 		if p := m.reportedPayment(c); p != nil && r.Outcome == holdfast.OK {
-			if m.addHoldToResult(e, c.Hold, r); p.current != nil {
+			m.addHoldToResult(e, c.Hold, r)
+			if p.current != nil {
 				r.Effect = p.current.id
 			}
 		}
@@ -112,7 +115,10 @@ func (m *model) fillResult(c command.Command, r *command.Result) {
 func (m *model) addHoldToResult(e *modelEvent, id holdfast.HoldID, r *command.Result) {
 	r.Hold = id
 	if h := m.holds[id]; h != nil && h.event == e {
-		r.Deadline, r.Amount, r.Seats, r.Attempt = h.deadline, h.amount(), h.units, h.attempt
+		r.Deadline = h.deadline
+		r.Amount = h.amount()
+		r.Seats = h.units
+		r.Attempt = h.attempt
 		if h.order != nil {
 			r.OrderState = h.order.state
 		}

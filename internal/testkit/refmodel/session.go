@@ -18,7 +18,9 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	if o := e.checkQueueDrawn(); o != holdfast.OK {
 		return o
 	}
-	q, buyer, proven := e.queue, c.Key.Buyer(), m.validProof(e, &c.Proof)
+	q := e.queue
+	buyer := c.Key.Buyer()
+	proven := m.validProof(e, &c.Proof)
 	v := q.visitors[buyer]
 	switch {
 	case proven && v != nil && v.state == holdfast.EntryAdmitted:
@@ -57,8 +59,10 @@ func (m *model) startSession(e *modelEvent, c *command.StartSession) holdfast.Ou
 	}
 	q.totals.Arrived++
 	rules := e.queueRules()
-	v.state, q.changed = holdfast.EntryAdmitted, true
-	v.sessionEnd, v.idleDeadline = m.clock.Add(ms(rules.SessionMs)), m.clock.Add(ms(rules.IdleMs))
+	v.state = holdfast.EntryAdmitted
+	q.changed = true
+	v.sessionEnd = m.clock.Add(ms(rules.SessionMs))
+	v.idleDeadline = m.clock.Add(ms(rules.IdleMs))
 	return holdfast.OK
 }
 
@@ -103,7 +107,8 @@ func (m *model) browsing(e *modelEvent) (n uint32) {
 // turnState reports whether the visitor at queue position p is still waiting, may enter the shop now, or has missed the
 // turn. If the visitor may enter, it also returns the deadline for doing so.
 func (m *model) turnState(e *modelEvent, p holdfast.QueuePosition) (holdfast.QueueEntryState, holdfast.Clock) {
-	q, now := e.queue, m.clock
+	q := e.queue
+	now := m.clock
 	if p >= q.calledUpTo {
 		return holdfast.EntryWaiting, 0
 	}
@@ -126,7 +131,8 @@ func (m *model) ensureVisitor(e *modelEvent, p *command.Proof) *modelVisitor {
 		if q.drawn {
 			v.position = q.drawnPosition(p.QueueNumber, p.Key)
 		}
-		q.visitors[p.Key.Buyer()], q.changed = v, true
+		q.visitors[p.Key.Buyer()] = v
+		q.changed = true
 	}
 	return v
 }
@@ -148,14 +154,16 @@ func (m *model) requeue(e *modelEvent, v *modelVisitor) {
 		q.moveToBack(v)
 	}
 	v.missedTurns = min(v.missedTurns+1, 3)
-	v.state, q.changed = holdfast.EntryRequeued, true
+	v.state = holdfast.EntryRequeued
+	q.changed = true
 }
 
 // expireSession ends a session without a purchase. The visitor goes to the end of the queue.
 func (m *model) expireSession(e *modelEvent, v *modelVisitor) {
 	m.closeSession(e, v)
 	e.queue.moveToBack(v)
-	v.state, e.queue.changed = holdfast.EntrySessionExpired, true
+	v.state = holdfast.EntrySessionExpired
+	e.queue.changed = true
 }
 
 // closeSession clears a shopping session's deadlines, and updates the moving average of session durations.
@@ -168,7 +176,8 @@ func (m *model) closeSession(e *modelEvent, v *modelVisitor) {
 	} else {
 		q.sessionMeanMs += (int64(took) - q.sessionMeanMs) / 16
 	}
-	v.sessionEnd, v.idleDeadline = 0, 0
+	v.sessionEnd = 0
+	v.idleDeadline = 0
 }
 
 // updateAverage adds the sample numerator/denominator, with a weight of 1/16, to a moving average scaled by 65,536.
@@ -189,7 +198,8 @@ func (m *model) holdEnded(h *modelHold, endReason holdfast.Outcome) {
 	switch {
 	case v.state == holdfast.EntryOffered && h.isOffer():
 		e.queue.moveToBack(v)
-		v.state, e.queue.changed = holdfast.EntrySessionExpired, true
+		v.state = holdfast.EntrySessionExpired
+		e.queue.changed = true
 	case v.state != holdfast.EntryAdmitted:
 	case endReason == holdfast.HoldExpired, noOtherHold && v.sessionEnd <= m.clock:
 		m.expireSession(e, v)
@@ -212,7 +222,8 @@ func (m *model) holdSold(h *modelHold) {
 	if v.state == holdfast.EntryAdmitted {
 		m.closeSession(e, v)
 	}
-	v.state, e.queue.changed = holdfast.EntryFinished, true
+	v.state = holdfast.EntryFinished
+	e.queue.changed = true
 }
 
 // expireSessions ends the sessions whose time is over.
@@ -234,7 +245,8 @@ func (m *model) expireSessions() {
 			}
 			if e.queue.turnClockStopped {
 				later := m.clock.Add(max(ms(e.queueRules().IdleMs), time.Microsecond))
-				v.sessionEnd, v.idleDeadline = max(v.sessionEnd, later), max(v.idleDeadline, later)
+				v.sessionEnd = max(v.sessionEnd, later)
+				v.idleDeadline = max(v.idleDeadline, later)
 				continue
 			}
 			ends = append(ends, ending{e, buyer, min(v.sessionEnd, v.idleDeadline)})
@@ -278,7 +290,8 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	q.rateCredit = min(q.rateCredit+elapsedMicros*uint64(e.rate()), 1_000_000*uint64(max(e.rate(), 1)))
 	n, limitedBy := m.countCallable(e, c)
 	q.changed = q.changed || limitedBy != q.lastAdvance.LimitedBy
-	q.rateCreditAt, q.lastAdvance = m.clock, *c
+	q.rateCreditAt = m.clock
+	q.lastAdvance = *c
 	q.lastAdvance.LimitedBy = limitedBy
 	if n == 0 {
 		return holdfast.OK
@@ -330,8 +343,10 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 		public[e.units[u].state]++
 		all++
 	}
-	free, sessions := int64(public[holdfast.Free]), int64(q.count(holdfast.EntryAdmitted))
-	show, units := max(q.showRate, 65536/16), max(q.unitsPerOrder, 65536)
+	free := int64(public[holdfast.Free])
+	sessions := int64(q.count(holdfast.EntryAdmitted))
+	show := max(q.showRate, 65536/16)
+	units := max(q.unitsPerOrder, 65536)
 	expected := int64(m.recentlyCalled(e)) * show / 65536
 	buyersForStock := free * 65536 / units
 	// While more than 1% of the seats are free, admit 20% more visitors than there are seats for, since not all buy.
@@ -341,7 +356,8 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 	withoutHold := int64(m.browsing(e)) + expected
 	forStock := max(buyersForStock-withoutHold, 0) * 65536 / show
 	forCeiling := max(int64(e.ceiling())-sessions-expected, 0) * 65536 / show
-	n, by := min(int64(c.Count), forStock, forCeiling), holdfast.LimitedByCeiling
+	n := min(int64(c.Count), forStock, forCeiling)
+	by := holdfast.LimitedByCeiling
 	switch n {
 	case int64(c.Count):
 		by = c.LimitedBy
@@ -352,10 +368,12 @@ func (m *model) countCallable(e *modelEvent, c *command.AdvanceQueue) (uint32, h
 		n = 1
 	}
 	if credit := int64(q.rateCredit / 1_000_000); e.rate() > 0 && credit < n {
-		n, by = credit, holdfast.LimitedByRate
+		n = credit
+		by = holdfast.LimitedByRate
 	}
 	if waiting := int64(q.tail - q.calledUpTo); waiting < n {
-		n, by = waiting, holdfast.LimitedByEmptyQueue
+		n = waiting
+		by = holdfast.LimitedByEmptyQueue
 	}
 	return uint32(n), by
 }
@@ -384,7 +402,8 @@ func (m *model) leaveQueue(e *modelEvent, c *command.LeaveQueue) holdfast.Outcom
 		m.closeSession(e, v)
 	}
 	m.removeFromWaitlist(e, c.Key.Buyer())
-	v.state, q.changed = holdfast.EntryLeft, true
+	v.state = holdfast.EntryLeft
+	q.changed = true
 	delete(q.joinedWith, c.Key)
 	return holdfast.OK
 }

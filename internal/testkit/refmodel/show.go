@@ -158,11 +158,13 @@ func (m *model) moveTickets(e *modelEvent, c *command.MoveTickets) holdfast.Outc
 	o := &modelOrder{kind: holdfast.SoldByMove, mail: c.MailHash, paidBy: h.payer()}
 	m.makeOrder(held, o, held.bill(holdfast.PromoCode{}))
 	date.holdsOf[held.buyer] = without(date.holdsOf[held.buyer], held)
-	held.buyer, date.holdsOf[h.buyer] = h.buyer, append(date.holdsOf[h.buyer], held)
+	date.holdsOf[h.buyer] = append(date.holdsOf[h.buyer], held)
+	held.buyer = h.buyer
 	for i, t := range paidTickets(tickets) {
 		o.tickets[i].paid = t
 	}
-	if h.order.moves = append(h.order.moves, modelDateMove{held, tickets, m.wallMs}); o.paidBy != h {
+	h.order.moves = append(h.order.moves, modelDateMove{held, tickets, m.wallMs})
+	if o.paidBy != h {
 		o.paidBy.order.moves = append(o.paidBy.order.moves, modelDateMove{held, paidTickets(tickets), m.wallMs})
 	}
 	if e.spec.Notify {

@@ -15,23 +15,28 @@ import (
 // parse parses one command of a test script, and the indented lines below it. For a line like "h1 = ...", which names
 // its result, label is "h1: ". Otherwise label is empty.
 func (s *transcript) parse(line string, below []string) (label string, c command.Command) {
-	name, key, valid := "", "", 30*time.Second
+	name := ""
+	key := ""
+	valid := 30 * time.Second
 	if before, after, labelled := strings.Cut(line, " = "); labelled {
 		var until string
 		if name, until, labelled = strings.Cut(before, " for "); labelled {
 			valid = duration(s.t, until)
 		}
 		name, key, _ = strings.Cut(name, " key ")
-		label, line = name+": ", after
+		label = name + ": "
+		line = after
 	}
 	words := strings.Fields(line)
 	h := command.Header{Event: 1}
 	if event, err := holdfast.ParseEventID(words[0]); err == nil {
-		h.Event, words = event, words[1:]
+		h.Event = event
+		words = words[1:]
 	}
 	h.ID = s.id(name, valid)
 	copy(h.IdempotencyKey[:], key)
-	verb, args := words[0], words[1:]
+	verb := words[0]
+	args := words[1:]
 	need := func(n int) {
 		if len(args) < n {
 			s.t.Fatalf("%q: %s needs %d words", line, verb, n)
@@ -133,7 +138,8 @@ func (s *transcript) sell(h command.Header, args []string) *command.Sell {
 	c.SaleKind = holdfast.SaleKind(slices.Index(kinds, args[1]) + 1)
 	args = args[2:]
 	if c.SaleKind == holdfast.SoldByPayment {
-		c.Attempt, args = s.attempt(args[0]), args[1:]
+		c.Attempt = s.attempt(args[0])
+		args = args[1:]
 	}
 	c.Amount = s.money(args[0])
 	if len(args) > 1 {
@@ -188,7 +194,8 @@ func (s *transcript) wants(
 	spec := s.specOf(event)
 	if name, ok := strings.CutSuffix(words[0], ":"); ok {
 		at := indexOrLen(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
-		allocation, words = holdfast.AllocationIndex(at+1), words[1:]
+		allocation = holdfast.AllocationIndex(at + 1)
+		words = words[1:]
 	}
 	for _, part := range strings.Split(strings.Join(words, " "), " and ") {
 		words := strings.Fields(part)
@@ -203,11 +210,14 @@ func (s *transcript) wants(
 			for words = words[2:]; len(words) > 0; {
 				switch words[0] {
 				case "in":
-					selection.Section, words = sectionNamed(&spec, words[1]), words[2:]
+					selection.Section = sectionNamed(&spec, words[1])
+					words = words[2:]
 				case "of":
-					selection.Tier, words = tierNamed(&spec, words[1]), words[2:]
+					selection.Tier = tierNamed(&spec, words[1])
+					words = words[2:]
 				case "adjacent":
-					selection.Adjacent, words = true, words[1:]
+					selection.Adjacent = true
+					words = words[1:]
 				default:
 					s.t.Fatalf("unknown option %q of a best selection", words[0])
 				}
@@ -298,7 +308,9 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 	spec := eventspec.Spec{Name: "gala", Currency: "eur"}
 	for _, line := range lines {
 		words := strings.Fields(line)
-		switch verb, args := words[0], words[1:]; verb {
+		verb := words[0]
+		args := words[1:]
+		switch verb {
 		case "name":
 			spec.Name = args[0]
 		case "title":
@@ -398,12 +410,14 @@ func (s *transcript) accessible(spec *eventspec.Spec, args []string) {
 		spec.Allocations = append(spec.Allocations, eventspec.Allocation{Name: "accessible"})
 		spec.Accessible.Allocation = holdfast.AllocationIndex(len(spec.Allocations))
 	}
-	allocation, section := &spec.Allocations[spec.Accessible.Allocation-1], len(spec.Sections)-1
+	allocation := &spec.Allocations[spec.Accessible.Allocation-1]
+	section := len(spec.Sections) - 1
 	rows := spec.Sections[section].Rows
 	row := &rows[len(rows)-1]
 	seats := row.SeatList()
 	for i, letter := range args[0] {
-		if seats[i].Access = eventspec.SeatAccess(strings.IndexRune(".wc", letter)); letter != '.' {
+		seats[i].Access = eventspec.SeatAccess(strings.IndexRune(".wc", letter))
+		if letter != '.' {
 			allocation.Spans = append(allocation.Spans, eventspec.Span{Section: holdfast.SectionIndex(section),
 				Row: uint16(len(rows) - 1), First: uint32(i), Last: uint32(i)})
 		}
@@ -502,7 +516,8 @@ func (s *transcript) phase(spec *eventspec.Spec, args []string) eventspec.Phase 
 		case "codes":
 			p.Audience = eventspec.ForCodes
 		case "addresses":
-			p.Audience, p.Addresses = eventspec.ForAddresses, []holdfast.AccessCode{eventspec.AddressCodeOf(value)}
+			p.Audience = eventspec.ForAddresses
+			p.Addresses = []holdfast.AccessCode{eventspec.AddressCodeOf(value)}
 		case "on":
 			for _, name := range strings.Split(value, ",") {
 				at := slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == name })
@@ -515,7 +530,8 @@ func (s *transcript) phase(spec *eventspec.Spec, args []string) eventspec.Phase 
 		case "per-person":
 			p.SeatsPerPerson = uint16(number(s.t, value))
 		case "waiting-room":
-			p.WaitingRoom, p.JoinLeadMs = true, uint32(duration(s.t, value).Milliseconds())
+			p.WaitingRoom = true
+			p.JoinLeadMs = uint32(duration(s.t, value).Milliseconds())
 		default:
 			s.t.Fatalf("unknown property %q of a phase", arg)
 		}
@@ -537,7 +553,8 @@ func accessCode(args []string) (holdfast.AccessCode, []string) {
 }
 
 func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes {
-	c, spec := &command.PutCodes{Header: h}, s.specOf(h.Event)
+	c := &command.PutCodes{Header: h}
+	spec := s.specOf(h.Event)
 	for _, arg := range args {
 		name, value, _ := strings.Cut(arg, "=")
 		switch name {

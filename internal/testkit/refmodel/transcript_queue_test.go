@@ -56,7 +56,8 @@ func (s *transcript) proof(name string) command.Proof {
 		as = owner
 	}
 	if t, ok := s.tickets[as]; ok {
-		p.QueueNumber, p.Path = t.base()+holdfast.QueueNumber(t.at), pathIn(1, t.tree, t.at)
+		p.QueueNumber = t.base() + holdfast.QueueNumber(t.at)
+		p.Path = pathIn(1, t.tree, t.at)
 	}
 	return p
 }
@@ -127,7 +128,8 @@ func (s *transcript) parseJoinBatch(h command.Header, names []string) *command.J
 	var codes []holdfast.AccessCode
 	for i, name := range names {
 		if name, code, hasCode := strings.Cut(name, "="); hasCode {
-			names[i], codes = name, append(codes, eventspec.AccessCodeOf(code))
+			names[i] = name
+			codes = append(codes, eventspec.AccessCodeOf(code))
 		}
 		name = names[i]
 		tree = append(tree, keyOf(name))

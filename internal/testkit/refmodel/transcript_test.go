@@ -77,7 +77,8 @@ func TestTranscripts(t *testing.T) {
 }
 
 func firstDifference(want, got string) string {
-	w, g := strings.Split(want, "\n"), strings.Split(got, "\n")
+	w := strings.Split(want, "\n")
+	g := strings.Split(got, "\n")
 	for i := range max(len(w), len(g)) {
 		if i >= len(w) || i >= len(g) || w[i] != g[i] {
 			around := func(lines []string) string {
@@ -184,7 +185,8 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 			n++
 		}
 		label, c := s.parse(lines[0], lines[1:n])
-		answers, lines = append(answers, answer{label: label, command: c}), lines[n:]
+		answers = append(answers, answer{label: label, command: c})
+		lines = lines[n:]
 		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
@@ -220,16 +222,22 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 func sameResult(a, b command.Result) bool {
 	for _, r := range []*command.Result{&a, &b} {
 		if r.Event != 0 { // the model does not predict how a refused change of an event is explained
-			r.Field, r.Reason, r.Unavailable = "", "", nil
+			r.Field = ""
+			r.Reason = ""
+			r.Unavailable = nil
 		}
-		r.Tickets, r.OrderFee = nil, holdfast.Amounts{} // TestTheResultOfAClaimHasTheBill compares them with the hold's view
+		// TestTheResultOfAClaimHasTheBill compares them with the hold's view.
+		r.Tickets = nil
+		r.OrderFee = holdfast.Amounts{}
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
 		r.Choices = slices.Concat(r.Choices)
-		r.Seats, r.Unavailable, r.Alternatives = slices.Concat(
+		r.Seats = slices.Concat(
 			r.Seats,
-		), slices.Concat(
+		)
+		r.Unavailable = slices.Concat(
 			r.Unavailable,
-		), slices.Concat(
+		)
+		r.Alternatives = slices.Concat(
 			r.Alternatives,
 		)
 	}
@@ -315,7 +323,8 @@ func (s *transcript) result(event holdfast.EventID, r *command.Result) string {
 func (s *transcript) changes(changes []fsm.Change) string {
 	var b strings.Builder
 	for len(changes) > 0 {
-		first, n := changes[0], 1
+		first := changes[0]
+		n := 1
 		for n < len(changes) && changes[n].Event == first.Event && first.Seat != fsm.NoSeat && changes[n].Seat != fsm.NoSeat && changes[n].State == first.State {
 			n++
 		}
@@ -393,7 +402,8 @@ func (s *transcript) unit(event holdfast.EventID, name string) holdfast.SeatInde
 
 // show draws the seats of the test's first event (evt_1) as text.
 func (s *transcript) show() string {
-	e, view := s.model.events[1], s.machine.StateView()
+	e := s.model.events[1]
+	view := s.machine.StateView()
 	defer view.Release()
 	states, _, _ := view.Seats(1)
 	var b strings.Builder
@@ -424,7 +434,8 @@ func (s *transcript) id(label string, valid time.Duration) holdfast.CommandID {
 	binary.BigEndian.PutUint64(random[2:], s.serial)
 	id := holdfast.NewCommandID(s.machine.Clock().Add(valid), random)
 	if label != "" {
-		s.ids[label], s.names[id] = id, label
+		s.ids[label] = id
+		s.names[id] = label
 	}
 	return id
 }

@@ -80,7 +80,8 @@ func (m *model) offerTicket(e *modelEvent, c *command.OfferTicket) holdfast.Outc
 	h.endOffer(t)
 	x := &holdfast.Transfer{ID: c.Transfer, Ticket: t.Number, State: holdfast.TransferOffered, MailHash: c.MailHash,
 		OfferedAt: holdfast.WallTime(m.wallMs)}
-	if h.order.transfers = append(h.order.transfers, x); len(c.Person) > 0 {
+	h.order.transfers = append(h.order.transfers, x)
+	if len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
 	m.tellFriend(h, x, holdfast.NotificationTransferOffered)
@@ -133,29 +134,36 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 	if outcome := h.mayChangeHands(t); outcome != holdfast.OK {
 		return outcome
 	}
-	from, about := h.takeBack(
+	from := h.takeBack(
 		t,
-	), modelEffect{
+	)
+	about := modelEffect{
 		reason:  holdfast.NotificationPassedOn,
 		tickets: []holdfast.TicketNumber{t.Number},
 	}
-	if x.AcceptedAt, t.PassedOnVersion = holdfast.WallTime(m.wallMs), t.Version; len(c.Person) > 0 {
+	x.AcceptedAt = holdfast.WallTime(m.wallMs)
+	t.PassedOnVersion = t.Version
+	if len(c.Person) > 0 {
 		e.persons[x.ID.Hold()] = c.Person
 	}
 	if h.hasAddress() && x.MailHash == h.order.mail {
-		x.State, about.reason = holdfast.TransferPast, holdfast.NotificationRecalled
+		x.State = holdfast.TransferPast
+		about.reason = holdfast.NotificationRecalled
 		m.tellFriend(h, from, holdfast.NotificationPassedOn)
 		m.notifyBuyer(h, about)
 		return holdfast.OK
 	}
-	x.State, t.Holder = holdfast.TransferAccepted, x.ID
+	x.State = holdfast.TransferAccepted
+	t.Holder = x.ID
 	m.tellFriend(h, x, holdfast.NotificationTicketReceived)
 	if from == nil {
 		m.notifyBuyer(h, about)
 		return holdfast.OK
 	}
-	if m.tellFriend(h, from, holdfast.NotificationPassedOn); e.spec.Notify {
-		about.kind, about.order = holdfast.EffectNotify, h
+	m.tellFriend(h, from, holdfast.NotificationPassedOn)
+	if e.spec.Notify {
+		about.kind = holdfast.EffectNotify
+		about.order = h
 		m.addEffect(e, about)
 	}
 	return holdfast.OK
@@ -164,7 +172,9 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 // takeBack gives the ticket to the buyer, with a new version. It returns the transfer of the friend who had it, or nil.
 func (h *modelHold) takeBack(t *modelTicket) *holdfast.Transfer {
 	from := h.order.transfer(t.Holder)
-	if t.Version, t.Holder = t.Version+1, (holdfast.TransferID{}); from != nil {
+	t.Version = t.Version + 1
+	t.Holder = (holdfast.TransferID{})
+	if from != nil {
 		from.State = holdfast.TransferPast
 	}
 	return from
@@ -249,7 +259,8 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 	case e.units[t.Seat].state != holdfast.Free:
 		return holdfast.SeatTaken
 	}
-	t.SeatReturned, h.units = false, nil
+	t.SeatReturned = false
+	h.units = nil
 	for _, other := range h.order.tickets {
 		if !other.SeatReturned {
 			h.units = append(h.units, other.Seat)

@@ -94,38 +94,53 @@ func (m *model) called(e *modelEvent) (n uint32) {
 
 // queueView returns what the real state machine should report about the event's queue.
 func (m *model) queueView(e *modelEvent) holdfast.Queue {
-	rules, q := e.queueRules(), e.queue
+	rules := e.queueRules()
+	q := e.queue
 	v := holdfast.Queue{Event: e.ref(), Rate: rules.RatePerSecond}
 	v.Ceiling = rules.Ceiling
 	v.Units = e.counts(e.onSale)
 	if q == nil {
 		return v
 	}
-	v.State, v.Paused, v.OpenedAt = q.state, q.paused, holdfast.WallTime(q.openedMs)
-	v.FrozenAt, v.DrawnAt = holdfast.WallTime(q.frozenMs), holdfast.WallTime(q.drawnMs)
-	v.Commitment, v.DrawnWithoutBeacon, v.Seed = draw.Commitment(e.id, q.secret), q.drawnWithoutBeacon, q.seed
+	v.State = q.state
+	v.Paused = q.paused
+	v.OpenedAt = holdfast.WallTime(q.openedMs)
+	v.FrozenAt = holdfast.WallTime(q.frozenMs)
+	v.DrawnAt = holdfast.WallTime(q.drawnMs)
+	v.Commitment = draw.Commitment(e.id, q.secret)
+	v.DrawnWithoutBeacon = q.drawnWithoutBeacon
+	v.Seed = q.seed
 	if q.frozen {
-		v.DrawnEntries, v.Chain = q.cohortSize, q.chain(e.id)
+		v.DrawnEntries = q.cohortSize
+		v.Chain = q.chain(e.id)
 		if rules.Beacon.Kind != holdfast.BeaconNone {
 			v.BeaconRound = max(rules.Beacon.Round, rules.Beacon.RoundAfter(q.frozenMs))
 			v.FallbackAt = holdfast.WallTime(rules.Beacon.RoundTimeMs(v.BeaconRound) + int64(rules.FallbackMs))
 		}
 	}
-	v.Joined, v.JoinBatches, v.CalledUpTo, v.Tail = q.issued, uint32(len(q.joinBatches)), q.calledUpTo, q.tail
-	v.Sessions, v.Browsing, v.Called, v.Waitlisted = q.count(
+	v.Joined = q.issued
+	v.JoinBatches = uint32(len(q.joinBatches))
+	v.CalledUpTo = q.calledUpTo
+	v.Tail = q.tail
+	v.Sessions = q.count(
 		holdfast.EntryAdmitted,
-	), m.browsing(
+	)
+	v.Browsing = m.browsing(
 		e,
-	), m.called(
+	)
+	v.Called = m.called(
 		e,
-	), uint32(
+	)
+	v.Waitlisted = uint32(
 		len(e.waitlist),
 	)
-	v.Ceiling, v.Rate = e.ceiling(), e.rate()
+	v.Ceiling = e.ceiling()
+	v.Rate = e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
 		v.Counts[s] = q.count(s)
 	}
-	v.Message, v.Counts[holdfast.EntryPurged] = q.message, q.deleted
+	v.Message = q.message
+	v.Counts[holdfast.EntryPurged] = q.deleted
 	left := q.issued - q.deleted - uint32(len(q.visitors))
 	called := min(v.Called, left)
 	missed := min(
@@ -136,10 +151,14 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
 	v.Admitted = q.totals.Arrived
-	v.Target, v.HoldP90Ms, v.ProviderPerMinute = q.lastAdvance.Target, q.lastAdvance.HoldP90Ms, q.lastAdvance.ProviderPerMinute
+	v.Target = q.lastAdvance.Target
+	v.HoldP90Ms = q.lastAdvance.HoldP90Ms
+	v.ProviderPerMinute = q.lastAdvance.ProviderPerMinute
 	v.LimitedBy = q.lastAdvance.LimitedBy
-	v.ShowUpPermille, v.UnitsPerHoldMilli = uint32(q.showRate*1000/65536), uint32(q.unitsPerOrder*1000/65536)
-	v.ConversionPermille, v.SessionMean = uint32(q.payRate*1000/65536), ms(uint32(q.sessionMeanMs))
+	v.ShowUpPermille = uint32(q.showRate * 1000 / 65536)
+	v.UnitsPerHoldMilli = uint32(q.unitsPerOrder * 1000 / 65536)
+	v.ConversionPermille = uint32(q.payRate * 1000 / 65536)
+	v.SessionMean = ms(uint32(q.sessionMeanMs))
 	return v
 }
 
@@ -208,13 +227,15 @@ func (m *model) holdView(h *modelHold) holdfast.Hold {
 		bill = p.bill
 	}
 	tickets, orderFee := bill.split(h)
-	v.Tickets, v.OrderFee = ticketViews(tickets), orderFee
+	v.Tickets = ticketViews(tickets)
+	v.OrderFee = orderFee
 	return v
 }
 
 // quoteView has only the total for an unpaid order.
 func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote, holdfast.Outcome) {
-	e, total := h.event, h.due(code)
+	e := h.event
+	total := h.due(code)
 	v := holdfast.Quote{
 		Total:   e.money(total),
 		Attempt: h.attempt,
@@ -237,14 +258,17 @@ func (m *model) quoteView(h *modelHold, code holdfast.PromoCode) (holdfast.Quote
 	if h.order == nil {
 		bill := h.bill(code)
 		tickets, orderFee := bill.split(h)
-		v.Tickets, v.OrderFee, v.LineItems = ticketViews(tickets), orderFee, bill.totals().LineItems()
+		v.Tickets = ticketViews(tickets)
+		v.OrderFee = orderFee
+		v.LineItems = bill.totals().LineItems()
 	}
 	return v, holdfast.OK
 }
 
 // orderView leaves out the order's code.
 func orderView(h *modelHold) holdfast.Order {
-	o, p := h.order, h.order.payment
+	o := h.order
+	p := h.order.payment
 	v := holdfast.Order{
 		ID:             h.id.Order(),
 		Event:          h.event.ref(),
@@ -304,18 +328,23 @@ func paymentView(p *modelPayment) holdfast.Payment {
 	v := holdfast.Payment{Hold: p.hold, Event: p.event.ref(), Attempt: p.attempt, Ref: p.ref, State: p.state,
 		CaptureMethod: p.capture, Amount: p.event.money(p.total), Ledger: p.ledger, Dispute: p.dispute,
 		StartedAt: holdfast.WallTime(p.startedMs), Unmatched: p.unmatched, RestoreEpoch: p.epoch}
-	if v.Ledger.Capturing = p.capturing(); p.order != nil {
-		v.Order, v.Ledger.NetSales, v.Ledger.RetainedFees = p.hold.Order(), p.order.order.remaining, p.order.order.kept.sum()
+	v.Ledger.Capturing = p.capturing()
+	if p.order != nil {
+		v.Order = p.hold.Order()
+		v.Ledger.NetSales = p.order.order.remaining
+		v.Ledger.RetainedFees = p.order.order.kept.sum()
 	}
 	if p.current != nil {
-		v.Effect, v.DeadLettered = p.current.id, p.current.dead
+		v.Effect = p.current.id
+		v.DeadLettered = p.current.dead
 	}
 	return v
 }
 
 func ledgerView(e *modelEvent) (sum holdfast.Ledger) {
 	for _, p := range e.payments {
-		part, total := reflect.ValueOf(paymentView(p).Ledger), reflect.ValueOf(&sum).Elem()
+		part := reflect.ValueOf(paymentView(p).Ledger)
+		total := reflect.ValueOf(&sum).Elem()
 		for i := range part.NumField() {
 			total.Field(i).SetInt(total.Field(i).Int() + part.Field(i).Int())
 		}
@@ -354,16 +383,23 @@ func effectView(x *modelEffect) holdfast.Effect {
 		v.State = holdfast.EffectDeadLettered
 	}
 	if x.order != nil {
-		v.Hold, v.Order = x.order.id, x.order.id.Order()
+		v.Hold = x.order.id
+		v.Order = x.order.id.Order()
 	}
 	if p := x.payment; p != nil {
-		v.Hold, v.Attempt, v.Payment, v.CaptureMethod, v.RestoreEpoch = p.hold, p.attempt, p.ref, p.capture, p.epoch
-		v.StartedAt, v.Amount.AmountMinor, v.RefundedMinor = holdfast.WallTime(
+		v.Hold = p.hold
+		v.Attempt = p.attempt
+		v.Payment = p.ref
+		v.CaptureMethod = p.capture
+		v.RestoreEpoch = p.epoch
+		v.StartedAt = holdfast.WallTime(
 			p.startedMs,
-		), cmp.Or(
+		)
+		v.Amount.AmountMinor = cmp.Or(
 			x.amount,
 			p.total,
-		), p.refundedByProvider()
+		)
+		v.RefundedMinor = p.refundedByProvider()
 		for _, other := range without(p.refunds(), x) {
 			v.RefundedMinor += other.amount
 		}

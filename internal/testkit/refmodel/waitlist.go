@@ -62,11 +62,15 @@ func (m *model) joinWaitlist(e *modelEvent, c *command.JoinWaitlist) holdfast.Ou
 		if w.byMail() {
 			delete(e.persons, old.offer)
 		}
-		w.position, w.offer, e.waitlist[rank] = old.position, cmp.Or(w.offer, old.offer), w
+		w.position = old.position
+		w.offer = cmp.Or(w.offer, old.offer)
+		e.waitlist[rank] = w
 		return holdfast.OK
 	}
 	if q := e.queue; q != nil {
-		if w.position, q.changed = q.tail, true; q.visitors[w.buyer] != nil {
+		w.position = q.tail
+		q.changed = true
+		if q.visitors[w.buyer] != nil {
 			w.position = q.visitors[w.buyer].position
 		}
 	}
@@ -135,7 +139,8 @@ func (m *model) removeFromWaitlist(e *modelEvent, buyer holdfast.BuyerID) {
 	if e.waitlistRank(buyer) < 0 {
 		return
 	}
-	if m.dropWaiters(e, func(w *modelWaiter) bool { return w.buyer == buyer }); e.queue != nil {
+	m.dropWaiters(e, func(w *modelWaiter) bool { return w.buyer == buyer })
+	if e.queue != nil {
 		e.queue.changed = true
 	}
 }
@@ -169,12 +174,13 @@ func (m *model) offerWaitlists() {
 			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
 				continue
 			}
-			if h, outcome := m.choose(
+			h, outcome := m.choose(
 				empty,
 				holdfast.Public,
 				holdfast.AccessCode{},
 				w.selection(e),
-			); outcome == holdfast.OK {
+			)
+			if outcome == holdfast.OK {
 				m.makeOffer(w, h)
 			}
 		}
@@ -187,9 +193,10 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	lastsMs := int64(e.queueRules().OfferMs)
 	if w.byMail() {
 		// Shortly before the event, the buyer gets half of the time that is left.
-		if lastsMs = int64(
+		lastsMs = int64(
 			cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault),
-		); e.spec.Details.Starts.IsSet() {
+		)
+		if e.spec.Details.Starts.IsSet() {
 			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
 		}
 		m.addEffect(

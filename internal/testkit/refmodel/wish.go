@@ -21,7 +21,8 @@ func (e *modelEvent) validWish(allocation holdfast.AllocationIndex, w *command.W
 
 // pickWish returns the units of the first of the wish's sections that has all the tickets, or nil.
 func (e *modelEvent) pickWish(req seatRequest, wish command.SeatSelection) []holdfast.SeatIndex {
-	preferred, spaces := wish.Wish.Sections, int(wish.Wish.Wheelchairs)
+	preferred := wish.Wish.Sections
+	spaces := int(wish.Wish.Wheelchairs)
 	if len(preferred) == 0 {
 		preferred = []holdfast.SectionIndex{holdfast.AnySection}
 	}
@@ -62,7 +63,8 @@ func (e *modelEvent) pickApart(
 ) (units []holdfast.SeatIndex) {
 	seats := command.SeatSelection{Kind: command.SelectBest, Section: s, Tier: holdfast.AnyTier}
 	for i := range spaces {
-		if seats.Count = 1; i < people-spaces {
+		seats.Count = 1
+		if i < people-spaces {
 			seats.Count = 2
 		}
 		group := e.pickWheelchair(req, seats, 1, units)
@@ -72,7 +74,8 @@ func (e *modelEvent) pickApart(
 		units = append(units, group...)
 	}
 	if req.ordinary != req.allocation {
-		req.allocation, seats.Count = req.ordinary, uint8(people-len(units))
+		req.allocation = req.ordinary
+		seats.Count = uint8(people - len(units))
 		units = append(units, e.pickBest(req, seats, units)...)
 	}
 	if len(units) < people {
@@ -135,7 +138,8 @@ func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcom
 		}
 		return ok
 	}
-	w, fewer := asked.Wish, []uint8(nil)
+	w := asked.Wish
+	fewer := []uint8(nil)
 	for n := min(asked.Count-1, 8); n > 0 && n >= w.Wheelchairs; n-- {
 		fewer = append(fewer, n)
 	}
@@ -166,7 +170,8 @@ func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcom
 // choiceFor describes the hold that c's buyer would get for another wish, or the cheapest such hold.
 func (m *model) choiceFor(e *modelEvent, c *command.Hold, cheapest bool,
 	wish command.SeatSelection) (choice holdfast.WishChoice, found bool) {
-	empty, code := e.newHold(holdfast.HoldID{}, c.Buyer), c.Code
+	empty := e.newHold(holdfast.HoldID{}, c.Buyer)
+	code := c.Code
 	if _, known := e.codes[code]; !known {
 		code = holdfast.AccessCode{}
 	}
@@ -176,7 +181,8 @@ func (m *model) choiceFor(e *modelEvent, c *command.Hold, cheapest bool,
 		if o != holdfast.OK {
 			break
 		}
-		found, choice = true, holdfast.WishChoice{Count: wish.Count, Wheelchairs: wish.Wish.Wheelchairs,
+		found = true
+		choice = holdfast.WishChoice{Count: wish.Count, Wheelchairs: wish.Wish.Wheelchairs,
 			Adjacent: wish.Adjacent, Section: holdfast.SectionIndex(e.units[h.units[0]].section),
 			PriceMinor: h.fullPrice(h.dearestTicket())}
 		for _, u := range h.units {

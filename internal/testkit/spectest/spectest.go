@@ -86,9 +86,11 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	s.Queue = queueRules(t)
 	phases(t, &s)
-	s.PaymentRules, s.Notify = paymentRules(t), rapid.Bool().Draw(t, "notify")
+	s.PaymentRules = paymentRules(t)
+	s.Notify = rapid.Bool().Draw(t, "notify")
 	s.Details = details(t)
-	if text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`); rapid.Bool().Draw(t, "seller") {
+	text := rapid.StringMatching(`[A-Za-zäß ]{0,60}`)
+	if rapid.Bool().Draw(t, "seller") {
 		s.Seller = eventspec.Seller{Name: text.Draw(t, "seller's name"), Address: text.Draw(t, "seller's address"),
 			TaxID: text.Draw(t, "tax id")}
 	}
@@ -103,10 +105,10 @@ func Any(t *rapid.T) eventspec.Spec {
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
 	for _, h := range []*eventspec.Handover{&s.Transfers, &s.Resale} {
-		h.Enabled, h.HoursBefore = rapid.Bool().
-			Draw(t, "on"),
-			rapid.Uint16Max(eventspec.HoursBeforeMax).
-				Draw(t, "hours")
+		h.Enabled = rapid.Bool().
+			Draw(t, "on")
+		h.HoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).
+			Draw(t, "hours")
 	}
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
 	if from := rapid.Int64Range(0, eventspec.InstantMsMax).
@@ -122,37 +124,42 @@ func Any(t *rapid.T) eventspec.Spec {
 
 // paymentRules randomly generates payment rules, or none.
 func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
-	if c.Mode = holdfast.PaymentMode(rapid.Uint8Max(2).Draw(t, "mode")); c.Mode == 0 {
+	c.Mode = holdfast.PaymentMode(rapid.Uint8Max(2).Draw(t, "mode"))
+	if c.Mode == 0 {
 		return c
 	}
 	price := rapid.Int64Range(0, eventspec.PriceMinorMax)
 	c.Account = rapid.StringMatching(`[a-z_0-9]{1,64}`).Draw(t, "account")
 	c.FeeName = rapid.StringMatching(`[A-Z a-z]{0,64}`).Draw(t, "fee name")
-	c.FeePerUnitMinor, c.FeePerOrderMinor, c.MinimumTotalMinor = price.Draw(
+	c.FeePerUnitMinor = price.Draw(
 		t,
 		"fee per unit",
-	), price.Draw(
+	)
+	c.FeePerOrderMinor = price.Draw(
 		t,
 		"fee per order",
-	), price.Draw(
+	)
+	c.MinimumTotalMinor = price.Draw(
 		t,
 		"least",
 	)
-	c.FeeBps, c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).
-		Draw(t, "fee"),
-		rapid.Uint16Max(eventspec.BpsMax).
-			Draw(t, "tax")
-	c.KeepFees, c.TaxIncluded = rapid.Bool().Draw(t, "keep"), rapid.Bool().Draw(t, "included")
+	c.FeeBps = rapid.Uint16Max(eventspec.BpsMax).
+		Draw(t, "fee")
+	c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).
+		Draw(t, "tax")
+	c.KeepFees = rapid.Bool().Draw(t, "keep")
+	c.TaxIncluded = rapid.Bool().Draw(t, "included")
 	for _, rate := range []*eventspec.OwnRate{&c.FeeTax, &c.ExtraTax} {
-		if rate.Set = rapid.Bool().Draw(t, "own rate"); rate.Set {
+		rate.Set = rapid.Bool().Draw(t, "own rate")
+		if rate.Set {
 			rate.Bps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "rate")
 		}
 	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
-	c.PayAgainMs, c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).
-		Draw(t, "pay again"),
-		rapid.Uint32Max(eventspec.DurationMsMax).
-			Draw(t, "at once")
+	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).
+		Draw(t, "pay again")
+	c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).
+		Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := eventspec.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
 		if rapid.Bool().Draw(t, "percent") {
@@ -235,8 +242,9 @@ func removed(t *rapid.T, s *eventspec.Spec) {
 
 // localTimes may give the event a random time zone, and then also adds local times to its schedule.
 func localTimes(t *rapid.T, s *eventspec.Spec) {
-	if s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).
-		Draw(t, "time zone"); s.TimeZone.Name == "" {
+	s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).
+		Draw(t, "time zone")
+	if s.TimeZone.Name == "" {
 		return
 	}
 	s.TimeZone.Release = rapid.StringMatching(`(20[0-9]{2}[a-z])?`).Draw(t, "release")
@@ -305,11 +313,11 @@ func prices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	for i, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,20}`), 0, 3, rapid.ID).Draw(t, "price types") {
 		one := eventspec.PriceType{Name: name}
 		if i > 0 {
-			one.PerOrderMax, one.TierMinor = rapid.Uint8Max(holdfast.UnitsPerHoldMax).
-				Draw(t, "per order"),
-				amounts(
-					tiers,
-				)
+			one.PerOrderMax = rapid.Uint8Max(holdfast.UnitsPerHoldMax).
+				Draw(t, "per order")
+			one.TierMinor = amounts(
+				tiers,
+			)
 		}
 		p.Types = append(p.Types, one)
 	}
@@ -349,15 +357,18 @@ func chargeable(s *eventspec.Spec) {
 	c := &s.PaymentRules
 	tenfold(&c.FeePerUnitMinor)
 	tenfold(&c.FeePerOrderMinor)
-	c.FeeBps, c.TaxIncluded = 0, c.TaxIncluded || c.TaxRates() != eventspec.TaxRates{}
+	c.FeeBps = 0
+	c.TaxIncluded = c.TaxIncluded || c.TaxRates() != eventspec.TaxRates{}
 	for i := range c.Promos {
-		c.Promos[i].Bps, c.Promos[i].AmountMinor = 0, max(c.Promos[i].AmountMinor-c.Promos[i].AmountMinor%10, 10)
+		c.Promos[i].Bps = 0
+		c.Promos[i].AmountMinor = max(c.Promos[i].AmountMinor-c.Promos[i].AmountMinor%10, 10)
 	}
 }
 
 func span(t *rapid.T, s *eventspec.Spec) eventspec.Span {
 	at := rapid.IntRange(0, len(s.Sections)-1).Draw(t, "section")
-	sp, size := eventspec.Span{Section: holdfast.SectionIndex(at)}, s.Sections[at].Capacity
+	sp := eventspec.Span{Section: holdfast.SectionIndex(at)}
+	size := s.Sections[at].Capacity
 	if rows := s.Sections[at].Rows; len(rows) > 0 {
 		sp.Row = uint16(rapid.IntRange(0, len(rows)-1).Draw(t, "row"))
 		size = uint32(rows[sp.Row].Seats)
@@ -392,7 +403,10 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 	if rapid.Bool().Draw(t, "without phases") {
 		return
 	}
-	s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs, s.Queue.Beacon.Round = 0, 0, 0, 0
+	s.Queue.OpensMs = 0
+	s.Queue.DrawMs = 0
+	s.Queue.SaleMs = 0
+	s.Queue.Beacon.Round = 0
 	end := int64(eventspec.DurationMsMax)
 	for _, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,9}`), 1, 4, rapid.ID).Draw(t, "phases") {
 		p := eventspec.Phase{
@@ -400,15 +414,18 @@ func phases(t *rapid.T, s *eventspec.Spec) {
 			SeatsPerOrder:  rapid.Uint8Max(64).Draw(t, "per order"),
 			SeatsPerPerson: rapid.Uint16().Draw(t, "per person"),
 		}
-		if p.WaitingRoom = s.Queue.Enabled && rapid.Bool().Draw(t, "waiting room"); p.WaitingRoom {
+		p.WaitingRoom = s.Queue.Enabled && rapid.Bool().Draw(t, "waiting room")
+		if p.WaitingRoom {
 			p.JoinLeadMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "join")
 		}
 		p.Opens.UnixMs = end + eventspec.DurationMsMax + at.Draw(t, "opens")
-		if end = p.Opens.UnixMs + at.Draw(t, "closes"); rapid.Bool().Draw(t, "has an end") {
+		end = p.Opens.UnixMs + at.Draw(t, "closes")
+		if rapid.Bool().Draw(t, "has an end") {
 			p.Closes.UnixMs = end
 		}
-		if p.Audience = rapid.SampledFrom([]eventspec.Audience{eventspec.ForEveryone, eventspec.ForCodes}).
-			Draw(t, "audience"); s.Queue.Identity == eventspec.ByLink &&
+		p.Audience = rapid.SampledFrom([]eventspec.Audience{eventspec.ForEveryone, eventspec.ForCodes}).
+			Draw(t, "audience")
+		if s.Queue.Identity == eventspec.ByLink &&
 			rapid.Bool().Draw(t, "addresses") {
 			p.Audience = eventspec.ForAddresses
 			for i := range rapid.IntRange(1, 3).Draw(t, "count") {
@@ -453,11 +470,13 @@ func details(t *rapid.T) (d eventspec.Details) {
 	}
 	if rapid.Bool().Draw(t, "times") {
 		at := rapid.Int64Range(1, eventspec.InstantMsMax-2).Draw(t, "doors")
-		d.Doors, d.Starts, d.Ends = eventspec.LocalTime{
+		d.Doors = eventspec.LocalTime{
 			UnixMs: at,
-		}, eventspec.LocalTime{
+		}
+		d.Starts = eventspec.LocalTime{
 			UnixMs: at + 1,
-		}, eventspec.LocalTime{
+		}
+		d.Ends = eventspec.LocalTime{
 			UnixMs: at + 2,
 		}
 	}

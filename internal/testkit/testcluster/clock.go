@@ -47,7 +47,8 @@ func (c *Cluster) Advance(d time.Duration) {
 	for step := min(d, holdfast.ClockDeltaMax); d > 0; {
 		c.clock.elapsed.Add(int64(step))
 		d -= step
-		if step = d; c.tick(shards) {
+		step = d
+		if c.tick(shards) {
 			step = min(d, holdfast.ClockDeltaMax)
 		}
 	}
@@ -61,7 +62,8 @@ func (c *Cluster) Leap(d time.Duration) {
 	}
 	c.turn <- struct{}{}
 	defer func() { <-c.turn }()
-	wallMs, changed := c.clock.Now().UnixMilli(), false
+	wallMs := c.clock.Now().UnixMilli()
+	changed := false
 	// The monotonic clock stays, or the next entry would count the same time again.
 	c.clock.wallAhead.Add(int64(d))
 	for shard := range holdfast.ShardID(c.cfg.Shards) {

@@ -71,7 +71,10 @@ const (
 // New starts a cluster that runs until the end of the test.
 func New(tb testing.TB, cfg Config) *Cluster {
 	tb.Helper()
-	c := Start(cfg, func(err error) { tb.Helper(); tb.Fatal(err) })
+	c := Start(cfg, func(err error) {
+		tb.Helper()
+		tb.Fatal(err)
+	})
 	tb.Cleanup(func() {
 		if err := c.Close(); err != nil {
 			tb.Error(err)
@@ -122,9 +125,13 @@ func timing(members int) node.Timing {
 	t := node.Timing{HeartbeatTimeout: time.Hour, Commit: time.Hour, PeerPoll: time.Hour, Tick: holdfast.ClockDeltaMax,
 		SkewMax: never, RebalanceInterval: never, AdmissionInterval: never}
 	if members > 1 {
-		t.HeartbeatTimeout, t.Commit, t.PeerPoll = 3*time.Second, 10*time.Millisecond, 20*time.Millisecond
+		t.HeartbeatTimeout = 3 * time.Second
+		t.Commit = 10 * time.Millisecond
+		t.PeerPoll = 20 * time.Millisecond
 	}
-	t.ElectionTimeout, t.Lease, t.RPC = t.HeartbeatTimeout, t.HeartbeatTimeout, t.HeartbeatTimeout
+	t.ElectionTimeout = t.HeartbeatTimeout
+	t.Lease = t.HeartbeatTimeout
+	t.RPC = t.HeartbeatTimeout
 	return t
 }
 
@@ -310,7 +317,8 @@ func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 	var random [10]byte
 	rand.Read(random[:])
 	c.Machine(event.Shard, func(m *fsm.Machine) {
-		cmd.ID, cmd.Event = holdfast.NewCommandID(m.Clock().Add(10*time.Second), random), event.ID
+		cmd.ID = holdfast.NewCommandID(m.Clock().Add(10*time.Second), random)
+		cmd.Event = event.ID
 	})
 	replies := make(chan node.Reply, 1)
 	c.leaderNode(event.Shard).Submit(

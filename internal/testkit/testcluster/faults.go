@@ -33,7 +33,8 @@ type faults struct {
 }
 
 func (f *faults) init() {
-	f.stalled.L, f.keyStoreDown = &f.mu, map[int]bool{}
+	f.stalled.L = &f.mu
+	f.keyStoreDown = map[int]bool{}
 	f.closed, f.close = context.WithCancel(context.Background())
 	f.watches, f.endWatches = context.WithCancel(f.closed)
 }
@@ -49,7 +50,8 @@ func (f *faults) locked(do func()) {
 func (c *Cluster) FailNext(failure *holdfast.Error, n int) {
 	f := &c.faults
 	f.locked(func() {
-		if f.failures = append(f.failures, slices.Repeat([]*holdfast.Error{failure}, n)...); n == 0 {
+		f.failures = append(f.failures, slices.Repeat([]*holdfast.Error{failure}, n)...)
+		if n == 0 {
 			f.failures = nil
 		}
 	})
@@ -144,7 +146,8 @@ func (f *faults) interceptors(member int) []grpc.ServerOption {
 			defer cancel()
 			s := &watchStream{ServerStream: stream, ctx: ctx, cancel: cancel}
 			f.locked(func() { s.watches = f.watches })
-			if err := handle(srv, s); !s.isWatch || s.watches.Err() == nil {
+			err := handle(srv, s)
+			if !s.isWatch || s.watches.Err() == nil {
 				return err
 			}
 			return unavailable("the test ended the watch")
@@ -166,7 +169,8 @@ func (s *watchStream) Context() context.Context { return s.ctx }
 
 func (s *watchStream) RecvMsg(m any) error {
 	err := s.ServerStream.RecvMsg(m)
-	if s.isWatch = m.(*api.ReadRequest).GetRead() == query.Watch.Name; s.isWatch {
+	s.isWatch = m.(*api.ReadRequest).GetRead() == query.Watch.Name
+	if s.isWatch {
 		stop := context.AfterFunc(s.watches, s.cancel)
 		context.AfterFunc(s.ctx, func() { stop() })
 	}
@@ -184,7 +188,8 @@ type batchStream struct {
 
 // RecvMsg returns the next batch that the node is to execute.
 func (s *batchStream) RecvMsg(m any) error {
-	f, b := s.faults, m.(*api.Batch)
+	f := s.faults
+	b := m.(*api.Batch)
 	for {
 		if s.last != nil {
 			<-s.last.resumed.Done()
@@ -196,7 +201,8 @@ func (s *batchStream) RecvMsg(m any) error {
 		f.locked(func() {
 			i := slices.IndexFunc(f.suspended, func(p *Suspended) bool { return uint32(p.shard) == b.GetShard() })
 			if i >= 0 {
-				s.last, s.paused[b.GetNumber()] = f.suspended[i], f.suspended[i]
+				s.last = f.suspended[i]
+				s.paused[b.GetNumber()] = f.suspended[i]
 				f.suspended = slices.Delete(f.suspended, i, i+1)
 			}
 		})
@@ -208,7 +214,8 @@ func (s *batchStream) RecvMsg(m any) error {
 				f.stalls--
 				f.stalled.Broadcast()
 			} else if len(f.failures) > 0 {
-				failure, f.failures = f.failures[0], f.failures[1:]
+				failure = f.failures[0]
+				f.failures = f.failures[1:]
 			}
 		})
 		if failure != nil {
@@ -223,7 +230,8 @@ func (s *batchStream) RecvMsg(m any) error {
 
 // SendMsg sends the result of a batch.
 func (s *batchStream) SendMsg(m any) error {
-	f, result := s.faults, m.(*api.BatchResult)
+	f := s.faults
+	result := m.(*api.BatchResult)
 	var pause *Suspended
 	drop := false
 	f.locked(func() {

@@ -57,11 +57,13 @@ func Install(c *node.Config) error {
 	if err := read(filepath.Join(dir, routesFile), &routes); err != nil {
 		return fmt.Errorf("test hooks: %w", err)
 	}
-	clock, network := newClock(filepath.Join(dir, clockFile)), c.Network
+	clock := newClock(filepath.Join(dir, clockFile))
+	network := c.Network
 	if network == nil {
 		network = transport.TCP()
 	}
-	c.Clock, c.Network = clock, routedNetwork{network, routes.Peers}
+	c.Clock = clock
+	c.Network = routedNetwork{network, routes.Peers}
 	if routes.Clients != "" {
 		c.ClientAddress = routes.Clients
 	}
@@ -150,7 +152,9 @@ func (c *clock) read() (now time.Time, drift time.Duration, skew Skew) {
 	if now.Sub(c.lastRead) > clockReadInterval {
 		next := c.skew
 		if err := read(c.path, &next); err == nil && next != c.skew {
-			c.drift, c.skewSince, c.skew = c.driftAt(now), now, next
+			c.drift = c.driftAt(now)
+			c.skewSince = now
+			c.skew = next
 		}
 		c.lastRead = now
 	}

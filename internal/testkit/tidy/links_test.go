@@ -50,7 +50,8 @@ var (
 func brokenLinks(t *testing.T, page string) (problems []string) {
 	for i, line := range proseLines(t, page) {
 		for _, m := range relativeLink.FindAllStringSubmatch(line, -1) {
-			target, anchor := page, m[2]
+			target := page
+			anchor := m[2]
 			if m[1] != "" {
 				target = filepath.Join(filepath.Dir(page), m[1])
 			}
@@ -86,7 +87,8 @@ func anchors(t *testing.T, page string) map[string]bool {
 func proseLines(t *testing.T, page string) []string {
 	text, err := os.ReadFile(page)
 	must(t, err)
-	lines, inCode := strings.Split(string(text), "\n"), false
+	lines := strings.Split(string(text), "\n")
+	inCode := false
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "```") {
 			inCode = !inCode

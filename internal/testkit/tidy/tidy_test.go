@@ -212,7 +212,8 @@ func checkLeftovers(name, source string) (violations []string) {
 }
 
 func TestRules(t *testing.T) {
-	fset, documented := token.NewFileSet(), map[string]bool{}
+	fset := token.NewFileSet()
+	documented := map[string]bool{}
 	walkGo(t, func(name, source string) {
 		f, err := parser.ParseFile(fset, name, source, parser.ParseComments)
 		must(t, err)

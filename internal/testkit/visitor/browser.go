@@ -63,7 +63,10 @@ func (v *Visitor) FollowSeats(ctx context.Context) (stop func()) {
 			res.Body.Close()
 		}
 	})
-	return func() { cancel(); reading.Wait() }
+	return func() {
+		cancel()
+		reading.Wait()
+	}
 }
 
 // Cookies returns the browser's cookies as the value of a Cookie header.

@@ -210,13 +210,18 @@ func parseAPIError(res *http.Response, text []byte) error {
 		apiErr.Message = "the response is not JSON"
 		// An HTML error page has no error code, but a Retry-After header shows that the frontend is overloaded.
 		if seconds, err := strconv.Atoi(res.Header.Get("Retry-After")); err == nil {
-			apiErr.Code, apiErr.RetryAfter = "overloaded", time.Duration(seconds)*time.Second
+			apiErr.Code = "overloaded"
+			apiErr.RetryAfter = time.Duration(seconds) * time.Second
 		}
 		return apiErr
 	}
 	e := &parsed.Error
-	apiErr.Code, apiErr.Message, apiErr.Unavailable, apiErr.Alternatives = e.Code, e.Message, e.Unavailable, e.Alternatives
-	apiErr.Choices, apiErr.RetryAfter = e.Choices, time.Duration(e.RetryAfterMs)*time.Millisecond
+	apiErr.Code = e.Code
+	apiErr.Message = e.Message
+	apiErr.Unavailable = e.Unavailable
+	apiErr.Alternatives = e.Alternatives
+	apiErr.Choices = e.Choices
+	apiErr.RetryAfter = time.Duration(e.RetryAfterMs) * time.Millisecond
 	return apiErr
 }
 

@@ -52,9 +52,10 @@ func serve(t *testing.T, d *scriptedFrontend) string {
 }
 
 func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
-	dying, sound := &scriptedFrontend{
+	dying := &scriptedFrontend{
 		answers: []func(http.ResponseWriter){dies},
-	}, &scriptedFrontend{
+	}
+	sound := &scriptedFrontend{
 		answers: []func(http.ResponseWriter){says(201, `{"id":"hold_1"}`)},
 	}
 	failed := 0
@@ -110,7 +111,10 @@ func TestOverloadIsRetriedUntilDeadline(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	d.mu.Lock()
-	d.answers = []func(http.ResponseWriter){busy, busy, func(w http.ResponseWriter) { cancel(); busy(w) }}
+	d.answers = []func(http.ResponseWriter){busy, busy, func(w http.ResponseWriter) {
+		cancel()
+		busy(w)
+	}}
 	d.mu.Unlock()
 	if _, err := v.QueueEntry(ctx); err == nil {
 		t.Error("a frontend that is always overloaded gave an answer")

@@ -36,7 +36,8 @@ func (s *Service) attemptOf(event *eventcache.Event, h holdfast.Hold, windowMs u
 	}
 	if s.Payments != nil {
 		provider := s.Payments.ProviderInfo()
-		a.Methods, a.Mode = provider.Methods, provider.Mode()
+		a.Methods = provider.Methods
+		a.Mode = provider.Mode()
 	}
 	return a
 }

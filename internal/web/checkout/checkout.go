@@ -111,7 +111,8 @@ type purchase struct {
 
 func (p *purchase) begin(ctx context.Context) (err error) {
 	p.newQuote, err = p.Quote(ctx, p.event, p.result.Hold, p.details.PromoCode)
-	p.result.Quote, p.request.Amount = p.newQuote, p.newQuote.Total
+	p.result.Quote = p.newQuote
+	p.request.Amount = p.newQuote.Total
 	if err != nil {
 		// For example, the promotion code is used up. It may become available again when another buyer's hold expires,
 		// and a late duplicate of this request would then start a payment. So record the failure in the shard.
@@ -205,8 +206,10 @@ func (p *purchase) startPayment(ctx context.Context) (err error) {
 
 // startAttempt records the hold's next attempt in the shard, and creates its payment at the provider.
 func (p *purchase) startAttempt(ctx context.Context) (err error) {
-	requestedAt, hold := p.Now(), p.result.Hold
-	p.result.Quote, p.request.Attempt = p.newQuote, hold.Attempt+1
+	requestedAt := p.Now()
+	hold := p.result.Hold
+	p.result.Quote = p.newQuote
+	p.request.Attempt = hold.Attempt + 1
 	p.result.Hold, err = p.Client.BeginPayment(ctx, p.request)
 	p.result.Expires = requestedAt.Add(p.result.Hold.TimeLeft())
 	if err != nil {

@@ -172,7 +172,8 @@ func (s *DirectPayments) findRef(ctx context.Context, a Attempt) (payment.Ref, h
 		readCtx, cancel := context.WithTimeout(ctx, optionalTimeout)
 		h, err := s.client.GetHold(readCtx, a.Event, a.Hold)
 		cancel()
-		ref, ok = payment.Ref(h.Payment), err == nil && h.Attempt == a.Number && h.Payment != ""
+		ref = payment.Ref(h.Payment)
+		ok = err == nil && h.Attempt == a.Number && h.Payment != ""
 	}
 	if ok {
 		event, err := s.client.Locate(ctx, a.Event)

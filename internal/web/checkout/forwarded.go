@@ -214,7 +214,8 @@ func (c *ForwardedPayments) call(ctx context.Context, action string, request any
 		deadline, _ := ctx.Deadline()
 		callCtx, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(len(c.addresses)-i))
 		answered, callErr := c.callOne(callCtx, address+SettlementPath+action, body, response)
-		if cancel(); answered {
+		cancel()
+		if answered {
 			return callErr
 		}
 		err = callErr
@@ -361,7 +362,8 @@ func HandleForwardedRequest(
 	case actionCheck:
 		var status PaymentStatus
 		status, err = payments.CheckStatus(r.Context(), attempt)
-		response.State, response.DeclineCode = status.State, status.DeclineCode
+		response.State = status.State
+		response.DeclineCode = status.DeclineCode
 	default:
 		err = apierror.NotFound("request")
 	}

@@ -57,8 +57,10 @@ func (s *Service) PayAgain(
 		if q, err = s.Client.Quote(ctx, event.Ref, result.Hold.ID, holdfast.PromoCode{}); err != nil {
 			return result, err
 		}
-		requestedAt, result.Quote = s.Now(), billOf(event, q.Tickets, q.OrderFee, q.Total)
-		request.Attempt, request.Amount = result.Hold.Attempt+1, q.Total
+		requestedAt = s.Now()
+		result.Quote = billOf(event, q.Tickets, q.OrderFee, q.Total)
+		request.Attempt = result.Hold.Attempt + 1
+		request.Amount = q.Total
 		if result.Hold, err = s.Client.BeginPayment(ctx, request); err != nil {
 			return result, explainReusedKey(err)
 		}

@@ -105,12 +105,13 @@ func (s *Service) encryptDetails(
 	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
 	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
-		if stored, found, err := s.Vault.Lookup(
+		stored, found, err := s.Vault.Lookup(
 			ctx,
 			person.StoreOf(s.Client),
 			e.EventRef,
 			h.ID,
-		); err == nil && found &&
+		)
+		if err == nil && found &&
 			stored == p {
 			return nil, nil
 		}

@@ -115,7 +115,8 @@ func (s *Service) newCheckoutResponse(event *eventcache.Event, p checkout.BeginR
 	if p.Order != nil {
 		return CheckoutResponse{Quote: p.Quote, Order: p.Order.ID.String(), URL: s.cfg.Orders.URL(p.Order.ID, linkToken)}
 	}
-	provider, currency := s.cfg.Payments.ProviderInfo(), p.Quote.Total.Currency
+	provider := s.cfg.Payments.ProviderInfo()
+	currency := p.Quote.Total.Currency
 	return CheckoutResponse{
 		PaymentMethods: provider.Methods.Usable(currency, provider.Methods.CaptureMethod(currency)),
 		Quote:          p.Quote,
@@ -159,14 +160,17 @@ func (s *Service) newPaymentStatusResponse(
 	case status.State == checkout.PaymentSold:
 		response = PaymentStatusResponse{State: "sold", Order: order.String(), URL: s.cfg.Orders.URL(order, linkToken)}
 	case status.State == checkout.PaymentFailed:
-		response.State, response.Message, response.NextPollMs = "failed", r.Language().
-			Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way."),
-			0
+		response.State = "failed"
+		response.Message = r.Language().
+			Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way.")
+		response.NextPollMs = 0
 	case status.DeclineCode != "":
-		response.State, response.Message, response.NextPollMs = "declined", declinedText(
+		response.State = "declined"
+		response.Message = declinedText(
 			r.Language(),
 			status.DeclineCode,
-		), 0
+		)
+		response.NextPollMs = 0
 	}
 	return response
 }

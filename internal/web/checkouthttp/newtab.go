@@ -30,7 +30,8 @@ func (s *Service) newTabForm(p *server.PageRequest, h holdfast.Hold, to string) 
 	pass := signin.TabPass{Event: event, Until: s.cfg.Now().Add(signin.TabLife).Unix(), To: to,
 		Cookies: map[string]string{server.CookieLanguage: p.Locale.Tag}}
 	if key, err := s.cfg.SignIn.QueueKey(p.Request); err == nil && key.Buyer() == h.Buyer {
-		pass.Key, pass.Cookies[shop.CookieHold] = key[:], h.ID.String()
+		pass.Key = key[:]
+		pass.Cookies[shop.CookieHold] = h.ID.String()
 		for _, name := range []string{queuehttp.TokenCookie(event), codecheck.CodeCookie(event)} {
 			pass.Cookies[name] = p.CookieValue(name)
 		}

@@ -86,14 +86,18 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	}
 	if errors.Is(err, holdfast.AmountTooSmall) {
 		// Show the checkout with a notice instead of an error page, so that the buyer can choose other seats.
-		p.Frame.Notice, err = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}, nil
+		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal, Text: server.ErrorText(p.Locale, err)}
+		err = nil
 	}
 	if err != nil {
 		return err
 	}
-	v.Event, v.Hold, v.Bill = present.EventHead(p), *present.Hold(p, h), present.Bill(p, quote)
+	v.Event = present.EventHead(p)
+	v.Hold = *present.Hold(p, h)
+	v.Bill = present.Bill(p, quote)
 	if v.State == page.CheckoutDetails {
-		v.Extras, v.Questions = present.Extras(p, h.Seats), questions(p, &v)
+		v.Extras = present.Extras(p, h.Seats)
+		v.Questions = questions(p, &v)
 		v.Hold.Seats = shop.WithPriceTypeChoices(
 			p,
 			h,
@@ -112,7 +116,8 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 			v.Pay.ClientSecret, err = s.cfg.Payments.GetOrCreate(ctx, s.cfg.Checkout.CurrentAttempt(p.Event, h))
 			if errors.Is(err, checkout.ErrAttemptFailed) {
 				// The payment has failed. Show the checkout form again, so that the buyer can start a new payment.
-				v.State, v.Bill = page.CheckoutDetails, present.Bill(p, quote)
+				v.State = page.CheckoutDetails
+				v.Bill = present.Bill(p, quote)
 			} else if err != nil {
 				s.cfg.Log.Warn("the checkout page cannot show the payment under way", "err", err)
 			}
@@ -123,7 +128,8 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if v.State == page.CheckoutDetails {
 		p.Frame.Timer.Form = "pay"
 	}
-	p.Policy.Pay, v.Frame = v.Pay, p.Frame
+	p.Policy.Pay = v.Pay
+	v.Frame = p.Frame
 	return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Checkout(w, v) })
 }
 
@@ -207,11 +213,13 @@ func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.Quest
 		if len(groups) == 0 || groups[len(groups)-1].Seat.Index != seat {
 			group := page.QuestionGroup{Seat: page.Seat{Index: seat}}
 			if at := slices.Index(units, seat); at >= 0 {
-				group.Seat, group.Ticket = v.Hold.Seats[at], len(groups)+1
+				group.Seat = v.Hold.Seats[at]
+				group.Ticket = len(groups) + 1
 			}
 			groups = append(groups, group)
 		}
-		field, group := checkout.AnswerFieldPrefix+checkout.AnswerKey(q.Name, seat), &groups[len(groups)-1]
+		field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat)
+		group := &groups[len(groups)-1]
 		group.Questions = append(
 			group.Questions,
 			page.Question{

@@ -59,8 +59,10 @@ func (s *Secrets) VerifyOrderToken(token string, event holdfast.EventID, id hold
 	if err != nil || len(raw) != 2+mac.Size && len(raw) != 8+2+mac.Size {
 		return 0, ErrLinkMissing
 	}
-	head, code := raw[:len(raw)-mac.Size], raw[len(raw)-mac.Size:]
-	purpose, temporary := "order link", len(head) > 2
+	head := raw[:len(raw)-mac.Size]
+	code := raw[len(raw)-mac.Size:]
+	purpose := "order link"
+	temporary := len(head) > 2
 	if temporary {
 		purpose = "order link until"
 	}

@@ -107,13 +107,15 @@ func (s *Secrets) derivedKeys(id keyID) (*secretfile.Set, derivedKeys) {
 	for _, secret := range set.Secrets {
 		keys.newestFirst = append(mac.Keys{deriveKey(secret, id)}, keys.newestFirst...)
 	}
-	if keys.previousFirst = keys.newestFirst; len(keys.newestFirst) > 1 {
+	keys.previousFirst = keys.newestFirst
+	if len(keys.newestFirst) > 1 {
 		keys.previousFirst = append(mac.Keys{keys.newestFirst[1], keys.newestFirst[0]}, keys.newestFirst[2:]...)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.derivedFrom != set {
-		s.derivedFrom, s.derived = set, map[keyID]derivedKeys{}
+		s.derivedFrom = set
+		s.derived = map[keyID]derivedKeys{}
 	}
 	s.derived[id] = keys // this cache needs no eviction: it has one entry per purpose and event
 	return set, keys

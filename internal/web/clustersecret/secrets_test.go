@@ -8,7 +8,8 @@ import (
 
 func TestKeysDifferByPurposeAndEvent(t *testing.T) {
 	s := New(secretfile.Secret{1, 2, 3})
-	a, b := string(s.Keys(ForQueueTokens, 1)[0]), string(s.Keys(ForQueueTokens, 2)[0])
+	a := string(s.Keys(ForQueueTokens, 1)[0])
+	b := string(s.Keys(ForQueueTokens, 2)[0])
 	if a == b || a == string(s.Keys(ForChallenges, 1)[0]) || a != string(s.Keys(ForQueueTokens, 1)[0]) {
 		t.Error("keys for different purposes or events are equal")
 	}

@@ -14,7 +14,8 @@ import (
 func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
 	row := eventspec.NewRow("A", eventspec.TierRef{},
 		[]eventspec.Seat{{Label: "1"}, {Label: "2"}, {Label: "3", Access: eventspec.WheelchairSpace}})
-	rows, tier := []eventspec.Row{row}, eventspec.TierOf(0)
+	rows := []eventspec.Row{row}
+	tier := eventspec.TierOf(0)
 	cluster := testcluster.New(t, testcluster.Config{})
 	event, err := cluster.Client().Event(t.Context(), cluster.LoadEvent(eventspec.Spec{
 		Name:     "evening",
@@ -32,7 +33,12 @@ func TestAccessibleSeatsCountAsFreeOnceReleased(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const free, held, sold, blocked = holdfast.Free, holdfast.Held, holdfast.Sold, holdfast.Blocked
+	const (
+		free    = holdfast.Free
+		held    = holdfast.Held
+		sold    = holdfast.Sold
+		blocked = holdfast.Blocked
+	)
 	for _, c := range []struct {
 		release eventspec.ReleaseScope
 		states  []holdfast.SeatState

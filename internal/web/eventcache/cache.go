@@ -80,10 +80,11 @@ type pendingLoad struct {
 
 // New returns a Cache. Its watch goroutines are tracked by wg and run until ctx is cancelled.
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
-	cfg.LeaderTimeout, cfg.EventsMax = cmp.Or(
+	cfg.LeaderTimeout = cmp.Or(
 		cfg.LeaderTimeout,
 		leaderTimeoutDefault,
-	), cmp.Or(
+	)
+	cfg.EventsMax = cmp.Or(
 		cfg.EventsMax,
 		eventsMaxDefault,
 	)
@@ -98,7 +99,8 @@ func (c *Cache) Get(ctx context.Context, name string) (*Event, error) {
 	if err != nil || event.published() {
 		return event, err
 	}
-	if c.reloadDraft(ctx, event); !event.published() {
+	c.reloadDraft(ctx, event)
+	if !event.published() {
 		return nil, apierror.NotFound("event")
 	}
 	return event, nil
@@ -211,7 +213,8 @@ func (c *Cache) runLoad(l *pendingLoad, ref holdfast.EventRef) {
 		return
 	}
 	l.event = c.watch(event)
-	c.byName[event.Name], c.byID[event.ID] = l.event, l.event
+	c.byName[event.Name] = l.event
+	c.byID[event.ID] = l.event
 }
 
 // watch creates the cache entry for an event and keeps it up to date in the background.

@@ -26,11 +26,16 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		}
 	}
 	if q := v.Queue; q != nil {
-		d.Paused, d.Joined, d.CalledUpTo, d.DrawnEntries = q.Paused, q.Joined, uint32(q.CalledUpTo), q.DrawnEntries
-		d.Commitment, d.JoinLogHash = hex.EncodeToString(q.Commitment[:]), hex.EncodeToString(q.Chain[:])
+		d.Paused = q.Paused
+		d.Joined = q.Joined
+		d.CalledUpTo = uint32(q.CalledUpTo)
+		d.DrawnEntries = q.DrawnEntries
+		d.Commitment = hex.EncodeToString(q.Commitment[:])
+		d.JoinLogHash = hex.EncodeToString(q.Chain[:])
 		d.Message = q.Message
 		if !q.DrawnAt.IsZero() {
-			d.Screen, d.Seed = "waiting", hex.EncodeToString(q.Seed[:])
+			d.Screen = "waiting"
+			d.Seed = hex.EncodeToString(q.Seed[:])
 			d.TurnsPerSecondMin, d.TurnsPerSecondMax, d.WaitReason = e.WaitEstimator.Rates(now)
 		}
 	}

@@ -79,7 +79,8 @@ type settings struct {
 }
 
 func newSettings(event view.Event, now time.Time) *settings {
-	s, nowMs := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}, now.UnixMilli()
+	s := &settings{Event: event, geometry: newGeometry(event, now.UnixMilli()), original: event}
+	nowMs := now.UnixMilli()
 	spec := &s.Event.Spec
 	s.phase = spec.PhaseAt(nowMs)
 	spec.HoldRules, spec.Queue = spec.RulesIn(s.phase)
@@ -136,7 +137,8 @@ func (e *Event) Phase() *eventspec.Phase {
 
 // published reports whether visitors may see the event.
 func (e *Event) published() bool {
-	s, queue := e.settings.Load(), holdfast.QueueUnopened
+	s := e.settings.Load()
+	queue := holdfast.QueueUnopened
 	if q := e.Queue(); q != nil {
 		queue = q.State
 	}
@@ -287,14 +289,17 @@ func (e *Event) apply(update holdfast.Changes, now time.Time) {
 		e.leaderSeenAt.Store(at)
 	}
 	if update.LogPosition.Clock > e.clock || update.LogPosition.Shard != e.clockShard {
-		e.clock, e.clockShard, e.clockAt = update.LogPosition.Clock, update.LogPosition.Shard, now
+		e.clock = update.LogPosition.Clock
+		e.clockShard = update.LogPosition.Shard
+		e.clockAt = now
 	}
 	changed := e.applyQueue(update, now) || update.Sale != e.sale
 	e.sale = update.Sale
 	switch {
 	case update.Full:
 		// This message is a full snapshot. Drop the change history, so that browser streams reload all seats.
-		e.seatStates, e.revision = update.States, update.Revision
+		e.seatStates = update.States
+		e.revision = update.Revision
 		e.recent = recentChanges{after: update.Revision}
 		e.recount()
 		e.wake()

@@ -88,7 +88,8 @@ func TestChangesSinceIsBounded(t *testing.T) {
 func TestViewCountsPublicSeats(t *testing.T) {
 	b := testEvent(t)
 	states := make([]holdfast.SeatState, 46)
-	states[0], states[21] = holdfast.Sold, holdfast.Paying
+	states[0] = holdfast.Sold
+	states[21] = holdfast.Paying
 	b.apply(holdfast.Changes{Revision: 10, Full: true, States: states}, noon)
 	b.apply(
 		holdfast.Changes{

@@ -99,11 +99,13 @@ func (l *EventList) read() ([]holdfast.EventSummary, error) {
 	l.readEndedAt = time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.leaderFailure = leaderErr; leaderErr != nil {
+	l.leaderFailure = leaderErr
+	if leaderErr != nil {
 		l.leaderFailedAt = l.now()
 	}
 	if err != nil {
-		l.failedAt, l.failure = l.now(), err
+		l.failedAt = l.now()
+		l.failure = err
 		if l.list != nil {
 			return l.list, nil
 		}
@@ -114,7 +116,9 @@ func (l *EventList) read() ([]holdfast.EventSummary, error) {
 		l.lastLeaderRead = sequence
 		known = nil // the leader's list is complete, so an event that it lacks was deleted
 	}
-	l.list, l.loadedAt, l.failure = mergeEvents(fresh, known), l.now(), nil
+	l.list = mergeEvents(fresh, known)
+	l.loadedAt = l.now()
+	l.failure = nil
 	return l.list, nil
 }
 

@@ -87,8 +87,12 @@ func TestNewEventIsFoundAtTheFirstRequest(t *testing.T) {
 
 func TestWrongNamesCostTheDirectoryLittle(t *testing.T) {
 	withEventList(t, func(t *testing.T, c *fakeDirectory, k *EventList) {
-		const people, seconds = 100, 5
-		before, began := c.leaderReadCount(), time.Now()
+		const (
+			people  = 100
+			seconds = 5
+		)
+		before := c.leaderReadCount()
+		began := time.Now()
 		var all sync.WaitGroup
 		for i := range people {
 			all.Go(func() {

@@ -104,7 +104,9 @@ type PriceType struct {
 func Tiers(event *view.Event) (tiers []Tier) {
 	for i, t := range event.Spec.Tiers {
 		tier := Tier{Index: i, Name: t.Name, PriceMinor: event.FullPrice(holdfast.TierIndex(i), 0).AmountMinor}
-		tier.Extra, tier.PerOrder, tier.Removed = t.Extra, t.PerOrderMax, t.Removed
+		tier.Extra = t.Extra
+		tier.PerOrder = t.PerOrderMax
+		tier.Removed = t.Removed
 		for k, kind := range event.Spec.Prices.Types {
 			if t.Extra || kind.NeedsCode || kind.Removed {
 				continue
@@ -239,12 +241,14 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 		if !ok {
 			continue
 		}
-		g.section[unit], g.tier[unit] = uint16(location.Section), uint8(spec.TierAt(location))
+		g.section[unit] = uint16(location.Section)
+		g.tier[unit] = uint8(spec.TierAt(location))
 		if section := &out.Sections[location.Section]; section.General {
 			section.Total++
-			if n := len(
+			n := len(
 				section.Runs,
-			); n > 0 &&
+			)
+			if n > 0 &&
 				section.Runs[n-1].First+holdfast.SeatIndex(section.Runs[n-1].Count) == unit {
 				section.Runs[n-1].Count++
 			} else {
@@ -275,7 +279,8 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 	soldAs := event.Spec.AllocationsAt(nowMs)
 	restricted := func(i int) bool { return soldAs == nil && i > 0 || soldAs != nil && soldAs[i] != holdfast.Public }
 	if len(event.Spec.Allocations) > 0 {
-		g.restricted, g.keptBack = make([]bool, len(g.section)), make([]bool, len(g.section))
+		g.restricted = make([]bool, len(g.section))
+		g.keptBack = make([]bool, len(g.section))
 	}
 	if restricted(0) {
 		g.restricted = make([]bool, len(g.tier))
@@ -290,9 +295,10 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 		}
 		for _, span := range a.Spans {
 			for seat := span.First; seat <= span.Last; seat++ {
-				if unit, ok := event.Layout.Unit(
+				unit, ok := event.Layout.Unit(
 					eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat},
-				); ok {
+				)
+				if ok {
 					g.restricted[unit] = !accessible && restricted(i+1)
 					g.keptBack[unit] = restricted(i+1) && (soldAs == nil || soldAs[i+1] != soldAs[holdfast.Public])
 					if accessible {

@@ -46,7 +46,8 @@ func (l *Latencies) RecordSuccess(began time.Time) {
 // successful request so far. It clears the samples.
 func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 	l.mu.Lock()
-	took, fastest := l.samples, l.fastest
+	took := l.samples
+	fastest = l.fastest
 	l.samples = nil
 	l.mu.Unlock()
 	if len(took) == 0 {
@@ -75,8 +76,9 @@ func (c *Cache) ReportLatencies(
 		cpuPercent := uint8(math.Ceil(100 * cpuBusy()))
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
-			r.Frontend, r.OrdersPerMinute = frontendName, uint32(
-				math.Ceil(paymentsPerSecond()*60/float64(max(movingQueues, 1))),
+			r.Frontend = frontendName
+			r.OrdersPerMinute = uint32(
+				math.Ceil(paymentsPerSecond() * 60 / float64(max(movingQueues, 1))),
 			)
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
@@ -94,7 +96,8 @@ func (c *Cache) takeLatencies() (reports []query.LatencyReport, movingQueues int
 	var visitors int64
 	defer func() { c.waitingVisitors.Store(visitors) }()
 	for _, e := range c.Cached() {
-		r, v := query.LatencyReport{Event: e.Ref}, e.Summary(c.cfg.Now())
+		r := query.LatencyReport{Event: e.Ref}
+		v := e.Summary(c.cfg.Now())
 		visitors += v.waitingVisitors()
 		r.Holds, r.Hold, r.FastestHold = e.HoldLatencies.take()
 		r.Checkouts, r.Checkout, _ = e.CheckoutLatencies.take()

@@ -26,7 +26,8 @@ func (e *Event) Picture(ctx context.Context, c *client.Client) (data []byte, has
 		if data, err = c.Picture(ctx, e.Ref, client.AllowStale()); err != nil {
 			return nil, hash, err
 		}
-		e.picture.hash, e.picture.data = sha256.Sum256(data), data
+		e.picture.hash = sha256.Sum256(data)
+		e.picture.data = data
 	}
 	return e.picture.data, e.picture.hash, nil
 }

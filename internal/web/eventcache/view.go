@@ -64,7 +64,8 @@ func (e *Event) viewSummary(now time.Time) View {
 		e.accessible.addReleased(nil, v.Tiers)
 		v.Stock = e.ticketStock(v.Tiers)
 	} else {
-		v.Sale, v.Stock = d.Sale, Stock{}.plus(d.Allocations[holdfast.Public])
+		v.Sale = d.Sale
+		v.Stock = Stock{}.plus(d.Allocations[holdfast.Public])
 		copy(v.Tiers, d.Tiers)
 	}
 	if len(d.Spec.Phases) > 0 && d.phase == len(d.Spec.Phases) && v.Sale == holdfast.SaleDraft {
@@ -176,7 +177,8 @@ func (e *Event) SeatsDocument(now time.Time) (*httpcache.Body, holdfast.Revision
 			(e.seatsDocument.revision == e.revision || now.Sub(e.seatsDocument.at) < seatsDocumentInterval)
 	}
 	e.mu.RLock()
-	if doc := e.seatsDocument; isUsable() {
+	doc := e.seatsDocument
+	if isUsable() {
 		e.mu.RUnlock()
 		return doc.body, doc.revision
 	}

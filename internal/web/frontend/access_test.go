@@ -95,7 +95,8 @@ type accessTest struct {
 func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 	spec := pricedSpec()
 	spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}}
-	spec.Queue, spec.Allocations = eventspec.QueueRules{Enabled: true, Identity: identity}, nil
+	spec.Queue = eventspec.QueueRules{Enabled: true, Identity: identity}
+	spec.Allocations = nil
 	spec.Sections = []eventspec.Section{{Name: "Stalls", Tier: eventspec.TierOf(0)}}
 	methods := []struct{ what, card string }{
 		{"open hold", ""},
@@ -166,10 +167,12 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	a.signIn(o.browser, address)
 	p := o.browser.join(a.s)
 	o.entry = a.s.g.proof(a.T, p)
-	o.secrets[mailOfOwner], o.secrets[nameOfOwner], o.secrets["key of the place"] = address, fmt.Sprintf(
+	o.secrets[mailOfOwner] = address
+	o.secrets[nameOfOwner] = fmt.Sprintf(
 		"Ann Vogel %d",
 		len(a.owners),
-	), p.Key
+	)
+	o.secrets["key of the place"] = p.Key
 	a.owners = append(a.owners, o)
 	return o
 }
@@ -191,8 +194,10 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	id, err := holdfast.ParseHoldID(h.ID)
 	must(a, err)
 	event := a.s.g.event.ID
-	o.hold, o.paths["{hold}"] = id, h.ID
-	o.secrets[rowOfSeats], o.secrets["hold id"] = h.Seats[0].Row, strings.TrimPrefix(id.String(), "hold_")
+	o.hold = id
+	o.paths["{hold}"] = h.ID
+	o.secrets[rowOfSeats] = h.Seats[0].Row
+	o.secrets["hold id"] = strings.TrimPrefix(id.String(), "hold_")
 	if card == "" {
 		return
 	}
@@ -200,13 +205,15 @@ func (a *accessTest) buy(o *seatOwner, seats []holdfast.SeatIndex, card string) 
 	a.call(o.browser, beginPayment, o, checkouthttp.CheckoutRequest{Mail: o.secrets[mailOfOwner], Name: o.secrets[nameOfOwner]}).
 		want(http.StatusOK).
 		into(&c)
-	o.secrets["client secret of the payment"], o.paths["{action}"] = c.ClientSecret, "begin"
+	o.secrets["client secret of the payment"] = c.ClientSecret
+	o.paths["{action}"] = "begin"
 	if card == noCard {
 		return
 	}
 	a.money.pay(c.ClientSecret, card)
 	a.call(o.browser, confirmPayment, o, nil).want(http.StatusOK)
-	o.paths["{order}"], o.secrets["order link"] = id.Order().String(), a.s.cfg.Secret.OrderToken(event, id.Order(), 0)
+	o.paths["{order}"] = id.Order().String()
+	o.secrets["order link"] = a.s.cfg.Secret.OrderToken(event, id.Order(), 0)
 	until(a, "the order is paid or unpaid", func() bool {
 		order, err := a.s.g.client.GetOrder(a.Context(), a.s.g.event, id.Order())
 		return err == nil && order.State != holdfast.OrderCapturing
@@ -283,7 +290,9 @@ type owned struct {
 // The read method returns a buyer's stored data for a before-and-after comparison. It omits values that depend on the
 // clock.
 func (a *accessTest) read(o *seatOwner) (now owned) {
-	ctx, c, event := a.Context(), a.s.g.client, a.s.g.event
+	ctx := a.Context()
+	c := a.s.g.client
+	event := a.s.g.event
 	now.payments = len(a.money.Payments())
 	now.entry, now.errs[0] = queue.ReadEntry(ctx, c, o.entry)
 	if !o.hold.IsZero() {
@@ -296,8 +305,11 @@ func (a *accessTest) read(o *seatOwner) (now owned) {
 	if now.hold.Quote != nil {
 		now.hold.Quote.LogPosition = holdfast.LogPosition{}
 	}
-	now.entry.LogPosition, now.hold.LogPosition, now.order.LogPosition = holdfast.LogPosition{}, holdfast.LogPosition{}, holdfast.LogPosition{}
-	now.entry.Remaining, now.hold.Remaining = 0, 0
+	now.entry.LogPosition = holdfast.LogPosition{}
+	now.hold.LogPosition = holdfast.LogPosition{}
+	now.order.LogPosition = holdfast.LogPosition{}
+	now.entry.Remaining = 0
+	now.hold.Remaining = 0
 	return now
 }
 
@@ -331,7 +343,8 @@ var visitorKinds = []visitorKind{
 		apiOnly: true,
 		answer:  access.forToken,
 		open: func(a *accessTest, _ *seatOwner) *browser {
-			cookies, token := newBrowser(a), newBrowser(a)
+			cookies := newBrowser(a)
+			token := newBrowser(a)
 			a.signInOther(cookies)
 			token.header.Set("Authorization", "Queue "+cookies.join(a.s).Token)
 			return token
@@ -398,7 +411,9 @@ func isPageRoute(path string) bool { return server.IsPage(&http.Request{URL: &ur
 
 // tryAs sends one request as a visitor of kind v. It checks the response, and that the seat owner's data is unchanged.
 func (a *accessTest) tryAs(v visitorKind, o *seatOwner, pattern string, row access) {
-	b, before, want := v.open(a, o), a.read(o), v.answer(row)
+	b := v.open(a, o)
+	before := a.read(o)
+	want := v.answer(row)
 	if v.name == stranger && a.identity == eventspec.Anonymous && row.newcomer.class != "" {
 		want = row.newcomer
 	}

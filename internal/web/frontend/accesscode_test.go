@@ -22,10 +22,10 @@ func presaleSpec(now time.Time) eventspec.Spec {
 		},
 		{Name: "Everybody"},
 	}
-	spec.Phases[0].Opens.UnixMs, spec.Phases[1].Opens.UnixMs = now.Add(-time.Hour).
-		UnixMilli(),
-		now.Add(time.Hour).
-			UnixMilli()
+	spec.Phases[0].Opens.UnixMs = now.Add(-time.Hour).
+		UnixMilli()
+	spec.Phases[1].Opens.UnixMs = now.Add(time.Hour).
+		UnixMilli()
 	return spec
 }
 
@@ -35,7 +35,8 @@ func TestPresaleNeedsACode(t *testing.T) {
 	g.clock.advance(time.Until(begin))
 	g.putCode("GOLD-2027", holdfast.CodeTerms{UsesMax: 1, Phase: 1})
 	s := g.serve()
-	ann, ben := newBrowser(t), newBrowser(t)
+	ann := newBrowser(t)
+	ben := newBrowser(t)
 	ann.get(s, "/e/evening").want(200).wantText("Members first", "Everybody", `name="code"`)
 	// Ask for one public seat and one seat from the allocation for friends.
 	hold := theSeats(17, 18)
@@ -56,11 +57,13 @@ func TestPresaleNeedsACode(t *testing.T) {
 func TestCodeForOneUseGivesOneEntryInTheDraw(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	spec := presaleSpec(begin)
-	spec.Queue.Enabled, spec.Phases[0].WaitingRoom = true, true
+	spec.Queue.Enabled = true
+	spec.Phases[0].WaitingRoom = true
 	g := newTestCluster(t, spec)
 	g.clock.advance(time.Until(begin))
 	g.putCode("GOLD-2027", holdfast.CodeTerms{UsesMax: 1})
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	join := func(s *testFrontend) answer {
 		return newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{Code: "GOLD-2027"})
 	}

@@ -96,7 +96,8 @@ func TestMapAndSeatsAreCacheable(t *testing.T) {
 func TestRefusedHolds(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
-	ann, bob := newBrowser(t), newBrowser(t)
+	ann := newBrowser(t)
+	bob := newBrowser(t)
 	h := ann.hold(s, theSeats(3, 4))
 	a := bob.requestHold(s, theSeats(4, 5)).want(409)
 	var e server.ErrorResponse
@@ -139,7 +140,8 @@ func TestRefusedHolds(t *testing.T) {
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil).want(204)
 	ann.api(s, "GET", "/api/v1/holds/"+h.ID, nil).want(410)
-	b, path := newBrowser(t), "/api/v1/events/evening/holds"
+	b := newBrowser(t)
+	path := "/api/v1/events/evening/holds"
 	b.do("POST", s.base+path, strings.Repeat("x", 20<<10)).want(413)
 	r, _ := http.NewRequest("POST", s.base+path, strings.NewReader("seats=1"))
 	r.Header.Set("Content-Type", "text/plain")
@@ -161,19 +163,21 @@ func TestCodeUnlocksAnAllocation(t *testing.T) {
 // report that it was released.
 func TestIdempotencyKey(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	b := newBrowser(t)
 	in := bestSeats(2)
 	h := b.hold(one, in, "Idempotency-Key", "press")
 	b.move(one, two)
 	for range 4 {
 		for _, s := range []*testFrontend{one, two} {
-			if again := b.hold(
+			again := b.hold(
 				s,
 				in,
 				"Idempotency-Key",
 				"press",
-			); again.ID != h.ID ||
+			)
+			if again.ID != h.ID ||
 				again.Seats[0].Index != h.Seats[0].Index {
 				t.Fatalf("the repeated request returned %+v, the first %+v", again, h)
 			}
@@ -197,7 +201,8 @@ func TestIdempotencyKey(t *testing.T) {
 
 func TestNewEventIsServedAtTheFirstRequest(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	// Make the frontend cache the event list before the new event exists.
 	b.api(s, "GET", "/api/v1/events", nil).want(200)
 	g.cluster.LoadEvent(hallSpec("matinee"))

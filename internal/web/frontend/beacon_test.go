@@ -51,13 +51,16 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	spec.Queue = eventspec.QueueRules{Enabled: true, Beacon: holdfast.Quicknet()}
 	g := newTestCluster(t, spec)
 	var r relay
-	web, down := httptest.NewServer(&r), httptest.NewServer(http.NotFoundHandler())
+	web := httptest.NewServer(&r)
+	down := httptest.NewServer(http.NotFoundHandler())
 	defer web.Close()
 	down.Close()
 	fetch := func(cfg *Config) {
-		cfg.DrandRelays, cfg.beaconInterval = []string{down.URL, web.URL + "/"}, 5*time.Millisecond
+		cfg.DrandRelays = []string{down.URL, web.URL + "/"}
+		cfg.beaconInterval = 5 * time.Millisecond
 	}
-	s, other := g.serve(fetch), g.serve(fetch)
+	s := g.serve(fetch)
+	other := g.serve(fetch)
 	newBrowser(t).join(s)
 	newBrowser(t).join(other)
 	g.cluster.SetWall(time.UnixMilli(spec.Queue.Beacon.RoundTimeMs(lateRound) - 1000))

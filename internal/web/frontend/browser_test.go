@@ -258,7 +258,8 @@ func (a answer) wantNoText(texts ...string) {
 
 func (a answer) wantPayment(state string) (status checkouthttp.PaymentStatusResponse) {
 	a.t.Helper()
-	if a.want(200).into(&status); status.State != state {
+	a.want(200).into(&status)
+	if status.State != state {
 		a.t.Fatalf("want a payment that is %s: %s", state, a.body)
 	}
 	return status
@@ -287,5 +288,13 @@ func (a answer) code() string {
 	return e.Error.Code
 }
 
-func (a answer) entry() (p queuehttp.EntryResponse) { a.t.Helper(); a.want(200).into(&p); return p }
-func (a answer) hold() (h shop.HoldResponse)        { a.t.Helper(); a.into(&h); return h }
+func (a answer) entry() (p queuehttp.EntryResponse) {
+	a.t.Helper()
+	a.want(200).into(&p)
+	return p
+}
+func (a answer) hold() (h shop.HoldResponse) {
+	a.t.Helper()
+	a.into(&h)
+	return h
+}

@@ -52,7 +52,8 @@ const embeddingSite = "https://shop.test"
 func (c *cacheAudit) frontend() *testFrontend {
 	now := c.cluster.Wall()
 	return c.serve(func(cfg *Config) {
-		cfg.Origins, cfg.Now = []string{embeddingSite}, func() time.Time { return now }
+		cfg.Origins = []string{embeddingSite}
+		cfg.Now = func() time.Time { return now }
 		cfg.Limits.SessionBurst = 1000
 	})
 }
@@ -104,11 +105,13 @@ func (c *cacheAudit) check(state string, s *testFrontend) {
 func (c *cacheAudit) checkHeaders(what, pattern string, a answer) {
 	allowed := []string{httpcache.Never}
 	if control := storedRoutes[pattern]; control != "" && (a.status == 200 || a.status == 304) {
-		if allowed = []string{control}; pattern == "GET /e/{event}" || pattern == "GET /e/{event}/picture" {
+		allowed = []string{control}
+		if pattern == "GET /e/{event}" || pattern == "GET /e/{event}/picture" {
 			allowed = append(allowed, httpcache.Never)
 		}
 	}
-	control, vary := strings.Join(a.header.Values("Cache-Control"), "; "), a.header.Values("Vary")
+	control := strings.Join(a.header.Values("Cache-Control"), "; ")
+	vary := a.header.Values("Vary")
 	switch {
 	case !slices.Contains(allowed, control):
 		c.t.Errorf("%s: %d with Cache-Control %q, want %q", what, a.status, control, allowed)
@@ -124,7 +127,8 @@ func (c *cacheAudit) checkHeaders(what, pattern string, a answer) {
 // TestCacheHeadersOfEveryRoute follows a sale with two phases, each with its own waiting room and draw.
 func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	soak.Parallel(t)
-	g, spec := newEmptyCluster(t, testcluster.Config{}), queuedSpec("evening")
+	g := newEmptyCluster(t, testcluster.Config{})
+	spec := queuedSpec("evening")
 	picture := []byte("\xff\xd8\xff first")
 	spec.Details.Picture = eventspec.Picture{Hash: sha256.Sum256(picture), Width: 16, Height: 9}
 	spec.Phases = []eventspec.Phase{{Name: "early", WaitingRoom: true}, {Name: "general", WaitingRoom: true}}
@@ -194,7 +198,10 @@ func TestCacheHeadersOfEveryRoute(t *testing.T) {
 	c.check("closed", c.frontend())
 	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.CancelEvent{Confirm: true}))
 	c.check("cancelled", c.frontend())
-	s = g.serve(func(cfg *Config) { cfg.Limits.AddressBurst, cfg.Limits.AddressPerSecond = 1, 0.001 })
+	s = g.serve(func(cfg *Config) {
+		cfg.Limits.AddressBurst = 1
+		cfg.Limits.AddressPerSecond = 0.001
+	})
 	s.draining.Store(true)
 	c.check("over the limit, and stopping", s)
 

@@ -196,7 +196,8 @@ func (q *cancellingBrowser) buyWithForms() {
 	q.post("/e/evening/checkout", "/e/evening/checkout", url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}})
 	orders := 0
 	for _, err := range q.site.g.client.Orders(q.t.Context(), q.site.g.event) {
-		if orders++; err != nil {
+		orders++
+		if err != nil {
 			q.t.Fatal(err)
 		}
 	}

@@ -53,7 +53,8 @@ func TestOverloadAtTheOpening(t *testing.T) {
 		return p, resp.StatusCode, resp.Header.Get("Retry-After")
 	}
 	var mu sync.Mutex
-	numbers, sentAway := map[uint32]int{}, 0
+	numbers := map[uint32]int{}
+	sentAway := 0
 	var all sync.WaitGroup
 	for i := range herd {
 		all.Go(func() {

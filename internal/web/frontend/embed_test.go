@@ -30,12 +30,14 @@ func TestOnlyTheSitesOfAnEventMayFrameIt(t *testing.T) {
 		"https://a.test https://*.b.test": {"https://a.test", "https://*.b.test"}} {
 		spec := queuedSpec("evening")
 		spec.Embed = sites
-		s, b := newTestCluster(t, spec).serve(), framedBrowser(t)
+		s := newTestCluster(t, spec).serve()
+		b := framedBrowser(t)
 		for _, path := range []string{"", "/queue", "/queue/shared", "/seats", "/checkout"} {
 			a := b.get(s, "/e/evening"+path).want(200)
-			if got := ancestorsOf(
+			got := ancestorsOf(
 				a,
-			); got != want ||
+			)
+			if got != want ||
 				strings.Contains(string(a.body), "/static/framed-") != (sites != nil) {
 				t.Errorf("%q may be framed by %s, want %s", path, got, want)
 			}
@@ -83,7 +85,9 @@ func TestCookiesArePartitionedOnlyInAFrameOfAnotherSite(t *testing.T) {
 func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	g.cluster.LoadEvent(hallSpec("matinee"))
-	s, frame, tab := g.serve(), framedBrowser(t), newBrowser(t)
+	s := g.serve()
+	frame := framedBrowser(t)
+	tab := newBrowser(t)
 	frame.form(s, "/e/evening/queue", "/e/evening/queue", nil)
 	s.admit(1)
 	frame.form(s, "/e/evening/queue", "/e/evening/queue", nil).wantRedirect("/e/evening/seats")

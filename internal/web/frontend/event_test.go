@@ -16,7 +16,8 @@ import (
 
 func TestOpenedEventIsVisibleAtOnce(t *testing.T) {
 	g := newEmptyCluster(t, testcluster.Config{})
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.get(s, "/e/gala").want(http.StatusNotFound)
 	spec := hallSpec("gala")
 	spec.Status = eventspec.StatusDraft
@@ -45,15 +46,18 @@ func twoWaves() eventspec.Spec {
 func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 	for _, more := range []bool{true, false} {
 		spec := twoWaves()
-		says, never := "More go on sale on", "Sold out"
-		code, german := "more_tickets_later", "Weitere Tickets folgen"
+		says := "More go on sale on"
+		never := "Sold out"
+		code := "more_tickets_later"
+		german := "Weitere Tickets folgen"
 		if !more {
 			spec.Allocations[0].Release = eventspec.LocalTime{}
 			says, never = never, says
 			code = "sold_out"
 			german = "Ausverkauft"
 		}
-		s, b := newTestCluster(t, spec).serve(), newBrowser(t)
+		s := newTestCluster(t, spec).serve()
+		b := newBrowser(t)
 		b.checkout(s, b.hold(s, bestSeats(2)), annsDetails)
 		until(
 			t,
@@ -65,7 +69,8 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		for _, path := range []string{"/e/evening", "/e/evening/waitlist"} {
 			b.get(s, path).want(200).wantText(says).wantNoText(never)
 		}
-		if list := b.get(s, "/"); more {
+		list := b.get(s, "/")
+		if more {
 			list.wantNoText(never)
 		}
 		var event shop.EventResponse
@@ -84,7 +89,8 @@ func TestPagesSayThatAnEventIsOver(t *testing.T) {
 	g := newTestCluster(t, spec)
 	newBrowser(t).get(g.serve(), "/e/evening").want(200).wantNoText("This event is over")
 	g.cluster.SetWall(time.Now().Add(26 * time.Hour))
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	for _, path := range []string{"/e/evening", "/e/evening/seats", "/e/evening/waitlist"} {
 		b.get(s, path).want(200).wantText("This event is over").wantNoText("More go on sale", "Join the waitlist")
 	}

@@ -18,7 +18,9 @@ import (
 // checkout questions.
 func dinnerSpec() eventspec.Spec {
 	spec := familySpec()
-	spec.Sections[0].Rows[0].Seats, spec.HoldRules.SeatsPerHold, spec.PaymentRules.Account = 2, 2, pricedSpec().PaymentRules.Account
+	spec.HoldRules.SeatsPerHold = 2
+	spec.PaymentRules.Account = pricedSpec().PaymentRules.Account
+	spec.Sections[0].Rows[0].Seats = 2
 	spec.AddExtra("Parking", 800, 3, 2)
 	spec.Questions = []eventspec.Question{{Name: "guest", Label: "Guest", PerTicket: true, Required: true},
 		{Name: "meal", Label: "Meal", Kind: eventspec.AskChoice, PerTicket: true, Choices: []string{"Fish", "Greens"}},
@@ -77,7 +79,8 @@ func TestExtrasAndQuestionsFromHoldToTicket(t *testing.T) {
 
 func TestExtrasAndQuestionsWithoutScripts(t *testing.T) {
 	g := newTestCluster(t, dinnerSpec())
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.get(s, "/").wantText("from <strong>€21.00")
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"1"}}).want(303)
 	newBrowser(t).hold(s, shop.CreateHoldRequest{Best: &shop.BestRequest{Count: 1}, Extras: map[string]int{"Parking": 2}})
@@ -101,7 +104,8 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 	spec.Prices.Types[1].NeedsCode = true
 	g := newTestCluster(t, spec)
 	g.putCode("SCHOOL", holdfast.CodeTerms{PriceType: 1})
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(303)
 	for _, path := range []string{"/e/family", "/e/family/checkout", "/api/v1/events/family"} {
 		b.get(s, path).want(200).wantNoText("Child")
@@ -113,7 +117,9 @@ func TestPriceTypeThatNeedsACode(t *testing.T) {
 // The waitlist only ever offers seats. It must refuse a request to wait for an extra, such as parking, because that
 // wait would never end.
 func TestWaitlistRefusesExtras(t *testing.T) {
-	g, b, parking := newTestCluster(t, dinnerSpec()), newBrowser(t), len(dinnerSpec().Tiers)-1
+	g := newTestCluster(t, dinnerSpec())
+	b := newBrowser(t)
+	parking := len(dinnerSpec().Tiers) - 1
 	s := g.serve(withPersons)
 	b.get(s, "/e/family/waitlist").want(200)
 	in := shop.JoinWaitlistRequest{Count: 1, Tier: &parking, Mail: "ada@example.org"}

@@ -47,7 +47,8 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 			page := b.get(s, path).want(200)
 			shown = append(shown, prices(path, page.body)...)
 		}
-		base, api := "/e/"+spec.Name, "/api/v1/events/"+spec.Name
+		base := "/e/" + spec.Name
+		api := "/api/v1/events/" + spec.Name
 		look(base)
 		look(base + "/queue")
 		b.form(s, base+"/queue", base+"/queue", nil).want(http.StatusSeeOther)
@@ -102,10 +103,13 @@ func totalOfHold(t *testing.T, g *testCluster, event holdfast.EventRef, b *brows
 	return hold, quote.Total
 }
 
-var priceOnPage, priceInAPI = regexp.MustCompile(
-	`€([\d,]+\.\d\d)`,
-), regexp.MustCompile(
-	`"(?:price|amount)_minor":(\d+)`,
+var (
+	priceOnPage = regexp.MustCompile(
+		`€([\d,]+\.\d\d)`,
+	)
+	priceInAPI = regexp.MustCompile(
+		`"(?:price|amount)_minor":(\d+)`,
+	)
 )
 
 // prices extracts every amount of money from a response body. Each result is prefixed with the request's path.
@@ -125,7 +129,8 @@ func prices(path string, body []byte) (found []string) {
 func TestWaitingVisitorsSeeThatATierIsSoldOut(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	g.draw()
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.form(s, "/e/evening/queue", "/e/evening/queue", nil).want(http.StatusSeeOther)
 	free := func() []queue.TierStock { return b.poll(s).Tiers }
 	// Tier A has 18 public seats: 2 of its 20 are reserved. Tier B has 6 seats plus 20 standing places.

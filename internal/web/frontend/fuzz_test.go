@@ -56,7 +56,8 @@ func TestFuzzedShopHaltsNoShard(t *testing.T) {
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			f := newShopFuzzer(t, seed, done)
 			for step := range steps {
-				if f.step(); step%50 == 0 {
+				f.step()
+				if step%50 == 0 {
 					f.checkShards()
 					f.replaceEndedEvents()
 				}
@@ -168,13 +169,18 @@ func (f *shopFuzzer) newEvent(sort int) fuzzedEvent {
 	if sort == 2 {
 		spec.Sections[0].Rows[0].Seats = 12
 	}
-	spec.Name, spec.Notify = fmt.Sprint("event-", f.Uint32()), f.oneIn(2)
+	spec.Name = fmt.Sprint("event-", f.Uint32())
+	spec.Notify = f.oneIn(2)
 	spec.Queue.Enabled = sort == 1 || sort > 1 && f.oneIn(2)
-	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs, spec.HoldRules.SkipCoolDown = 20_000, 30_000, true
-	spec.HoldRules.ManyOpenHolds, spec.HoldRules.NoOrphans = f.oneIn(3), f.oneIn(3)
+	spec.HoldRules.HoldTTLMs = 20_000
+	spec.HoldRules.PayWindowMs = 30_000
+	spec.HoldRules.SkipCoolDown = true
+	spec.HoldRules.ManyOpenHolds = f.oneIn(3)
+	spec.HoldRules.NoOrphans = f.oneIn(3)
 	spec.Details.Starts.UnixMs = f.g.cluster.Wall().Add(240 * time.Hour).Truncate(time.Hour).UnixMilli()
 	if sort == 3 && f.oneIn(2) {
-		spec.PaymentRules, spec.Tiers[0].PriceMinor = eventspec.PaymentRules{}, 0
+		spec.PaymentRules = eventspec.PaymentRules{}
+		spec.Tiers[0].PriceMinor = 0
 	}
 	f.g.event = f.g.load(spec)
 	f.g.putCode("SESAME", holdfast.CodeTerms{Allocation: holdfast.AllocationIndex(len(spec.Allocations))})
@@ -189,7 +195,8 @@ func (f *shopFuzzer) replaceEndedEvents() {
 			*e = f.newEvent(sort)
 			for _, v := range f.visitors {
 				if v.event == e {
-					v.hold, v.secret = "", ""
+					v.hold = ""
+					v.secret = ""
 				}
 			}
 		}
@@ -271,11 +278,13 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		call("POST /api/v1/holds/{hold}/price-types", in)
 	case f.oneIn(10):
 		call("DELETE /api/v1/holds/{hold}", nil)
-		v.hold, v.secret = "", ""
+		v.hold = ""
+		v.secret = ""
 	case v.secret == "":
 		in := checkouthttp.CheckoutRequest{Mail: f.mail(), Name: "Ann", Promo: pick(f, "", "", "FRIENDS")}
 		if a := call("GET /api/v1/holds/{hold}", nil); a.status == http.StatusOK && len(v.event.spec.Questions) > 0 {
-			in.Promo, in.Answers = "", map[string]string{"terms": "yes"}
+			in.Promo = ""
+			in.Answers = map[string]string{"terms": "yes"}
 			for _, seat := range a.hold().Seats {
 				if !seat.Extra {
 					in.Answers[fmt.Sprint("guest.", seat.Index)] = "Ben"
@@ -291,7 +300,8 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 			pick(f, "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_refundFail"),
 		)
 		call(confirmPayment, nil)
-		v.hold, v.secret = "", ""
+		v.hold = ""
+		v.secret = ""
 	}
 }
 
@@ -317,7 +327,8 @@ func (f *shopFuzzer) request(v *fuzzedVisitor, pattern string) fuzzedRequest {
 	if f.oneIn(8) {
 		owner = pick(f, f.visitors...)
 	}
-	r.method, r.path = method, pathParameter.ReplaceAllStringFunc(template, func(name string) string {
+	r.method = method
+	r.path = pathParameter.ReplaceAllStringFunc(template, func(name string) string {
 		known := map[string]string{"{event}": owner.event.ref.Name, "{hold}": owner.hold, "{order}": owner.order}[name]
 		switch {
 		case name == "{$}":
@@ -370,7 +381,8 @@ func (f *shopFuzzer) value(schema map[string]any, name string) any {
 	}
 	switch schema["type"] {
 	case "object":
-		object, properties := map[string]any{}, lookUp(schema, "properties")
+		object := map[string]any{}
+		properties := lookUp(schema, "properties")
 		required, _ := schema["required"].([]any)
 		for _, name := range slices.Sorted(maps.Keys(properties)) {
 			if slices.Contains(required, any(name)) || f.oneIn(3) {
@@ -442,7 +454,8 @@ func (f *shopFuzzer) openMail(v *fuzzedVisitor) {
 }
 
 func (f *shopFuzzer) send(r fuzzedRequest) answer {
-	v, address := r.from, pick(f, f.frontends...).base+r.path
+	v := r.from
+	address := pick(f, f.frontends...).base + r.path
 	out := newRequest(f.t, r.method, address, r.body)
 	if r.form != nil && r.method == http.MethodPost {
 		out = newFormRequest(f.t, address, r.form)
@@ -479,7 +492,8 @@ func (f *shopFuzzer) learn(v *fuzzedVisitor, a answer) {
 			v.secret = told
 		case "ord":
 			if id := mustOrder(f.t, told); a.status == http.StatusOK && !slices.Contains(v.event.orders, id) {
-				v.order, v.event.orders = told, append(v.event.orders, id)
+				v.order = told
+				v.event.orders = append(v.event.orders, id)
 				f.done["order"]++
 			}
 		}
@@ -503,19 +517,24 @@ func (f *shopFuzzer) organize(e *fuzzedEvent) {
 	f.aim(e, reflect.ValueOf(c).Elem())
 	switch c := c.(type) {
 	case *command.CancelEvent:
-		if c.Confirm = true; !f.oneIn(3) {
+		c.Confirm = true
+		if !f.oneIn(3) {
 			return // or few events would live long
 		}
 	case *command.Allocate:
 		c.Allocation = pick(f, "public", "friends", c.Allocation)
 	case *command.PostponeEvent:
 		c.Starts = eventspec.LocalTime{UnixMs: e.spec.Details.Starts.UnixMs + f.Int64N(100)*time.Hour.Milliseconds()}
-		c.Doors, c.Ends, c.RefundUntilMs = eventspec.LocalTime{}, eventspec.LocalTime{}, pick(f, 0, c.Starts.UnixMs)
+		c.Doors = eventspec.LocalTime{}
+		c.Ends = eventspec.LocalTime{}
+		c.RefundUntilMs = pick(f, 0, c.Starts.UnixMs)
 	case *command.PutEvent:
-		c.Spec.Name, c.Spec.Organization = e.spec.Name, e.spec.Organization
+		c.Spec.Name = e.spec.Name
+		c.Spec.Organization = e.spec.Organization
 	}
 	f.submit(e, c)
-	switch order := f.order(e); f.IntN(6) {
+	order := f.order(e)
+	switch f.IntN(6) {
 	case 0:
 		f.submit(e, &command.SetSale{State: holdfast.SaleOpen})
 		f.submit(e, &command.Block{Unblock: f.oneIn(2), Seats: []holdfast.SeatIndex{holdfast.SeatIndex(f.IntN(12))}})
@@ -559,7 +578,8 @@ func (f *shopFuzzer) aim(e *fuzzedEvent, v reflect.Value) {
 		*p %= 30
 	case *holdfast.EffectID:
 		for effect, err := range f.g.client.Effects(f.t.Context(), e.ref) {
-			if *p = effect.ID; err != nil || effect.Kind == holdfast.EffectRefund {
+			*p = effect.ID
+			if err != nil || effect.Kind == holdfast.EffectRefund {
 				break
 			}
 		}
@@ -611,10 +631,13 @@ func (f *shopFuzzer) edit(e *fuzzedEvent) {
 			&spec.Allocations, &spec.HoldRules, &spec.PaymentRules)
 		f.trace = append(f.trace, fmt.Sprintf("%s edit %T%s", e.ref.Name, part, f.mutate(reflect.ValueOf(part).Elem())))
 	}
-	spec.Name, spec.Organization = e.spec.Name, e.spec.Organization
+	spec.Name = e.spec.Name
+	spec.Organization = e.spec.Organization
 	applied, err := eventplan.Put(f.t.Context(), f.g.client, spec, eventplan.Confirm())
-	if f.survive("edit", err); err == nil {
-		e.ref, e.spec = applied.EventRef, spec
+	f.survive("edit", err)
+	if err == nil {
+		e.ref = applied.EventRef
+		e.spec = spec
 		f.submit(e, &command.SetSale{State: holdfast.SaleOpen})
 		if spec.Queue.Enabled {
 			f.submit(e, &command.OpenQueue{})
@@ -623,7 +646,8 @@ func (f *shopFuzzer) edit(e *fuzzedEvent) {
 }
 
 func deepCopy(to, from reflect.Value) {
-	switch to.Set(from); {
+	to.Set(from)
+	switch {
 	case to.Kind() == reflect.Struct:
 		for i := range to.NumField() {
 			if to.Field(i).CanSet() {
@@ -661,8 +685,10 @@ func (f *shopFuzzer) mutate(v reflect.Value) string {
 }
 
 func (f *shopFuzzer) mutateList(v reflect.Value) string {
-	item, n := reflect.New(v.Type().Elem()).Elem(), v.Len()
-	i, action := f.IntN(max(n, 1)), f.IntN(6)
+	item := reflect.New(v.Type().Elem()).Elem()
+	n := v.Len()
+	i := f.IntN(max(n, 1))
+	action := f.IntN(6)
 	switch {
 	case n == 0 || action == 0:
 		if n > 0 {

@@ -28,7 +28,8 @@ func (h *handlerCounter) enter() bool {
 func (h *handlerCounter) leave() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running--; h.running == 0 && h.allEnded != nil {
+	h.running--
+	if h.running == 0 && h.allEnded != nil {
 		close(h.allEnded)
 	}
 }
@@ -37,7 +38,8 @@ func (h *handlerCounter) leave() {
 func (h *handlerCounter) close(timeout time.Duration) error {
 	h.mu.Lock()
 	if h.allEnded == nil {
-		if h.allEnded = make(chan struct{}); h.running == 0 {
+		h.allEnded = make(chan struct{})
+		if h.running == 0 {
 			close(h.allEnded)
 		}
 	}

@@ -289,7 +289,8 @@ func (d *description) operation(method, path string) (template string, op map[st
 		if len(want) != len(parts) {
 			continue
 		}
-		literal, ok := 0, true
+		literal := 0
+		ok := true
 		for i := range want {
 			if want[i] == parts[i] {
 				literal++
@@ -298,7 +299,9 @@ func (d *description) operation(method, path string) (template string, op map[st
 			}
 		}
 		if o, has := item.(map[string]any)[strings.ToLower(method)].(map[string]any); ok && has && literal > best {
-			best, template, op = literal, t, o
+			best = literal
+			template = t
+			op = o
 		}
 	}
 	return template, op

@@ -35,7 +35,8 @@ func failedPaymentsPerHour(limit float64) func(*Config) {
 // floorSpec is an event with one general-admission section and no waiting room.
 func floorSpec(places uint32) eventspec.Spec {
 	spec := pricedSpec()
-	spec.Allocations, spec.Sections = nil, []eventspec.Section{
+	spec.Allocations = nil
+	spec.Sections = []eventspec.Section{
 		{Name: "Hall", Tier: eventspec.TierOf(0), Capacity: places},
 	}
 	return spec
@@ -102,7 +103,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 			want(200)
 	}
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").want(204)
-	if _, ok := s.holds.Take(
+	_, ok := s.holds.Take(
 		g.event.ID,
 		netip.MustParseAddr("198.51.100.1"),
 		holdfast.HoldID{},
@@ -110,7 +111,8 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 		0,
 		20,
 		time.Now(),
-	); !ok {
+	)
+	if !ok {
 		t.Error("released seats still count")
 	}
 }
@@ -126,9 +128,11 @@ func TestOneNetworkCannotHoldAnEventThroughItsWaitingRoom(t *testing.T) {
 		visitors[i].join(s)
 	}
 	s.admit(len(visitors))
-	eight, held := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}, 0
+	eight := shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}
+	held := 0
 	for _, b := range visitors[1:] {
-		if b.poll(s); b.requestHold(s, eight).status == 201 {
+		b.poll(s)
+		if b.requestHold(s, eight).status == 201 {
 			held += 8
 		}
 	}
@@ -184,7 +188,10 @@ func TestDeclinedCardsAreLimited(t *testing.T) {
 		}
 		return a.status
 	}
-	const declined, valid = "pm_card_visa_chargeDeclined", "pm_card_visa"
+	const (
+		declined = "pm_card_visa_chargeDeclined"
+		valid    = "pm_card_visa"
+	)
 	for i, card := range []string{declined, declined, declined, valid, declined, declined, declined, declined} {
 		if status := pay(card); status != 200 {
 			t.Fatalf("payment %d: %d", i, status)
@@ -272,7 +279,10 @@ func TestReleasedPaymentsCountAsFailed(t *testing.T) {
 
 func TestEveryFailedAttemptCounts(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
-	s := g.serve(func(c *Config) { c.Payments, c.Limits.AddressFailedPaymentsPerHour = unpaidPayments{}, 2 })
+	s := g.serve(func(c *Config) {
+		c.Payments = unpaidPayments{}
+		c.Limits.AddressFailedPaymentsPerHour = 2
+	})
 	b := newBrowser(t)
 	hold := "/api/v1/holds/" + b.hold(s, oneGeneralTicket).ID
 	// An unfinished payment attempt counts as a failed payment once the buyer begins the next attempt.
@@ -303,8 +313,10 @@ func TestDeclinedCardsCountWhenPayingAgain(t *testing.T) {
 func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 	for _, own := range []bool{true, false} {
 		g := newTestCluster(t, pricedSpec())
-		money, b := newBank(g), newBrowser(t)
-		one, two := g.serve(money.payments, failedPaymentsPerHour(1)), g.serve(money.payments, failedPaymentsPerHour(1))
+		money := newBank(g)
+		b := newBrowser(t)
+		one := g.serve(money.payments, failedPaymentsPerHour(1))
+		two := g.serve(money.payments, failedPaymentsPerHour(1))
 		h := b.hold(one, theSeats(0))
 		c := b.checkout(one, h, annsDetails)
 		if !own {
@@ -317,9 +329,10 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 		b.confirm(two, h).want(200)
 		g.clock.advance(time.Hour)
 		one.checkout.CountOverduePayments(t.Context())
-		if _, ok := one.holds.MayPay(
+		_, ok := one.holds.MayPay(
 			netip.MustParseAddr("127.0.0.1"),
-		); ok != own ||
+		)
+		if ok != own ||
 			len(one.holds.Overdue(one.cfg.Now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
 		}
@@ -332,7 +345,8 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 func TestRepeatedHoldCountsItsCurrentSeats(t *testing.T) {
 	s := newTestCluster(t, floorSpec(80)).serve()
 	for i, status := range []int{200, 200, 429} {
-		b, key := newBrowser(t), fmt.Sprint("a-key-of-visitor-", i)
+		b := newBrowser(t)
+		key := fmt.Sprint("a-key-of-visitor-", i)
 		h := b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
 		b.api(s, "PATCH", "/api/v1/holds/"+h.ID, shop.CreateHoldRequest{General: &shop.GeneralRequest{Count: 8}}).want(status)
 		b.hold(s, oneGeneralTicket, "Idempotency-Key", key)
@@ -350,7 +364,8 @@ func tokensLeft(limit *overload.NetworkBuckets) int {
 
 func TestRepeatedSuccessEarnsNoMoreTries(t *testing.T) {
 	begin := time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC) // the wall clock of a new test cluster
-	g, box := newTestCluster(t, presaleSpec(begin)), &mailbox{}
+	g := newTestCluster(t, presaleSpec(begin))
+	box := &mailbox{}
 	g.clock.advance(time.Until(begin))
 	g.putCode("GOLD", holdfast.CodeTerms{Phase: 1})
 	s := g.serve(withMail(box))
@@ -405,11 +420,13 @@ func TestMailsToStrangersAreLimited(t *testing.T) {
 // many such waits in parallel, so each IP address may join this way only a few times per minute.
 func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 8
+	spec.Queue.Challenge = eventspec.ChallengeWork
+	spec.Queue.WorkBits = 8
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	path := "/api/v1/events/evening/queue"
-	tickets, bots := make([]string, 2*queuehttp.DelayedJoinsPerMinute), make([]*browser, 2*queuehttp.DelayedJoinsPerMinute)
+	tickets := make([]string, 2*queuehttp.DelayedJoinsPerMinute)
+	bots := make([]*browser, 2*queuehttp.DelayedJoinsPerMinute)
 	for i := range bots {
 		bots[i] = newBrowser(t)
 		var c struct{ Delay string }
@@ -432,7 +449,10 @@ func TestDelaysDoNotReplaceTheWork(t *testing.T) {
 // own IP network. Other visitors are still served.
 func TestUnfinishedRequestsDoNotBlockOthers(t *testing.T) {
 	g := newTestCluster(t, floorSpec(500))
-	s := g.serve(func(c *Config) { c.Limits.InFlightMax, c.Limits.ConnsMax = 16, 300 })
+	s := g.serve(func(c *Config) {
+		c.Limits.InFlightMax = 16
+		c.Limits.ConnsMax = 300
+	})
 	address := strings.TrimPrefix(s.base, "http://")
 	for i := range 250 {
 		conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 6, 6)}}).Dial("tcp", address)
@@ -515,7 +535,8 @@ func TestCloseWaitsForHandlers(t *testing.T) {
 // challenges in advance does not avoid the rise. Other networks are not affected.
 func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 4
+	spec.Queue.Challenge = eventspec.ChallengeWork
+	spec.Queue.WorkBits = 4
 	s := newTestCluster(t, spec).serve(behindProxy, func(c *Config) { c.Limits.AddressJoinsPerMinute = 24 })
 	const path = "/api/v1/events/evening/queue"
 	type challenge struct {
@@ -526,7 +547,8 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 		b.api(s, "GET", path+"/challenge", nil, "X-Forwarded-For", from).want(200).into(&c)
 		return c
 	}
-	bots, early := make([]*browser, 24), make([]challenge, 24)
+	bots := make([]*browser, 24)
+	early := make([]challenge, 24)
 	// Fetch all proof-of-work challenges before any bot joins the queue, while their difficulty is still low.
 	for i := range bots {
 		bots[i] = newBrowser(t)
@@ -536,21 +558,23 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	for i, b := range bots {
 		work := ""
 		for n := 0; work == ""; n++ { // find a solution that meets the 4-bit difficulty but no higher
-			if text := fmt.Sprint(
+			text := fmt.Sprint(
 				n,
-			); queue.ValidProofOfWork(early[i].Value, text, 4) &&
+			)
+			if queue.ValidProofOfWork(early[i].Value, text, 4) &&
 				!queue.ValidProofOfWork(early[i].Value, text, 5) {
 				work = text
 			}
 		}
-		if a := b.api(
+		a := b.api(
 			s,
 			"POST",
 			path,
 			map[string]any{"challenge": early[i].Value, "work": work},
 			"X-Forwarded-For",
 			"192.0.2.7",
-		); a.code() == "challenge_failed" {
+		)
+		if a.code() == "challenge_failed" {
 			refused++
 		}
 	}

@@ -24,7 +24,8 @@ func TestLinkDoesNotDecideWhoBuys(t *testing.T) {
 		t.Run(signin.IdentityNames[who], func(t *testing.T) {
 			g := newTestCluster(t, signInSpec(who))
 			s := g.serve(withMail(&mailbox{}))
-			mallory, victim := newBrowser(t), newBrowser(t)
+			mallory := newBrowser(t)
+			victim := newBrowser(t)
 			if who == eventspec.ByLink {
 				mallory.signInByMail(s, "mallory@example.org")
 			}
@@ -110,7 +111,8 @@ func TestQueueTokenOpensNoOrder(t *testing.T) {
 	s := g.serve()
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret)
-	owner, program := newBrowser(t), newBrowser(t)
+	owner := newBrowser(t)
+	program := newBrowser(t)
 	owner.header.Set("Authorization", "Visitor "+b64.EncodeToString(secret))
 	p := owner.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{"secret": b64.EncodeToString(secret)}).
 		entry()
@@ -142,7 +144,8 @@ func TestSignInLinkWorksOnceInItsBrowser(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
 	s := g.serve(withMail(box))
-	ann, other := newBrowser(t), newBrowser(t)
+	ann := newBrowser(t)
+	other := newBrowser(t)
 	ann.form(s, "/e/evening/queue", "/e/evening/queue", url.Values{"mail": {"ann@example.org"}}).
 		wantRedirect("/e/evening/queue")
 	path := box.link(0)
@@ -177,7 +180,8 @@ func TestShopLinkFromElsewhereNeedsConfirmation(t *testing.T) {
 	text, err := jwt.NewWithClaims(jwt.SigningMethodHS256, claims).SignedString(key)
 	must(t, err)
 	fields := url.Values{"assertion": {text}, "event": {"evening"}, "to": {"/e/evening/queue"}}
-	path, b := "/signin/assertion?"+fields.Encode(), newBrowser(t)
+	path := "/signin/assertion?" + fields.Encode()
+	b := newBrowser(t)
 	for _, from := range []string{"", "https://evil.test/"} {
 		b.get(s, path, "Referer", from).want(200)
 		b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
@@ -211,7 +215,8 @@ func TestCookiesNeedTLSIfTheShopHasIt(t *testing.T) {
 }
 
 func TestShopSignsInOnlyForItsOrganization(t *testing.T) {
-	key, spec := []byte(strings.Repeat("k", 32)), signInSpec(eventspec.ByAssertion)
+	key := []byte(strings.Repeat("k", 32))
+	spec := signInSpec(eventspec.ByAssertion)
 	spec.Organization = "acme"
 	g := newTestCluster(t, spec)
 	for organization, want := range map[string]int{"acme": 200, "rival": 401} {

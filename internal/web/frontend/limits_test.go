@@ -60,9 +60,12 @@ func TestClassesAreShedInOrder(t *testing.T) {
 func TestLimitsOfOneAddress(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve(behindProxy, func(c *Config) {
-		c.Limits.AddressBurst, c.Limits.AddressPerSecond, c.Limits.AddressJoinsPerMinute = 40, 0.001, 5
+		c.Limits.AddressBurst = 40
+		c.Limits.AddressPerSecond = 0.001
+		c.Limits.AddressJoinsPerMinute = 5
 	})
-	joined, refused := 0, 0
+	joined := 0
+	refused := 0
 	for range 10 {
 		b := newBrowser(t)
 		switch a := b.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.7"); a.status {

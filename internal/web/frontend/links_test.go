@@ -98,9 +98,11 @@ func (c *crawler) read(page []byte, at string) {
 }
 
 func (c *crawler) addForm(n *html.Node, at string) {
-	fields, buttons := url.Values{}, []url.Values{}
+	fields := url.Values{}
+	buttons := []url.Values{}
 	for e := range n.Descendants() {
-		name, value := attribute(e, "name"), attribute(e, "value")
+		name := attribute(e, "name")
+		value := attribute(e, "value")
 		switch {
 		case e.Data == "button":
 			buttons = append(buttons, url.Values{name: {value}})
@@ -177,7 +179,9 @@ func (c *crawler) submit() {
 // prepare puts the visitor and the event into the state to be tested. steps is a space-separated list of step names. It
 // returns the path at which the crawl starts.
 func (c *crawler) prepare(money *bank, steps string) (start string) {
-	s, g, ctx := c.s, c.s.g, c.t.Context()
+	s := c.s
+	g := c.s.g
+	ctx := c.t.Context()
 	var h shop.HoldResponse
 	var begun checkouthttp.CheckoutResponse
 	start = "/"
@@ -250,8 +254,10 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 	} {
 		for _, mails := range soak.Pick([]bool{true}, []bool{false, true}) {
 			t.Run(fmt.Sprintf("%s, mails %t", name, mails), func(t *testing.T) {
-				spec, newCluster := pricedSpec(), newTestCluster
-				if spec.Queue = c.queue; c.queue == announced {
+				spec := pricedSpec()
+				newCluster := newTestCluster
+				spec.Queue = c.queue
+				if c.queue == announced {
 					newCluster = newDraft
 				}
 				g := newCluster(t, spec)
@@ -260,7 +266,8 @@ func TestEveryLinkLeadsSomewhere(t *testing.T) {
 				if mails {
 					options = append(options, withMail(&mailbox{}), withPersons)
 				}
-				s, b := g.serve(options...), newBrowser(t)
+				s := g.serve(options...)
+				b := newBrowser(t)
 				crawl := &crawler{t: t, s: s, b: b, visited: map[string]bool{}}
 				start := crawl.prepare(money, c.steps)
 				until(t, "the frontend knows the event", func() bool { return b.get(s, "/e/evening").status == 200 })
@@ -283,7 +290,8 @@ func TestDraftsAreNotPublic(t *testing.T) {
 	spec := hallSpec("secret-reunion")
 	spec.Title = "The Reunion Tour"
 	g := newDraft(t, spec)
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	public := func(path string) bool {
 		a := b.get(s, path)
 		return a.status == http.StatusOK && bytes.Contains(a.body, []byte("Reunion"))
@@ -297,10 +305,11 @@ func TestDraftsAreNotPublic(t *testing.T) {
 		"/api/v1/events/evt_1",
 	}
 	for _, path := range append(paths, "/api/v1/events/evt_1/map", "/api/v1/events/evt_1/seats") {
-		if a := b.get(
+		a := b.get(
 			s,
 			path,
-		); bytes.Contains(a.body, []byte("Reunion")) ||
+		)
+		if bytes.Contains(a.body, []byte("Reunion")) ||
 			a.status == http.StatusOK && strings.Contains(path, "evt_1") {
 			t.Errorf("a draft is public on %s", path)
 		}
@@ -318,7 +327,8 @@ func TestDeletedDraftStaysHiddenAndItsNameCanBeReused(t *testing.T) {
 	draft := hallSpec("gala")
 	draft.Title = "The secret draft"
 	g := newDraft(t, draft)
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.get(s, "/e/gala").want(http.StatusNotFound) // the frontend now has the draft in both of its caches
 	must(t, eventplan.Delete(t.Context(), g.client, g.event))
 	again, err := eventplan.Put(t.Context(), g.client, hallSpec("gala"))

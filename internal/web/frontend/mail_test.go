@@ -50,7 +50,10 @@ func (m *mailbox) link(i int) string {
 
 // withMail makes the frontend send mails to box.
 func withMail(box *mailbox) func(*Config) {
-	return func(c *Config) { c.PublicURL, c.Mail = "http://shop.test", box }
+	return func(c *Config) {
+		c.PublicURL = "http://shop.test"
+		c.Mail = box
+	}
 }
 
 // withPersons makes the frontend store names and mail addresses.
@@ -75,7 +78,8 @@ func TestFindOrdersByMailAddress(t *testing.T) {
 func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	box := &mailbox{}
 	s, money := newPaidShop(t, spec, withMail(box), withPersons)
-	g, b := s.g, newBrowser(t)
+	g := s.g
+	b := newBrowser(t)
 	h := b.hold(s, bestSeats(1))
 	if c := b.checkout(s, h, checkouthttp.CheckoutRequest{Mail: "Ann@Example.org", Name: "Ann Vogel"}); c.Order == "" {
 		money.pay(c.ClientSecret, "pm_card_visa")
@@ -84,7 +88,8 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	ask := func(address string) string {
 		return string(newBrowser(t).form(s, "/find", "/find", url.Values{"mail": {address}}).want(200).body)
 	}
-	known, unknown := ask("ann@example.org"), ask("bob@example.org")
+	known := ask("ann@example.org")
+	unknown := ask("bob@example.org")
 	strip := func(page, address string) string {
 		_, page, _ = strings.Cut(page, "<main")
 		page, _, _ = strings.Cut(page, `name="csrf"`)
@@ -148,7 +153,9 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 
 func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 	s, money := newPaidShop(t, pricedSpec(), withMail(&mailbox{}), withPersons)
-	g, buyer, friend := s.g, newBrowser(t), newBrowser(t)
+	g := s.g
+	buyer := newBrowser(t)
+	friend := newBrowser(t)
 	h := buyer.hold(s, bestSeats(1))
 	money.pay(buyer.checkout(s, h, annsDetails).ClientSecret, "pm_card_visa")
 	id := mustOrder(t, buyer.confirm(s, h).wantPayment("sold").Order)
@@ -156,7 +163,8 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 	wantAddress := func(mail, previous string) {
 		t.Helper()
 		p, _, err := s.cfg.Persons.Lookup(t.Context(), person.StoreOf(g.client), g.event, id.Hold())
-		if must(t, err); p.Mail != mail || p.PreviousMail != previous {
+		must(t, err)
+		if p.Mail != mail || p.PreviousMail != previous {
 			t.Errorf("the order has %q after %q, want %q after %q", p.Mail, p.PreviousMail, mail, previous)
 		}
 	}
@@ -176,14 +184,17 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 		buyer.get(s, at).want(200).wantText(`name="mail"`)
 	}
 	wantAddress("anna@example.org", "anne@example.org")
-	notices, entries := 0, 0
+	notices := 0
+	entries := 0
 	for effect, err := range g.client.Effects(t.Context(), g.event) {
-		if must(t, err); effect.Reason == holdfast.NotificationAddressChanged {
+		must(t, err)
+		if effect.Reason == holdfast.NotificationAddressChanged {
 			notices++
 		}
 	}
 	for record, err := range operation.ReadAudit(t.Context(), g.client, g.event) {
-		if must(t, err); command.AuditValues(record.Command)["new_address"] == true {
+		must(t, err)
+		if command.AuditValues(record.Command)["new_address"] == true {
 			entries++
 		}
 	}
@@ -217,7 +228,8 @@ func TestOnlyTheBuyerAndStaffChangeAnOrdersAddress(t *testing.T) {
 // A restore can lose an order whose link the buyer has. The link says what becomes of the tickets and the money.
 func TestLinkToALostOrderExplainsIt(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.Anonymous))
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	lost := holdfast.HoldID(holdfast.CommandID{1}.ForEvent(g.event.ID)).Order()
 	b.get(s, s.cfg.Secret.OrderPath(g.event.ID, lost, 0)).want(410).wantText("lost in an outage", "refunded in full")
 	b.get(s, clustersecret.OrderPagePath(lost, "forged")).wantNoText("outage")

@@ -15,7 +15,10 @@ import (
 func TestQueuePositionsAndWaits(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
-	const people, called = 9, 5
+	const (
+		people = 9
+		called = 5
+	)
 	var crowd [people]*browser
 	for i := range crowd {
 		crowd[i] = newBrowser(t)
@@ -78,7 +81,10 @@ func TestHoldTimeAndSeatCounts(t *testing.T) {
 	}
 	g.cluster.Advance(61 * time.Second)
 	// 239 s of the 5-minute hold remain. Allow 5 s less, for the time that the test itself takes.
-	const left, slow = 239_000, 5_000
+	const (
+		left = 239_000
+		slow = 5_000
+	)
 	if got := b.api(s, "GET", "/api/v1/holds/"+h.ID, nil).
 		want(200).
 		hold(); got.RemainingMs > left ||

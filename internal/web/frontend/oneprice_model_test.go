@@ -35,23 +35,30 @@ func randomTerms(r *rand.Rand, number int, earlyUntil time.Time) terms {
 		{currency: "kwd", decimals: 3, step: 10, providerFactor: 1}, {currency: "isk", step: 1, providerFactor: 100},
 		{currency: "chf", decimals: 2, step: 1, providerFactor: 1},
 	}[number%5]
-	t.name, t.earlyUntil, t.taxIncluded = fmt.Sprint("event-", number), earlyUntil, r.IntN(2) == 0 || t.step > 1
+	t.name = fmt.Sprint("event-", number)
+	t.earlyUntil = earlyUntil
+	t.taxIncluded = r.IntN(2) == 0 || t.step > 1
 	price := func() int64 { return (100 + r.Int64N(9000)) * t.step }
 	for tier := range 2 {
 		t.prices[tier] = [2]int64{price(), sometimesZero(r, price())}
 		t.earlyPrices[tier] = [2]int64{price(), sometimesZero(r, price())}
 	}
-	t.parking, t.keepFees, t.promoMinor = price(), r.IntN(3) > 0, price()
+	t.parking = price()
+	t.keepFees = r.IntN(3) > 0
+	t.promoMinor = price()
 	if t.step == 1 && r.IntN(2) == 0 {
-		t.promoRate, t.promoMinor = min(1+r.Int64N(11_000), 10_000), 0
+		t.promoRate = min(1+r.Int64N(11_000), 10_000)
+		t.promoMinor = 0
 	}
 	t.drawFeesAndTax(r)
 	return t
 }
 
 func (t *terms) drawFeesAndTax(r *rand.Rand) {
-	t.perSeat, t.perOrder = sometimesZero(r, r.Int64N(400)*t.step), sometimesZero(r, r.Int64N(400)*t.step)
-	if t.taxRate = sometimesZero(r, r.Int64N(2700)); t.step == 1 {
+	t.perSeat = sometimesZero(r, r.Int64N(400)*t.step)
+	t.perOrder = sometimesZero(r, r.Int64N(400)*t.step)
+	t.taxRate = sometimesZero(r, r.Int64N(2700))
+	if t.step == 1 {
 		t.feeRate = sometimesZero(r, r.Int64N(1500))
 	}
 }
@@ -169,16 +176,19 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 	if promo {
 		discount = min(t.promoMinor, sumOf(prices)) + rounded(sumOf(prices), t.promoRate, 10_000)
 	}
-	ofTickets, ofExtras := slices.Clone(prices), make([]int64, len(prices))
+	ofTickets := slices.Clone(prices)
+	ofExtras := make([]int64, len(prices))
 	for i := range tickets {
 		if tickets[i].tier == 2 {
-			ofTickets[i], ofExtras[i] = 0, prices[i]
+			ofTickets[i] = 0
+			ofExtras[i] = prices[i]
 		}
 	}
 	off := spread(discount/t.step, []int64{sumOf(ofTickets), sumOf(ofExtras)})
 	for i, steps := range spread(off[0], ofTickets) {
 		steps += spread(off[1], ofExtras)[i]
-		o.tickets[i].price, o.tickets[i].discount = prices[i], steps*t.step
+		o.tickets[i].price = prices[i]
+		o.tickets[i].discount = steps * t.step
 		discounted = append(discounted, prices[i]-steps*t.step)
 		alone := prices[i] + rounded(prices[i], t.feeRate, 10_000)
 		if tickets[i].tier != 2 && prices[i] > 0 {
@@ -187,13 +197,15 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 		o.tickets[i].advertised = alone + o.onTop(rounded(alone, t.taxRate, 10_000))
 	}
 	if sumOf(discounted) == 0 {
-		t.perSeat, t.perOrder = 0, 0
+		t.perSeat = 0
+		t.perOrder = 0
 	}
 	for i, fee := range spread(rounded(sumOf(discounted), t.feeRate, 10_000), discounted) {
 		if tickets[i].tier != 2 && prices[i] > 0 {
 			fee += t.perSeat
 		}
-		o.tickets[i].fee, taxed = fee, append(taxed, discounted[i], fee)
+		o.tickets[i].fee = fee
+		taxed = append(taxed, discounted[i], fee)
 	}
 	taxed = append(taxed, t.perOrder)
 	tax := rounded(sumOf(taxed), t.taxRate, 10_000)
@@ -203,7 +215,9 @@ func newWantedOrder(t terms, now time.Time, tickets []billLine, promo bool) *wan
 	taxes := spread(tax, taxed)
 	for i := range o.tickets {
 		l := &o.tickets[i]
-		l.tax, l.taxOnFee, l.status = taxes[2*i]+taxes[2*i+1], taxes[2*i+1], "valid"
+		l.tax = taxes[2*i] + taxes[2*i+1]
+		l.taxOnFee = taxes[2*i+1]
+		l.status = "valid"
 		l.total = discounted[i] + l.fee + o.onTop(l.tax)
 	}
 	last := taxes[len(taxes)-1]
@@ -257,20 +271,28 @@ func (o *wantedOrder) refund(tickets []int, status string, keepFees bool, amount
 	value := min(before.total-after.total, o.remaining)
 	o.remaining -= value
 	var keep, keepTax int64
-	switch feeTax := before.taxOnFee - after.taxOnFee; {
+	feeTax := before.taxOnFee - after.taxOnFee
+	switch {
 	case amount > value:
 		fromKept := min(amount-value, o.kept)
-		keep, keepTax = -fromKept, -o.taxInPart(fromKept, o.kept, o.keptTax)
+		keep = -fromKept
+		keepTax = -o.taxInPart(fromKept, o.kept, o.keptTax)
 		o.remaining -= amount - value - fromKept
 	case amount > 0:
-		keep, keepTax = value-amount, o.taxIn(value-amount)
+		keep = value - amount
+		keepTax = o.taxIn(value - amount)
 	case keepFees:
-		if keep, keepTax = before.fee-after.fee+o.onTop(feeTax), feeTax; keep > value {
-			keep, keepTax = value, o.taxIn(value)
+		keep = before.fee - after.fee + o.onTop(feeTax)
+		keepTax = feeTax
+		if keep > value {
+			keep = value
+			keepTax = o.taxIn(value)
 		}
 	}
-	o.kept, o.keptTax = o.kept+keep, o.keptTax+keepTax
-	if gets = amount; amount == 0 {
+	o.kept = o.kept + keep
+	o.keptTax = o.keptTax + keepTax
+	gets = amount
+	if amount == 0 {
 		gets = value - keep
 	}
 	if gets > 0 {
@@ -294,7 +316,8 @@ func (o *wantedOrder) lineItems() (rows []int64) {
 	for _, l := range o.tickets {
 		group := [2]int{l.tier, l.priceType}
 		if !slices.Contains(groups, group) {
-			groups, rows = append(groups, group), append(rows, 0)
+			groups = append(groups, group)
+			rows = append(rows, 0)
 		}
 		rows[slices.Index(groups, group)] += l.advertised
 		if l.tier != 2 && l.price > 0 {
@@ -312,7 +335,8 @@ func (o *wantedOrder) lineItems() (rows []int64) {
 // printed returns the amounts of a bill from its total down: the total, the fees and the tax in it, refunds and what is
 // left.
 func (o *wantedOrder) printed() []int64 {
-	rows, all := []int64{o.total}, o.sum("")
+	rows := []int64{o.total}
+	all := o.sum("")
 	for _, included := range []int64{all.fee, all.tax} {
 		if included != 0 {
 			rows = append(rows, included)

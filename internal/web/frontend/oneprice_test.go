@@ -56,8 +56,15 @@ func TestOnePriceFromFileToReport(t *testing.T) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			soak.Parallel(t)
 			w := newPriceWorld(t, seed)
-			w.day(func(e *pricedEvent) { w.checkAdvertised(e); w.buy(e); w.buy(e) })
-			w.day(func(e *pricedEvent) { w.refundEach(e); w.buy(e) })
+			w.day(func(e *pricedEvent) {
+				w.checkAdvertised(e)
+				w.buy(e)
+				w.buy(e)
+			})
+			w.day(func(e *pricedEvent) {
+				w.refundEach(e)
+				w.buy(e)
+			})
 			w.day(func(e *pricedEvent) {
 				e.drawFeesAndTax(w.random)
 				_, err := eventplan.Put(t.Context(), w.g.client, w.parse(e))
@@ -144,7 +151,8 @@ func newPriceWorld(t *testing.T, seed uint64) *priceWorld {
 	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{Orders: orders, PersonalData: person.StoreOf(w.g.client),
 		Vault: vault, Sender: w, OrderLink: testSecrets.OrderPath})
 	must(t, err)
-	receiver, secret := httptest.NewServer(w), filepath.Join(t.TempDir(), "secret")
+	receiver := httptest.NewServer(w)
+	secret := filepath.Join(t.TempDir(), "secret")
 	t.Cleanup(receiver.Close)
 	must(t, os.WriteFile(secret, []byte("whsec_"+base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600))
 	hooks, err := webhook.New(webhook.Options{Orders: orders, Config: webhook.Config{
@@ -262,7 +270,8 @@ func (w *priceWorld) prints(what string, e *pricedEvent, text string, want ...in
 // changed, the advertised prices are no longer known, and the line items only have to add up.
 func (w *priceWorld) printsBill(what string, e *pricedEvent, text string, o *followedOrder, tickets []int64) {
 	w.t.Helper()
-	rows, found := o.lineItems(), printedAmount.FindAllStringSubmatch(text, -1)
+	rows := o.lineItems()
+	found := printedAmount.FindAllStringSubmatch(text, -1)
 	if end := len(found) - len(o.printed()); e.terms != o.terms && end > len(tickets) {
 		rows = nil
 		for _, m := range found[len(tickets):end] {
@@ -293,20 +302,24 @@ func (w *priceWorld) checkAdvertised(e *pricedEvent) {
 }
 
 func (w *priceWorld) buy(e *pricedEvent) {
-	b, request := newBrowser(w.t), shop.CreateHoldRequest{Extras: map[string]int{"Parking": w.random.IntN(3)}}
+	b := newBrowser(w.t)
+	request := shop.CreateHoldRequest{Extras: map[string]int{"Parking": w.random.IntN(3)}}
 	var types []map[string]any
 	wanted := map[holdfast.SeatIndex]billLine{}
 	for range 1 + w.random.IntN(4) {
 		l := billLine{tier: w.random.IntN(2), priceType: w.random.IntN(2)}
 		seat := holdfast.SeatIndex(uint32(20*l.tier) + e.nextSeat)
-		request.Seats, wanted[seat], e.nextSeat = append(request.Seats, seat), l, e.nextSeat+1
+		request.Seats = append(request.Seats, seat)
+		wanted[seat] = l
+		e.nextSeat = e.nextSeat + 1
 		types = append(types, map[string]any{"index": seat, "price_type": []string{"adult", "child"}[l.priceType]})
 	}
 	priced := func(h shop.HoldResponse, withTypes, promo bool) *wantedOrder {
 		var tickets []billLine
 		for _, seat := range h.Seats {
 			l, isSeat := wanted[seat.Index]
-			if l.seat = uint32(seat.Index); !isSeat {
+			l.seat = uint32(seat.Index)
+			if !isSeat {
 				l.tier = 2
 			} else if !withTypes {
 				l.priceType = 0
@@ -326,7 +339,8 @@ func (w *priceWorld) buy(e *pricedEvent) {
 	form := checkouthttp.CheckoutRequest{Mail: o.address, Name: "Ada"}
 	const chargeMin = 100 // above the provider's minimum in each currency here
 	if cheaper := priced(h, true, true); w.random.IntN(2) == 0 && (cheaper.total == 0 || cheaper.total > chargeMin) {
-		o.wantedOrder, form.Promo = cheaper, "save"
+		o.wantedOrder = cheaper
+		form.Promo = "save"
 	}
 	page := b.get(w.site, "/e/"+e.name+"/checkout?promo="+form.Promo).want(200)
 	w.prints("the checkout page", e, page.find(`(?s)<div id="quote">(.*?)</div>`),
@@ -337,12 +351,14 @@ func (w *priceWorld) buy(e *pricedEvent) {
 		rows = append(rows, item.AmountMinor)
 	}
 	w.same("the quote", append(rows, c.Quote.Total.AmountMinor), append(o.lineItems(), sumOf(rows)))
-	if o.name = c.Order; o.total > 0 {
+	o.name = c.Order
+	if o.total > 0 {
 		o.payment, _, _ = strings.Cut(c.ClientSecret, "_secret_")
 		w.bank.pay(c.ClientSecret, "pm_card_visa")
 		o.name = b.confirm(w.site, h).wantPayment("sold").Order
 	}
-	o.id, e.orders = mustOrder(w.t, o.name), append(e.orders, o)
+	o.id = mustOrder(w.t, o.name)
+	e.orders = append(e.orders, o)
 }
 
 func (w *priceWorld) checkSeats(
@@ -399,7 +415,8 @@ func (w *priceWorld) refundEach(e *pricedEvent) {
 		}
 		request.NoTickets = len(tickets) == 0
 		keepFees := e.keepFees && request.Reason == holdfast.RefundBuyer
-		o.lastRefund, o.lastTickets = o.refund(tickets, "refunded", keepFees, request.Amount.AmountMinor), tickets
+		o.lastRefund = o.refund(tickets, "refunded", keepFees, request.Amount.AmountMinor)
+		o.lastTickets = tickets
 		o.changed = true
 		preview, err := conn.Ask(w.t.Context(), w.g.client, e.ref, query.RefundPreview, request)
 		must(w.t, err)
@@ -413,7 +430,9 @@ func (w *priceWorld) cancel(e *pricedEvent) {
 	for _, o := range e.orders {
 		tickets := o.validTickets()
 		o.refund(tickets, "event_cancelled", false, 0)
-		o.changed, o.lastRefund, o.lastTickets = len(tickets) > 0, 0, nil
+		o.changed = len(tickets) > 0
+		o.lastRefund = 0
+		o.lastTickets = nil
 	}
 }
 
@@ -473,7 +492,8 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 
 func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string) {
 	w.mu.Lock()
-	text, hook := w.mails[o.address], w.webhooks[o.id.String()]
+	text := w.mails[o.address]
+	hook := w.webhooks[o.id.String()]
 	w.mu.Unlock()
 	letter, bill, _ := strings.Cut(text, "Order "+code)
 	var totals []int64
@@ -482,7 +502,8 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 	}
 	w.printsBill("the mail's bill", e, bill, o, totals)
 	if o.lastRefund > 0 || len(o.lastTickets) > 0 {
-		if sentences, _, _ := strings.Cut(letter, "What was refunded"); o.lastRefund > 0 {
+		sentences, _, _ := strings.Cut(letter, "What was refunded")
+		if o.lastRefund > 0 {
 			w.prints("the refund mail", e, sentences, o.lastRefund)
 		} else {
 			w.prints("the mail of a refund without money", e, letter)
@@ -557,15 +578,22 @@ func rowsWith(rows []reportRow, column string, values ...string) []reportRow {
 }
 
 func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
-	const asSold, left = "price discount fees tax tax_included total ", "revenue_fees revenue_tax revenue"
-	orders, tickets, sales := w.report(e, "orders"), w.report(e, "tickets"), w.report(e, "sales")
+	const (
+		asSold = "price discount fees tax tax_included total "
+		left   = "revenue_fees revenue_tax revenue"
+	)
+	orders := w.report(e, "orders")
+	tickets := w.report(e, "tickets")
+	sales := w.report(e, "sales")
 	w.same("orders in the report", len(orders), len(e.orders))
-	valid, byTier := 0, [3]books{}
+	valid := 0
+	byTier := [3]books{}
 	for i, o := range e.orders {
 		columns := func(l billLine) []string {
 			return e.written(l.price, -l.discount, l.fee, o.onTop(l.tax), l.tax-o.onTop(l.tax), l.total)
 		}
-		has, rows := o.books(), rowsWith(tickets, "code", codes[o.id.String()])
+		has := o.books()
+		rows := rowsWith(tickets, "code", codes[o.id.String()])
 		w.same("the report of orders", orders[i].cells("code "+asSold+left+" refunded"), slices.Concat(
 			[]string{
 				codes[o.id.String()],

@@ -19,7 +19,8 @@ var (
 	//go:embed organizer.yaml
 	organizerYAML []byte
 
-	openAPI, organizerOpenAPI = serveAsJSON(openAPIYAML), serveAsJSON(organizerYAML)
+	openAPI          = serveAsJSON(openAPIYAML)
+	organizerOpenAPI = serveAsJSON(organizerYAML)
 )
 
 // serveAsJSON returns a handler that sends a YAML document as JSON.

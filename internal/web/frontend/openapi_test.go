@@ -197,12 +197,14 @@ func (g schemaGenerator) layOut(n *yaml.Node) (block bool) {
 		}
 		if i > 0 && n.Content[i-1].Value == "properties" && child.Kind == yaml.MappingNode {
 			g.layOut(child)
-			child.Style, block = 0, true
+			child.Style = 0
+			block = true
 		} else {
 			block = g.layOut(child) || block
 		}
 	}
-	if n.Style = 0; n.Kind != yaml.ScalarNode && !block {
+	n.Style = 0
+	if n.Kind != yaml.ScalarNode && !block {
 		n.Style = yaml.FlowStyle
 	}
 	return block

@@ -44,8 +44,10 @@ func TestOrganizerReferenceIsUpToDate(t *testing.T) {
 func generatedOrganizerAPI(t *testing.T) []byte {
 	const start = "\npaths:\n"
 	written, _, _ := strings.Cut(string(organizerYAML), start)
-	out, path := bytes.NewBufferString(written+start), ""
-	g, comments := newSchemaGenerator(t, organizerBodies()), operationComments(t)
+	out := bytes.NewBufferString(written + start)
+	path := ""
+	g := newSchemaGenerator(t, organizerBodies())
+	comments := operationComments(t)
 	for _, row := range organizer.All() {
 		method, own, _ := strings.Cut(row.Pattern(), " ")
 		if own != path {
@@ -69,7 +71,8 @@ func generatedOrganizerAPI(t *testing.T) []byte {
 		if row.HasBody() {
 			fmt.Fprintf(out, "      requestBody: {required: true, "+content+"}\n", row.Request.Name())
 		}
-		if content = fmt.Sprintf(content, row.Response.Name()); row.Response == reflect.TypeFor[organizer.File]() {
+		content = fmt.Sprintf(content, row.Response.Name())
+		if row.Response == reflect.TypeFor[organizer.File]() {
 			content = `content: {"*/*": {schema: {type: string, format: binary}}}`
 		}
 		fmt.Fprintf(out, `      responses:
@@ -113,7 +116,8 @@ func (g schemaGenerator) writeParameters(out *bytes.Buffer, row *organizer.Row) 
 		if i == 0 {
 			out.WriteString("      parameters:\n")
 		}
-		kind, description := "integer", ""
+		kind := "integer"
+		description := ""
 		switch p.Field.Type.Kind() {
 		case reflect.String:
 			kind = "string"
@@ -157,7 +161,8 @@ func organizerBodies() []namedBody {
 		}
 	}
 	for _, row := range organizer.All() {
-		if add(row.Response); row.HasBody() {
+		add(row.Response)
+		if row.HasBody() {
 			add(row.Request)
 		}
 	}

@@ -35,7 +35,8 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 	}
 	g := newTestCluster(t, spec)
 	must(t, conn.Of(g.client).Send(t.Context(), g.event, &command.PutPicture{Data: picture}))
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	for _, path := range []string{"/", "/e/evening", "/e/evening/queue", "/e/evening/seats"} {
 		b.get(s, path).want(200).wantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")
 	}
@@ -209,10 +210,11 @@ func TestLanguageOfPages(t *testing.T) {
 		!strings.HasPrefix(refused.Error.Message, "you are not in") {
 		t.Errorf("the API's error is %+v", refused)
 	}
-	if newBrowser(
+	newBrowser(
 		t,
 	).api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
-		into(&refused); !strings.HasPrefix(
+		into(&refused)
+	if !strings.HasPrefix(
 		refused.Error.Message,
 		"you are not",
 	) {
@@ -225,7 +227,8 @@ func TestPagesShowTimesOfVenue(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.TimeZone.Name = "America/Vancouver"
 	spec.Queue.OpensMs = time.Date(2027, time.December, 15, 17, 0, 0, 0, time.UTC).UnixMilli()
-	spec.Queue.DrawMs, spec.Queue.SaleMs = spec.Queue.OpensMs+3_600_000, spec.Queue.OpensMs+7_200_000
+	spec.Queue.DrawMs = spec.Queue.OpensMs + 3_600_000
+	spec.Queue.SaleMs = spec.Queue.OpensMs + 7_200_000
 	s := newTestCluster(t, spec).serve()
 	for path, want := range map[string]string{"/e/evening": "15 December 2027, 10:00", "/e/evening?lang=de": "15. Dezember 2027, 10:00 Uhr"} {
 		newBrowser(t).get(s, path).want(200).wantText(want)

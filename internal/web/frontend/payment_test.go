@@ -91,7 +91,11 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })
-	b.g.t.Cleanup(func() { cancel(); running.Wait(); w.Close() })
+	b.g.t.Cleanup(func() {
+		cancel()
+		running.Wait()
+		w.Close()
+	})
 	b.shared = checkout.NewDirectPayments(
 		c,
 		b.provider,
@@ -119,7 +123,10 @@ func (g *testCluster) serveEdge(provider checkout.ProviderInfo, addresses ...str
 	edge, err := checkout.NewForwardedPayments(testSecrets.SettlementKeys, addresses, provider)
 	must(g.t, err)
 	edge.Now = g.clock.now
-	return g.serve(func(c *Config) { c.Payments, c.Settlement = edge, edge })
+	return g.serve(func(c *Config) {
+		c.Payments = edge
+		c.Settlement = edge
+	})
 }
 
 // clientSecretField matches the form field that carries the payment's client secret on the checkout page.
@@ -196,9 +203,10 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
-	if terms, _ := money.IntentSettings(
+	terms, _ := money.IntentSettings(
 		payment.Ref(id),
-	); terms.CaptureMethod != "automatic" ||
+	)
+	if terms.CaptureMethod != "automatic" ||
 		!slices.Equal(terms.Methods, money.methods) {
 		t.Fatalf("the payment is %+v", terms)
 	}
@@ -209,7 +217,8 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 	must(t, money.Act(payment.Ref(id), sandbox.ActAuthenticate, sandbox.ActArguments{}))
 	k := b.confirm(s, h).wantPayment("sold")
 	var o orders.OrderResponse
-	if b.api(s, "GET", "/api/v1/orders/"+k.Order, nil).want(200).into(&o); o.State != "paid" {
+	b.api(s, "GET", "/api/v1/orders/"+k.Order, nil).want(200).into(&o)
+	if o.State != "paid" {
 		t.Errorf("%+v", o)
 	}
 }
@@ -327,11 +336,12 @@ func TestWebhookResponses(t *testing.T) {
 	b := newBrowser(t)
 	b.do("POST", s.base+"/webhooks/stripe", map[string]string{"id": "evt_1"}, "Stripe-Signature", "t=1,v1=00").
 		wantError(400, "payment_forged")
-	if a := b.do(
+	a := b.do(
 		"POST",
 		s.g.serve().base+"/webhooks/stripe",
 		map[string]string{"id": "evt_1"},
-	); a.status != 503 ||
+	)
+	if a.status != 503 ||
 		a.header.Get("Retry-After") == "" {
 		t.Errorf("a webhook without payments: %d %s", a.status, a.body)
 	}
@@ -356,7 +366,8 @@ func (s slow) CheckStatus(ctx context.Context, a checkout.Attempt) (checkout.Pay
 // Time spent waiting for the provider is subtracted from the countdown on the page.
 func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 	spec := pricedSpec()
-	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 10_000, 10_000
+	spec.HoldRules.HoldTTLMs = 10_000
+	spec.HoldRules.PayWindowMs = 10_000
 	g := newTestCluster(t, spec)
 	settlement := newBank(g).settlement()
 	s := g.serve(func(c *Config) { c.Payments = slow{settlement, g.clock} })
@@ -377,7 +388,8 @@ func TestRemainingTimeExcludesTheProvidersResponseTime(t *testing.T) {
 // while the provider's answer is awaited.
 func TestNoRemainingTimeInTheGracePeriod(t *testing.T) {
 	spec := pricedSpec()
-	spec.HoldRules.HoldTTLMs, spec.HoldRules.PayWindowMs = 10_000, 10_000
+	spec.HoldRules.HoldTTLMs = 10_000
+	spec.HoldRules.PayWindowMs = 10_000
 	s, money := newPaidShop(t, spec)
 	b := newBrowser(t)
 	h := b.hold(s, theSeats(2))

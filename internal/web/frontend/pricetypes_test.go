@@ -38,7 +38,8 @@ func familySpec() eventspec.Spec {
 // Without JavaScript, a buyer sees both prices, reserves three seats, and chooses a price for each at the checkout.
 func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	g := newTestCluster(t, familySpec())
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.get(s, "/e/family").want(200).wantText("€21.00", "Child €13.00")
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(http.StatusSeeOther)
 	checkout := func(page answer, wants ...string) []string {
@@ -97,7 +98,8 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 
 func TestPriceTypesInTheAPI(t *testing.T) {
 	g := newTestCluster(t, familySpec())
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
 	if h.Amount.AmountMinor != 4200 || h.Seats[1].PriceType != "Adult" || h.Seats[1].PriceMinor != 2100 {
 		t.Errorf("a new hold: %+v", h)
@@ -124,7 +126,8 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 	spec := familySpec()
 	spec.Prices.Steps = []eventspec.PriceStep{
 		{Name: "Early", Tier: eventspec.TierOf(0), TypeMinor: []int64{1500, 700}, Seats: 2}}
-	s, b := newTestCluster(t, spec).serve(), newBrowser(t)
+	s := newTestCluster(t, spec).serve()
+	b := newBrowser(t)
 	want := func(h shop.HoldResponse, prices string) {
 		t.Helper()
 		var got [][]int64

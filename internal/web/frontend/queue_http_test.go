@@ -101,20 +101,25 @@ func mustOrder(t *testing.T, name string) holdfast.OrderID {
 // If a frontend dies, its visitors continue at the other frontend with their queue entries, sessions and holds.
 func TestFrontendDiesDuringTheSale(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	crowd := make([]*browser, 8)
 	for i := range crowd {
 		crowd[i] = newBrowser(t)
 		crowd[i].join(one)
 	}
 	one.draw()
-	first, second := crowd[0], crowd[0]
-	a, w := first.poll(one), first.poll(one)
+	first := crowd[0]
+	second := crowd[0]
+	a := first.poll(one)
+	w := first.poll(one)
 	for _, b := range crowd { // find the first and last visitors in draw order
 		if p := b.poll(one); *p.Position < *a.Position {
-			first, a = b, p
+			first = b
+			a = p
 		} else if *p.Position > *w.Position {
-			second, w = b, p
+			second = b
+			w = p
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, int(*a.Position)+1)
@@ -213,7 +218,8 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 // who joins again from another device gets the same queue entry.
 func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Identity, spec.HoldRules.SeatsPerBuyer = eventspec.ByLink, 4
+	spec.Queue.Identity = eventspec.ByLink
+	spec.HoldRules.SeatsPerBuyer = 4
 	g := newTestCluster(t, spec)
 	s := g.serve(withMail(&mailbox{}))
 	b := newBrowser(t)
@@ -237,7 +243,8 @@ func TestEventRequiresItsKindOfIdentity(t *testing.T) {
 func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
 	box := &mailbox{}
-	one, two := g.serve(withMail(box)), g.serve(withMail(box))
+	one := g.serve(withMail(box))
+	two := g.serve(withMail(box))
 	b := newBrowser(t)
 	b.signInByMail(one, "ann@example.org")
 	p := b.join(one)
@@ -264,7 +271,8 @@ func TestMailedLinkRestoresTheQueueEntry(t *testing.T) {
 
 func TestJoiningNeedsTheChallenge(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.Challenge, spec.Queue.WorkBits = eventspec.ChallengeWork, 8
+	spec.Queue.Challenge = eventspec.ChallengeWork
+	spec.Queue.WorkBits = 8
 	g := newTestCluster(t, spec)
 	s := g.serve()
 	b := newBrowser(t)
@@ -295,9 +303,11 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 // has expired.
 func TestFinalStateOfEveryEntry(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	const crowd = 12
-	people, proofs := make([]*browser, crowd), make([]queue.EntryRef, crowd)
+	people := make([]*browser, crowd)
+	proofs := make([]queue.EntryRef, crowd)
 	for i := range people {
 		people[i] = newBrowser(t)
 		proofs[i] = g.proof(t, people[i].join(one))

@@ -40,9 +40,11 @@ func withoutLimits(c *Config) {
 // buy at two frontends. Refusals are expected, since an event may be paused or closed at any time, but internal errors
 // fail the test.
 func TestManyEventsChangeWhileVisitorsBuy(t *testing.T) {
-	events, visitors := 12, 5
+	events := 12
+	visitors := 5
 	if testing.Short() {
-		events, visitors = 8, 3
+		events = 8
+		visitors = 3
 	}
 	g := newEmptyCluster(t, testcluster.Config{Shards: 2})
 	sites := []*testFrontend{g.serve(withoutLimits), g.serve(withoutLimits)}
@@ -115,7 +117,10 @@ func (g *testCluster) organize(spec eventspec.Spec, sites []*testFrontend, visit
 		}
 	}
 	done := make(chan struct{})
-	go func() { crowd.Wait(); close(done) }()
+	go func() {
+		crowd.Wait()
+		close(done)
+	}()
 	for bought := false; !bought; {
 		if spec.Queue.Enabled {
 			g.cluster.AdvanceQueue(event, visitors) // keep admitting visitors until all of them have finished

@@ -66,7 +66,8 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 	many := func(c *Config) {
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
 			AddressFailedPaymentsPerHour: 1e6}
-		c.Payments, c.Persons = unpaidPayments{}, person.NewVault(
+		c.Payments = unpaidPayments{}
+		c.Persons = person.NewVault(
 			person.NewMasterKeys(testSecrets.Set),
 			person.StoreOf(c.Client),
 		)
@@ -98,7 +99,8 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 		"free seats":      {[]sentRequest{ann, free}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, b := newRepeatWorld(t), newBrowser(t)
+			w := newRepeatWorld(t)
+			b := newBrowser(t)
 			s := w.frontends[0]
 			w.holds = []string{b.hold(s, theSeats(0)).ID}
 			send := func(i int) answer {
@@ -125,7 +127,8 @@ func TestADuplicateLeavesALaterPaymentAlone(t *testing.T) {
 // A refused checkout must not affect a payment in progress. A later request with the same idempotency key must not
 // begin a payment either.
 func TestARefusedCheckoutChangesNothing(t *testing.T) {
-	w, b := newRepeatWorld(t), newBrowser(t)
+	w := newRepeatWorld(t)
+	b := newBrowser(t)
 	s := w.frontends[0]
 	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	refused := func(in checkouthttp.CheckoutRequest, key string) {
@@ -152,11 +155,15 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 // change any seat, hold or order.
 func TestARepeatedRequestChangesNothing(t *testing.T) {
 	w := newRepeatWorld(t)
-	g, run := w.testCluster, 0
+	g := w.testCluster
+	run := 0
 	g.cluster.Advance(time.Second) // the clock of a real shard is never 0
 	rapid.Check(t, func(t *rapid.T) {
 		run++
-		w.buyers, w.holds, w.owners, w.sent = nil, nil, map[string]int{}, nil
+		w.buyers = nil
+		w.holds = nil
+		w.owners = map[string]int{}
+		w.sent = nil
 		for i := range 3 {
 			b := newBrowser(g.t)
 			secret := sha256.Sum256(fmt.Append(nil, run, i))
@@ -176,8 +183,11 @@ func TestARepeatedRequestChangesNothing(t *testing.T) {
 						Draw(t, "time"),
 				)
 			},
-			"new leader":  func(*rapid.T) { g.cluster.StepDown() },
-			"lost answer": func(t *rapid.T) { g.cluster.DropReply(1); w.repeat(t) },
+			"new leader": func(*rapid.T) { g.cluster.StepDown() },
+			"lost answer": func(t *rapid.T) {
+				g.cluster.DropReply(1)
+				w.repeat(t)
+			},
 		})
 		g.cluster.Advance(30 * time.Minute) // let all holds expire before the next run
 	})
@@ -209,19 +219,27 @@ func (w *repeatWorld) request(t *rapid.T) {
 	}
 	switch kind {
 	case "hold":
-		r.method, r.path, r.body = "POST", "/api/v1/events/evening/holds", seats
+		r.method = "POST"
+		r.path = "/api/v1/events/evening/holds"
+		r.body = seats
 	case "change":
-		r.method, r.body = "PATCH", seats
+		r.method = "PATCH"
+		r.body = seats
 	case "price types":
 		seat := shop.SeatPriceTypeRequest{seats.Seats[0], rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type")}
-		r.method, r.path, r.body = "POST", r.path+"/price-types", shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{seat}}
+		r.method = "POST"
+		r.path = r.path + "/price-types"
+		r.body = shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{seat}}
 	case "release":
 		r.method = "DELETE"
 	case "buy":
-		r.method, r.path, r.body = "POST", r.path+"/checkout", checkouthttp.CheckoutRequest{Mail: "ann@example.org",
+		r.method = "POST"
+		r.path = r.path + "/checkout"
+		r.body = checkouthttp.CheckoutRequest{Mail: "ann@example.org",
 			Name: r.key, Promo: rapid.SampledFrom([]string{"", "FRIENDS"}).Draw(t, "promo")}
 	}
-	if r.first = w.send(t, &r); r.first.status == 503 || r.first.status == 429 {
+	r.first = w.send(t, &r)
+	if r.first.status == 503 || r.first.status == 429 {
 		return // the request was not executed, so a repeat may have another result
 	}
 	if kind == "hold" && r.first.status == 201 {
@@ -251,7 +269,8 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 		return // the outcome is unknown, so a client would retry again
 	}
 	var first, now struct{ ID, Order string }
-	_, _ = json.Unmarshal(r.first.body, &first), json.Unmarshal(again.body, &now)
+	_ = json.Unmarshal(r.first.body, &first)
+	_ = json.Unmarshal(again.body, &now)
 	ended := r.first.status < 300 && r.method != "DELETE" &&
 		(again.code() == "hold_expired" || again.code() == "hold_released")
 	// A refused checkout may be refused with a different error when repeated, because the frontend first checks the
@@ -304,7 +323,8 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 	var b *browser
 	var token string
 	join := func(visitor string) holdfast.QueueNumber {
-		s, b = g.serve(), newBrowser(t)
+		s = g.serve()
+		b = newBrowser(t)
 		in := queuehttp.JoinQueueRequest{Secret: strings.Repeat(visitor, 64)}
 		p := b.api(s, "POST", "/api/v1/events/evening/queue", in, "Idempotency-Key", "join").entry()
 		token = p.Token
@@ -348,7 +368,8 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 	var joining sync.WaitGroup
 	for v := range answers {
 		for i := range answers[v] {
-			b, in := newBrowser(t), queuehttp.JoinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
+			b := newBrowser(t)
+			in := queuehttp.JoinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
 			joining.Go(func() {
 				answers[v][i] = b.api(
 					frontends[i%2],
@@ -381,7 +402,8 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 // buyer's details. This test checks out twice, and then resends both commands of the first checkout, as a delayed
 // duplicate request would. The shard must refuse them.
 func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
-	w, b := newRepeatWorld(t), newBrowser(t)
+	w := newRepeatWorld(t)
+	b := newBrowser(t)
 	s := w.frontends[0]
 	w.holds = []string{b.hold(s, theSeats(0)).ID}
 	path := "/api/v1/holds/" + w.holds[0] + "/checkout"
@@ -390,7 +412,8 @@ func TestAStalledCopyLeavesALaterPaymentAlone(t *testing.T) {
 	id, _ := holdfast.ParseHoldID(w.holds[0])
 	h, err := w.client.GetHold(t.Context(), w.event, id)
 	must(t, err)
-	before, ref := w.state(), client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
+	before := w.state()
+	ref := client.HoldRef{IdempotencyKey: "first", Event: w.event, Buyer: h.Buyer, Hold: id}
 	_, err = w.client.CancelPaymentBefore(t.Context(), client.StepBeginPayment, ref)
 	if !errors.Is(err, holdfast.CommandReused) {
 		t.Errorf("a late cancellation returned %v", err)

@@ -120,14 +120,19 @@ func TestReadyzWithoutTheCluster(t *testing.T) {
 // A stopping frontend fails its health check, and serves everything else until a load balancer can have noticed.
 func TestStopIsAnnouncedToALoadBalancer(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
-	alone, checked, b := g.serve(), g.serve(), newBrowser(t)
+	alone := g.serve()
+	checked := g.serve()
+	b := newBrowser(t)
 	b.get(alone, "/readyz").want(200)
 	alone.AnnounceStop(time.Hour) // returns at once, because nothing checks this frontend
 
 	b.get(checked, "/readyz").want(200)
 	b.get(checked, "/readyz").want(200)
 	announced := make(chan struct{})
-	go func() { defer close(announced); checked.AnnounceStop(time.Hour) }()
+	go func() {
+		defer close(announced)
+		checked.AnnounceStop(time.Hour)
+	}()
 	until(t, "the check fails", func() bool { return b.get(checked, "/readyz").status == 503 })
 	b.join(checked)
 	b.get(checked, "/api/v1/events/evening/stream").want(200)
@@ -139,7 +144,8 @@ func TestStopIsAnnouncedToALoadBalancer(t *testing.T) {
 }
 
 func TestHTTP2WithoutTLS(t *testing.T) {
-	s, b := newTestCluster(t, hallSpec("evening")).serve(), newBrowser(t)
+	s := newTestCluster(t, hallSpec("evening")).serve()
+	b := newBrowser(t)
 	transport := b.http.Transport.(*http.Transport)
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetUnencryptedHTTP2(true)

@@ -95,14 +95,16 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 	first := arenaSpec("handball")
 	first.Tiers = append(first.Tiers, eventspec.Tier{Name: "Cheap", PriceMinor: 500})
 	first.Sections = append(first.Sections, eventspec.Section{Name: "Terrace", Tier: eventspec.TierOf(1), Capacity: 9})
-	g, next := newTestCluster(t, first), arenaSpec("handball")
+	g := newTestCluster(t, first)
+	next := arenaSpec("handball")
 	// In the new plan, remove seats 4 and 6 from the second row and add seat 7.
 	row := &next.Sections[0].Rows[1]
 	*row = eventspec.NewRow("7", eventspec.TierRef{}, append([]eventspec.Seat{{Label: "7"}}, row.SeatList()[:4]...))
 	if _, err := eventplan.Put(t.Context(), g.client, next); err != nil {
 		t.Fatal(err)
 	}
-	s, b := g.serve(), newBrowser(t)
+	s := g.serve()
+	b := newBrowser(t)
 	b.api(s, "GET", "/api/v1/events/handball/map", nil).
 		wantText(`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
 	for _, path := range []string{"/", "/e/handball", "/e/handball/seats"} {

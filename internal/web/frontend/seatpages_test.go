@@ -29,7 +29,10 @@ func TestBestSeatsForm(t *testing.T) {
 		HoldRules: eventspec.HoldRules{SeatsPerBuyer: 6},
 	}
 	s := newTestCluster(t, spec).serve()
-	const seats, checkout = "/e/gig/seats", "/e/gig/checkout"
+	const (
+		seats    = "/e/gig/seats"
+		checkout = "/e/gig/checkout"
+	)
 	newBrowser(t).get(s, seats).wantText("6 tickets").wantNoText("7 tickets")
 	for _, step := range []struct{ form, next, shows string }{
 		{"count=2&tier=2", checkout, "€40.00"},

@@ -13,17 +13,21 @@ import (
 // sign-ins, open forms, holds and order links must all stay valid.
 func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 	g := newTestCluster(t, signInSpec(eventspec.ByLink))
-	old, added := secretfile.Secret{1}, secretfile.Secret{2}
+	old := secretfile.Secret{1}
+	added := secretfile.Secret{2}
 	before := &secretfile.Set{Secrets: []secretfile.Secret{old}}
 	copied := &secretfile.Set{Secrets: []secretfile.Secret{old, added}, ChangedAt: time.Now()}
 	inUse := &secretfile.Set{Secrets: copied.Secrets, ChangedAt: time.Now().Add(-secretfile.PropagationDelay)}
 	sets := []*secretfile.Set{before, before}
 	serve := func(i int) *testFrontend {
 		return g.serve(func(c *Config) {
-			c.Secret, c.PublicURL, c.Mail = clustersecret.Following(func() *secretfile.Set { return sets[i] }), "http://shop.test", &mailbox{}
+			c.Secret = clustersecret.Following(func() *secretfile.Set { return sets[i] })
+			c.PublicURL = "http://shop.test"
+			c.Mail = &mailbox{}
 		})
 	}
-	one, two := serve(0), serve(1)
+	one := serve(0)
+	two := serve(1)
 	b := newBrowser(t)
 	b.signInByMail(one, "ann@example.org")
 	p := b.join(one)
@@ -38,7 +42,8 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 		newSigner bool
 	}{{"the first frontend has the new secret", copied, before, false}, {"both have it", copied, copied, false},
 		{"the first signs with it", inUse, copied, true}, {"both sign with it", inUse, inUse, true}} {
-		sets[0], sets[1] = step.one, step.two
+		sets[0] = step.one
+		sets[1] = step.two
 		for _, s := range []*testFrontend{two, one} {
 			b.move(at, s)
 			at = s

@@ -54,8 +54,10 @@ func (c *Config) ApplySettings(s *Settings) error {
 	if err := c.readSecrets(s); err != nil {
 		return fail(err)
 	}
-	c.DrandRelays, c.Theme = s.DrandRelays, s.Theme
-	if c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag)); c.Locale == nil {
+	c.DrandRelays = s.DrandRelays
+	c.Theme = s.Theme
+	c.Locale = locale.Find(cmp.Or(s.Language, locale.English.Tag))
+	if c.Locale == nil {
 		return fail(fmt.Errorf("language: %q is not a language of the pages", s.Language))
 	}
 	c.Limits = s.Limits

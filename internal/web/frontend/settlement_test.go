@@ -66,9 +66,10 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		return err
 	}
 	key := testSecrets.SettlementKeys
-	if err := begin(
+	err := begin(
 		clientOf(key, settles.base, 0),
-	); err == nil || errors.Is(err, checkout.ErrNotSigned) ||
+	)
+	if err == nil || errors.Is(err, checkout.ErrNotSigned) ||
 		errors.Is(err, checkout.ErrUnavailable) {
 		t.Errorf("a request for an unknown hold: %v", err)
 	}
@@ -98,7 +99,8 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	settles := newTestCluster(t, hallSpec("evening")).serve()
 	g := settles.g
-	edge, c := g.serveEdge(checkout.ProviderInfo{}, "http://127.0.0.1:1", settles.base), g.cluster.Client()
+	edge := g.serveEdge(checkout.ProviderInfo{}, "http://127.0.0.1:1", settles.base)
+	c := g.cluster.Client()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: g.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	must(t, err)
@@ -111,7 +113,9 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	sold, err := g.client.GetOrder(t.Context(), g.event, order)
 	must(t, err)
 	ticket := ticketcode.Ticket{TicketRef: sold.TicketRef(sold.Tickets[1])}
-	code, link, b := settles.ticketSigner().Code(ticket), testSecrets.OrderPath(g.event.ID, order, 0), newBrowser(t)
+	code := settles.ticketSigner().Code(ticket)
+	link := testSecrets.OrderPath(g.event.ID, order, 0)
+	b := newBrowser(t)
 	b.do("GET", edge.base+link, nil).want(200).wantText(code)
 
 	guess, err := ticketcode.NewSigner(testSecrets.OldestKey(clustersecret.ForTicketCodes, 0))

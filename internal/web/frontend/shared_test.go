@@ -41,7 +41,8 @@ func wantShared(t *testing.T, a answer) {
 func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
-	s, other := g.serve(), g.serve()
+	s := g.serve()
+	other := g.serve()
 	joined := map[*browser]queuehttp.EntryResponse{}
 	for i := range 12 {
 		if i == 8 {
@@ -61,7 +62,8 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 	for b, entry := range joined {
 		key, _ := hex.DecodeString(entry.Key)
 		position, _ := d.Position(holdfast.QueueNumber(entry.Number), holdfast.QueueKey(key))
-		o, told := d.Outlook(position), b.poll(s)
+		o := d.Outlook(position)
+		told := b.poll(s)
 		if uint32(position) != *told.Position || o.Ahead != told.Ahead || o.TurnHasCome != (told.State == "admitted") {
 			t.Errorf("computed position %d and %+v, but the frontend says %+v", position, o, told)
 		}
@@ -71,7 +73,9 @@ func TestVisitorsComputeTheirEntryFromTheDocument(t *testing.T) {
 func TestLeavingWritesToTheLogOnlyAfterTheCall(t *testing.T) {
 	const path = "/api/v1/events/evening/queue"
 	g := newTestCluster(t, queuedSpec("evening"))
-	s, first, second := g.serve(), newBrowser(t), newBrowser(t)
+	s := g.serve()
+	first := newBrowser(t)
+	second := newBrowser(t)
 	g.draw()
 	first.join(s)
 	second.join(s)
@@ -100,10 +104,11 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	}
 	b := newBrowser(t)
 	a := b.get(s, "/e/evening?campaign=private")
-	if wantShared(
+	wantShared(
 		t,
 		a,
-	); bytes.Contains(a.body, []byte("private")) ||
+	)
+	if bytes.Contains(a.body, []byte("private")) ||
 		!strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
 	}
@@ -149,7 +154,8 @@ func TestPageStaysSharedWhileVisitorsKeepJoining(t *testing.T) {
 
 func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 	spec := hallSpec("evening")
-	spec.Sections, spec.Allocations = nil, nil
+	spec.Sections = nil
+	spec.Allocations = nil
 	for i := range 90 {
 		section := eventspec.Section{Name: strconv.Itoa(100 + i), Tier: eventspec.TierOf(0)}
 		for row := range 40 {
@@ -160,13 +166,15 @@ func TestSeatMapOfAStadiumIsCompressed(t *testing.T) {
 	s := newTestCluster(t, spec).serve()
 	for _, document := range []string{"map", "seats"} {
 		get := func(encoding string) *httptest.ResponseRecorder {
-			w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/api/v1/events/evening/"+document, nil)
+			w := httptest.NewRecorder()
+			r := httptest.NewRequest("GET", "/api/v1/events/evening/"+document, nil)
 			r.Header.Set("Accept-Encoding", encoding)
 			s.http.Handler.ServeHTTP(w, r)
 			return w
 		}
 		until(t, "the seats are known", func() bool { return get("").Code == 200 })
-		plain, packed := get("").Body, get("br, gzip").Body
+		plain := get("").Body
+		packed := get("br, gzip").Body
 		t.Logf("%s of 90,000 seats: %d bytes, compressed %d", document, plain.Len(), packed.Len())
 		// The positions of the rows compress less well than the rest.
 		if packed.Len() > min(plain.Len()/map[string]int{"map": 4, "seats": 10}[document], 130<<10) {

@@ -26,7 +26,11 @@ func TestCheckoutIsShort(t *testing.T) {
 	g := newTestCluster(t, pricedSpec())
 	var mu sync.Mutex
 	counts := map[string]int{}
-	count := func(name string) { mu.Lock(); defer mu.Unlock(); counts[name]++ }
+	count := func(name string) {
+		mu.Lock()
+		defer mu.Unlock()
+		counts[name]++
+	}
 	c := g.cluster.Client(client.WithDialOptions(grpc.WithChainUnaryInterceptor(
 		func(ctx context.Context, method string, q, a any, conn *grpc.ClientConn, call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
 			count(strings.TrimPrefix(query.CallName(method, q), "/holdfast.v1."))
@@ -37,11 +41,15 @@ func TestCheckoutIsShort(t *testing.T) {
 	worker, err := settlement.New(t.Context(), settlement.Config{Client: c, Provider: money.provider, Name: "w",
 		// Under low limits a fourth command stores the payment's id, to save calls to the provider.
 		RateLimits: payment.RateLimits{ReadsPerSecond: 4000, WritesPerSecond: 4000, TotalPerSecond: 4000},
-		CrashPoint: func(_ context.Context, step string) error { count(step); return nil }})
+		CrashPoint: func(_ context.Context, step string) error {
+			count(step)
+			return nil
+		}})
 	must(t, err)
 	defer worker.Close()
 	s := g.serve(func(cfg *Config) {
-		cfg.Client, cfg.Persons = c, person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c))
+		cfg.Client = c
+		cfg.Persons = person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c))
 		cfg.Payments = checkout.NewDirectPayments(
 			c,
 			money.provider,
@@ -90,7 +98,10 @@ func TestCheckoutIsShort(t *testing.T) {
 	until(
 		t,
 		"the webhooks are answered",
-		func() bool { n := money.Counts(); return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0 },
+		func() bool {
+			n := money.Counts()
+			return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0
+		},
 	)
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1, "Reads/order": 0})
 	if n := g.cluster.Commands(g.event.Shard) - commandsAtHold; n != 3 {
@@ -103,7 +114,8 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	spec := pricedSpec()
 	spec.Queue.Enabled = true
 	s, _ := newPaidShop(t, spec)
-	g, b := s.g, newBrowser(t)
+	g := s.g
+	b := newBrowser(t)
 	g.draw()
 	b.join(s)
 	g.cluster.AdvanceQueue(g.event, 1)
@@ -112,7 +124,10 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	until(
 		t,
 		"the hold is reported",
-		func() bool { r := g.cluster.Latency(g.event); return r.HoldCount == 1 && r.HoldLatency > 0 },
+		func() bool {
+			r := g.cluster.Latency(g.event)
+			return r.HoldCount == 1 && r.HoldLatency > 0
+		},
 	)
 	b.checkout(s, h, annsDetails)
 	until(t, "the checkout and the limit are reported", func() bool {

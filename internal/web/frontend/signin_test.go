@@ -104,7 +104,8 @@ func newIssuer(t *testing.T) *issuer {
 
 // configure makes a frontend use this fake sign-in provider.
 func (i *issuer) configure(c *Config) {
-	c.PublicURL, c.OIDC = "http://shop.test", &signin.OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
+	c.PublicURL = "http://shop.test"
+	c.OIDC = &signin.OIDCConfig{Issuer: i.URL, ClientID: "tickets", ClientSecret: "s3"}
 }
 
 // begin starts a sign-in at path, and makes the fake provider accept the authorization code "c1" for that sign-in. It
@@ -127,7 +128,8 @@ const callback = "/signin/oidc/callback?code=c1&state="
 func TestAccountHasOneQueueEntry(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, signInSpec(eventspec.ByAccount))
-	one, two := g.serve(provider.configure), g.serve(provider.configure)
+	one := g.serve(provider.configure)
+	two := g.serve(provider.configure)
 	b := newBrowser(t)
 	b.api(one, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(401)
 	b.get(one, "/e/evening/queue").want(200).wantText("/signin/oidc")
@@ -157,10 +159,12 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	provider := newIssuer(t)
 	g := newTestCluster(t, signInSpec(eventspec.ByAccount))
 	box := &mailbox{}
-	one, two := g.serve(provider.configure, withMail(box)), g.serve(provider.configure, withMail(box))
+	one := g.serve(provider.configure, withMail(box))
+	two := g.serve(provider.configure, withMail(box))
 	signedIn := func(subject, mail string, s *testFrontend) *browser {
 		b := newBrowser(t)
-		provider.subject, provider.mail = subject, mail
+		provider.subject = subject
+		provider.mail = mail
 		provider.signIn(b, s).want(303)
 		return b
 	}
@@ -230,7 +234,10 @@ func TestJoiningAfterLeaving(t *testing.T) {
 		until(
 			t,
 			"the last entry is admitted",
-			func() bool { p := b.poll(s); return p.State == "admitted" && p.Number == 2 },
+			func() bool {
+				p := b.poll(s)
+				return p.State == "admitted" && p.Number == 2
+			},
 		)
 		b.hold(s, bestSeats(1))
 	}
@@ -442,9 +449,11 @@ limits: {connections: 7, frontends: 2}
 }
 
 func TestStaffSignInAtTheProvider(t *testing.T) {
-	provider, g := newIssuer(t), newTestCluster(t, hallSpec("evening"))
+	provider := newIssuer(t)
+	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve(func(c *Config) {
-		c.PublicURL, c.OIDC = "http://shop.test", &signin.OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
+		c.PublicURL = "http://shop.test"
+		c.OIDC = &signin.OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
 	must(
 		t,
@@ -460,7 +469,8 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 		if scope := asked.Get("scope"); scope != "openid email" {
 			t.Errorf("the scope is %q", scope)
 		}
-		provider.mail, provider.checked = c.mail, c.verified
+		provider.mail = c.mail
+		provider.checked = c.verified
 		b.get(s, callback+asked.Get("state")).want(c.callback)
 		b.get(s, "/dashboard/").want(c.page)
 	}
@@ -473,7 +483,8 @@ func TestSignInInSeveralTabs(t *testing.T) {
 	for range 20 { // abandoned sign-ins must not make the requests too large
 		provider.begin(b, s, "/signin/oidc?to=/"+strings.Repeat("x", 2000))
 	}
-	first, second := provider.begin(b, s, "/signin/oidc?to=/first"), provider.begin(b, s, "/signin/oidc?to=/second")
+	first := provider.begin(b, s, "/signin/oidc?to=/first")
+	second := provider.begin(b, s, "/signin/oidc?to=/second")
 	b.get(s, callback+"other").want(403)
 	provider.codes["c1"] = first
 	b.get(s, callback+first.Get("state")).wantRedirect("/first")

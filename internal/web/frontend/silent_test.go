@@ -27,7 +27,10 @@ func silentServer(t *testing.T) string {
 		case <-ended:
 		}
 	}))
-	t.Cleanup(func() { close(ended); s.Close() })
+	t.Cleanup(func() {
+		close(ended)
+		s.Close()
+	})
 	return s.URL
 }
 
@@ -97,7 +100,10 @@ func TestSilentServicesDelayOnlyWhoNeedsThem(t *testing.T) {
 			need := c.need(t, s.g, s, money)
 			ctx, stop := context.WithCancel(t.Context())
 			var waiting sync.WaitGroup
-			t.Cleanup(func() { stop(); waiting.Wait() })
+			t.Cleanup(func() {
+				stop()
+				waiting.Wait()
+			})
 			// Prepare all requests before sending any: preparing one loads a form page, which would be refused under
 			// load.
 			var requests []func()

@@ -67,8 +67,10 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 		Challenge: eventspec.ChallengeWork,
 		WorkBits:  8,
 	}
-	club, crowd := hallSpec("club"), queuedSpec("crowd")
-	club.Queue, crowd.Queue.Identity = who, eventspec.ByLink
+	club := hallSpec("club")
+	crowd := queuedSpec("crowd")
+	club.Queue = who
+	crowd.Queue.Identity = eventspec.ByLink
 	g.load(club)
 	g.load(crowd)
 	_, err := conn.Of(g.cluster.Client()).SubmitToShard(t.Context(), holdfast.Directory, &command.PutTicketSalt{Salt: [32]byte{1}})
@@ -161,7 +163,8 @@ func ordersStored(s *testFrontend) []storedRequest {
 	_, token, _ := strings.Cut(link, "?")
 	order, _ := s.cfg.Client.GetOrder(context.Background(), holdfast.EventRef{ID: 1}, storedOrder(0))
 	code := s.ticketSigner().Code(ticketcode.Ticket{TicketRef: order.TicketRef(holdfast.Ticket{Number: 1})})
-	first, second := "/api/v1/orders/"+storedOrder(0).String(), "/api/v1/orders/"+storedOrder(1).String()
+	first := "/api/v1/orders/" + storedOrder(0).String()
+	second := "/api/v1/orders/" + storedOrder(1).String()
 	browser := storedBrowser(7)
 	return []storedRequest{
 		{Name: "the mailed link to an order", Method: "GET", Path: link, Status: 200, Answer: "Balcony"},
@@ -223,10 +226,11 @@ func signInsStored(t *testing.T, s *testFrontend, at time.Time) []storedRequest 
 	}
 	const line = "/api/v1/events/club/queue"
 	asJSON := map[string]string{"Content-Type": "application/json"}
-	rules, c := eventspec.QueueRules{
+	rules := eventspec.QueueRules{
 		Challenge: eventspec.ChallengeWork,
 		WorkBits:  8,
-	}, queue.Challenger{
+	}
+	c := queue.Challenger{
 		Event:   2,
 		MACKeys: func() mac.Keys { return s.cfg.Secret.Keys(clustersecret.ForChallenges, 2) },
 	}

@@ -56,7 +56,10 @@ func listen(t *testing.T, s *testFrontend, query, last string) (<-chan sse, cont
 			}
 		}
 	}()
-	stop := func() { cancel(); <-done }
+	stop := func() {
+		cancel()
+		<-done
+	}
 	t.Cleanup(stop)
 	return events, stop
 }
@@ -82,7 +85,8 @@ func next(t *testing.T, events <-chan sse, name string) sse {
 func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	soak.Parallel(t)
 	g := newTestCluster(t, hallSpec("evening"))
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	b := newBrowser(t)
 	for _, s := range []*testFrontend{one, two} {
 		until(

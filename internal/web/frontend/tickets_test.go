@@ -22,7 +22,9 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	keys, err := wallet.Read([]wallet.Settings{settings})
 	must(t, err)
 	s, money := newPaidShop(t, pricedSpec(), withMail(&mailbox{}), withPersons, func(c *Config) { c.Wallets = keys })
-	g, buyer, b := s.g, newBrowser(t), newBrowser(t)
+	g := s.g
+	buyer := newBrowser(t)
+	b := newBrowser(t)
 	h := buyer.hold(s, bestSeats(2))
 	money.pay(buyer.checkout(s, h, annsDetails).ClientSecret, "pm_card_visa")
 	id := mustOrder(t, buyer.confirm(s, h).wantPayment("sold").Order)
@@ -32,7 +34,9 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 	href := func(pattern string) string {
 		return html.UnescapeString(page.find(`href="([^"]*` + pattern + `[^"]*)"`))
 	}
-	pdf, apple, google := href("tickets.pdf"), href("ticket=2&amp;wallet=apple"), href("ticket=2&amp;wallet=google")
+	pdf := href("tickets.pdf")
+	apple := href("ticket=2&amp;wallet=apple")
+	google := href("ticket=2&amp;wallet=google")
 	file := b.get(s, pdf).want(200).wantText("%PDF-", "/Count 2")
 	if got := file.header.Get("Content-Disposition"); !strings.HasPrefix(got, `attachment; filename="tickets-`) {
 		t.Error(got)
@@ -65,11 +69,12 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 			bytes.Contains(pass, []byte(annsDetails.Name)) != (site == s) {
 			t.Errorf("%s", pass)
 		}
-		if to := b.get(site, google).
+		to := b.get(site, google).
 			want(303).
 			header.Get(
 			"Location",
-		); !strings.HasPrefix(
+		)
+		if !strings.HasPrefix(
 			to,
 			"https://pay.google.com/",
 		) {
@@ -81,7 +86,8 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 		b.get(site, apple+"x").want(404)
 	}
 	withKeys := edge.cfg
-	if withKeys.Wallets = keys; withKeys.validate() == nil {
+	withKeys.Wallets = keys
+	if withKeys.validate() == nil {
 		t.Error("an edge frontend may have the keys")
 	}
 	plain := g.serve()

@@ -13,15 +13,22 @@ import (
 // A visitor who uses the map keeps their turn, with or without JavaScript, but not beyond the session's limit.
 func TestActivityKeepsTheTurn(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.Queue.IdleMs, spec.Queue.SessionMs = 600_000, 1_800_000
+	spec.Queue.IdleMs = 600_000
+	spec.Queue.SessionMs = 1_800_000
 	g := newTestCluster(t, spec)
 	s := g.serve()
-	busy, plain, asking, idle := newBrowser(t), newBrowser(t), newBrowser(t), newBrowser(t)
+	busy := newBrowser(t)
+	plain := newBrowser(t)
+	asking := newBrowser(t)
+	idle := newBrowser(t)
 	all := []*browser{busy, plain, asking, idle}
 	for _, b := range all {
 		b.join(s)
 	}
-	const activity, seats = "/api/v1/events/evening/queue/activity", "/e/evening/seats"
+	const (
+		activity = "/api/v1/events/evening/queue/activity"
+		seats    = "/e/evening/seats"
+	)
 	if e := busy.api(s, "POST", activity, struct{}{}).entry(); e.State != "waiting" {
 		t.Errorf("activity before the turn: %+v", e)
 	}
@@ -52,10 +59,13 @@ func TestActivityKeepsTheTurn(t *testing.T) {
 
 func TestAskingForMoreTime(t *testing.T) {
 	spec := hallSpec("evening")
-	spec.HoldRules.HoldTTLMs, spec.HoldRules.ExtensionMs = 600_000, 600_000
+	spec.HoldRules.HoldTTLMs = 600_000
+	spec.HoldRules.ExtensionMs = 600_000
 	g := newTestCluster(t, spec)
 	s := g.serve()
-	script, plain, late := newBrowser(t), newBrowser(t), newBrowser(t)
+	script := newBrowser(t)
+	plain := newBrowser(t)
+	late := newBrowser(t)
 	path := "/api/v1/holds/" + script.hold(s, theSeats(0)).ID
 	plain.hold(s, theSeats(2))
 	late.hold(s, theSeats(4))
@@ -85,7 +95,8 @@ func TestAskingForMoreTime(t *testing.T) {
 func TestEventWithoutExtension(t *testing.T) {
 	spec := hallSpec("evening")
 	spec.HoldRules.NoExtension = true
-	s, b := newTestCluster(t, spec).serve(), newBrowser(t)
+	s := newTestCluster(t, spec).serve()
+	b := newBrowser(t)
 	h := b.hold(s, theSeats(0))
 	b.get(s, "/e/evening/checkout").want(200).wantText(`id="timer"`).wantNoText("data-extendable")
 	b.api(s, "POST", "/api/v1/holds/"+h.ID+"/extend", struct{}{}).wantError(http.StatusConflict, "hold_not_extendable")
@@ -96,7 +107,8 @@ func TestCheckoutShowsWhatWasChosen(t *testing.T) {
 	spec := hallSpec("evening")
 	spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "main", FeePerUnitMinor: 100,
 		FeePerOrderMinor: 200, TaxBps: 1000}
-	s, b := newTestCluster(t, spec).serve(), newBrowser(t)
+	s := newTestCluster(t, spec).serve()
+	b := newBrowser(t)
 	b.get(s, "/e/evening").wantText("€58.30")
 	b.hold(s, theSeats(9, 1, 8))
 	page := b.get(s, "/e/evening/checkout").want(200)

@@ -41,7 +41,9 @@ type handoverShop struct {
 
 func newHandoverShop(t *testing.T) *handoverShop {
 	spec := pricedSpec()
-	spec.Transfers.Enabled, spec.Resale.Enabled, spec.PaymentRules.KeepFees = true, true, true
+	spec.Transfers.Enabled = true
+	spec.Resale.Enabled = true
+	spec.PaymentRules.KeepFees = true
 	g := newTestCluster(t, spec)
 	w := &handoverShop{T: t, money: newBank(g), found: &mailbox{},
 		vault: person.NewVault(person.RandomMasterKeys(), person.StoreOf(g.client))}
@@ -109,14 +111,16 @@ func (w *handoverShop) tickets(link string) []orders.TicketResponse {
 
 // press posts a form of the page on which a ticket is passed on or returned, and returns the page that follows.
 func (w *handoverShop) press(link, ticket string, fields url.Values) answer {
-	b, page := newBrowser(w.T), below(link, "/tickets/"+ticket)
+	b := newBrowser(w.T)
+	page := below(link, "/tickets/"+ticket)
 	b.form(w.s, page, page, fields).wantRedirect(link)
 	return b.get(w.s, link)
 }
 
 func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	w := newHandoverShop(t)
-	s, b := w.s, newBrowser(t)
+	s := w.s
+	b := newBrowser(t)
 	old := w.tickets(w.link)
 	form := html.UnescapeString(b.get(s, w.link).wantText("Pass on or return").find(`href="([^"]*/tickets/2[^"]*)"`))
 	b.form(s, form, form, url.Values{"action": {"offer"}, "mail": {"bob"}}).want(400).wantText("enter an email address")
@@ -203,7 +207,8 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 
 func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	w := newHandoverShop(t)
-	b, first := newBrowser(t), w.tickets(w.link)[0]
+	b := newBrowser(t)
+	first := w.tickets(w.link)[0]
 	b.get(w.s, below(w.link, "/tickets/1")).wantText("You get", "The organizer keeps €1.50 in fees")
 	w.press(w.link, "1", url.Values{"action": {"return"}}).
 		wantText("Returned for resale", "Take it back").
@@ -219,7 +224,8 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 	w.buy(theSeats(first.Seat.Index), "bob@example.org")
 	w.mailTo("ann@example.org", "Your refund")
 	var order orders.OrderResponse
-	if b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order); order.RefundedMinor+order.OwedMinor != first.Seat.PriceMinor-150 {
+	b.api(w.s, "GET", apiOf(w.link, ""), nil).into(&order)
+	if order.RefundedMinor+order.OwedMinor != first.Seat.PriceMinor-150 {
 		t.Errorf("refunded %d of a ticket for %d with a fee of 150", order.RefundedMinor+order.OwedMinor, first.Seat.PriceMinor)
 	}
 	b.api(w.s, "DELETE", apiOf(w.link, "/tickets/1/return"), nil).wantError(409, "ticket_not_valid")
@@ -227,7 +233,8 @@ func TestAReturnedTicketIsRefundedWhenItsSeatIsSold(t *testing.T) {
 
 func TestUsableTicketsComeFirstAndUsedOnesStay(t *testing.T) {
 	w := newHandoverShop(t)
-	tickets, b := w.tickets(w.link), newBrowser(t)
+	tickets := w.tickets(w.link)
+	b := newBrowser(t)
 	w.press(w.link, "1", url.Values{"action": {"offer"}, "mail": {"bob@example.org"}})
 	_, accept := w.mailTo("bob@example.org", "is offered to you")
 	b.form(w.s, accept, accept, url.Values{"name": {"Bob Baum"}}).want(303)

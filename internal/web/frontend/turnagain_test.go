@@ -13,10 +13,12 @@ import (
 // "admitted" from the first time. The page and the API must nevertheless show the new admission and let them shop.
 func TestVisitorIsAdmittedAgainAfterAnExpiredHold(t *testing.T) {
 	spec := queuedSpec("evening")
-	spec.HoldRules.HoldTTLMs, spec.Queue.IdleMs = 2000, 60_000
+	spec.HoldRules.HoldTTLMs = 2000
+	spec.Queue.IdleMs = 60_000
 	g := newTestCluster(t, spec)
 	s := g.serve()
-	byPoll, byForm := newBrowser(t), newBrowser(t)
+	byPoll := newBrowser(t)
+	byForm := newBrowser(t)
 	both := []*browser{byPoll, byForm}
 	for _, b := range both {
 		b.join(s)

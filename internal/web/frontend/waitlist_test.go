@@ -31,7 +31,8 @@ func TestReturnedSeatsAreOfferedToTheWaitlist(t *testing.T) {
 	}
 	g := newTestCluster(t, spec)
 	s := g.serve()
-	first, second := newBrowser(t), newBrowser(t)
+	first := newBrowser(t)
+	second := newBrowser(t)
 	first.join(s)
 	s.admit(1)
 	first.poll(s)
@@ -79,10 +80,14 @@ func TestWaitlistAddressIsConfirmed(t *testing.T) {
 	for _, queued := range []bool{false, true} {
 		spec := floorSpec(8)
 		spec.Queue.Enabled = queued
-		g, box := newTestCluster(t, spec), &mailbox{}
+		g := newTestCluster(t, spec)
+		box := &mailbox{}
 		g.load(hallSpec("other"))
 		s := g.serve(withMail(box), withPersons)
-		buyer, bot, laptop, phone := newBrowser(t), newBrowser(t), newBrowser(t), newBrowser(t)
+		buyer := newBrowser(t)
+		bot := newBrowser(t)
+		laptop := newBrowser(t)
+		phone := newBrowser(t)
 		if queued {
 			buyer.join(s)
 			bot.join(s)
@@ -144,7 +149,8 @@ func decodeHex(t *testing.T, text string) []byte {
 // After a frontend rotates its signing key, all frontends still accept queue tokens signed with the old key.
 func TestKeysAreRenewedWithOverlap(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
-	one, two := g.serve(), g.serve()
+	one := g.serve()
+	two := g.serve()
 	old := newBrowser(t).join(one)
 	before := one.queue.SigningKeys.Signer().ID
 	one.queue.SigningKeys.Rotate(t.Context())

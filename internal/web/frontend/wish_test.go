@@ -21,7 +21,8 @@ func TestAWishNeedsOneRequestAndNoEarlierTurn(t *testing.T) {
 	spec := queuedSpec("evening")
 	spec.HoldRules.ManyOpenHolds = true
 	s := newTestCluster(t, spec).serve()
-	first, second := newBrowser(t), newBrowser(t)
+	first := newBrowser(t)
+	second := newBrowser(t)
 	s.draw() // those who join later queue in order of arrival
 	first.join(s)
 	second.join(s)
@@ -74,18 +75,24 @@ func TestARefusedWishOffersChoicesThatCanBeSentBack(t *testing.T) {
 		"wish.price_max_minor": {Wish: &seatwish.Wish{Count: 2, PriceMaxMinor: -1}},
 		"wish.sections":        {Wish: &seatwish.Wish{Count: 2, Sections: make([]int, 8)}},
 	} {
-		if newBrowser(t).requestHold(s, bad).want(http.StatusBadRequest).into(&refusal); refusal.Error.Field != field {
+		newBrowser(t).requestHold(s, bad).want(http.StatusBadRequest).into(&refusal)
+		if refusal.Error.Field != field {
 			t.Errorf("got %+v, want an error in %s", refusal.Error, field)
 		}
 	}
 }
 
 func TestWishesWithoutJavaScript(t *testing.T) {
-	const room, form = "/e/evening/queue", "/e/evening/wish"
+	const (
+		room = "/e/evening/queue"
+		form = "/e/evening/wish"
+	)
 	spec := queuedSpec("evening")
 	spec.Sections[1].Tier = eventspec.TierOf(0)
 	s := newTestCluster(t, spec).serve()
-	lucky, late, undecided := newBrowser(t), newBrowser(t), newBrowser(t)
+	lucky := newBrowser(t)
+	late := newBrowser(t)
+	undecided := newBrowser(t)
 	for _, b := range []*browser{lucky, late, undecided} {
 		b.join(s)
 		b.get(s, room).wantText(`href="` + form + `"`)

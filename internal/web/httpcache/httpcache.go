@@ -116,9 +116,11 @@ func (d *SpikeDetector) Record(now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if now.Sub(d.windowStart) > time.Second {
-		d.count, d.windowStart = 0, now
+		d.count = 0
+		d.windowStart = now
 	}
-	if d.count++; d.count > SpikeRequestsPerSecond {
+	d.count++
+	if d.count > SpikeRequestsPerSecond {
 		d.spikeEndsAt = now.Add(spikeDuration)
 	}
 	return now.Before(d.spikeEndsAt)

@@ -28,7 +28,8 @@ func (v *Variants) Get(now time.Time, key string, render func() ([]byte, error))
 	}
 	v.mu.Lock()
 	if now.Sub(v.builtAt).Abs() > variantsMaxAge || len(v.pages) >= variantsMax {
-		v.pages, v.builtAt = map[string]func() ([]byte, error){}, now
+		v.pages = map[string]func() ([]byte, error){}
+		v.builtAt = now
 	}
 	if v.pages[key] == nil {
 		v.pages[key] = sync.OnceValues(render)

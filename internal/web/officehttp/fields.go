@@ -41,9 +41,11 @@ func withRequestField(err error, row *organizer.Row, in reflect.Value) error {
 		return err
 	}
 	// A field that is set is more likely than an empty one.
-	renamed, best := *e, 0
+	renamed := *e
+	best := 0
 	for _, name := range requestFields[e.Field] {
-		value, score := values[name], 1
+		value := values[name]
+		score := 1
 		if !value.IsValid() {
 			continue
 		}
@@ -51,7 +53,8 @@ func withRequestField(err error, row *organizer.Row, in reflect.Value) error {
 			score = 2
 		}
 		if score > best {
-			renamed.Field, best = name, score
+			renamed.Field = name
+			best = score
 		}
 	}
 	return &renamed

@@ -43,7 +43,8 @@ func (s *Service) serveOperation(row *organizer.Row) server.Handler {
 			return err
 		}
 		defer done()
-		in, out := reflect.New(row.Request), reflect.New(row.Response)
+		in := reflect.New(row.Request)
+		out := reflect.New(row.Response)
 		if err := readOperation(r, row, in); err != nil {
 			return err
 		}

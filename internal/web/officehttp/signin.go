@@ -34,7 +34,8 @@ func (s *Service) newStaff() *staff.Service {
 	if s.cfg.Mailer.CanSend() {
 		cfg.Mail = func(ctx context.Context, to, code string) error {
 			letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), locale.English) // like the dashboard
-			letter.Subject, letter.Code = "Your sign-in code", code
+			letter.Subject = "Your sign-in code"
+			letter.Code = code
 			letter.Paragraphs = []string{"Enter this code to sign in. It is valid for 15 minutes."}
 			letter.Footnote = "If you did not ask for it, ignore this mail."
 			return s.cfg.Mailer.Send(ctx, to, letter)

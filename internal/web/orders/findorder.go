@@ -70,7 +70,8 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 		return err
 	}
 	var links []brand.Link
-	l, letter := search.locale, s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
+	l := search.locale
+	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
 	link := func(e holdfast.EventSummary, path string) brand.Link {
 		return brand.Link{Text: letter.Brand.Text(l, cmp.Or(e.Title, e.Name)), URL: s.cfg.PublicURL + path}
 	}
@@ -102,7 +103,8 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 	if len(links) == 0 {
 		return nil
 	}
-	letter.Subject, letter.Buttons = l.Text("Your orders"), links
+	letter.Subject = l.Text("Your orders")
+	letter.Buttons = links
 	letter.Paragraphs = []string{l.Text("You asked for your orders. These links work for one hour:")}
 	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
 }

@@ -58,7 +58,8 @@ func (s *Service) readOrder(r *server.Request, id holdfast.OrderID) (holdfast.Or
 		}
 		linkErr = clustersecret.ErrLinkRevoked
 	}
-	order, err := holdfast.Order{}, error(errOrderByToken)
+	order := holdfast.Order{}
+	err := error(errOrderByToken)
 	if r.Visitor.Token == "" {
 		order, err = s.OwnOrder(r, id)
 	}

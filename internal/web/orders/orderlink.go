@@ -28,7 +28,8 @@ func (s *Service) URL(id holdfast.OrderID, token string) string {
 func (s *Service) LinkToken(r *server.Request, o holdfast.Order) string {
 	// The token was accepted earlier in this request, but may have expired since. To accept it again, check its expiry
 	// against a time from before the request began.
-	t, earlier := r.FormValue("t"), s.cfg.Now().Add(-2*server.WriteTimeout)
+	t := r.FormValue("t")
+	earlier := s.cfg.Now().Add(-2 * server.WriteTimeout)
 	ticketVersion, err := s.cfg.Secret.VerifyOrderToken(t, o.Event.ID, o.ID, earlier)
 	if err == nil && ticketVersion == o.TicketVersion {
 		return t

@@ -37,7 +37,8 @@ func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
 		BoughtMs:     order.SoldAt.UnixMilli(),
 		Bill:         present.Bill(p, summary.Bill),
 	}
-	if v.HasMoved = len(order.MovedTo) > 0; order.PaidBy != nil {
+	v.HasMoved = len(order.MovedTo) > 0
+	if order.PaidBy != nil {
 		v.MovedFrom = order.PaidBy.Code
 	}
 	if order.State != holdfast.OrderUnpaid { // a new total of 0 would suggest that nothing is due
@@ -58,15 +59,17 @@ func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
 		v.State = page.OrderDisputed
 	}
 	if h, err := s.cfg.Checkout.HoldOfUnpaidOrder(r.Context(), r.Event, order); err == nil {
-		v.PayAgain, v.PayAgainRemainingMs = &page.Link{
+		v.PayAgain = &page.Link{
 			Text: p.Locale.Text("Pay again"),
 			URL:  PayAgainPath(order.ID, s.LinkToken(r, order)),
-		}, h.Remaining.Milliseconds()
+		}
+		v.PayAgainRemainingMs = h.Remaining.Milliseconds()
 	}
 	v.Receipts = receiptLinks(order, s.LinkToken(r, order), p.Locale)
 	v.Return, v.ReturnUntil = s.returnForm(p, order)
 	if s.canMailTickets() {
-		v.MailAgain, v.MayChangeMail = mailOrderPath(order.ID, s.LinkToken(r, order)), s.isBuyerOf(r, &order)
+		v.MailAgain = mailOrderPath(order.ID, s.LinkToken(r, order))
+		v.MayChangeMail = s.isBuyerOf(r, &order)
 	}
 	var err error
 	if v.TicketList, err = s.ticketList(p, s.buyersLink(r, order)); err != nil {

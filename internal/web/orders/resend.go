@@ -58,13 +58,14 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 	var contact holdfast.MailHash
 	if address != "" {
 		var err error
-		if contact, err = s.cfg.Persons.ChangeMail(
+		contact, err = s.cfg.Persons.ChangeMail(
 			r.Context(),
 			s.cfg.Client,
 			r.Event.Ref,
 			order.ID,
 			address,
-		); err != nil {
+		)
+		if err != nil {
 			return err
 		}
 	}

@@ -54,7 +54,9 @@ func (s *Service) ticketList(p *server.PageRequest, link ticketLink) (page.Ticke
 			if err := ticket.WriteSVG(&svg, t.Code, t.Name); err != nil {
 				return list, err
 			}
-			shown.Code, shown.QR, list.PDF = t.Code, svg.Bytes(), link.path("/tickets.pdf")
+			shown.Code = t.Code
+			shown.QR = svg.Bytes()
+			list.PDF = link.path("/tickets.pdf")
 			shown.ApplePass, shown.GooglePass = link.passLinks("", t, wallets)
 		}
 		list.Tickets = append(list.Tickets, shown)

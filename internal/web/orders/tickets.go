@@ -113,7 +113,9 @@ func (s *Service) getTickets(r *server.Request, link ticketLink) error {
 		}
 		shown.Seat.PriceMinor = t.Price.AmountMinor // a friend does not see it
 		choices := s.choicesFor(r, link, t.Ticket.Ticket)
-		if shown.CanPassOn, shown.CanReturn = choices.passOn, choices.canReturn; !choices.offer.ID.IsZero() {
+		shown.CanPassOn = choices.passOn
+		shown.CanReturn = choices.canReturn
+		if !choices.offer.ID.IsZero() {
 			shown.OfferedUntilMs = ordersummary.AcceptUntil(choices.offer, set.Spec).UnixMilli()
 		}
 		if shown.Valid {

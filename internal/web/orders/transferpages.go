@@ -28,8 +28,10 @@ func (s *Service) choicesFor(r *server.Request, link ticketLink, t holdfast.Tick
 	if !link.holds(t) {
 		return c
 	}
-	event, now := r.Event.Settings(), s.cfg.Now()
-	spec, usable := &event.Spec, t.Valid() && t.ScannedAt.IsZero()
+	event := r.Event.Settings()
+	now := s.cfg.Now()
+	spec := &event.Spec
+	usable := t.Valid() && t.ScannedAt.IsZero()
 	if t.Valid() {
 		c.offer, _ = link.order.OpenOffer(t.Number, now)
 	}
@@ -84,20 +86,23 @@ func (s *Service) changeTicketPage(r *server.Request, t heldTicket) error {
 }
 
 func (s *Service) writeChangeTicket(p *server.PageRequest, t heldTicket, wrong map[string]string) error {
-	spec, c := &p.View.Event.Spec, s.choicesFor(p.Request, t.link, t.Ticket)
+	spec := &p.View.Event.Spec
+	c := s.choicesFor(p.Request, t.link, t.Ticket)
 	v := page.ChangeTicketView{Frame: p.Frame, Event: present.EventHead(p), Seat: present.Seat(p, t.Ticket),
 		Action: t.link.changePath(t.Ticket), Tickets: t.link.path(""), Mail: p.PostFormValue("mail"), Errors: wrong,
 		CanPassOn: c.passOn, PassOnUntil: deadline(p, spec.Transfers), CanReturn: c.canReturn,
 		ReturnUntil: deadline(p, spec.Resale), Returned: c.returned}
 	if !c.offer.ID.IsZero() {
-		v.OfferedUntil, v.OfferedTo = acceptDeadline(p, c.offer), s.personOf(p.Request, c.offer.ID.Hold()).Mail
+		v.OfferedUntil = acceptDeadline(p, c.offer)
+		v.OfferedTo = s.personOf(p.Request, c.offer.ID.Hold()).Mail
 	}
 	if c.canReturn || c.returned {
 		preview, err := s.cfg.Client.PreviewReturn(p.Context(), p.Event.Ref, t.link.order.ID, t.Seat)
 		if err != nil {
 			return err
 		}
-		v.Refund, v.Kept = present.Money(p, preview.Entry.AmountMinor), present.Money(p, preview.KeptMinor)
+		v.Refund = present.Money(p, preview.Entry.AmountMinor)
+		v.Kept = present.Money(p, preview.KeptMinor)
 	}
 	status := http.StatusOK
 	if wrong != nil {
@@ -120,7 +125,8 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	if err != nil {
 		return err
 	}
-	l, done := r.Language(), ""
+	l := r.Language()
+	done := ""
 	switch r.PostFormValue("action") {
 	case "offer":
 		if err = s.offerTicket(r, t, r.PostFormValue("mail")); isInvalid(err, "mail") {
@@ -132,9 +138,11 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 		}
 		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")
 	case "withdraw-offer":
-		err, done = s.withdrawOffer(r, t), l.Text("The offer is withdrawn. The ticket is still yours.")
+		err = s.withdrawOffer(r, t)
+		done = l.Text("The offer is withdrawn. The ticket is still yours.")
 	case "return":
-		err, done = s.returnTicket(r, t), l.Text("Your seat is on sale again. We refund you when it is sold.")
+		err = s.returnTicket(r, t)
+		done = l.Text("Your seat is on sale again. We refund you when it is sold.")
 	case "withdraw-return":
 		if err = s.withdrawReturn(r, t); errors.Is(err, holdfast.SeatTaken) {
 			err = errSeatResold

@@ -86,7 +86,8 @@ func (b *Buckets[K]) take(key K, tokens int) (untilFull time.Duration) {
 	delete(b.current, key)
 	if newUntilFull > 0 {
 		if len(b.current) >= b.keysPerMapMax {
-			b.old, b.current = b.current, map[K]time.Duration{}
+			b.old = b.current
+			b.current = map[K]time.Duration{}
 		}
 		b.current[key] = now + newUntilFull
 	}

@@ -65,7 +65,8 @@ func (h *HoldLimiter) Take(
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sweepAt(now)
-	if taken = seats; h.open[hold] != nil && h.open[hold].addr == addr {
+	taken = seats
+	if h.open[hold] != nil && h.open[hold].addr == addr {
 		taken = max(seats-int(h.open[hold].seats), 0)
 	}
 	return taken, taken == 0 || h.usage(event).Take(addr, int64(taken), int64(free), int64(shareMin))
@@ -103,7 +104,8 @@ func (h *HoldLimiter) Confirm(
 	} else if surplus < 0 {
 		h.usage(event).Take(addr, -surplus, math.MaxInt64, 0) // the seats are held already, so no limit applies
 	}
-	tracked.seats, tracked.deadline = int64(seats), deadline
+	tracked.seats = int64(seats)
+	tracked.deadline = deadline
 }
 
 // Extended records the new deadline of a hold, until which its seats count against the limit.
@@ -160,9 +162,11 @@ func (h *HoldLimiter) PaymentBegun(addr netip.Addr, a Attempt, now time.Time) {
 		if tracked.attempt != 0 {
 			h.countFailure(tracked)
 		}
-		tracked.attempt, tracked.failureCounted = a.Number, false
+		tracked.attempt = a.Number
+		tracked.failureCounted = false
 	}
-	tracked.isRepayment, tracked.deadline = a.ForUnpaidOrder, a.Deadline
+	tracked.isRepayment = a.ForUnpaidOrder
+	tracked.deadline = a.Deadline
 }
 
 // Overdue returns the holds whose payment deadline has passed without a known result, each with its event. The buyer
@@ -202,7 +206,8 @@ func (h *HoldLimiter) Sold(hold holdfast.HoldID) (buyer netip.Addr, paid bool) {
 		if tracked.isRepayment {
 			return buyer, false
 		}
-		buyer, paid = tracked.addr, tracked.attempt != 0
+		buyer = tracked.addr
+		paid = tracked.attempt != 0
 	}
 	h.succeed(hold)
 	return buyer, paid

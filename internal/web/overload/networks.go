@@ -72,7 +72,8 @@ func (u *NetworkUsage) Release(addr netip.Addr, n int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, network := range list[:count] {
-		if u.used[network] -= n; u.used[network] <= 0 {
+		u.used[network] -= n
+		if u.used[network] <= 0 {
 			delete(u.used, network)
 		}
 	}

@@ -77,7 +77,8 @@ func TestRefusedRequestsTakeNoTokens(t *testing.T) {
 }
 
 func TestSuccessAllowsMoreFailures(t *testing.T) {
-	n, addr := NewNetworkBuckets(1e-9, 2), netip.MustParseAddr("192.0.2.1")
+	n := NewNetworkBuckets(1e-9, 2)
+	addr := netip.MustParseAddr("192.0.2.1")
 	take := func(want bool) {
 		t.Helper()
 		if _, ok := n.Check(addr); ok != want {
@@ -102,7 +103,9 @@ func TestSuccessAllowsMoreFailures(t *testing.T) {
 // For the limit on failed payments, a payment without a result does not count as failed as soon as its deadline passes.
 // It counts only once the frontend has learned that the hold was not sold.
 func TestPaymentsAreDecidedWhenTheirTimeIsOver(t *testing.T) {
-	h, addr, now := NewHoldLimiter(1e-9, 1), netip.MustParseAddr("192.0.2.1"), time.Now()
+	h := NewHoldLimiter(1e-9, 1)
+	addr := netip.MustParseAddr("192.0.2.1")
+	now := time.Now()
 	for i, sold := range []bool{true, false} {
 		id := holdfast.HoldID{byte(i)}
 		if taken, ok := h.Take(1, addr, id, 4, 16, 0, now); !ok || taken != 4 {

@@ -15,7 +15,9 @@ import (
 func TestBucketsRefillAndAreBounded(t *testing.T) {
 	now := time.Now()
 	b := NewBuckets[int](2, 4)
-	b.now, b.origin, b.keysPerMapMax = func() time.Time { return now }, now, 8
+	b.now = func() time.Time { return now }
+	b.origin = now
+	b.keysPerMapMax = 8
 	for i := range 4 {
 		if _, ok := b.Take(1); !ok {
 			t.Fatalf("token %d is missing", i)
@@ -36,7 +38,8 @@ func TestBucketsRefillAndAreBounded(t *testing.T) {
 		t.Errorf("%d and %d buckets", len(b.current), len(b.old))
 	}
 	now = now.Add(3 * time.Second)
-	if b.Check(1); len(b.current)+len(b.old) != 0 {
+	b.Check(1)
+	if len(b.current)+len(b.old) != 0 {
 		t.Errorf("%d and %d full buckets are kept", len(b.current), len(b.old))
 	}
 }
@@ -114,7 +117,8 @@ func TestBusyGoroutinesShowCPUSaturation(t *testing.T) {
 			}
 		})
 	}
-	if wg.Wait(); !th.cpuSaturated() {
+	wg.Wait()
+	if !th.cpuSaturated() {
 		t.Error("sixteen goroutines for each processor were not noticed")
 	}
 }

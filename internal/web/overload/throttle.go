@@ -17,8 +17,10 @@ const (
 	schedulerDelayMax = 2 * time.Millisecond
 	// rateFloor is the lowest rate to which a priority class of requests is throttled, in requests per second. A lower
 	// rate would save little CPU.
-	rateFloor        = 200
-	rateDown, rateUp = 0.7, 1.2 // each second, a limit is multiplied by one of these
+	rateFloor = 200
+	// Each second, a limit is multiplied by one of these.
+	rateDown = 0.7
+	rateUp   = 1.2
 )
 
 // A throttle rate-limits low-priority requests (every Class below Buyer) while the CPU is saturated. Limiting the
@@ -50,7 +52,8 @@ func (g *Gate) Observe(holdLatency time.Duration) {
 func (t *throttle) adjust(overloaded bool) {
 	var requests, limit [Buyer]float64
 	for c := range Buyer {
-		requests[c], limit[c] = float64(t.requests[c].Swap(0)), math.Inf(1)
+		requests[c] = float64(t.requests[c].Swap(0))
+		limit[c] = math.Inf(1)
 		if l := t.limits[c].Load(); l != nil {
 			limit[c] = float64(l.Limit())
 		}
@@ -83,11 +86,13 @@ func (t *throttle) cpuSaturated() bool {
 	var scheduled, delayed uint64
 	h := sample[0].Value.Float64Histogram()
 	for i, n := range h.Counts {
-		if scheduled += n; h.Buckets[i] >= schedulerDelayMax.Seconds() {
+		scheduled += n
+		if h.Buckets[i] >= schedulerDelayMax.Seconds() {
 			delayed += n
 		}
 	}
 	saturated := (delayed-t.delayed)*10 > scheduled-t.scheduled
-	t.scheduled, t.delayed = scheduled, delayed
+	t.scheduled = scheduled
+	t.delayed = delayed
 	return saturated
 }

@@ -93,7 +93,8 @@ func (a *assets) add(name string, depth int) error {
 	raw = append(raw, a.suffix...)
 	sum := sha256.Sum256(raw)
 	hashed := strings.TrimSuffix(name, path.Ext(name)) + "-" + hex.EncodeToString(sum[:8]) + path.Ext(name)
-	a.urls[name], a.served[hashed] = staticPath+hashed, asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
+	a.urls[name] = staticPath + hashed
+	a.served[hashed] = asset{mediaType: mediaType, Body: httpcache.NewBody(raw)}
 	return nil
 }
 
@@ -112,11 +113,13 @@ const redirectsMax = 10
 func (p *Pages) Static(language func(*http.Request) *locale.Locale) http.Handler {
 	served := p.assets[locale.English].served
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		h, name := w.Header(), strings.TrimPrefix(r.URL.Path, staticPath)
+		h := w.Header()
+		name := strings.TrimPrefix(r.URL.Path, staticPath)
 		h.Set("Cache-Control", httpcache.Never)
 		file, found := served[name]
 		if sheet := brand.StyleSheet(name); sheet != nil {
-			file, found = asset{"text/css; charset=utf-8", httpcache.NewBody(sheet)}, true
+			file = asset{"text/css; charset=utf-8", httpcache.NewBody(sheet)}
+			found = true
 		}
 		if staticPath+name == EmbedScriptPath {
 			file, found = served[path.Base(p.assets[locale.English].urls[name])]

@@ -78,7 +78,8 @@ func TestPagesInEveryState(t *testing.T) {
 }
 
 func firstDifference(want, got string) string {
-	wants, gots := strings.Split(want, "\n"), strings.Split(got, "\n")
+	wants := strings.Split(want, "\n")
+	gots := strings.Split(got, "\n")
 	for i := range wants {
 		if i >= len(gots) || wants[i] != gots[i] {
 			return "want\n" + wants[i] + "\ngot\n" + strings.Join(gots[min(i, len(gots)):min(i+1, len(gots))], "")

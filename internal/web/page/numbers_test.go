@@ -16,7 +16,12 @@ import (
 // The server formats numbers when it renders a page, and the page's scripts format them in the browser when the values
 // change. The tables below hold the output that both must produce.
 
-const second, minute, hour = 1000, 60_000, 3_600_000 // in milliseconds
+// in milliseconds.
+const (
+	second = 1000
+	minute = 60_000
+	hour   = 3_600_000
+)
 
 var german = locale.Find("de")
 

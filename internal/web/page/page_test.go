@@ -167,7 +167,8 @@ func TestScriptSize(t *testing.T) {
 	}
 	for _, file := range files {
 		// A page loads its own script, the timer's, the one for frames, and what those import.
-		total, loaded := 0, []string{"static/timer.js", "static/framed.js", file}
+		total := 0
+		loaded := []string{"static/timer.js", "static/framed.js", file}
 		for i := 0; i < len(loaded); i++ {
 			raw, err := fs.ReadFile(staticFiles, loaded[i])
 			if err != nil {
@@ -188,7 +189,8 @@ func TestScriptSize(t *testing.T) {
 
 func fetch(t *testing.T, p *Pages, path, encoding string) *httptest.ResponseRecorder {
 	t.Helper()
-	r, w := httptest.NewRequest(http.MethodGet, path, nil), httptest.NewRecorder()
+	r := httptest.NewRequest(http.MethodGet, path, nil)
+	w := httptest.NewRecorder()
 	r.Header.Set("Accept-Encoding", encoding)
 	p.Static(nil).ServeHTTP(w, r)
 	return w
@@ -210,7 +212,8 @@ func allAssets(p *Pages) iter.Seq2[string, string] {
 func TestStaticFilesAreCachedForever(t *testing.T) {
 	p := newPages(t, Config{})
 	for name, url := range allAssets(p) {
-		plain, packed := fetch(t, p, url, ""), fetch(t, p, url, "br, gzip;q=0.8")
+		plain := fetch(t, p, url, "")
+		packed := fetch(t, p, url, "br, gzip;q=0.8")
 		h := packed.Header()
 		if plain.Code != 200 || !strings.Contains(h.Get("Cache-Control"), "immutable") ||
 			h.Get("X-Content-Type-Options") != "nosniff" {
@@ -237,9 +240,11 @@ func TestStaticFilesAreCachedForever(t *testing.T) {
 // A request for another build's file is redirected until that build answers. If it never does, this build serves its own
 // version.
 func TestFileOfAnotherBuild(t *testing.T) {
-	ours, theirs := newPages(t, Config{}), newPages(t, Config{StaticSuffix: "\n"})
+	ours := newPages(t, Config{})
+	theirs := newPages(t, Config{StaticSuffix: "\n"})
 	address := theirs.assets[locale.English].urls["queue.js"]
-	want, redirects := fetch(t, theirs, address, "").Body.String(), 0
+	want := fetch(t, theirs, address, "").Body.String()
+	redirects := 0
 	got := fetch(t, ours, address, "")
 	for ; got.Code == http.StatusTemporaryRedirect && redirects < 16; redirects++ {
 		address = got.Header().Get("Location")
@@ -289,9 +294,10 @@ func TestPolicy(t *testing.T) {
 	if strings.Contains(plain, "unsafe") || strings.Contains(plain, "stripe") {
 		t.Errorf("the policy allows too much: %s", plain)
 	}
-	if got := p.Policy(
+	got := p.Policy(
 		PolicyOptions{Pay: Pay{Provider: "stripe"}},
-	); strings.Count(got, "https://js.stripe.com https://*.js.stripe.com") != 2 || // scripts and frames
+	)
+	if strings.Count(got, "https://js.stripe.com https://*.js.stripe.com") != 2 || // scripts and frames
 		!strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
 		t.Errorf("the policy blocks Stripe: %s", got)
 	}

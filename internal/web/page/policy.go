@@ -22,19 +22,24 @@ type PolicyOptions struct {
 // server, the payment provider and the captcha provider. Forms may be sent only to
 // this server and the payment sandbox.
 func (p *Pages) Policy(opts PolicyOptions) string {
-	script, frame := []string{"'self'"}, opts.Captcha
+	script := []string{"'self'"}
+	frame := opts.Captcha
 	if opts.Nonce != "" {
 		script = append(script, "'nonce-"+opts.Nonce+"'")
 	}
-	connect, image, form := []string{"'self'"}, []string{"'self'", "data:"}, []string{"'self'"}
-	script, connect = append(script, opts.Captcha...), append(connect, opts.Captcha...)
+	connect := []string{"'self'"}
+	image := []string{"'self'", "data:"}
+	form := []string{"'self'"}
+	script = append(script, opts.Captcha...)
+	connect = append(connect, opts.Captcha...)
 	switch opts.Pay.Provider {
 	case "stripe":
 		// From Stripe's integration security guide: Stripe.js, 3-D Secure, and Link, which is part of the payment form.
-		js, link := []string{
+		js := []string{
 			"https://js.stripe.com",
 			"https://*.js.stripe.com",
-		}, []string{
+		}
+		link := []string{
 			"https://link.com",
 			"https://*.link.com",
 		}
@@ -44,7 +49,8 @@ func (p *Pages) Policy(opts PolicyOptions) string {
 		image = append(image, "https://*.link.com")
 	case "sandbox":
 		if u, err := url.Parse(opts.Pay.SandboxURL); err == nil && u.Host != "" {
-			connect, form = append(connect, u.Scheme+"://"+u.Host), append(form, u.Scheme+"://"+u.Host)
+			connect = append(connect, u.Scheme+"://"+u.Host)
+			form = append(form, u.Scheme+"://"+u.Host)
 		}
 	}
 	var b strings.Builder

@@ -16,13 +16,22 @@ import (
 // funcs are the functions that templates can call. They format numbers, money and times.
 func funcs(l *locale.Locale, a *assets) template.FuncMap {
 	return template.FuncMap{
-		"asset":    func(name string) string { return a.urls[name] },
-		"money":    l.Money,
-		"prefix":   func(c holdfast.Currency) string { before, _ := l.CurrencyAffixes(c); return before },
-		"suffix":   func(c holdfast.Currency) string { _, after := l.CurrencyAffixes(c); return after },
+		"asset": func(name string) string { return a.urls[name] },
+		"money": l.Money,
+		"prefix": func(c holdfast.Currency) string {
+			before, _ := l.CurrencyAffixes(c)
+			return before
+		},
+		"suffix": func(c holdfast.Currency) string {
+			_, after := l.CurrencyAffixes(c)
+			return after
+		},
 		"decimals": holdfast.CurrencyDecimals,
 		"charge":   holdfast.Money.ProviderAmount, // the amount in the unit that the payment provider expects
-		"count":    func(n any) (string, error) { i, err := integer(n); return l.Count(i), err },
+		"count": func(n any) (string, error) {
+			i, err := integer(n)
+			return l.Count(i), err
+		},
 		"clock": func(ms int64) string {
 			if days := ms / 86_400_000; days >= 2 {
 				// Use a separate translation instead of the general Plural helper. This text appears after "opens in",
@@ -46,7 +55,10 @@ func funcs(l *locale.Locale, a *assets) template.FuncMap {
 		"anyTier": func() holdfast.TierIndex { return holdfast.AnyTier },
 		"image":   dataURL,
 		// The "intent" function returns the id of the Stripe PaymentIntent that a client secret belongs to.
-		"intent": func(secret string) string { id, _, _ := strings.Cut(secret, "_secret_"); return id },
+		"intent": func(secret string) string {
+			id, _, _ := strings.Cut(secret, "_secret_")
+			return id
+		},
 		"fields": templateFields,
 		"venue":  newVenue,
 		"add":    func(a, b uint32) uint64 { return uint64(a) + uint64(b) },

@@ -66,7 +66,8 @@ func (a Answers) List(seats []holdfast.SeatIndex) (list []Answer) {
 			if rest == "" || len(rest) <= int(rest[0]) {
 				return list
 			}
-			*text, rest = rest[1:1+int(rest[0])], rest[1+int(rest[0]):]
+			*text = rest[1 : 1+int(rest[0])]
+			rest = rest[1+int(rest[0]):]
 		}
 		if answer.Seat == WholeOrder || slices.Contains(seats, answer.Seat) {
 			list = append(list, answer)

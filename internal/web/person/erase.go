@@ -34,7 +34,8 @@ func (v *Vault) FindByMail(
 			found = append(found, o.ID.Hold())
 		}
 		for _, t := range o.Transfers {
-			if hasContact[t.ID.Hold()] = t.MailHash != (holdfast.MailHash{}); t.MailHash == want {
+			hasContact[t.ID.Hold()] = t.MailHash != (holdfast.MailHash{})
+			if t.MailHash == want {
 				found = append(found, t.ID.Hold())
 			}
 		}
@@ -77,7 +78,8 @@ func AbandonedHolds(
 	event holdfast.EventRef,
 	max int,
 ) (abandoned []holdfast.HoldID, err error) {
-	sold, offered := map[holdfast.HoldID]bool{}, map[holdfast.HoldID]holdfast.OrderID{}
+	sold := map[holdfast.HoldID]bool{}
+	offered := map[holdfast.HoldID]holdfast.OrderID{}
 	holds, _, err := StoreOf(c).PersonHolds(ctx, event.ID)
 	if err != nil || len(holds) == 0 {
 		return nil, err
@@ -88,7 +90,8 @@ func AbandonedHolds(
 		}
 		sold[o.ID.Hold()] = true
 		for _, t := range o.Transfers {
-			sold[t.ID.Hold()], offered[t.ID.Hold()] = needsFriend(t), o.ID
+			sold[t.ID.Hold()] = needsFriend(t)
+			offered[t.ID.Hold()] = o.ID
 		}
 	}
 	for _, hold := range holds {
@@ -100,7 +103,8 @@ func AbandonedHolds(
 		} else if waits {
 			continue
 		}
-		if max--; max < 0 {
+		max--
+		if max < 0 {
 			break
 		}
 		if hold.IsTransfer() {

@@ -273,7 +273,8 @@ func buy(
 // server's refusal quotes the buyer's address, which must not reach the logs.
 func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, receipt, note holdfast.Effect) {
 	t.Helper()
-	server, book := mailtest.New(t), ordersummary.NewOrderReader(w.client)
+	server := mailtest.New(t)
+	book := ordersummary.NewOrderReader(w.client)
 	outbox, err := mail.NewSMTP(
 		mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"},
 	)

@@ -62,7 +62,8 @@ const (
 // Clean returns the person in the form that is stored, or an error that names the invalid field but does not contain
 // its value.
 func Clean(p Person) (Person, error) {
-	if p.Mail = cleanMail(p.Mail); !plausibleMail(p.Mail) {
+	p.Mail = cleanMail(p.Mail)
+	if !plausibleMail(p.Mail) {
 		return Person{}, invalidField("mail", "not an email address, or longer than %d bytes", mailBytesMax)
 	}
 	return cleanWithoutMail(p)
@@ -156,7 +157,8 @@ func unpack(b []byte) (p Person, err error) {
 	if len(b) < 3 || b[0] != plaintextVersion {
 		return Person{}, errMalformed
 	}
-	p.TicketVersionMin, b = binary.LittleEndian.Uint16(b[1:]), b[3:]
+	p.TicketVersionMin = binary.LittleEndian.Uint16(b[1:])
+	b = b[3:]
 	for _, text := range []*string{&p.Mail, &p.Name, &p.Language, &p.Answers.packed, &p.PreviousMail} {
 		if len(b) < 2 {
 			return Person{}, errMalformed
@@ -165,7 +167,8 @@ func unpack(b []byte) (p Person, err error) {
 		if len(b) < 2+n {
 			return Person{}, errMalformed
 		}
-		*text, b = string(b[2:2+n]), b[2+n:]
+		*text = string(b[2 : 2+n])
+		b = b[2+n:]
 	}
 	if len(bytes.TrimLeft(b, "\x00")) > 0 { // only padding may follow
 		return Person{}, errMalformed

@@ -106,7 +106,8 @@ func TestErasureMakesCiphertextsUnreadable(t *testing.T) {
 // keyFile writes a master key file. It backdates the file, because a new key is used only after a delay.
 func keyFile(t *testing.T, content string) string {
 	t.Helper()
-	file, spread := filepath.Join(t.TempDir(), "keys"), time.Now().Add(-secretfile.PropagationDelay)
+	file := filepath.Join(t.TempDir(), "keys")
+	spread := time.Now().Add(-secretfile.PropagationDelay)
 	must(t, os.WriteFile(file, []byte(content), 0o600))
 	must(t, os.Chtimes(file, spread, spread))
 	return file
@@ -128,7 +129,9 @@ func TestReplaceMasterKey(t *testing.T) {
 			person.StoreOf(cluster.Client()),
 		)
 	}
-	old, both, wrong := at(line(1)), at(line(1), line(2)), at(line(2))
+	old := at(line(1))
+	both := at(line(1), line(2))
+	wrong := at(line(2))
 	blob, err := old.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
 	if got, err := both.Decrypt(t.Context(), event, hold, blob); err != nil || got != anna {
@@ -153,9 +156,10 @@ func TestReplaceMasterKey(t *testing.T) {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
-		if _, err := person.ReadMasterKeys(
+		_, err := person.ReadMasterKeys(
 			keyFile(t, bad),
-		); err == nil ||
+		)
+		if err == nil ||
 			(len(bad) > 20 && strings.Contains(err.Error(), bad[:20])) {
 			t.Errorf("%.20q gave %v", bad, err)
 		}

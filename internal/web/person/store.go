@@ -97,7 +97,8 @@ func (s Store) PersonKey(
 	hold holdfast.HoldID,
 	salt [holdfast.PersonSaltBytes]byte,
 ) (holdfast.PersonKey, error) {
-	k, q := holdfast.PersonKey{Hold: hold, Salt: salt}, &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
+	k := holdfast.PersonKey{Hold: hold, Salt: salt}
+	q := &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
 	answers, err := conn.AskMajority(
 		ctx,
 		conn.Of(s.client),

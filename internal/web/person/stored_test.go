@@ -28,7 +28,10 @@ type storedPerson struct {
 // oneKey is a fake KeyStore that keeps only the last key stored.
 type oneKey struct{ kept holdfast.PersonKey }
 
-func (o *oneKey) PutPersonKey(_ context.Context, k holdfast.PersonKey) error { o.kept = k; return nil }
+func (o *oneKey) PutPersonKey(_ context.Context, k holdfast.PersonKey) error {
+	o.kept = k
+	return nil
+}
 
 func (o *oneKey) PersonKey(_ context.Context, _ holdfast.HoldID, _ [holdfast.PersonSaltBytes]byte) (
 	holdfast.PersonKey, error,
@@ -67,7 +70,10 @@ func writeStored(t *testing.T, file string) {
 	blob, err := v.Encrypt(t.Context(), event, hold, anna)
 	must(t, err)
 	contact := v.MailHash(event, anna.Mail)
-	s.Blob, s.Salt, s.Wrapped, s.Contact = blob, key.kept.Salt[:], key.kept.Wrapped[:], contact[:]
+	s.Blob = blob
+	s.Salt = key.kept.Salt[:]
+	s.Wrapped = key.kept.Wrapped[:]
+	s.Contact = contact[:]
 	raw, err := json.MarshalIndent(s, "", "\t")
 	must(t, err)
 	must(t, os.MkdirAll(filepath.Dir(file), 0o755))

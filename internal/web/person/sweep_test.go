@@ -18,7 +18,8 @@ import (
 // unfinished payment that could still produce an order.
 func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx := cluster.Client(), t.Context()
+	c := cluster.Client()
+	ctx := t.Context()
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
 	event := cluster.LoadEvent(
 		eventspec.Spec{Name: "concert", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat", PriceMinor: 2500}},
@@ -46,18 +47,24 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	}
 	pay := func(h holdfast.Hold) {
 		t.Helper()
-		if _, err := c.BeginPayment(
+		_, err := c.BeginPayment(
 			ctx,
 			client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-		); err != nil {
+		)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	expired, released, voiding, failed, sold := hold(), hold(), hold(), hold(), hold()
-	if _, err := c.Sell(
+	expired := hold()
+	released := hold()
+	voiding := hold()
+	failed := hold()
+	sold := hold()
+	_, err := c.Sell(
 		ctx,
 		client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount},
-	); err != nil {
+	)
+	if err != nil {
 		t.Fatal(err)
 	}
 	must(t, c.Release(ctx, client.HoldRef{Event: event, Hold: released.ID, Buyer: released.Buyer}))
@@ -97,11 +104,14 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 
 func TestSweepKeepsAddressesOfTheWaitlist(t *testing.T) {
 	cluster := testcluster.New(t, testcluster.Config{})
-	c, ctx := cluster.Client(), t.Context()
+	c := cluster.Client()
+	ctx := t.Context()
 	event := cluster.LoadEvent(eventspec.Spec{Name: "full", Currency: "eur", Tiers: []eventspec.Tier{{Name: "seat"}},
 		Sections: []eventspec.Section{{Name: "Floor", Tier: eventspec.TierOf(0), Capacity: 1}}})
-	vault, yesterday := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)), time.Now().Add(-24*time.Hour)
-	joining, refused := holdfast.NewOfferID(1, time.Now(), [6]byte{1}), holdfast.NewOfferID(1, yesterday, [6]byte{2})
+	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c))
+	yesterday := time.Now().Add(-24 * time.Hour)
+	joining := holdfast.NewOfferID(1, time.Now(), [6]byte{1})
+	refused := holdfast.NewOfferID(1, yesterday, [6]byte{2})
 	join := command.JoinWaitlist{WithoutEntry: true, Count: 2,
 		Offer: holdfast.NewOfferID(1, yesterday, [6]byte{3})}
 	var err error

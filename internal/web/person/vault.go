@@ -127,7 +127,8 @@ func (v *Vault) DecryptHolders(ctx context.Context, c *client.Client,
 	var ids []holdfast.HoldID
 	var blobs [][]byte
 	for _, h := range page.Holders {
-		ids, blobs = append(ids, h.Transfer.Hold()), append(blobs, h.Person)
+		ids = append(ids, h.Transfer.Hold())
+		blobs = append(blobs, h.Person)
 	}
 	persons, err := v.decryptAll(ctx, c, page, ids, blobs)
 	holders := make(map[holdfast.TransferID]Person, len(persons))
@@ -162,9 +163,11 @@ func (v *Vault) decryptAll(ctx context.Context, c *client.Client, page query.Ord
 		if err != nil {
 			return nil, err
 		}
-		keys, places = append(keys, key), append(places, i)
+		keys = append(keys, key)
+		places = append(places, i)
 	}
-	persons, err := make([]Person, len(ids)), StoreOf(c).FillPersonKeys(ctx, keys)
+	persons := make([]Person, len(ids))
+	err := StoreOf(c).FillPersonKeys(ctx, keys)
 	for k, i := range places {
 		if err == nil && keys[k].Event != 0 {
 			persons[i], err = v.open(page.Orders[0].Event.ID, keys[k], blobs[i])
@@ -259,8 +262,11 @@ func (v *Vault) ChangeMail(
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
 	}
-	p.Name, p.Language, p.Answers = old.Name, old.Language, old.Answers
-	if p.PreviousMail = old.Mail; normalizeMail(old.Mail) == normalizeMail(p.Mail) {
+	p.Name = old.Name
+	p.Language = old.Language
+	p.Answers = old.Answers
+	p.PreviousMail = old.Mail
+	if normalizeMail(old.Mail) == normalizeMail(p.Mail) {
 		p.PreviousMail = old.PreviousMail // a retry
 	}
 	blob, err := v.Encrypt(ctx, event.ID, order.Hold(), p)

@@ -39,8 +39,11 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	if text := spec.Details.Description; text != "" {
 		head.About = func() template.HTML { return eventinfo.HTML(text) }
 	}
-	head.Performers, head.ContactName, head.ContactMail = spec.Details.Performers, spec.Details.Contact.Name, spec.Details.Contact.Mail
-	head.Cancelled, head.PostponedFrom = spec.Status == eventspec.StatusCancelled, eventinfo.Date(
+	head.Performers = spec.Details.Performers
+	head.ContactName = spec.Details.Contact.Name
+	head.ContactMail = spec.Details.Contact.Mail
+	head.Cancelled = spec.Status == eventspec.StatusCancelled
+	head.PostponedFrom = eventinfo.Date(
 		spec.Postponed.FromMs,
 		spec,
 		p.Locale,
@@ -70,7 +73,8 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 		Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled,
 		Over:      v.Event.Over,
 	}
-	if sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt); sale.MoreMs != 0 {
+	sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt)
+	if sale.MoreMs != 0 {
 		sale.Zone = timezone.In(0, v.Event.Spec.TimeZone.Name).Location()
 	}
 	if spec := &v.Event.Spec; spec.PhaseAt(now.UnixMilli()) < len(spec.Phases) {
@@ -101,7 +105,8 @@ func SeatsPerHold(p *server.PageRequest) int {
 
 // Tiers returns the event's price categories, without extras and removed ones.
 func Tiers(p *server.PageRequest) []page.Tier {
-	spec, zone := &p.View.Event.Spec, EventHead(p).Zone
+	spec := &p.View.Event.Spec
+	zone := EventHead(p).Zone
 	tiers := make([]page.Tier, len(spec.Tiers))
 	for i, t := range spec.Tiers {
 		n := p.View.Tiers[i]
@@ -115,7 +120,8 @@ func Tiers(p *server.PageRequest) []page.Tier {
 			Others: PriceTypes(p, holdfast.TierIndex(i), nil)[1:],
 		}
 		if step := p.View.Event.PriceStep(holdfast.TierIndex(i)); step != nil {
-			tiers[i].Step, tiers[i].StepUntilMs = step.Name, step.Until.UnixMs
+			tiers[i].Step = step.Name
+			tiers[i].StepUntilMs = step.Until.UnixMs
 		}
 	}
 	return slices.DeleteFunc(tiers, func(t page.Tier) bool {
@@ -147,13 +153,15 @@ func Sections(p *server.PageRequest) []page.Section {
 	spec := &p.View.Event.Spec
 	sections := make([]page.Section, len(spec.Sections))
 	for i := range spec.Sections {
-		sec, n := &spec.Sections[i], p.View.Sections[i]
+		sec := &spec.Sections[i]
+		n := p.View.Sections[i]
 		low := p.View.Event.FullPrice(sec.Tier.Index(), 0).AmountMinor
 		high := low
 		add := func(tier holdfast.TierIndex) {
 			price := p.View.Event.FullPrice(tier, 0).AmountMinor
 			if !spec.Tiers[tier].Removed {
-				low, high = min(low, price), max(high, price)
+				low = min(low, price)
+				high = max(high, price)
 			}
 		}
 		for _, row := range sec.Rows {
@@ -201,7 +209,9 @@ func sortNumbered(sections []page.Section) {
 
 // Phases returns the sale's current phase and all later ones.
 func Phases(p *server.PageRequest) (phases []page.Phase) {
-	spec, now, zone := &p.View.Event.Spec, p.Now().UnixMilli(), EventHead(p).Zone
+	spec := &p.View.Event.Spec
+	now := p.Now().UnixMilli()
+	zone := EventHead(p).Zone
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
 		phases = append(

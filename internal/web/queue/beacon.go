@@ -91,7 +91,8 @@ func (b *BeaconFetcher) Run(ctx context.Context) {
 		pause = idlePolls * interval
 		for _, d := range b.upcoming {
 			if !d.done {
-				d.done, pause = b.submitRound(ctx, d), interval
+				d.done = b.submitRound(ctx, d)
+				pause = interval
 			}
 		}
 	}
@@ -104,7 +105,8 @@ func (b *BeaconFetcher) refresh(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	now, upcoming := time.Now(), map[holdfast.EventID]*upcomingDraw{}
+	now := time.Now()
+	upcoming := map[holdfast.EventID]*upcomingDraw{}
 	for _, e := range events {
 		d := b.upcoming[e.ID]
 		if d == nil || now.Sub(d.loadedAt) >= settingsMaxAge {

@@ -109,13 +109,16 @@ func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, n
 	challenge.ExpiresMs = (epochAt(now) + 2) * challengeEpoch.Milliseconds()
 	switch {
 	case rules.Challenge == eventspec.ChallengeWork:
-		challenge.Value, challenge.ZeroBits = c.workValue(key, epochAt(now)), int(rules.WorkBits)
+		challenge.Value = c.workValue(key, epochAt(now))
+		challenge.ZeroBits = int(rules.WorkBits)
 		delay := delayFor(int(rules.WorkBits))
-		challenge.WaitToken, challenge.DelayMs = c.waitToken(key, now.Add(delay)), delay.Milliseconds()
+		challenge.WaitToken = c.waitToken(key, now.Add(delay))
+		challenge.DelayMs = delay.Milliseconds()
 	case c.Captcha != nil:
 		// Do not offer a wait token, which lets a visitor join after a delay instead of solving a proof of work. Bots
 		// would use it to bypass the captcha.
-		challenge.SiteKey, challenge.ScriptURL = c.Captcha.SiteKey, c.Captcha.ScriptURL
+		challenge.SiteKey = c.Captcha.SiteKey
+		challenge.ScriptURL = c.Captcha.ScriptURL
 	}
 	return challenge
 }

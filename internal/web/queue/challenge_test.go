@@ -54,15 +54,24 @@ func TestDelayTicketIsValidAfterItsDelay(t *testing.T) {
 		t.Errorf("after the delay: %v %v", left, ok)
 	}
 	for what, check := range map[string]func() bool{
-		"another key": func() bool { _, ok := c.CheckWaitToken(key(2), ticket, noon.Add(time.Minute)); return ok },
-		"too late":    func() bool { _, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Hour)); return ok },
+		"another key": func() bool {
+			_, ok := c.CheckWaitToken(key(2), ticket, noon.Add(time.Minute))
+			return ok
+		},
+		"too late": func() bool {
+			_, ok := c.CheckWaitToken(key(1), ticket, noon.Add(time.Hour))
+			return ok
+		},
 		"an earlier time": func() bool {
 			raw, _ := b64.DecodeString(ticket)
 			raw[0]--
 			_, ok := c.CheckWaitToken(key(1), b64.EncodeToString(raw), noon)
 			return ok
 		},
-		"nonsense": func() bool { _, ok := c.CheckWaitToken(key(1), "!", noon); return ok },
+		"nonsense": func() bool {
+			_, ok := c.CheckWaitToken(key(1), "!", noon)
+			return ok
+		},
 	} {
 		if check() {
 			t.Errorf("%s is accepted", what)

@@ -97,7 +97,9 @@ func (d *StatusDocument) SetPollIntervals(budget int, turnLength, untilDraw time
 	// A visitor must poll again before half of the people ahead of them have had their turn, even if that exceeds the
 	// allowed polls per second.
 	step = max(step, 2*d.TurnsPerSecondMax, pollStepMin)
-	d.PollMinMs, d.PollMaxMs, d.PollStep = pollIntervalMin.Milliseconds(), int64(longest*1000), int64(step)
+	d.PollMinMs = pollIntervalMin.Milliseconds()
+	d.PollMaxMs = int64(longest * 1000)
+	d.PollStep = int64(step)
 }
 
 // Position returns the position that the draw gave to a queue entry. Its second result is false before the draw.
@@ -133,7 +135,8 @@ func (d *StatusDocument) Outlook(position holdfast.QueuePosition) Outlook {
 		wait := func(rate float64) time.Duration {
 			return time.Duration(min(float64(o.Ahead+1)/rate, waitMax.Seconds()) * float64(time.Second))
 		}
-		o.WaitMin, o.WaitMax = wait(d.TurnsPerSecondMax), wait(d.TurnsPerSecondMin)
+		o.WaitMin = wait(d.TurnsPerSecondMax)
+		o.WaitMax = wait(d.TurnsPerSecondMin)
 	}
 	return o
 }

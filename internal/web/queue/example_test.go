@@ -62,7 +62,8 @@ func Example() {
 		log.Fatal(err)
 	}
 	for i := range entries {
-		entries[i].Number, entries[i].Path = first.QueueNumber+holdfast.QueueNumber(i), draw.Path(leaves, i)
+		entries[i].Number = first.QueueNumber + holdfast.QueueNumber(i)
+		entries[i].Path = draw.Path(leaves, i)
 	}
 
 	cluster.DrawQueue(event)
@@ -76,7 +77,8 @@ func Example() {
 	if _, err := queue.StartSession(ctx, c, entries[0]); err != nil {
 		log.Fatal(err)
 	}
-	ada, bob := entries[0].Key.Buyer(), entries[1].Key.Buyer()
+	ada := entries[0].Key.Buyer()
+	bob := entries[1].Key.Buyer()
 	want := []client.Selection{client.Best{Count: 2}}
 	hold, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: ada, Selections: want})
 	fmt.Println("ada holds", len(hold.Seats), "seats:", err == nil)
@@ -90,7 +92,9 @@ func Example() {
 
 // A visitor who joins the queue again, even through another client, keeps their first queue entry.
 func ExampleJoinOnce() {
-	cluster, spec, ctx := clienttest.New(clienttest.Config{}), concert, context.Background()
+	cluster := clienttest.New(clienttest.Config{})
+	spec := concert
+	ctx := context.Background()
 	defer cluster.Close()
 	spec.Queue = eventspec.QueueRules{Enabled: true}
 	event := cluster.LoadEvent(spec)
@@ -98,7 +102,8 @@ func ExampleJoinOnce() {
 		log.Fatal(err)
 	}
 
-	ada, bob := sha256.Sum256([]byte("ada's secret")), sha256.Sum256([]byte("bob's secret"))
+	ada := sha256.Sum256([]byte("ada's secret"))
+	bob := sha256.Sum256([]byte("bob's secret"))
 	if _, err := queue.JoinOnce(ctx, cluster.Client(identity.Operator), event, nil, ada); err != nil {
 		log.Fatal(err)
 	}

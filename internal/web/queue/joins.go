@@ -213,13 +213,15 @@ func batchInterval(batchCount uint32) time.Duration {
 // has received joinsPerSecond joins for the duration d. ok is false if the queue reaches its limit on the number of
 // batches (holdfast.JoinBatchesMax) before then.
 func PredictBatchInterval(d time.Duration, frontends int, joinsPerSecond float64) (interval time.Duration, ok bool) {
-	secondsLeft, batchesUsed := d.Seconds(), uint32(0)
+	secondsLeft := d.Seconds()
+	batchesUsed := uint32(0)
 	for _, row := range batchIntervals {
 		interval = max(row.interval, spikeInterval)
 		// Subtract the time for which this row of batchIntervals applies, that is, until the queue has row.below
 		// batches.
 		secondsLeft -= float64(row.below-batchesUsed) / float64(frontends) * max(interval.Seconds(), 1/joinsPerSecond)
-		if batchesUsed = row.below; secondsLeft <= 0 {
+		batchesUsed = row.below
+		if secondsLeft <= 0 {
 			return interval, true
 		}
 	}
@@ -248,7 +250,8 @@ func (j *JoinBatcher) run() {
 		batch := slices.Clone(j.backlog[:size])
 		j.backlog = append(j.backlog[:0], j.backlog[size:]...)
 		j.mu.Unlock()
-		if spikePause = 0; size > 1 && size < sizeLimit {
+		spikePause = 0
+		if size > 1 && size < sizeLimit {
 			spikePause = spikeInterval
 		}
 		j.commit(batch)
@@ -279,9 +282,11 @@ func (j *JoinBatcher) commit(joins []*pendingJoin) {
 // commitKeys commits a batch of joins whose requests had an idempotency key. The shard stores each visitor's key, so
 // that it can recognize a repeated join.
 func (j *JoinBatcher) commitKeys(batch []*pendingJoin) {
-	keys, codes := make([]holdfast.QueueKey, len(batch)), make([]holdfast.AccessCode, len(batch))
+	keys := make([]holdfast.QueueKey, len(batch))
+	codes := make([]holdfast.AccessCode, len(batch))
 	for i, pending := range batch {
-		keys[i], codes[i] = pending.key, pending.code
+		keys[i] = pending.key
+		codes[i] = pending.code
 	}
 	if !slices.ContainsFunc(codes, func(code holdfast.AccessCode) bool { return code != holdfast.AccessCode{} }) {
 		codes = nil
@@ -333,7 +338,8 @@ func (j *JoinBatcher) commitRoot(batch []*pendingJoin) {
 	}
 	for i, pending := range batch {
 		delete(j.pendingByKey, pending.key)
-		if pending.err = err; err == nil {
+		pending.err = err
+		if err == nil {
 			pending.entry = Entry{
 				QueueNumber: firstNumber + holdfast.QueueNumber(i),
 				Index:       uint16(i),

@@ -41,8 +41,10 @@ func (b *fakeShard) sendRoot(
 	var failure error
 	entered := true
 	if len(b.failures) > 0 {
-		failure, entered = b.failures[0], b.commitsAnyway[0]
-		b.failures, b.commitsAnyway = b.failures[1:], b.commitsAnyway[1:]
+		failure = b.failures[0]
+		entered = b.commitsAnyway[0]
+		b.failures = b.failures[1:]
+		b.commitsAnyway = b.commitsAnyway[1:]
 		var e *holdfast.Error
 		if errors.As(failure, &e) && e.Kind == holdfast.Unknown {
 			e.Command = id
@@ -53,7 +55,8 @@ func (b *fakeShard) sendRoot(
 		firstNumber = b.next
 		b.byID[id] = firstNumber
 		b.next += holdfast.QueueNumber(count)
-		b.sizes, b.roots = append(b.sizes, count), append(b.roots, root)
+		b.sizes = append(b.sizes, count)
+		b.roots = append(b.roots, root)
 	}
 	return firstNumber, failure
 }
@@ -102,9 +105,11 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 				t.Fatalf("two entries have number %d", p.QueueNumber)
 			}
 			seen[p.QueueNumber] = true
-			block, firstNumber := 1, holdfast.QueueNumber(1)
+			block := 1
+			firstNumber := holdfast.QueueNumber(1)
 			if i == 0 {
-				block, firstNumber = 0, 0
+				block = 0
+				firstNumber = 0
 			}
 			if p.QueueNumber-firstNumber != holdfast.QueueNumber(p.Index) ||
 				!draw.VerifyPath(
@@ -195,14 +200,23 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 				counts[err.Error()]++
 			}
 		}
-		told.Go(func() { _, err := d.Join(t.Context(), key(0), false); count(err) })
+		told.Go(func() {
+			_, err := d.Join(t.Context(), key(0), false)
+			count(err)
+		})
 		synctest.Wait()
 		for i := 1; i <= backlogMax; i++ {
-			told.Go(func() { _, err := d.Join(t.Context(), key(i), false); count(err) })
+			told.Go(func() {
+				_, err := d.Join(t.Context(), key(i), false)
+				count(err)
+			})
 		}
 		synctest.Wait()
 		for i := range 10 {
-			full.Go(func() { _, err := d.Join(t.Context(), key(1<<20+i), false); count(err) })
+			full.Go(func() {
+				_, err := d.Join(t.Context(), key(1<<20+i), false)
+				count(err)
+			})
 		}
 		full.Wait()
 		close(b.gate)
@@ -220,7 +234,9 @@ func TestEveryJoinIsAnswered(t *testing.T) {
 func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		joined := map[holdfast.QueueKey]holdfast.QueueNumber{key(1): 11, key(2): 12, key(4): 14, key(7): 17}
-		d, gate, longest := newTestJoins(t, &fakeShard{}), make(chan struct{}), 0
+		d := newTestJoins(t, &fakeShard{})
+		gate := make(chan struct{})
+		longest := 0
 		d.sendKeys = func(_ context.Context, _ []holdfast.AccessCode, keys ...holdfast.QueueKey) (entries []Entry, err error) {
 			<-gate
 			longest = max(longest, len(keys))
@@ -331,7 +347,8 @@ func TestRecentEntriesAreBounded(t *testing.T) {
 
 func TestAnswersOfABatchAreSpreadOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		batch, began := make([]*pendingJoin, 10*answerGroupSize), time.Now()
+		batch := make([]*pendingJoin, 10*answerGroupSize)
+		began := time.Now()
 		for i := range batch {
 			batch[i] = &pendingJoin{done: make(chan struct{})}
 		}

@@ -26,7 +26,8 @@ func (t *Token) Status(summary *holdfast.QueueSummary) Status {
 	if summary == nil || summary.DrawnAt.IsZero() {
 		return s
 	}
-	s.Drawn, s.Position = true, t.Position
+	s.Drawn = true
+	s.Position = t.Position
 	if t.Position == NotRequeued {
 		s.Position = draw.Position(summary.Seed, summary.DrawnEntries, t.Number, t.Key)
 	}

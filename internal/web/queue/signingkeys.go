@@ -168,7 +168,8 @@ func (k *SigningKeys) reload(ctx context.Context) error {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.publicKeys, k.loadedAt = public, k.now()
+	k.publicKeys = public
+	k.loadedAt = k.now()
 	return nil
 }
 
@@ -197,7 +198,8 @@ func (k *SigningKeys) reloadUnlessLoadedAfter(ctx context.Context, after time.Ti
 func (k *SigningKeys) Run(ctx context.Context) {
 	for range timing.Ticks(ctx, keyCheckInterval) {
 		k.mu.RLock()
-		signer, published := k.signer, k.published
+		signer := k.signer
+		published := k.published
 		k.mu.RUnlock()
 		switch {
 		case !published:
@@ -230,7 +232,8 @@ func (k *SigningKeys) Rotate(ctx context.Context) {
 // when the token was issued. If no frontend has registered that key, the error is ErrSignerUnknown.
 func (k *SigningKeys) Verify(ctx context.Context, t *Token, text string) error {
 	k.mu.RLock()
-	signer, loadedAt := k.signer, k.loadedAt
+	signer := k.signer
+	loadedAt := k.loadedAt
 	key, found := k.publicKeys[t.SignerID]
 	k.mu.RUnlock()
 	if signer.ID == t.SignerID {

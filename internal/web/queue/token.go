@@ -133,14 +133,16 @@ func (t *Token) signedMessage() []byte {
 	batch := *t
 	batch.Number -= holdfast.QueueNumber(t.IndexInBatch)
 	batch.Key = holdfast.QueueKey(draw.PathRoot(uint32(t.IndexInBatch), draw.Leaf(t.Event, t.Key), t.Proof))
-	batch.IndexInBatch, batch.Proof = 0, nil
+	batch.IndexInBatch = 0
+	batch.Proof = nil
 	const prefix = "holdfast queue token v1\x00"
 	return batch.appendPayload(append(make([]byte, 0, len(prefix)+payloadBytesMin), prefix...))
 }
 
 // Issue sets IssuedAt, ExpiresAt and SignerID, and returns the token as text, with its MAC and signature.
 func (t *Token) Issue(keys mac.Keys, signer *Signer, now time.Time) string {
-	t.IssuedAt, t.SignerID = now.Truncate(time.Second), signer.ID
+	t.IssuedAt = now.Truncate(time.Second)
+	t.SignerID = signer.ID
 	t.ExpiresAt = t.IssuedAt.Add(TokenLifetime)
 	payload := t.appendPayload(make([]byte, 0, payloadBytesMin+32*len(t.Proof)))
 	var buffer [tokenCharsMax]byte

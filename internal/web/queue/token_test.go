@@ -67,7 +67,8 @@ func TestForgedTokensAreRefused(t *testing.T) {
 	text := tk.Issue(key, by, noon)
 	for i := range strings.LastIndexByte(text, '.') {
 		b := []byte(text)
-		if b[i]++; b[i] == '.'+1 {
+		b[i]++
+		if b[i] == '.'+1 {
 			b[i] = 'x'
 		}
 		if _, err := ParseToken(string(b), key, 7); err == nil {
@@ -135,8 +136,10 @@ func TestBatchSharesOneSignatureThatCoversEachEntry(t *testing.T) {
 		}
 		signatures := map[string]bool{}
 		for i := range leaves {
-			tk.Number, tk.IndexInBatch = holdfast.QueueNumber(100+i), uint16(i)
-			tk.Key, tk.Proof = holdfast.QueueKey{byte(i)}, draw.Path(leaves, i)
+			tk.Number = holdfast.QueueNumber(100 + i)
+			tk.IndexInBatch = uint16(i)
+			tk.Key = holdfast.QueueKey{byte(i)}
+			tk.Proof = draw.Path(leaves, i)
 			signatures[signature(tk.Issue(key, by, noon))] = true
 		}
 		if len(signatures) != 1 {

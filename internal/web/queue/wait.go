@@ -83,7 +83,8 @@ func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReas
 		// The queue has stopped. Discard the samples, so that the idle time does not lower the admission rate that is
 		// measured once the queue moves again.
 		e.samples = e.samples[:0]
-		e.reason, e.reasonAt = stopReason, now
+		e.reason = stopReason
+		e.reasonAt = now
 		return
 	}
 	longest := rateWindows[len(rateWindows)-1]
@@ -95,7 +96,9 @@ func (e *WaitEstimator) Observe(now time.Time, turns uint64, stopReason WaitReas
 	case e.baselineRate == 0 || slow >= e.baselineRate:
 		e.baselineRate = slow
 	case slow < e.baselineRate*slowdownFactor:
-		e.baselineRate, e.reason, e.reasonAt = slow, WaitSlower, now
+		e.baselineRate = slow
+		e.reason = WaitSlower
+		e.reasonAt = now
 	}
 }
 
@@ -105,7 +108,8 @@ func (e *WaitEstimator) measureRates(now time.Time) (slow, fast float64, ok bool
 	if len(e.samples) < 2 {
 		return 0, 0, false
 	}
-	last, first := e.samples[len(e.samples)-1], e.samples[0]
+	last := e.samples[len(e.samples)-1]
+	first := e.samples[0]
 	if last.at.Sub(first.at) < observedTimeMin || last.turns-first.turns < observedTurnsMin {
 		return 0, 0, false
 	}

@@ -10,7 +10,8 @@ import (
 // advanceQueue advances the queue at a constant rate, and lets the estimator observe the queue once a second.
 func advanceQueue(o *WaitEstimator, from time.Time, served, rate float64, seconds int) (time.Time, float64) {
 	for range seconds {
-		from, served = from.Add(time.Second), served+rate
+		from = from.Add(time.Second)
+		served = served + rate
 		o.Observe(from, uint64(served), WaitNormal)
 	}
 	return from, served
@@ -35,7 +36,8 @@ func TestWaitIsUnknownAtFirst(t *testing.T) {
 // Whenever a visitor's estimated turn moves noticeably later, the estimator must give a reason, such as WaitSlower.
 func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 	var o WaitEstimator
-	at, served := noon, 0.0
+	at := noon
+	served := 0.0
 	const mine = 20_000
 	var due time.Time // the admission time that the previous estimate predicted
 	for _, phase := range []struct {
@@ -48,9 +50,10 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 			if high == 0 {
 				continue
 			}
-			if end := at.Add(
+			end := at.Add(
 				high,
-			); cause == WaitNormal && !due.IsZero() &&
+			)
+			if cause == WaitNormal && !due.IsZero() &&
 				end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
 				t.Fatalf("at %v per second the end moved from %v to %v without a cause", phase.rate, due, end)
 			} else {
@@ -147,10 +150,13 @@ func TestPollsStayWithinTheBudget(t *testing.T) {
 func TestPollsComeBeforeTheTurn(t *testing.T) {
 	const turn = 2 * time.Minute
 	d := StatusDocument{Joined: 5_000_000}
-	if d.SetPollIntervals(10, turn, time.Minute); Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
+	d.SetPollIntervals(10, turn, time.Minute)
+	if Jitter(d.Outlook(0).NextPoll, 0xFFFF) > time.Minute+turn/2 {
 		t.Errorf("a minute before the draw, the interval is %v", d.Outlook(0).NextPoll)
 	}
-	d.Seed, d.TurnsPerSecondMin, d.TurnsPerSecondMax = "00", 500, 800
+	d.Seed = "00"
+	d.TurnsPerSecondMin = 500
+	d.TurnsPerSecondMax = 800
 	d.SetPollIntervals(10, turn, 0)
 	for position := holdfast.QueuePosition(1); position < 5_000_000; position *= 2 {
 		if o := d.Outlook(position); o.NextPoll > max(o.WaitMin/2, time.Second) {

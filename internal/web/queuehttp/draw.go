@@ -58,7 +58,8 @@ func (s *Service) drawPage(p *server.PageRequest) error {
 
 // DrawFacts returns the public data of the waiting room's lottery, or nil if the event has no lottery.
 func DrawFacts(p *server.PageRequest) *page.Draw {
-	q, rules := p.View.Queue, &p.View.Event.Spec.Queue
+	q := p.View.Queue
+	rules := &p.View.Event.Spec.Queue
 	if q == nil || hexHash(q.Commitment) == "" {
 		return nil
 	}

@@ -79,7 +79,8 @@ func (s *Service) confirmEntry(r *server.Request, entry *Entry) error {
 		return queue.ErrTokenInvalid
 	}
 	if err == nil {
-		entry.Token.State, entry.Token.Position = queue.TokenWaiting, queue.NotRequeued
+		entry.Token.State = queue.TokenWaiting
+		entry.Token.Position = queue.NotRequeued
 	}
 	return err
 }

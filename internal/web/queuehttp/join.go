@@ -52,7 +52,8 @@ func (s *Service) identifyJoiner(r *server.Request, body *JoinQueueRequest) (ent
 		}
 		r.SetAccount(v.Account)
 	}
-	if entry.TokenText = queueTokenText(r); entry.TokenText != "" {
+	entry.TokenText = queueTokenText(r)
+	if entry.TokenText != "" {
 		entry.Token, err = s.ParseToken(entry.TokenText, r.Event)
 		if v.Token != "" {
 			return entry, err == nil, err
@@ -78,10 +79,11 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 	}
 	if hasToken {
 		// The queue token has expired, so ask the shard whether the visitor's queue entry is still valid.
-		if err := s.confirmEntry(
+		err := s.confirmEntry(
 			r,
 			entry,
-		); err == nil ||
+		)
+		if err == nil ||
 			!errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
 		}
@@ -123,7 +125,8 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 	if earlier.State != holdfast.EntryWaiting {
 		// This visitor joined before, but missed their turn or ran out of time, and was moved back in the queue. Keep
 		// that position. The new entry above only supplies the Merkle proof that every queue token needs.
-		entry.Token.State, entry.Token.Position = queue.TokenRequeued, earlier.Position
+		entry.Token.State = queue.TokenRequeued
+		entry.Token.Position = earlier.Position
 	}
 	entry.justCreated = true
 	return nil
@@ -160,7 +163,8 @@ func (s *Service) mayJoin(r *server.Request, entry *Entry, body *JoinQueueReques
 	if err := s.cfg.Codes.CheckAudience(r, body.Code); err != nil {
 		return err
 	}
-	address, rules := r.Address, s.challengeRules(r)
+	address := r.Address
+	rules := s.challengeRules(r)
 	if rules.WorkBits > r.Event.Spec().Queue.WorkBits {
 		// The proof-of-work difficulty may have risen since the visitor fetched the challenge, so accept a solution
 		// that is one bit easier.
@@ -176,7 +180,8 @@ func (s *Service) mayJoin(r *server.Request, entry *Entry, body *JoinQueueReques
 	check := func(ctx context.Context) error {
 		return r.Event.Challenger.Check(ctx, &rules, entry.Token.Key, &body.ChallengeAnswer, address.String(), s.cfg.Now())
 	}
-	if unlimited := check; rules.Challenge == eventspec.ChallengeCaptcha {
+	unlimited := check
+	if rules.Challenge == eventspec.ChallengeCaptcha {
 		check = func(ctx context.Context) error { return s.Calls.Do(ctx, unlimited) }
 	}
 	if err := check(r.Context()); err != nil {
@@ -228,9 +233,11 @@ func (s *Service) joinQueue(r *server.Request) error {
 	if entry.justCreated {
 		s.mailRecoveryLink(r, &entry, response.Token)
 	}
-	response.Key, response.BatchIndex, response.Proof = hex.EncodeToString(
+	response.Key = hex.EncodeToString(
 		entry.Token.Key[:],
-	), &entry.Token.IndexInBatch, hexHashes(
+	)
+	response.BatchIndex = &entry.Token.IndexInBatch
+	response.Proof = hexHashes(
 		entry.Token.Proof,
 	)
 	return r.JSON(http.StatusOK, response)

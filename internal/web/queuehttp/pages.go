@@ -31,11 +31,12 @@ func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status
 		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
 		// have been given another turn.
 		var err error
-		if status, err = s.sessionStatus(
+		status, err = s.sessionStatus(
 			p.Request,
 			entry,
 			status,
-		); err != nil ||
+		)
+		if err != nil ||
 			status.State != holdfast.EntryCalled {
 			return status, err
 		}
@@ -45,7 +46,9 @@ func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status
 		if err != nil {
 			return status, err
 		}
-		status.State, status.Position, status.Remaining = stored.State, stored.Position, stored.Remaining
+		status.State = stored.State
+		status.Position = stored.Position
+		status.Remaining = stored.Remaining
 		if status.State == holdfast.EntryWaiting || status.State == holdfast.EntryNoShow {
 			// The visitor's turn may have passed, but show the "your turn" screen anyway. Submitting its form starts
 			// the shopping session, or explains why that is not possible.
@@ -70,11 +73,14 @@ func (s *Service) queuePage(p *server.PageRequest) error {
 			return err
 		}
 		response := s.entryResponse(p.Request, &entry, status)
-		v.Screen, v.Entry = chooseScreen(status, &p.View), queueEntryView(&response)
+		v.Screen = chooseScreen(status, &p.View)
+		v.Entry = queueEntryView(&response)
 		v.Refresh = int((response.NextPollMs + 999) / 1000)
 		if _, err := s.cfg.SignIn.QueueKey(p.Request); err != nil {
-			v.Join, v.SignIn = s.JoinFormView(p), true
-			v.Join.Open, v.Join.Challenge = true, page.Challenge{}
+			v.Join = s.JoinFormView(p)
+			v.SignIn = true
+			v.Join.Open = true
+			v.Join.Challenge = page.Challenge{}
 		} else if entry.isStillWaiting(p.Event) {
 			v.Entry.Key = hex.EncodeToString(entry.Token.Key[:])
 		}
@@ -95,9 +101,11 @@ func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
 		Tiers:  present.Tiers(p),
 		Draw:   DrawFacts(p),
 	}
-	v.Phases, v.Wish = present.Phases(p), wishFormView(p)
+	v.Phases = present.Phases(p)
+	v.Wish = wishFormView(p)
 	if p.View.Queue != nil {
-		v.Paused, v.Message = p.View.Queue.Paused, p.View.Queue.Message
+		v.Paused = p.View.Queue.Paused
+		v.Message = p.View.Queue.Message
 	}
 	return v
 }
@@ -110,7 +118,8 @@ func (s *Service) sharedQueuePage(r *server.Request) error {
 		"/queue",
 		cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
 		func(p *server.PageRequest, w io.Writer) error {
-			v, d := waitingRoom(p), r.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
+			v := waitingRoom(p)
+			d := r.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
 			v.Entry = page.QueueEntry{
 				Drawn:       d.Seed != "",
 				Ahead:       -1,
@@ -147,7 +156,8 @@ func queueEntryView(response *EntryResponse) page.QueueEntry {
 		NextPollMs:         response.NextPollMs,
 	}
 	if response.Position != nil {
-		p.Drawn, p.Position = true, *response.Position
+		p.Drawn = true
+		p.Position = *response.Position
 	}
 	return p
 }
@@ -274,7 +284,8 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 
 // JoinFormView returns the form with which the visitor joins the queue.
 func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
-	rules, now := s.challengeRules(p.Request), s.cfg.Now()
+	rules := s.challengeRules(p.Request)
+	now := s.cfg.Now()
 	form := page.JoinForm{OpensMs: rules.OpensMs, Zone: present.EventHead(p).Zone, NeedsCode: codecheck.NeedsCode(p)}
 	if q := p.View.Queue; q != nil {
 		form.Open = q.State != holdfast.QueueUnopened && q.State != holdfast.QueueOver
@@ -288,7 +299,8 @@ func (s *Service) JoinFormView(p *server.PageRequest) page.JoinForm {
 	case eventspec.ByLink:
 		form.NeedsMail = !signedIn
 	case eventspec.ByAccount:
-		form.NeedsAccount, form.SignIn = !signedIn, "/signin/oidc?to="+url.QueryEscape(path+"/queue")
+		form.NeedsAccount = !signedIn
+		form.SignIn = "/signin/oidc?to=" + url.QueryEscape(path+"/queue")
 	case eventspec.ByAssertion:
 		form.NeedsAccount = !signedIn
 	}

@@ -109,7 +109,8 @@ func (s *Service) getQueueEntry(r *server.Request) error {
 // advanceEntry returns a visitor's current status in the queue, and starts their shopping session if it is their turn.
 // If it updates entry.token, it sets changed to true, and the caller must send the new token to the visitor.
 func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.Status, changed bool, err error) {
-	view, before := r.Event.Summary(s.cfg.Now()), entry.Token
+	view := r.Event.Summary(s.cfg.Now())
+	before := entry.Token
 	status = entry.Token.Status(view.Queue)
 	if before.State != queue.TokenAdmitted && view.SaleEnded() {
 		status, err = s.finalStatus(r, entry, status)
@@ -121,7 +122,8 @@ func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.St
 		}
 		if status.State == holdfast.EntryCalled {
 			// The session has ended, and the visitor has been given another turn.
-			entry.Token.State, entry.Token.Position = queue.TokenRequeued, status.Position
+			entry.Token.State = queue.TokenRequeued
+			entry.Token.Position = status.Position
 		}
 	}
 	switch status.State {
@@ -144,7 +146,8 @@ func (s *Service) advanceEntry(r *server.Request, entry *Entry) (status queue.St
 	case holdfast.EntryAdmitted, holdfast.EntryOffered:
 		entry.Token.State = queue.TokenAdmitted
 	case holdfast.EntryRequeued, holdfast.EntrySessionExpired:
-		entry.Token.State, entry.Token.Position = queue.TokenRequeued, status.Position
+		entry.Token.State = queue.TokenRequeued
+		entry.Token.Position = status.Position
 	}
 	return status, before.State != entry.Token.State || before.Position != entry.Token.Position, err
 }
@@ -158,7 +161,8 @@ func (s *Service) finalStatus(r *server.Request, entry *Entry, status queue.Stat
 	} else if err != nil {
 		return status, err
 	}
-	status.State, status.Position = stored.State, stored.Position
+	status.State = stored.State
+	status.Position = stored.Position
 	return status, nil
 }
 
@@ -169,20 +173,23 @@ func (s *Service) findOffer(r *server.Request, entry *Entry, status queue.Status
 		return status, nil
 	}
 	if err == nil && record.State == holdfast.EntryOffered && len(record.Holds) > 0 {
-		status.State, status.Hold = holdfast.EntryOffered, record.Holds[0]
+		status.State = holdfast.EntryOffered
+		status.Hold = record.Holds[0]
 	}
 	return status, err
 }
 
 func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.Status) EntryResponse {
 	view := r.Event.Summary(s.cfg.Now())
-	document, screen := r.Event.QueueDocument(&view, s.cfg.Now(), s.pollBudget(&view)), chooseScreen(status, &view)
+	document := r.Event.QueueDocument(&view, s.cfg.Now(), s.pollBudget(&view))
+	screen := chooseScreen(status, &view)
 	if !status.Drawn {
 		// The draw may have happened after status was computed, so status has no position yet. Clear the draw's seed,
 		// so that the waiting time below is also estimated as it is before the draw.
 		document.Seed = ""
 	}
-	outlook, number := document.Outlook(status.Position), uint32(entry.Token.Number)
+	outlook := document.Outlook(status.Position)
+	number := uint32(entry.Token.Number)
 	response := EntryResponse{
 		Number:         number,
 		State:          status.State.String(),
@@ -211,7 +218,8 @@ func (s *Service) entryResponse(r *server.Request, entry *Entry, status queue.St
 	case page.ScreenTurn:
 		response.CallRemainingMs = status.Remaining.Milliseconds()
 	case page.ScreenAdmitted:
-		response.SessionRemainingMs, response.SessionExtendable = status.Remaining.Milliseconds(), status.Extendable
+		response.SessionRemainingMs = status.Remaining.Milliseconds()
+		response.SessionExtendable = status.Extendable
 	}
 	if !status.Hold.IsZero() {
 		response.Hold = status.Hold.String()

@@ -55,7 +55,8 @@ func (s *Service) ReportActivity(r *server.Request) (entry Entry, status queue.S
 		return entry, status, err
 	}
 	session, err := queue.StartSession(r.Context(), s.cfg.Client, entry.EntryRef(r))
-	status.Remaining, status.Extendable = session.Remaining, session.Until < r.SessionRecord.SessionLimit
+	status.Remaining = session.Remaining
+	status.Extendable = session.Until < r.SessionRecord.SessionLimit
 	return entry, status, err
 }
 
@@ -78,19 +79,22 @@ func (s *Service) startSession(r *server.Request, entry *Entry, status queue.Sta
 	var refused *holdfast.Refusal
 	switch {
 	case err == nil:
-		status.State, status.Remaining = holdfast.EntryAdmitted, turn.Remaining
+		status.State = holdfast.EntryAdmitted
+		status.Remaining = turn.Remaining
 		return status, nil
 	case !errors.As(err, &refused):
 		return status, err
 	}
 	switch refused.Outcome {
 	case holdfast.TurnMissed:
-		status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+		status.State = holdfast.EntryRequeued
+		status.Position = refused.Entry.Position
 	case holdfast.TurnPending:
 		// If the shard reports another position, it has moved the visitor back in the queue since their token was
 		// issued.
 		if refused.Entry.Position != status.Position {
-			status.State, status.Position = holdfast.EntryRequeued, refused.Entry.Position
+			status.State = holdfast.EntryRequeued
+			status.Position = refused.Entry.Position
 		} else {
 			// The cache said that the visitor's turn had come, but the leader disagrees. Trust the leader.
 			status.State = holdfast.EntryWaiting
@@ -124,7 +128,8 @@ func (s *Service) sessionStatus(r *server.Request, entry *Entry, status queue.St
 		return status, err
 	}
 	r.SessionRecord = &record
-	status.State, status.Position = record.State, record.Position
+	status.State = record.State
+	status.Position = record.Position
 	if record.Session != 0 {
 		status.Remaining = r.Event.HoldClock(s.cfg.Now()).Until(min(record.Session, record.SessionLimit))
 		status.Extendable = len(record.Holds) == 0 && record.Session < record.SessionLimit

@@ -40,10 +40,16 @@ func NewQueueResponse(v *eventcache.View) QueueResponse {
 		DrawMs:     rules.DrawMs,
 	}
 	if q := v.Queue; q != nil {
-		response.State, response.Paused, response.Joined, response.CalledUpTo, response.Sessions, response.DrawnEntries = q.State.String(), q.Paused, q.Joined, uint32(
+		response.State = q.State.String()
+		response.Paused = q.Paused
+		response.Joined = q.Joined
+		response.CalledUpTo = uint32(
 			q.CalledUpTo,
-		), q.Sessions, q.DrawnEntries
-		response.Commitment, response.JoinLogHash = hexHash(q.Commitment), hexHash(q.Chain)
+		)
+		response.Sessions = q.Sessions
+		response.DrawnEntries = q.DrawnEntries
+		response.Commitment = hexHash(q.Commitment)
+		response.JoinLogHash = hexHash(q.Chain)
 		if !q.DrawnAt.IsZero() {
 			response.Seed = hexHash(q.Seed)
 		}

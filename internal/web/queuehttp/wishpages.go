@@ -55,10 +55,15 @@ func wishFormView(p *server.PageRequest) page.WishForm {
 			!slices.ContainsFunc(accessible, func(span eventspec.Span) bool { return span.Section == s.Index })
 	})
 	f.Seated = slices.ContainsFunc(f.Sections, func(s page.Section) bool { return !s.General })
-	f.Count, f.Preferred = min(2, f.TicketsMax), [...]int{-1, -1, -1}
+	f.Count = min(2, f.TicketsMax)
+	f.Preferred = [...]int{-1, -1, -1}
 	if w := savedWish(p); w != nil {
-		f.Saved, f.Count, f.Wheelchairs, f.AllowSplit = true, w.Count, w.Wheelchairs, w.AllowSplit
-		f.PriceMaxMinor, f.OrAnywhere = w.PriceMaxMinor, w.OrAnywhere
+		f.Saved = true
+		f.Count = w.Count
+		f.Wheelchairs = w.Wheelchairs
+		f.AllowSplit = w.AllowSplit
+		f.PriceMaxMinor = w.PriceMaxMinor
+		f.OrAnywhere = w.OrAnywhere
 		copy(f.Preferred[:], w.Sections)
 	}
 	prices := []int64{0, f.PriceMaxMinor} // the saved price stays on offer when the event's prices change
@@ -84,7 +89,10 @@ func (s *Service) wishForm(p *server.PageRequest) error {
 		DropSavedWish(p)
 		return p.Redirect("/queue")
 	}
-	number := func(field string) int { n, _ := strconv.Atoi(p.PostFormValue(field)); return n }
+	number := func(field string) int {
+		n, _ := strconv.Atoi(p.PostFormValue(field))
+		return n
+	}
 	w := seatwish.Wish{Count: max(number("count"), number("wheelchairs")), Wheelchairs: number("wheelchairs"),
 		AllowSplit: p.PostFormValue("together") == "", PriceMaxMinor: int64(number("price")),
 		OrAnywhere: p.PostFormValue("anywhere") != ""}

@@ -21,7 +21,8 @@ func (r *Request) LookUpBrand() *brand.Brand {
 // applyBrand puts the organizer's look into the frame, and translates the page's view of the event.
 func (p *PageRequest) applyBrand() {
 	p.Brand = p.LookUpBrand()
-	if p.Frame.Theme = p.Brand.Look(p.Locale); p.View.Event != nil {
+	p.Frame.Theme = p.Brand.Look(p.Locale)
+	if p.View.Event != nil {
 		p.View.Event = p.Brand.Event(p.Locale, p.View.Event)
 	}
 }

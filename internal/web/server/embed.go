@@ -69,11 +69,16 @@ func partitioned(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
 
 // partition makes a cookie fit for the frame.
 func (w *partitionedWriter) partition(c *http.Cookie) {
-	c.SameSite, c.Secure, c.Partitioned = http.SameSiteNoneMode, true, true
+	c.SameSite = http.SameSiteNoneMode
+	c.Secure = true
+	c.Partitioned = true
 	if !w.marked {
 		const life = 400 * 24 * time.Hour // the most that browsers allow; it must outlive the other cookies
 		mark := *c
-		mark.Name, mark.Value, mark.MaxAge, mark.HttpOnly = CookieFramed, "1", int(life/time.Second), false
+		mark.Name = CookieFramed
+		mark.Value = "1"
+		mark.MaxAge = int(life / time.Second)
+		mark.HttpOnly = false
 		http.SetCookie(w, &mark)
 		w.marked = true
 	}

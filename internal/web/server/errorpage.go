@@ -36,9 +36,10 @@ func (r *Request) errorPage(status int, body errorBody) error {
 		RetryAfterMs: body.RetryAfterMs,
 	}
 	if r.PathValue("order") != "" && (status == http.StatusUnauthorized || status == http.StatusGone) {
-		v.Title, v.Next = p.Locale.Text(
+		v.Title = p.Locale.Text(
 			"This link does not open the order",
-		), &page.Link{
+		)
+		v.Next = &page.Link{
 			Text: p.Locale.Text("Find my order"),
 			URL:  "/find",
 		}

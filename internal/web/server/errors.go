@@ -119,7 +119,8 @@ func HTTPError(err error) (status int, body errorBody) {
 			Choices:          seatwish.Choices(refused.Choices),
 		}
 		if refused.Reason != "" {
-			body.Field, body.Message = refused.Field, refused.Reason+"; nothing was changed"
+			body.Field = refused.Field
+			body.Message = refused.Reason + "; nothing was changed"
 		}
 		if !refused.Hold.IsZero() {
 			body.Hold = refused.Hold.String()
@@ -143,7 +144,8 @@ func HTTPError(err error) (status int, body errorBody) {
 		case holdfast.Invalid, holdfast.Overloaded:
 			body.Subcode = failed.Subcode
 		case holdfast.Unavailable, holdfast.NotLeader:
-			body.Code, body.Message = holdfast.Unavailable.String(), "we are recovering from a fault; nothing was changed, and your seats stay held: try again"
+			body.Code = holdfast.Unavailable.String()
+			body.Message = "we are recovering from a fault; nothing was changed, and your seats stay held: try again"
 		case holdfast.Unknown:
 			body.Message = "it is not known yet whether this was done; send exactly the same request again, with the same Idempotency-Key"
 		case holdfast.Halted, holdfast.Internal:

@@ -62,7 +62,8 @@ func (s *Server) shed(r *Request, c overload.Class, refusal error) error {
 		return refusal
 	}
 	status, body := HTTPError(refusal)
-	l, ancestors := r.Language(), r.errorAncestors()
+	l := r.Language()
+	ancestors := r.errorAncestors()
 	out, err := s.overloadPages.Get(l.Tag+c.String()+strings.Join(ancestors, " "), func() (httpcache.Response, error) {
 		var b bytes.Buffer
 		err := s.cfg.Pages.Error(&b, page.ErrorView{

@@ -24,7 +24,8 @@ func explainToOrganizer(body *errorBody, err error) {
 		body.Message += ": repeat it with the field confirm set to true"
 	case !ok:
 	case len(body.Errors) > 0:
-		body.Field, body.Message = body.Errors[0].Field, body.Errors[0].Message+"; nothing was changed"
+		body.Field = body.Errors[0].Field
+		body.Message = body.Errors[0].Message + "; nothing was changed"
 	case failed.Kind == holdfast.Invalid && failed.Err != nil: // such as a file that is not YAML
 		body.Message += ": " + failed.Err.Error()
 	case failed.Kind == holdfast.Unknown && failed.Command != holdfast.CommandID{}:

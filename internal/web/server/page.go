@@ -103,7 +103,8 @@ func Form(next func(*PageRequest) error) Handler {
 // to the same path.
 func (r *Request) ConfirmPage(v page.ConfirmView) error {
 	p := r.NewPage()
-	v.Frame, v.Action = p.Frame, r.URL.Path
+	v.Frame = p.Frame
+	v.Action = r.URL.Path
 	query := r.URL.Query()
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		v.Fields = append(v.Fields, page.Field{Name: name, Value: query.Get(name)})

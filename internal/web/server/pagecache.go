@@ -51,7 +51,10 @@ func (r *Request) SharedPage(
 
 // These stand for a visitor's CSRF token and nonce in a page that is rendered for many. They are random, so that no
 // text of an organizer can contain them.
-var CSRFPlaceholder, NoncePlaceholder = rand.Text(), rand.Text()
+var (
+	CSRFPlaceholder  = rand.Text()
+	NoncePlaceholder = rand.Text()
+)
 
 // RenderVariant writes a page of the event that many visitors see alike, and renders it only a few times a second
 // while they do. variant must name everything that render takes from the visitor, apart from the frame.
@@ -63,7 +66,8 @@ func (p *PageRequest) RenderVariant(variant string, render func(io.Writer, page.
 	body, err := p.Event.PersonalPages.Get(p.server.cfg.Now(), key, func() ([]byte, error) {
 		var b bytes.Buffer
 		frame := p.Frame
-		frame.CSRF, frame.Nonce = CSRFPlaceholder, NoncePlaceholder
+		frame.CSRF = CSRFPlaceholder
+		frame.Nonce = NoncePlaceholder
 		err := render(&b, frame)
 		return b.Bytes(), err
 	})

@@ -170,7 +170,8 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 		response.Tiers[i].Free = &v.Tiers[i].Free
 	}
 	for i := range spec.Sections {
-		sec, n := &spec.Sections[i], &v.Sections[i]
+		sec := &spec.Sections[i]
+		n := &v.Sections[i]
 		response.Sections = append(
 			response.Sections,
 			eventcache.Section{

@@ -72,7 +72,8 @@ func (s *Service) eventPage(r *server.Request) error {
 // must have none of this site's cookies, and the event must have a queue that can be joined without an email address or
 // an access code.
 func isNewcomer(r *server.Request) bool {
-	rules, query := &r.Event.Spec().Queue, r.URL.Query()
+	rules := &r.Event.Spec().Queue
+	query := r.URL.Query()
 	return rules.Enabled && rules.Identity != eventspec.ByLink && codecheck.Audience(r.Event) != eventspec.ForCodes &&
 		!strings.Contains(r.Header.Get("Cookie"), "hf_") && !query.Has(server.LanguageField) && !query.Has("back")
 }
@@ -102,21 +103,32 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 func (s *Service) completeEventView(p *server.PageRequest, v page.EventView, frame page.Frame) page.EventView {
 	spec := &p.View.Event.Spec
 	d := &spec.Details
-	v.Frame, v.Event, v.Sale, v.Tiers = frame, present.EventHead(p), present.CurrentSale(p), present.Tiers(p)
-	v.Ends, v.Performers = eventinfo.TimeOfDay(d.Ends, spec, p.Locale), d.Performers
-	v.ContactName, v.ContactMail = d.Contact.Name, d.Contact.Mail
-	v.PerBuyer, v.PerHold = int(spec.HoldRules.SeatsPerBuyer), present.SeatsPerHold(p)
+	v.Frame = frame
+	v.Event = present.EventHead(p)
+	v.Sale = present.CurrentSale(p)
+	v.Tiers = present.Tiers(p)
+	v.Ends = eventinfo.TimeOfDay(d.Ends, spec, p.Locale)
+	v.Performers = d.Performers
+	v.ContactName = d.Contact.Name
+	v.ContactMail = d.Contact.Mail
+	v.PerBuyer = int(spec.HoldRules.SeatsPerBuyer)
+	v.PerHold = present.SeatsPerHold(p)
 	if d.Starts.IsSet() {
 		v.Calendar = calendarPath(spec)
 	}
-	v.Structured, v.OtherDates = s.structuredData(p), s.otherDates(p)
-	v.Draw, v.Phases, v.Extras = queuehttp.DrawFacts(p), present.Phases(p), present.Extras(p, nil)
+	v.Structured = s.structuredData(p)
+	v.OtherDates = s.otherDates(p)
+	v.Draw = queuehttp.DrawFacts(p)
+	v.Phases = present.Phases(p)
+	v.Extras = present.Extras(p, nil)
 	return v
 }
 
 // structuredData returns the event's structured data for search engines.
 func (s *Service) structuredData(p *server.PageRequest) map[string]any {
-	spec, site, picture := &p.View.Event.Spec, s.cfg.PublicURL, ""
+	spec := &p.View.Event.Spec
+	site := s.cfg.PublicURL
+	picture := ""
 	if spec.Details.Picture.Width > 0 {
 		picture = site + eventinfo.PicturePath(spec)
 	}

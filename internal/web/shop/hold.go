@@ -287,7 +287,8 @@ func (body *CreateHoldRequest) allocation(event *eventcache.Event) (holdfast.All
 
 // writeNewSeats sends the response to a request that created a hold or changed its seats.
 func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hold) error {
-	event, spec := r.Event.Settings(), r.Event.Spec()
+	event := r.Event.Settings()
+	spec := r.Event.Spec()
 	if len(spec.Prices.Steps) > 0 && spec.PriceTypes() > 1 { // the tier's prices may not be those of these tickets
 		if read, err := s.cfg.Client.GetHold(r.Context(), r.Event.Ref, hold.ID); err == nil &&
 			slices.Equal(read.Seats, hold.Seats) {
@@ -309,7 +310,8 @@ func (s *Service) writeNewSeats(r *server.Request, status int, hold holdfast.Hol
 }
 
 func (s *Service) newHoldResponse(event *view.Event, hold holdfast.Hold) HoldResponse {
-	remaining, seats := hold.TimeLeft(), present.SeatResponses(event, hold.Tickets)
+	remaining := hold.TimeLeft()
+	seats := present.SeatResponses(event, hold.Tickets)
 	for i, t := range hold.Tickets {
 		seats[i].PriceTypes = priceTypeResponses(event, hold, t)
 	}

@@ -16,7 +16,9 @@ func (s *Service) PreviewEvent(r *server.Request, e view.Event, picture string) 
 	r.Event = eventcache.Snapshot(e, s.cfg.Now())
 	r.Event.Challenger = s.cfg.Queue.Challenger(e.ID)
 	p := r.NewPage()
-	p.Frame.Languages, p.Frame.Embeddable, p.Policy.Ancestors = nil, false, nil
+	p.Frame.Languages = nil
+	p.Frame.Embeddable = false
+	p.Policy.Ancestors = nil
 	p.Frame.Notice = &page.Notice{Text: "This is a preview. Its buttons and links work once the event is published."}
 	v := s.completeEventView(p, s.personalEventView(p), p.Frame)
 	if v.Event.Picture != nil {

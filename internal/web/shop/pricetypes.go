@@ -70,7 +70,8 @@ func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []client.SeatP
 // h is their hold, from GetHold.
 func WithPriceTypeChoices(p *server.PageRequest, h holdfast.Hold, seats []page.Seat) []page.Seat {
 	for i, seat := range seats {
-		types, prices := present.PriceTypes(p, p.View.Event.Layout.Tier(seat.Index), seats), typePrices(h, seat.Index)
+		types := present.PriceTypes(p, p.View.Event.Layout.Tier(seat.Index), seats)
+		prices := typePrices(h, seat.Index)
 		types = slices.DeleteFunc(types, func(t page.PriceType) bool { return int(t.Index) >= len(prices) })
 		for k, t := range types {
 			types[k].Price = present.Money(p, prices[t.Index])

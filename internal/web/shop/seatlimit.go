@@ -25,7 +25,8 @@ func (s *Service) limitSeats(r *server.Request, id holdfast.HoldID,
 	if count == 0 {
 		return func(holdfast.Hold, error) {}, nil
 	}
-	now, perHold := s.cfg.Now(), int(r.Event.Spec().HoldRules.WithDefaults().SeatsPerHold)
+	now := s.cfg.Now()
+	perHold := int(r.Event.Spec().HoldRules.WithDefaults().SeatsPerHold)
 	free := r.Event.Summary(now).Stock.Free / s.cfg.Frontends
 	count = min(count, perHold) // the shard refuses larger requests anyway
 	taken, ok := s.cfg.Holds.Take(r.Event.Ref.ID, r.Address, id, count, free, max(seatsPerNetworkMin, perHold), now)

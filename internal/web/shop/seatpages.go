@@ -55,9 +55,16 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 // completeSeatsView adds the frame, and what is the same for all visitors.
 func completeSeatsView(p *server.PageRequest, v page.SeatsView, frame page.Frame) page.SeatsView {
 	spec := &p.View.Event.Spec
-	v.Frame, v.Event, v.Sale = frame, present.EventHead(p), present.CurrentSale(p)
-	v.Tiers, v.Sections, v.Plan, v.Revision = present.Tiers(p), present.Sections(p), translatedPlan(p), p.View.Revision
-	v.PriceTypes, v.PerHold, v.RemainingLimit = present.PriceTypes(p, 0, nil), present.SeatsPerHold(p), -1
+	v.Frame = frame
+	v.Event = present.EventHead(p)
+	v.Sale = present.CurrentSale(p)
+	v.Tiers = present.Tiers(p)
+	v.Sections = present.Sections(p)
+	v.Plan = translatedPlan(p)
+	v.Revision = p.View.Revision
+	v.PriceTypes = present.PriceTypes(p, 0, nil)
+	v.PerHold = present.SeatsPerHold(p)
+	v.RemainingLimit = -1
 	v.Accessible = spec.Accessible.Allocation != holdfast.Public
 	v.AcceptsCode = len(spec.Allocations) > min(int(spec.Accessible.Allocation), 1) ||
 		slices.ContainsFunc(spec.Prices.Types, func(t eventspec.PriceType) bool { return t.NeedsCode && !t.Removed })
@@ -110,7 +117,8 @@ func readBestSeatsForm(r *server.Request) BestRequest {
 // holdFormRequests converts the submitted form to the requests to try in turn: one for the best numbered seats, and one
 // for standing places that match the form's section and price. There is at least one.
 func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
-	best, code := readBestSeatsForm(p.Request), p.PostFormValue("code")
+	best := readBestSeatsForm(p.Request)
+	code := p.PostFormValue("code")
 	seats := &CreateHoldRequest{Best: &best, Code: code, Accessible: p.PostFormValue("accessible") != ""}
 	matches := func(wanted *int, index int) bool { return wanted == nil || *wanted == index }
 	var standing []page.Section
@@ -122,7 +130,8 @@ func holdFormRequests(p *server.PageRequest) (requests []*CreateHoldRequest) {
 		case !s.General:
 			seated = true
 		case matches(best.Tier, int(s.Tier)) && (!seats.Accessible || best.Section != nil):
-			standing, standingTotal = append(standing, s), standingTotal+s.Total
+			standing = append(standing, s)
+			standingTotal = standingTotal + s.Total
 		}
 	}
 	for _, tier := range present.Tiers(p) {

@@ -55,9 +55,10 @@ func (s *Service) streamEvent(r *server.Request) error {
 	}
 	defer s.streams.Add(-1)
 	streamsMax := int64(s.cfg.StreamsMax)
-	if n := s.streams.Add(
+	n := s.streams.Add(
 		1,
-	); n > streamsMax || s.cfg.Draining() ||
+	)
+	if n > streamsMax || s.cfg.Draining() ||
 		!s.streamUsage.Take(r.Address, 1, streamsMax-n, streamsPerNetworkMin) {
 		return s.cfg.Gate.Refuse(overload.Viewer)
 	}
@@ -110,7 +111,8 @@ type stream struct {
 }
 
 func (st *stream) run(r *server.Request) {
-	end, tick := time.After(streamLife), time.Tick(streamCheckInterval)
+	end := time.After(streamLife)
+	tick := time.Tick(streamCheckInterval)
 	st.buf = append(st.buf, ": stream\nretry: 2000\n\n"...)
 	lastWriteAt := st.s.cfg.Now()
 	for first := true; !st.s.cfg.Draining(); first = false {
@@ -166,7 +168,8 @@ func (st *stream) addState(always bool) {
 func (st *stream) addSeats(changes []eventcache.Changes) {
 	var revision holdfast.Revision // of the last change to a seat
 	for _, c := range changes {
-		if st.sentRevision = max(st.sentRevision, c.Revision); len(c.Seats) > 0 {
+		st.sentRevision = max(st.sentRevision, c.Revision)
+		if len(c.Seats) > 0 {
 			revision = c.Revision
 		}
 	}

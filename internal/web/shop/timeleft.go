@@ -44,10 +44,13 @@ func ShowTimer(p *server.PageRequest, h holdfast.Hold, session queue.Status) {
 	t := &page.Timer{Event: p.Event.Ref.Name, HasQueue: p.View.Event.Spec.Queue.Enabled}
 	switch {
 	case !h.ID.IsZero():
-		t.Hold, t.RemainingMs, t.Extendable = h.ID.String(), h.TimeLeft().Milliseconds(), mayExtend(p.Request, h)
+		t.Hold = h.ID.String()
+		t.RemainingMs = h.TimeLeft().Milliseconds()
+		t.Extendable = mayExtend(p.Request, h)
 	case session.State == holdfast.EntryAdmitted:
 		// In whole seconds, so that visitors who have just arrived see the same page.
-		t.RemainingMs, t.Extendable = max(session.Remaining.Truncate(time.Second).Milliseconds(), 1), session.Extendable
+		t.RemainingMs = max(session.Remaining.Truncate(time.Second).Milliseconds(), 1)
+		t.Extendable = session.Extendable
 	case session.State == holdfast.EntrySessionExpired && p.Frame.Notice == nil:
 		p.Frame.Notice = &page.Notice{Kind: page.NoticeRefusal,
 			Text: p.Locale.Text("Your time has run out. You were not charged, and you are back in the queue.")}

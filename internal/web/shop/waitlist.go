@@ -97,11 +97,13 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 		if err != nil {
 			return response, err
 		}
-		wish.Mail, wish.Language = to.Mail, r.Language().Tag
+		wish.Mail = to.Mail
+		wish.Language = r.Language().Tag
 	}
 	// A mailed offer holds seats for hours, so a made-up address must not get one.
 	verified, _ := s.cfg.SignIn.VerifiedAddress(r)
-	now, confirm := wish, wish.Mail != "" && mailer.NormalizeAddress(wish.Mail) != mailer.NormalizeAddress(verified)
+	now := wish
+	confirm := wish.Mail != "" && mailer.NormalizeAddress(wish.Mail) != mailer.NormalizeAddress(verified)
 	if confirm {
 		if r.Event.Summary(s.cfg.Now()).Sale == holdfast.SaleClosed { // the shard would say so only after the mail
 			return response, &holdfast.Refusal{Outcome: holdfast.EventClosed}
@@ -116,7 +118,8 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 			return response, err
 		}
 	}
-	if response.ConfirmationSent = confirm; confirm {
+	response.ConfirmationSent = confirm
+	if confirm {
 		if err := s.mailWaitlistLink(r, wish); err != nil {
 			return response, err
 		}
@@ -135,7 +138,8 @@ func (s *Service) addToWaitlist(r *server.Request, entry *queuehttp.Entry,
 	if errors.Is(err, holdfast.NotFound) {
 		err = nil
 	}
-	response.Joined, response.Rank = record.Waitlisted, record.WaitlistRank
+	response.Joined = record.Waitlisted
+	response.Rank = record.WaitlistRank
 	return response, err
 }
 
@@ -228,7 +232,9 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.TokenText != "")
 	if err == nil && !p.IsFirstVisit {
 		if record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, entry.Token.Key.Buyer()); err == nil {
-			v.Joined, v.Ahead, v.AheadKnown = record.Waitlisted, int(record.WaitlistRank), record.Waitlisted
+			v.Joined = record.Waitlisted
+			v.Ahead = int(record.WaitlistRank)
+			v.AheadKnown = record.Waitlisted
 			if len(record.Holds) > 0 && (record.State == holdfast.EntryOffered || record.Holds[0].IsMailedOffer()) {
 				if h, ok := s.OpenHold(p); ok {
 					v.Offer = present.Hold(p, h)

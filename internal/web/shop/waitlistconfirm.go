@@ -49,7 +49,8 @@ func (s *Service) mailWaitlistLink(r *server.Request, wish waitlistWish) error {
 	if err != nil {
 		return err
 	}
-	l, letter := r.Language(), s.cfg.Mailer.Letter(r)
+	l := r.Language()
+	letter := s.cfg.Mailer.Letter(r)
 	title := letter.Brand.Text(l, r.Event.Spec().Title)
 	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/waitlist?" + WaitlistLinkField + "=" +
 		s.cfg.Secret.Encrypt(waitlistLinkPurpose(r), plain)
@@ -77,7 +78,8 @@ func (s *Service) confirmWaitlistForm(p *server.PageRequest) error {
 	copy(entry.Token.Key[:], wish.Key)
 	// The token was verified when the link was made. It does not parse if a new phase has begun since.
 	if token, err := s.cfg.Queue.ParseToken(wish.Token, p.Event); err == nil {
-		entry.Token, entry.TokenText = token, wish.Token
+		entry.Token = token
+		entry.TokenText = wish.Token
 	}
 	switch err := s.submitWish(p.Request, &entry, wish); {
 	case errors.Is(err, holdfast.SessionRequired):

@@ -60,7 +60,8 @@ func (s *Service) holdWish(p *server.PageRequest, w *seatwish.Wish, replace bool
 // nearestChoices reads the choices for a refused wish from the page's address. It returns nil if no wish was refused.
 // Anybody can write such an address, but a choice is only a wish, and so never costs more than it says.
 func nearestChoices(p *server.PageRequest) *page.Nearest {
-	query, nearest := p.URL.Query(), &page.Nearest{}
+	query := p.URL.Query()
+	nearest := &page.Nearest{}
 	if !query.Has(choicesField) {
 		return nil
 	}
@@ -76,7 +77,8 @@ func nearestChoices(p *server.PageRequest) *page.Nearest {
 			Price:       present.Money(p, w.PriceMaxMinor),
 		}
 		for _, i := range w.Sections {
-			c.Section, c.Standing = p.View.Event.Spec.Sections[i].Name, p.View.Event.Spec.Sections[i].General()
+			c.Section = p.View.Event.Spec.Sections[i].Name
+			c.Standing = p.View.Event.Spec.Sections[i].General()
 		}
 		w.PriceMaxMinor = holdfast.WishChoice{PriceMinor: w.PriceMaxMinor}.PriceMaxMinor()
 		c.Wish = w.Text()

@@ -32,9 +32,11 @@ type ShopConfig struct {
 // configured key, never by the token.
 func (s *Service) CheckAssertion(text, event string) (server.Account, error) {
 	for _, shop := range s.cfg.Shops {
-		method, key := jwt.SigningMethodEdDSA.Alg(), any(shop.Ed25519)
+		method := jwt.SigningMethodEdDSA.Alg()
+		key := any(shop.Ed25519)
 		if shop.HMAC != nil {
-			method, key = jwt.SigningMethodHS256.Alg(), shop.HMAC
+			method = jwt.SigningMethodHS256.Alg()
+			key = shop.HMAC
 		}
 		var claims jwt.RegisteredClaims
 		_, err := jwt.ParseWithClaims(text, &claims, func(*jwt.Token) (any, error) { return key, nil },

@@ -59,7 +59,8 @@ func (s *Service) QueueKey(r *server.Request) (holdfast.QueueKey, error) {
 	if key, ok := s.TabKey(r); ok {
 		return key, nil
 	}
-	v, event := &r.Visitor, r.Event
+	v := &r.Visitor
+	event := r.Event
 	kind := event.Spec().Queue.Identity
 	if kind != eventspec.Anonymous {
 		if !v.Account.IsGoodFor(event.Spec()) {

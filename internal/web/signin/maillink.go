@@ -106,7 +106,8 @@ func (s *Service) readSignInLink(r *server.Request) (a server.Account, ok bool) 
 	}
 	a.Kind = eventspec.ByLink
 	copy(a.Hash[:], raw[8:])
-	secret, keys := linkSecret(r), s.cfg.Secret.Keys(clustersecret.ForMailLinks, 0)
+	secret := linkSecret(r)
+	keys := s.cfg.Secret.Keys(clustersecret.ForMailLinks, 0)
 	bound := secret != nil && keys.Valid(raw[body:], raw[:body], secret)
 	return a, bound && s.cfg.Now().Unix() <= int64(binary.LittleEndian.Uint64(raw))
 }

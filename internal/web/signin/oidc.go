@@ -62,12 +62,15 @@ func (s *Service) beginOIDC(r *server.Request) error {
 	if err != nil {
 		return err
 	}
-	state, nonce, verifier := rand.Text(), rand.Text(), oauth2.GenerateVerifier()
+	state := rand.Text()
+	nonce := rand.Text()
+	verifier := oauth2.GenerateVerifier()
 	body := strings.Join([]string{state, nonce, verifier, fmt.Sprint(s.cfg.Now().Add(SignInLife).Unix()), to}, "\n")
 	size := 0
 	for _, c := range slices.Backward(r.Cookies()) { // browsers send the oldest cookie first
 		if strings.HasPrefix(c.Name, cookieSignIn) {
-			if size += len(c.Name) + len(c.Value); size > signInCookieBytesMax {
+			size += len(c.Name) + len(c.Value)
+			if size > signInCookieBytesMax {
 				r.DropCookie(c.Name)
 			}
 		}

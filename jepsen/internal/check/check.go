@@ -95,12 +95,14 @@ func Order(operations []history.Operation) (found []Violation) {
 		if o.Unknown() {
 			continue
 		}
-		byCall, byReturn = append(byCall, o), append(byReturn, o)
+		byCall = append(byCall, o)
+		byReturn = append(byReturn, o)
 		if o.Kind == history.Read {
 			continue
 		}
 		at := place{o.LogPosition.Index, o.LogPosition.Slot}
-		if seen[at]++; seen[at] == 2 {
+		seen[at]++
+		if seen[at] == 2 {
 			found = append(
 				found,
 				Violation{"order", fmt.Sprintf("two commands have index %d slot %d", at.index, at.slot)},
@@ -109,7 +111,8 @@ func Order(operations []history.Operation) (found []Violation) {
 	}
 	slices.SortFunc(byCall, func(a, b *history.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortFunc(byReturn, func(a, b *history.Operation) int { return cmp.Compare(a.Return, b.Return) })
-	highest, returned := uint64(0), 0
+	highest := uint64(0)
+	returned := 0
 	for _, o := range byCall {
 		for ; returned < len(byReturn) && byReturn[returned].Return < o.Call; returned++ {
 			highest = max(highest, byReturn[returned].LogPosition.Index)
@@ -200,7 +203,8 @@ func Linearizable(h *history.History) (found []Violation) {
 // searchParts splits the history into one linearizability check per seat and one per hold.
 func searchParts(h *history.History) (parts []searchPart) {
 	mayExpire := h.HoldTTL > 0 && h.HoldTTL <= expiringTTLMax
-	seatModel, holdModel := sequential.SeatModel(mayExpire), sequential.HoldModel(mayExpire)
+	seatModel := sequential.SeatModel(mayExpire)
+	holdModel := sequential.HoldModel(mayExpire)
 	for s, ops := range bySeat(h.Operations) {
 		parts = append(parts, searchPart{fmt.Sprintf("seat %d", s), seatModel, ops})
 	}

@@ -83,7 +83,11 @@ func cleanHistory() ([]history.Operation, history.Final) {
 		return with(priced(o), func(o *history.Operation) { o.Deadline = o.LogPosition.Clock.Add(d) })
 	}
 	unknown := func(o history.Operation) history.Operation {
-		return with(o, func(o *history.Operation) { o.Return, o.Outcome, o.LogPosition = 0, 0, holdfast.LogPosition{} })
+		return with(o, func(o *history.Operation) {
+			o.Return = 0
+			o.Outcome = 0
+			o.LogPosition = holdfast.LogPosition{}
+		})
 	}
 	first := func(o history.Operation) history.Operation {
 		return with(o, func(o *history.Operation) { o.Attempt = 1 })
@@ -98,17 +102,19 @@ func cleanHistory() ([]history.Operation, history.Final) {
 			with(
 				until(op(2, history.Hold, 3, 2, seats{2}, 6*ms, 12, holdfast.OK), rules.HoldTTL),
 				func(o *history.Operation) {
-					o.LogPosition.Slot, o.Committed.Slot = 1, 1
+					o.LogPosition.Slot = 1
+					o.Committed.Slot = 1
 				},
 			),
 			first(priced(op(1, history.Sell, 1, 1, seats{0, 1}, 10*ms, 13, holdfast.OK))),
 			op(2, history.Release, 3, 2, seats{2}, 14*ms, 14, holdfast.OK),
 			with(op(3, history.Read, 0, 0, seats{0, 2}, 18*ms, 14, holdfast.OK), func(o *history.Operation) {
-				o.States, o.LogPosition.Clock = []holdfast.SeatState{
+				o.States = []holdfast.SeatState{
 					holdfast.Sold,
 					holdfast.Free,
-				}, holdfast.Clock(
-					15*ms/time.Microsecond,
+				}
+				o.LogPosition.Clock = holdfast.Clock(
+					15 * ms / time.Microsecond,
 				)
 			}),
 			until(op(3, history.Hold, 4, 3, seats{2}, 22*ms, 15, holdfast.OK), rules.HoldTTL),
@@ -139,20 +145,40 @@ func TestEveryMutationIsCaught(t *testing.T) {
 		name, check string
 		mutate      func(ops ops, final *history.Final)
 	}{
-		{"a seat held twice", "replay", func(o ops, _ *history.Final) { o[1].Outcome, o[1].Unavailable = holdfast.OK, nil }},
-		{"a refusal while the seat was free", "linearizable", func(o ops, _ *history.Final) { o[3].Outcome, o[3].Unavailable = holdfast.SeatHeld, seats{2} }},
+		{"a seat held twice", "replay", func(o ops, _ *history.Final) {
+			o[1].Outcome = holdfast.OK
+			o[1].Unavailable = nil
+		}},
+		{"a refusal while the seat was free", "linearizable", func(o ops, _ *history.Final) {
+			o[3].Outcome = holdfast.SeatHeld
+			o[3].Unavailable = seats{2}
+		}},
 		{"a stale read", "linearizable", func(o ops, _ *history.Final) { o[6].States[0] = holdfast.Held }},
 		{"a sale by somebody without the hold", "linearizable", func(o ops, _ *history.Final) { o[4].Hold = id(9) }},
-		{"a sale for a payment that never began", "linearizable", func(o ops, _ *history.Final) { o[2].Kind = history.Read; o[2].Seats = nil }},
-		{"a release of what was sold", "linearizable", func(o ops, _ *history.Final) { o[5].Hold, o[5].Seats = id(1), seats{0, 1} }},
+		{"a sale for a payment that never began", "linearizable", func(o ops, _ *history.Final) {
+			o[2].Kind = history.Read
+			o[2].Seats = nil
+		}},
+		{"a release of what was sold", "linearizable", func(o ops, _ *history.Final) {
+			o[5].Hold = id(1)
+			o[5].Seats = seats{0, 1}
+		}},
 		{"a sale of what is somebody else's by now", "linearizable", func(o ops, _ *history.Final) { o[9].Outcome = holdfast.OK }},
-		{"a sale of a hold that nobody made, of no seat that anybody saw", "linearizable", func(o ops, _ *history.Final) { o[9].Hold, o[9].Seats, o[9].Outcome = id(8), nil, holdfast.HoldExpired }},
+		{"a sale of a hold that nobody made, of no seat that anybody saw", "linearizable", func(o ops, _ *history.Final) {
+			o[9].Hold = id(8)
+			o[9].Seats = nil
+			o[9].Outcome = holdfast.HoldExpired
+		}},
 		{"a hold that was given back, and is said to have lapsed", "linearizable", func(o ops, _ *history.Final) {
-			o[9].Hold, o[9].Outcome, o[9].Seats = id(3), holdfast.HoldExpired, nil
+			o[9].Hold = id(3)
+			o[9].Outcome = holdfast.HoldExpired
+			o[9].Seats = nil
 		}},
 		{"a sale of an attempt to pay that never began", "linearizable", func(o ops, _ *history.Final) { o[4].Attempt = 2 }},
 		{"a hold that never lapses", "replay", func(o ops, _ *history.Final) {
-			o[8].Outcome, o[8].Unavailable, o[8].Deadline = holdfast.SeatHeld, seats{2}, 0
+			o[8].Outcome = holdfast.SeatHeld
+			o[8].Unavailable = seats{2}
+			o[8].Deadline = 0
 		}},
 		{"a hold that lapses early", "replay", func(o ops, _ *history.Final) {
 			for i := 8; i < 11; i++ {
@@ -161,7 +187,8 @@ func TestEveryMutationIsCaught(t *testing.T) {
 			}
 		}},
 		{"a hold that took one seat of two", "replay", func(o ops, f *history.Final) {
-			f.Seats[1], f.Orders[0].Seats = holdfast.Free, seats{0}
+			f.Seats[1] = holdfast.Free
+			f.Orders[0].Seats = seats{0}
 		}},
 		{"a deadline that is too early", "replay", func(o ops, _ *history.Final) { o[0].Deadline -= 1000 }},
 		{"seats that were not taken are told", "replay", func(o ops, _ *history.Final) { o[1].Unavailable = seats{1, 2} }},
@@ -199,7 +226,8 @@ func TestSearchIsStrictWithoutExpiry(t *testing.T) {
 	if found := Linearizable(&history.History{Operations: ops}); len(found) != 0 {
 		t.Errorf("violations in a correct history: %v", found)
 	}
-	ops[1].Outcome, ops[1].Unavailable = holdfast.OK, nil
+	ops[1].Outcome = holdfast.OK
+	ops[1].Unavailable = nil
 	if found := Linearizable(&history.History{Operations: ops}); len(found) == 0 {
 		t.Error("a seat that was held twice was not detected")
 	}
@@ -220,7 +248,8 @@ func richHistory() *history.History {
 	}
 	hold := func(id, by byte, best *history.Selection, got seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
 		return with(op(int(id), history.Hold, id, by, got, at, index, outcome), func(o *history.Operation) {
-			if o.Selection = best; outcome == holdfast.OK {
+			o.Selection = best
+			if outcome == holdfast.OK {
 				o.Deadline = o.LogPosition.Clock.Add(h.HoldTTL)
 			}
 		})
@@ -234,7 +263,8 @@ func richHistory() *history.History {
 		op(4, history.Release, 4, 3, seats{4, 5}, 26*ms, 15, holdfast.OK),
 		hold(6, 4, stand(1), seats{4}, 31*ms, 16, holdfast.OK),
 	}
-	free, held := holdfast.Free, holdfast.Held
+	free := holdfast.Free
+	held := holdfast.Held
 	after13 := []holdfast.SeatState{free, held, held, free, held, held}
 	end := []holdfast.SeatState{free, held, held, free, held, free}
 	h.Changes = []history.Change{
@@ -274,8 +304,10 @@ func TestARichHistoryPasses(t *testing.T) {
 // never received that answer.
 func TestChosenSeatsNeedNoAnswer(t *testing.T) {
 	h := richHistory()
-	h.Operations[0].Outcome, h.Operations[0].Seats = 0, nil
-	h.Operations[3].Repeated, h.Operations[3].Seats = true, nil
+	h.Operations[0].Outcome = 0
+	h.Operations[0].Seats = nil
+	h.Operations[3].Repeated = true
+	h.Operations[3].Seats = nil
 	for _, v := range Replay(h) {
 		t.Error(v)
 	}
@@ -289,30 +321,44 @@ func TestEveryMutationOfARichHistoryIsCaught(t *testing.T) {
 		{"a choice of seats apart", "replay", func(h *history.History) { h.Operations[0].Seats = seats{0, 2} }},
 		{"a choice that is not the best", "replay", func(h *history.History) { h.Operations[0].Seats = seats{0, 1} }},
 		{"a retry that tells other seats", "replay", func(h *history.History) {
-			h.Operations[0].Repeated, h.Operations[0].Seats = true, seats{0, 1}
+			h.Operations[0].Repeated = true
+			h.Operations[0].Seats = seats{0, 1}
 		}},
 		{"one seat for two", "replay", func(h *history.History) { h.Operations[0].Seats = seats{1} }},
 		{"a choice in another section", "replay", func(h *history.History) { h.Operations[0].Seats = seats{3, 4} }},
 		{"a choice of what was taken", "replay", func(h *history.History) {
-			h.Operations[2].Outcome, h.Operations[2].Seats, h.Operations[2].Selection.Count = holdfast.OK, seats{2, 3}, 2
+			h.Operations[2].Outcome = holdfast.OK
+			h.Operations[2].Seats = seats{2, 3}
+			h.Operations[2].Selection.Count = 2
 		}},
 		{"a refusal while there was enough", "replay", func(h *history.History) { h.Operations[2].Selection.Count = 1 }},
 		{"sold out while it may return", "replay", func(h *history.History) { h.Operations[4].Outcome = holdfast.SoldOut }},
-		{"more than a buyer may have", "linearizable", func(h *history.History) { h.Operations[1].Outcome, h.Operations[1].Seats = holdfast.OK, seats{0, 3} }},
+		{"more than a buyer may have", "linearizable", func(h *history.History) {
+			h.Operations[1].Outcome = holdfast.OK
+			h.Operations[1].Seats = seats{0, 3}
+		}},
 		{"a limit below what was promised", "linearizable", func(h *history.History) { h.Operations[0].Outcome = holdfast.BuyerOverLimit }},
-		{"places that there are not", "linearizable", func(h *history.History) { h.Operations[4].Outcome, h.Operations[4].Seats = holdfast.OK, seats{5} }},
+		{"places that there are not", "linearizable", func(h *history.History) {
+			h.Operations[4].Outcome = holdfast.OK
+			h.Operations[4].Seats = seats{5}
+		}},
 		{"places kept back", "linearizable", func(h *history.History) { h.Operations[6].Outcome = holdfast.NotEnough }},
 		{"a change that is left out", "feed", func(h *history.History) {
-			h.Changes[2].Seats, h.Changes[2].States = h.Changes[2].Seats[:1], h.Changes[2].States[:1]
+			h.Changes[2].Seats = h.Changes[2].Seats[:1]
+			h.Changes[2].States = h.Changes[2].States[:1]
 		}},
 		{"a feed that goes back", "feed", func(h *history.History) { h.Changes[2].Revision = 2 }},
 		{"more changes than revisions", "feed", func(h *history.History) { h.Changes[2].Revision = 4 }},
 		{"a watcher who never saw the end", "feed", func(h *history.History) { h.Changes = h.Changes[:3] }},
 		{"changes before the whole", "feed", func(h *history.History) { h.Changes = h.Changes[1:] }},
 		{"a stale read of what never was", "feed", func(h *history.History) { h.FullReads[0].States[0] = holdfast.Held }},
-		{"a strict read of the past", "order", func(h *history.History) { h.FullReads[1].LogPosition.Index, h.FullReads[1].Revision = 13, 5 }},
+		{"a strict read of the past", "order", func(h *history.History) {
+			h.FullReads[1].LogPosition.Index = 13
+			h.FullReads[1].Revision = 5
+		}},
 		{"a read that is not of its entry", "replay", func(h *history.History) {
-			h.FullReads[0].LogPosition.Index, h.FullReads[0].LogPosition.Clock = 15, 27_000
+			h.FullReads[0].LogPosition.Index = 15
+			h.FullReads[0].LogPosition.Clock = 27_000
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -328,7 +374,8 @@ func TestSmallestFailingHistoryEndsAtTheViolation(t *testing.T) {
 	if page, ok := SmallestFailure(h); ok {
 		t.Errorf("a correct history has a failure: %s", page)
 	}
-	h.Operations[4].Outcome, h.Operations[4].Seats = holdfast.OK, seats{5}
+	h.Operations[4].Outcome = holdfast.OK
+	h.Operations[4].Seats = seats{5}
 	page, ok := SmallestFailure(h)
 	if !ok || len(page) < 1000 {
 		t.Errorf("no picture: %q", page)

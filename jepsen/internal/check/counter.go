@@ -135,7 +135,8 @@ func unitsBySection(
 		count(o.Seats, 1)
 		if o.Seats == nil && o.Selection != nil {
 			for _, b := range append([]history.Selection{*o.Selection}, o.MoreSelections...) {
-				if count(b.Seats, 1); b.General {
+				count(b.Seats, 1)
+				if b.General {
 					units[b.Section] += b.Count
 				}
 			}

@@ -24,15 +24,17 @@ func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 	violation := func(format string, args ...any) {
 		found = append(found, Violation{"draw", fmt.Sprintf(format, args...)})
 	}
-	secret, seed := unhex(d.Secret), unhex(d.Seed)
+	secret := unhex(d.Secret)
+	seed := unhex(d.Seed)
 	commitment := sha256.Sum256(append(binary.BigEndian.AppendUint32([]byte{4}, uint32(d.Event)), secret...))
 	if d.PublishedCommitment != d.Commitment || hex.EncodeToString(commitment[:]) != d.Commitment {
 		violation("the secret does not match the commitment")
 	}
-	if want := mac(
+	want := mac(
 		secret,
 		append(binary.BigEndian.AppendUint32(unhex(d.Chain), d.Cohort), unhex(d.Beacon)...),
-	); hex.EncodeToString(
+	)
+	if hex.EncodeToString(
 		want,
 	) != d.Seed {
 		violation("the seed does not follow from the secret, the participants and the beacon")

@@ -17,7 +17,8 @@ func organizerHistory() *history.History {
 	}}
 	told := func(o history.Operation, began, lasts time.Duration, amount int64) history.Operation {
 		return with(o, func(o *history.Operation) {
-			o.Amount, o.Deadline = amount, holdfast.Clock((began+ms)/time.Microsecond).Add(lasts)
+			o.Amount = amount
+			o.Deadline = holdfast.Clock((began + ms) / time.Microsecond).Add(lasts)
 		})
 	}
 	set := func(at time.Duration, index uint64, to holdfast.SaleState) history.Operation {
@@ -76,26 +77,31 @@ func organizerHistory() *history.History {
 		op(9, history.Unblock, 0, 0, seats{3}, 76*ms, 25, holdfast.OK),
 		// Buyer 5 holds one specific seat and two general-admission places in a single request.
 		told(with(op(5, history.Hold, 6, 5, seats{3, 4, 5}, 81*ms, 26, holdfast.OK), func(o *history.Operation) {
-			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{3}}, []history.Selection{pit(2)}
+			o.MoreSelections = []history.Selection{pit(2)}
+			o.Selection = &history.Selection{Count: 1, Seats: seats{3}}
 		}), 81*ms, time.Hour/2, 60),
 		with(op(6, history.Hold, 7, 6, nil, 86*ms, 27, holdfast.NotEnough), func(o *history.Operation) {
-			o.Selection, o.MoreSelections = &history.Selection{Count: 1, Seats: seats{8}}, []history.Selection{pit(2)}
+			o.MoreSelections = []history.Selection{pit(2)}
+			o.Selection = &history.Selection{Count: 1, Seats: seats{8}}
 		}),
 		// Buyer 5, who holds two of the three general-admission places, asks for all three. That succeeds, because a
 		// hold's own places count as free when it is changed.
 		told(with(swap(6, seats{3, 4, 5}, seats{4, 5, 6}, 91*ms, 28, holdfast.OK), func(o *history.Operation) {
 			b := pit(3)
-			o.Selection, o.Buyer = &b, buyer(5)
+			o.Selection = &b
+			o.Buyer = buyer(5)
 		}), 81*ms, time.Hour/2, 60),
 		told(swap(5, seats{7}, seats{7, 8}, 96*ms, 29, holdfast.OK), 71*ms, time.Hour/2, 40),
 		// Buyer 5 tries to exchange the held general-admission places for four seats. Too few seats are free, so the
 		// hold stays unchanged.
 		with(swap(6, seats{4, 5, 6}, nil, 101*ms, 30, holdfast.NotEnough), func(o *history.Operation) {
-			o.Selection, o.Buyer = &history.Selection{Count: 4, Tier: holdfast.AnyTier}, buyer(5)
+			o.Selection = &history.Selection{Count: 4, Tier: holdfast.AnyTier}
+			o.Buyer = buyer(5)
 		}),
 	}
 	h.Operations[19].Buyer = buyer(4)
-	free, held := holdfast.Free, holdfast.Held
+	free := holdfast.Free
+	held := holdfast.Held
 	h.Final = history.Final{
 		Logged:   true,
 		Clock:    120_000,
@@ -124,9 +130,14 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		mutate      func(o []history.Operation, h *history.History)
 	}{
 		{"a swap that keeps what it gives back", "linearizable", func(o []history.Operation, _ *history.History) {
-			o[2].Outcome, o[2].Unavailable, o[2].Deadline = holdfast.SeatHeld, seats{0}, 0
+			o[2].Outcome = holdfast.SeatHeld
+			o[2].Unavailable = seats{0}
+			o[2].Deadline = 0
 		}},
-		{"a swap that takes what another has", "linearizable", func(o []history.Operation, _ *history.History) { o[3].Outcome, o[3].Unavailable = holdfast.OK, nil }},
+		{"a swap that takes what another has", "linearizable", func(o []history.Operation, _ *history.History) {
+			o[3].Outcome = holdfast.OK
+			o[3].Unavailable = nil
+		}},
 		{"a swap that was refused and took place", "replay", func(o []history.Operation, h *history.History) { h.Final.Seats[0] = holdfast.Free }},
 		{"a swap refused for the hold's own seat", "linearizable", func(o []history.Operation, _ *history.History) { o[3].Unavailable = seats{0} }},
 		{"a swap that moves the deadline", "replay", func(o []history.Operation, _ *history.History) { o[1].Deadline += 1000 }},
@@ -135,18 +146,27 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		{"a hold that is extended twice", "replay", func(o []history.Operation, _ *history.History) { o[5].Outcome = holdfast.OK }},
 		{"an extension that is too short", "replay", func(o []history.Operation, _ *history.History) { o[4].Deadline -= 1000 }},
 		{"an extension of what is nobody's", "linearizable", func(o []history.Operation, _ *history.History) { o[4].Hold = id(9) }},
-		{"a blocked seat that is sold", "linearizable", func(o []history.Operation, _ *history.History) { o[8].Outcome, o[8].Unavailable = holdfast.OK, nil }},
-		{"a block of what somebody has", "linearizable", func(o []history.Operation, _ *history.History) { o[7].Outcome, o[7].Unavailable = holdfast.OK, nil }},
+		{"a blocked seat that is sold", "linearizable", func(o []history.Operation, _ *history.History) {
+			o[8].Outcome = holdfast.OK
+			o[8].Unavailable = nil
+		}},
+		{"a block of what somebody has", "linearizable", func(o []history.Operation, _ *history.History) {
+			o[7].Outcome = holdfast.OK
+			o[7].Unavailable = nil
+		}},
 		{"a block refused for nothing", "linearizable", func(o []history.Operation, _ *history.History) { o[7].Unavailable = seats{0, 3} }},
 		{"a block that is lost", "linearizable", func(o []history.Operation, _ *history.History) {
-			o[8].Outcome, o[8].Unavailable = holdfast.SeatHeld, seats{3}
+			o[8].Outcome = holdfast.SeatHeld
+			o[8].Unavailable = seats{3}
 		}},
 		{"a seat that stays blocked", "replay", func(_ []history.Operation, h *history.History) { h.Final.Seats[3] = holdfast.Blocked }},
 		{"a hold while the sale is paused", "linearizable", func(o []history.Operation, _ *history.History) {
-			o[10].Outcome, o[10].Unavailable = holdfast.SeatHeld, seats{0}
+			o[10].Outcome = holdfast.SeatHeld
+			o[10].Unavailable = seats{0}
 		}},
 		{"a pause that was not", "linearizable", func(o []history.Operation, _ *history.History) {
-			o[14].Outcome, o[14].Deadline = holdfast.EventPaused, 0
+			o[14].Outcome = holdfast.EventPaused
+			o[14].Deadline = 0
 		}},
 		{"an end that was not", "linearizable", func(o []history.Operation, _ *history.History) { o[10].Outcome = holdfast.EventClosed }},
 		{"a price that came too late", "replay", func(o []history.Operation, _ *history.History) { o[14].Amount = 10 }},
@@ -156,8 +176,10 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		{"two changes made for one version", "replay", func(o []history.Operation, _ *history.History) { o[13].Outcome = holdfast.OK }},
 		{"a change refused for nothing", "replay", func(o []history.Operation, _ *history.History) { o[12].Outcome = holdfast.EventChanged }},
 		{"a seat before it was there", "replay", func(o []history.Operation, h *history.History) {
-			o[12].Committed.Index, o[12].LogPosition.Index = 24, 24
-			o[12].Committed.Slot, o[12].LogPosition.Slot = 1, 1
+			o[12].Committed.Index = 24
+			o[12].LogPosition.Index = 24
+			o[12].Committed.Slot = 1
+			o[12].LogPosition.Slot = 1
 		}},
 		{"a new row that is lost", "replay", func(_ []history.Operation, h *history.History) { h.Final.Seats = h.Final.Seats[:7] }},
 		{"several wants of which one was not met", "replay", func(o []history.Operation, _ *history.History) { o[16].Seats = seats{3, 4} }},
@@ -165,7 +187,8 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		{"a seat by name that is another", "replay", func(o []history.Operation, _ *history.History) { o[16].Seats = seats{8, 4, 5} }},
 		{"half of what was wanted, refused", "replay", func(o []history.Operation, _ *history.History) { o[17].MoreSelections[0].Count = 1 }},
 		{"places that there are not, by a swap", "linearizable", func(o []history.Operation, _ *history.History) {
-			o[17].Outcome, o[17].Seats = holdfast.OK, seats{8, 6, 4}
+			o[17].Outcome = holdfast.OK
+			o[17].Seats = seats{8, 6, 4}
 		}},
 		{"a refused swap whose places are free", "linearizable", func(o []history.Operation, _ *history.History) {
 			late := with(op(7, history.Hold, 8, 7, seats{4}, 111*ms, 31, holdfast.OK), func(o *history.Operation) {
@@ -176,7 +199,8 @@ func TestEveryMutationOfAnOrganizerHistoryIsCaught(t *testing.T) {
 		}},
 		{"a watcher who knows nothing of a new row", "feed", func(_ []history.Operation, h *history.History) {
 			c := &h.Changes[1]
-			c.Seats, c.States = c.Seats[:6], c.States[:6]
+			c.Seats = c.Seats[:6]
+			c.States = c.States[:6]
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,7 +24,8 @@ func checkOvertaking(polls []history.Poll, exempt map[int]bool) (found []Violati
 	slices.SortFunc(admissions, func(a, b history.Poll) int { return cmp.Compare(a.Return, b.Return) })
 	byCall := slices.Clone(polls)
 	slices.SortFunc(byCall, func(a, b history.Poll) int { return cmp.Compare(a.Call, b.Call) })
-	furthest, next := history.Poll{Position: -1}, 0
+	furthest := history.Poll{Position: -1}
+	next := 0
 	for _, p := range byCall {
 		for ; next < len(admissions) && admissions[next].Return+feedDelayMax < p.Call; next++ {
 			if admissions[next].Position > furthest.Position {

@@ -62,10 +62,12 @@ func Money(h *history.History) (found []Violation) {
 			c.Status,
 		)
 	}
-	netByOrder, disputed := map[holdfast.OrderID]int64{}, map[holdfast.OrderID]int64{}
+	netByOrder := map[holdfast.OrderID]int64{}
+	disputed := map[holdfast.OrderID]int64{}
 	for _, c := range h.Charges {
 		id := c.Hold.Order()
-		if netByOrder[id] += c.Captured - c.Refunded; c.Captured > c.Refunded && orders[id] == nil {
+		netByOrder[id] += c.Captured - c.Refunded
+		if c.Captured > c.Refunded && orders[id] == nil {
 			violation("%s took %d for %s, which was not sold", c.Payment, c.Captured-c.Refunded, c.Hold)
 		} else if c.Captured > 0 && orders[id] == nil && !h.ImmediateCapture {
 			violation("%s was captured although %s was not sold", c.Payment, c.Hold)
@@ -116,7 +118,8 @@ func QueueFairness(h *history.History) (found []Violation) {
 	violation := func(format string, args ...any) {
 		found = append(found, Violation{"fairness", fmt.Sprintf(format, args...)})
 	}
-	owner, entryOf := map[int64]int{}, map[int]int64{}
+	owner := map[int64]int{}
+	entryOf := map[int]int64{}
 	exempt := map[int]bool{}
 	for _, p := range h.Polls {
 		if other, taken := owner[p.QueueNumber]; taken && other != p.Visit {
@@ -125,7 +128,8 @@ func QueueFairness(h *history.History) (found []Violation) {
 		if before, has := entryOf[p.Visit]; has && before != p.QueueNumber {
 			violation("visitor %d had queue entry %d and now has %d", p.Visit, before, p.QueueNumber)
 		}
-		owner[p.QueueNumber], entryOf[p.Visit] = p.Visit, p.QueueNumber
+		owner[p.QueueNumber] = p.Visit
+		entryOf[p.Visit] = p.QueueNumber
 		if p.State != stateWaiting && p.State != stateAdmitted {
 			// This visitor may have missed a turn and been moved back in the queue, so do not check their position.
 			exempt[p.Visit] = true

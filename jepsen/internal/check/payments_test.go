@@ -25,7 +25,8 @@ func shopHistory() *history.History {
 			State:       state,
 		}
 	}
-	secret, chain := bytes.Repeat([]byte{7}, 32), bytes.Repeat([]byte{9}, 32)
+	secret := bytes.Repeat([]byte{7}, 32)
+	chain := bytes.Repeat([]byte{9}, 32)
 	commitment := sha256.Sum256(append([]byte{4, 0, 0, 0, 6}, secret...))
 	seed := hmac.New(sha256.New, secret)
 	seed.Write(append(append([]byte{}, chain...), 0, 0, 0, 2))
@@ -98,7 +99,9 @@ func TestAShopThatRefundsPasses(t *testing.T) {
 		{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK},
 		{Order: id(1).Order(), Seats: seats{1}, Answer: ""},
 	}
-	h.Final.Orders[0].Seats, h.Final.Orders[0].Refunded, h.Charges[0].Refunded = seats{1}, 50, 50
+	h.Final.Orders[0].Seats = seats{1}
+	h.Final.Orders[0].Refunded = 50
+	h.Charges[0].Refunded = 50
 	h.Final.Seats[0] = holdfast.Free
 	wantNoViolation(t, h)
 }
@@ -108,7 +111,11 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 		name, check string
 		mutate      func(h *history.History)
 	}{
-		{"a sale that is lost", "money", func(h *history.History) { h.Final.Orders, h.Final.Seats[0], h.Final.Seats[1] = nil, 0, 0 }},
+		{"a sale that is lost", "money", func(h *history.History) {
+			h.Final.Orders = nil
+			h.Final.Seats[0] = 0
+			h.Final.Seats[1] = 0
+		}},
 		{"an order of other seats", "money", func(h *history.History) { h.Visits[0].Seats = seats{1, 2} }},
 		{"another price than was told", "money", func(h *history.History) { h.Visits[0].Amount = 90 }},
 		{"an order of somebody who never paid", "money", func(h *history.History) { h.Visits[0].Paid = false }},
@@ -116,14 +123,20 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 			h.Charges = append(h.Charges, history.Charge{Payment: "pi_3", Hold: id(1), Captured: 100})
 		}},
 		{"money kept for seats that are gone", "money", func(h *history.History) { h.Charges[1].Captured = 50 }},
-		{"a capture before the sale, later refunded", "money", func(h *history.History) { h.Charges[1].Captured, h.Charges[1].Refunded = 50, 50 }},
+		{"a capture before the sale, later refunded", "money", func(h *history.History) {
+			h.Charges[1].Captured = 50
+			h.Charges[1].Refunded = 50
+		}},
 		{"a lost dispute that is not recorded", "money", func(h *history.History) { h.Charges[0].Disputed = 100 }},
 		{"a won dispute that stays open", "money", func(h *history.History) { h.Final.Orders[0].Disputed = true }},
 		{"a good card whose order is cancelled", "money", func(h *history.History) {
-			h.Final.Orders[0].Cancelled, h.Charges[0].Captured, h.Charges[0].Status = true, 0, "canceled"
+			h.Final.Orders[0].Cancelled = true
+			h.Charges[0].Captured = 0
+			h.Charges[0].Status = "canceled"
 		}},
 		{"money kept for a cancelled order", "money", func(h *history.History) {
-			h.Final.Orders[0].Cancelled, h.Visits[0].Mishap = true, history.CaptureDeclined
+			h.Final.Orders[0].Cancelled = true
+			h.Visits[0].Mishap = history.CaptureDeclined
 		}},
 		{"a payment that is never cancelled", "money", func(h *history.History) { h.Charges[1].Status = "requires_action" }},
 		{"an order without money", "money", func(h *history.History) { h.Charges[0].Captured = 0 }},
@@ -133,26 +146,34 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 		{"a seat in two orders", "double_sell", func(h *history.History) {
 			h.Final.Orders = append(h.Final.Orders, history.Order{ID: id(2).Order(), Seats: seats{1}})
 		}},
-		{"a refund that nobody wanted", "money", func(h *history.History) { h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 50, 50 }},
+		{"a refund that nobody wanted", "money", func(h *history.History) {
+			h.Final.Orders[0].Refunded = 50
+			h.Charges[0].Refunded = 50
+		}},
 		{"a refund that was not made", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerOK}}
 		}},
 		{"a refund of more than was wanted", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerOK}}
-			h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 100, 100
+			h.Final.Orders[0].Refunded = 100
+			h.Charges[0].Refunded = 100
 		}},
 		{"a refunded seat that does not go back", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, ReturnSeats: true, Answer: history.AnswerOK}}
-			h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 50, 50
+			h.Final.Orders[0].Refunded = 50
+			h.Charges[0].Refunded = 50
 		}},
 		{"a seat that goes without being asked back", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerOK}}
-			h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 50, 50
-			h.Final.Orders[0].Seats, h.Final.Seats[0] = seats{1}, holdfast.Free
+			h.Final.Orders[0].Refunded = 50
+			h.Charges[0].Refunded = 50
+			h.Final.Orders[0].Seats = seats{1}
+			h.Final.Seats[0] = holdfast.Free
 		}},
 		{"a refund that was refused and made", "money", func(h *history.History) {
 			h.Refunds = []history.Refund{{Order: id(1).Order(), Seats: seats{0}, Answer: history.AnswerRefused}}
-			h.Final.Orders[0].Refunded, h.Charges[0].Refunded = 50, 50
+			h.Final.Orders[0].Refunded = 50
+			h.Charges[0].Refunded = 50
 		}},
 		{"a place that two have", "fairness", func(h *history.History) { h.Polls[1].QueueNumber = 0 }},
 		{"a place that became another", "fairness", func(h *history.History) { h.Polls[5].QueueNumber = 7 }},
@@ -161,7 +182,10 @@ func TestEveryMutationOfAShopIsCaught(t *testing.T) {
 		{"another secret than was committed to", "draw", func(h *history.History) { h.Draw.Secret = h.Draw.Chain }},
 		{"a commitment that was changed", "draw", func(h *history.History) { h.Draw.PublishedCommitment = h.Draw.Chain }},
 		{"a seed that does not follow", "draw", func(h *history.History) { h.Draw.Seed = h.Draw.Chain }},
-		{"somebody who was overtaken", "fairness", func(h *history.History) { h.Polls[5].Position, h.Polls[3].Position = 1, 3 }},
+		{"somebody who was overtaken", "fairness", func(h *history.History) {
+			h.Polls[5].Position = 1
+			h.Polls[3].Position = 3
+		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			h := shopHistory()

@@ -109,7 +109,9 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 	}
 	// Determine how far the erasure of the key had progressed at the time of the operation p. The key counts as erased
 	// once all members have confirmed the erasure, or once a majority has confirmed it and no disk has been lost.
-	requested, erased, erasedOnMember := false, false, false
+	requested := false
+	erased := false
+	erasedOnMember := false
 	for _, f := range ps.erasures[p.Hold] {
 		requested = requested || f.Call <= p.Return
 		if f.Return != 0 && f.Return < p.Call {
@@ -120,7 +122,8 @@ func (ps *personalDataChecker) checkKey(p *history.PersonalDataOp) string {
 				slices.Contains(f.Confirmed, p.Member) && (len(f.Confirmed) == f.Members || p.Return < ps.firstDataLoss)
 		}
 	}
-	put, acknowledged := false, false
+	put := false
+	acknowledged := false
 	for _, one := range ps.puts[personKey{p.Hold, p.Key}] {
 		put = put || one.Call <= p.Return && one.Value == p.Value
 		acknowledged = acknowledged || one.Answer == history.AnswerOK && one.Return != 0 && one.Return < p.Call

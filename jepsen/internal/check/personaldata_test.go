@@ -30,7 +30,8 @@ func personalDataHistory() *history.History {
 	}
 	erase := func(members ...string) {
 		p := add(history.EraseKey, "", "")
-		p.Confirmed, p.Members = members, 3
+		p.Confirmed = members
+		p.Members = 3
 	}
 	add(history.GetKey, "", history.AnswerNotFound)
 	add(history.PutKey, "v", history.AnswerOK)
@@ -57,14 +58,26 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 		name, check string
 		mutate      func(p []history.PersonalDataOp)
 	}{
-		{"a key that is lost", "persons", func(p []history.PersonalDataOp) { p[2].Answer, p[2].Value = history.AnswerNotFound, "" }},
+		{"a key that is lost", "persons", func(p []history.PersonalDataOp) {
+			p[2].Answer = history.AnswerNotFound
+			p[2].Value = ""
+		}},
 		{"a key that is another", "persons", func(p []history.PersonalDataOp) { p[2].Value = "w" }},
-		{"a key before it was put", "persons", func(p []history.PersonalDataOp) { p[0].Answer, p[0].Value = history.AnswerOK, "v" }},
+		{"a key before it was put", "persons", func(p []history.PersonalDataOp) {
+			p[0].Answer = history.AnswerOK
+			p[0].Value = "v"
+		}},
 		{"a key that nobody wanted to be forgotten", "persons", func(p []history.PersonalDataOp) { p[2].Answer = history.AnswerErased }},
-		{"a key that is told after most have forgotten", "persons", func(p []history.PersonalDataOp) { p[7].Answer, p[7].Value = history.AnswerOK, "v" }},
+		{"a key that is told after most have forgotten", "persons", func(p []history.PersonalDataOp) {
+			p[7].Answer = history.AnswerOK
+			p[7].Value = "v"
+		}},
 		{"a key that comes back", "persons", func(p []history.PersonalDataOp) { p[8].Answer = history.AnswerOK }},
 		{"a member that remembers", "persons", func(p []history.PersonalDataOp) { p[6].Member = "n2" }},
-		{"a member that remembers after all have forgotten", "persons", func(p []history.PersonalDataOp) { p[10].Answer, p[10].Value = history.AnswerOK, "v" }},
+		{"a member that remembers after all have forgotten", "persons", func(p []history.PersonalDataOp) {
+			p[10].Answer = history.AnswerOK
+			p[10].Value = "v"
+		}},
 		{"a person whom the shard does not forget", "linearizable", func(p []history.PersonalDataOp) { p[12].Value = "b" }},
 		{"a person whom the shard has lost", "linearizable", func(p []history.PersonalDataOp) { p[4].Value = "" }},
 	} {
@@ -80,7 +93,8 @@ func TestEveryMutationOfAPersonalDataHistoryIsCaught(t *testing.T) {
 // checker must therefore accept that a read does not find the key.
 func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 	h := personalDataHistory()
-	h.PersonalData[2].Answer, h.PersonalData[2].Value = history.AnswerNotFound, ""
+	h.PersonalData[2].Answer = history.AnswerNotFound
+	h.PersonalData[2].Value = ""
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[1].Return}}
 	wantNoViolation(t, h)
 }
@@ -89,13 +103,19 @@ func TestAKeyMayBeMissedWhileALostDiskIsFilledAgain(t *testing.T) {
 // missed the erasure form a majority, so the checker must accept that a read finds the key again.
 func TestKeyErasedByMajorityOnlyMayReturnAfterDiskLoss(t *testing.T) {
 	h := personalDataHistory()
-	h.PersonalData[7].Answer, h.PersonalData[7].Value = history.AnswerOK, "v"
+	h.PersonalData[7].Answer = history.AnswerOK
+	h.PersonalData[7].Value = "v"
 	h.Faults = []history.Fault{{Destroys: true, From: h.PersonalData[5].Return}}
 	wantNoViolation(t, h)
 	h = personalDataHistory()
 	last := h.PersonalData[len(h.PersonalData)-1]
-	last.Kind, last.Value, last.Answer, last.Call, last.Return = history.GetKey, "v", history.AnswerOK, last.Return+ms, last.Return+2*ms
-	h.PersonalData, h.Faults = append(h.PersonalData, last), []history.Fault{{Destroys: true, From: last.Call - ms}}
+	last.Kind = history.GetKey
+	last.Value = "v"
+	last.Answer = history.AnswerOK
+	last.Call = last.Return + ms
+	last.Return = last.Return + 2*ms
+	h.PersonalData = append(h.PersonalData, last)
+	h.Faults = []history.Fault{{Destroys: true, From: last.Call - ms}}
 	if len(PersonalData(h)) == 0 {
 		t.Error("a key is found after all members have confirmed its erasure")
 	}

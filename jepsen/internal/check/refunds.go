@@ -36,9 +36,11 @@ func refundsByOrder(all []history.Refund) refunds {
 		}
 		for _, s := range one.Seats {
 			done := one.Answer == history.AnswerOK
-			r.mayBeRefunded[s], r.mustBeRefunded[s] = true, r.mustBeRefunded[s] || done
-			r.mayBeReturned[s], r.mustBeReturned[s] = r.mayBeReturned[s] ||
-				one.ReturnSeats, r.mustBeReturned[s] ||
+			r.mayBeRefunded[s] = true
+			r.mustBeRefunded[s] = r.mustBeRefunded[s] || done
+			r.mayBeReturned[s] = r.mayBeReturned[s] ||
+				one.ReturnSeats
+			r.mustBeReturned[s] = r.mustBeReturned[s] ||
 				done && one.ReturnSeats
 		}
 	}
@@ -82,9 +84,12 @@ func (r refunds) check(o *history.Order) string {
 			units[s] = true
 		}
 	}
-	seatPrice, confirmed, requested := o.Amount/int64(max(1, len(units))), 0, 0
+	seatPrice := o.Amount / int64(max(1, len(units)))
+	confirmed := 0
+	requested := 0
 	for s := range expected.mayBeRefunded {
-		if requested++; expected.mustBeRefunded[s] {
+		requested++
+		if expected.mustBeRefunded[s] {
 			confirmed++
 		}
 	}

@@ -37,7 +37,8 @@ func Replay(h *history.History) (found []Violation) {
 		}
 	}
 	slices.SortFunc(ordered, compareLogOrder)
-	fullReads, final := slices.Clone(h.FullReads), h.Final
+	fullReads := slices.Clone(h.FullReads)
+	final := h.Final
 	slices.SortStableFunc(
 		fullReads,
 		func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) },
@@ -80,7 +81,8 @@ func describeDifference(got, want []holdfast.SeatState) string {
 	first := -1
 	for i := range want {
 		if i >= len(got) || got[i] != want[i] {
-			if n++; first < 0 {
+			n++
+			if first < 0 {
 				first = i
 			}
 		}

@@ -50,7 +50,8 @@ func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec
 				eventspec.Section{Name: fmt.Sprint(len(spec.Sections)), Tier: eventspec.TierOf(b.Tier)},
 			)
 		}
-		if s := &spec.Sections[b.Section]; b.General {
+		s := &spec.Sections[b.Section]
+		if b.General {
 			s.Capacity += uint32(b.Count)
 		} else {
 			s.Rows = append(
@@ -94,7 +95,9 @@ func commandOf(event *refmodel.Replayer, o *history.Operation) command.Command {
 	case history.Sell:
 		c := &command.Sell{Header: h, Hold: o.Hold, SaleKind: holdfast.SoldByInvoice, Amount: event.Amount(o.Hold)}
 		if o.Attempt != 0 {
-			c.SaleKind, c.Attempt, c.Payment = holdfast.SoldByPayment, o.Attempt, o.Hold.String()
+			c.SaleKind = holdfast.SoldByPayment
+			c.Attempt = o.Attempt
+			c.Payment = o.Hold.String()
 		}
 		return c
 	case history.Block, history.Unblock:

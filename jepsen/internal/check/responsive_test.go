@@ -30,9 +30,10 @@ func TestResponsive(t *testing.T) {
 	} {
 		// Add a request that took 250 ms and ended before the simulated attack. It sets the normal latency.
 		slow := history.WebHold{Call: s, Return: s + s/4}
-		if found := Check(
+		found := Check(
 			&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}},
-		); len(
+		)
+		if len(
 			found,
 		) != c.found {
 			t.Errorf("%s: %v", what, found)

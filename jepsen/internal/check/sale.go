@@ -26,7 +26,8 @@ func salePart(h *history.History) (p searchPart, ok bool) {
 	requests := map[holdfast.SaleState][]porcupine.Operation{} // by the sale state that they found
 	for i := range h.Operations {
 		o := &h.Operations[i]
-		in, out := sequential.SaleInput{}, sequential.SaleOutput{Unknown: o.Unknown(), State: holdfast.SaleOpen}
+		in := sequential.SaleInput{}
+		out := sequential.SaleOutput{Unknown: o.Unknown(), State: holdfast.SaleOpen}
 		switch o.Outcome {
 		case holdfast.EventPaused:
 			out.State = holdfast.SalePaused
@@ -37,7 +38,8 @@ func salePart(h *history.History) (p searchPart, ok bool) {
 		}
 		switch {
 		case o.Kind == history.SetSale:
-			ok, in.Set = true, o.Sale
+			ok = true
+			in.Set = o.Sale
 			if o.Outcome == holdfast.OK {
 				out.State = o.Sale
 			}
@@ -73,7 +75,8 @@ func withoutImplied(requests []porcupine.Operation) (kept []porcupine.Operation)
 	first := int64(math.MaxInt64) // earliest return time among the later calls
 	for _, one := range requests {
 		if one.Return < first {
-			first, kept = one.Return, append(kept, one)
+			first = one.Return
+			kept = append(kept, one)
 		}
 	}
 	return kept

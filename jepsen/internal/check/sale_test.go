@@ -11,11 +11,15 @@ import (
 // Many requests are pending while the sale is paused and resumed. They can be ordered in exponentially many ways, but
 // the check must still finish.
 func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
-	const crowd, changes = 60, 12
+	const (
+		crowd   = 60
+		changes = 12
+	)
 	h := &history.History{}
 	for i := range changes {
 		o := op(100, history.SetSale, 0, 0, nil, time.Duration(i)*ms, uint64(i+1), holdfast.OK)
-		o.Sale, o.Return = holdfast.SaleOpen, time.Second
+		o.Sale = holdfast.SaleOpen
+		o.Return = time.Second
 		if i%2 == 0 {
 			o.Sale = holdfast.SalePaused
 		}

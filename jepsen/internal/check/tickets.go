@@ -161,8 +161,12 @@ func (s ticketState) transfer(op history.TicketOp) (outcome string, _ ticketStat
 		s.offer = op.ID
 		return "ok", s
 	}
-	if s.version, s.offer, s.withFriend = s.version+1, "", op.Kind == history.AcceptTicket; s.withFriend {
-		s.passedOnAt, s.accepted = s.version, s.accepted+op.ID
+	s.version = s.version + 1
+	s.offer = ""
+	s.withFriend = op.Kind == history.AcceptTicket
+	if s.withFriend {
+		s.passedOnAt = s.version
+		s.accepted = s.accepted + op.ID
 	}
 	return "ok", s
 }
@@ -176,7 +180,8 @@ func (s ticketState) resale(op history.TicketOp) (outcome string, _ ticketState)
 	case op.Kind == history.WithdrawReturn && s.status == "refunded":
 		return "ticket_not_valid", s
 	case op.Kind == history.WithdrawReturn:
-		s.status, s.seatGivenUp = "valid", false
+		s.status = "valid"
+		s.seatGivenUp = false
 	case s.status == "returned":
 	case s.withFriend:
 		return "return_not_allowed", s
@@ -185,7 +190,9 @@ func (s ticketState) resale(op history.TicketOp) (outcome string, _ ticketState)
 	case s.unusable() != "":
 		return s.unusable(), s
 	default:
-		s.status, s.seatGivenUp, s.offer = "returned", true, ""
+		s.status = "returned"
+		s.seatGivenUp = true
+		s.offer = ""
 	}
 	return "ok", s
 }

@@ -36,17 +36,23 @@ func ticketHistory() *history.History {
 func TestEveryMutationOfATicketHistoryIsCaught(t *testing.T) {
 	wantNoViolation(t, ticketHistory())
 	unanswered := ticketHistory()
-	unanswered.Tickets[3].Return, unanswered.Tickets[3].Answer = 0, ""
+	unanswered.Tickets[3].Return = 0
+	unanswered.Tickets[3].Answer = ""
 	wantNoViolation(t, unanswered)
 
 	for name, mutate := range map[string]func(ops []history.TicketOp){
 		"the old code enters": func(ops []history.TicketOp) { ops[2].Answer = "welcome" },
 		"two doors at once": func(ops []history.TicketOp) {
-			ops[4].Call, ops[4].Return, ops[4].Answer = ops[3].Call, ops[3].Return, "welcome"
+			ops[4].Call = ops[3].Call
+			ops[4].Return = ops[3].Return
+			ops[4].Answer = "welcome"
 		},
-		"a used ticket is passed on":      func(ops []history.TicketOp) { ops[5].Answer = "ok" },
-		"a returned ticket enters":        func(ops []history.TicketOp) { ops[9].Answer = "welcome" },
-		"a seat is sold twice":            func(ops []history.TicketOp) { ops[8].Answer = "return_not_allowed"; ops[9] = ops[8] },
+		"a used ticket is passed on": func(ops []history.TicketOp) { ops[5].Answer = "ok" },
+		"a returned ticket enters":   func(ops []history.TicketOp) { ops[9].Answer = "welcome" },
+		"a seat is sold twice": func(ops []history.TicketOp) {
+			ops[8].Answer = "return_not_allowed"
+			ops[9] = ops[8]
+		},
 		"a resold ticket is taken back":   func(ops []history.TicketOp) { ops[11].Answer = "ok" },
 		"a ticket is refunded twice":      func(ops []history.TicketOp) { ops[12].Answer = "ok" },
 		"a resold ticket is not refunded": func(ops []history.TicketOp) { ops[13].Answer = "returned" },

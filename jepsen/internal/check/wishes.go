@@ -31,7 +31,8 @@ func misfit(h *history.History, want *history.Selection, seats []holdfast.SeatIn
 	if len(seats) != want.Count {
 		return fmt.Sprintf("it asked for %d", want.Count)
 	}
-	sections, first := want.Wish.Sections, slices.Min(seats)
+	sections := want.Wish.Sections
+	first := slices.Min(seats)
 	for _, u := range seats {
 		at := slices.IndexFunc(h.Layout, func(b history.UnitBlock) bool {
 			return b.First <= u && u < b.First+holdfast.SeatIndex(b.Count)
@@ -39,7 +40,8 @@ func misfit(h *history.History, want *history.Selection, seats []holdfast.SeatIn
 		if at < 0 {
 			return fmt.Sprintf("there is no seat %d", u)
 		}
-		row, price := h.Layout[at], h.Price
+		row := h.Layout[at]
+		price := h.Price
 		if h.TierPrices != nil {
 			price = h.TierPrices[row.Tier]
 		}

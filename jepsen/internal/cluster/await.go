@@ -56,7 +56,8 @@ func (c *Cluster) Recover(timeout time.Duration) error {
 
 // learners returns the members that have no vote in some shard, because they have lost their disk.
 func (c *Cluster) learners() (learners []int, err error) {
-	ids, voters := make([]string, c.Members()), [][]string{}
+	ids := make([]string, c.Members())
+	voters := [][]string{}
 	for i := range ids {
 		s, err := c.status(i)
 		if err != nil {

@@ -37,7 +37,8 @@ func (d *disks) mountCrashFS(cfg Config) error {
 			WriteBack: defaultWriteBack,
 		}
 		if cfg.CrashFS.LoseSyncs {
-			c.LoseSyncs, c.WriteBack = loseSyncsFiles, loseSyncsWriteBack
+			c.LoseSyncs = loseSyncsFiles
+			c.WriteBack = loseSyncsWriteBack
 		}
 		disk, err := crashfs.Start(c)
 		if errors.Is(err, crashfs.ErrUnsupported) && i == 0 {
@@ -85,8 +86,10 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	for _, i := range members {
 		counts, failed := c.disks.crashfs[i].Cut(seed + uint64(i))
 		err = errors.Join(err, failed)
-		lost.Writes, lost.WritesLost = lost.Writes+counts.Writes, lost.WritesLost+counts.WritesLost
-		lost.Names, lost.NamesLost = lost.Names+counts.Names, lost.NamesLost+counts.NamesLost
+		lost.Writes = lost.Writes + counts.Writes
+		lost.WritesLost = lost.WritesLost + counts.WritesLost
+		lost.Names = lost.Names + counts.Names
+		lost.NamesLost = lost.NamesLost + counts.NamesLost
 	}
 	for _, i := range members {
 		_ = c.nodes[i].Wait() // it says that the process was killed

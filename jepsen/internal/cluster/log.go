@@ -64,7 +64,8 @@ func (l *LogReader) collect(
 ) (entries map[uint64]archivedEntry, missing []archive.Gap, last uint64, err error) {
 	entries = map[uint64]archivedEntry{}
 	for i := range l.cluster.Members() {
-		gaps, reached := []archive.Gap(nil), l.readUntil
+		gaps := []archive.Gap(nil)
+		reached := l.readUntil
 		path := filepath.Join(l.cluster.DataDir(i), fmt.Sprintf("shard-%d", l.shard), "archive")
 		gaps, err := archive.Read(path, l.readUntil, func(e archive.Record) error {
 			reached = max(reached, e.Index)
@@ -77,7 +78,8 @@ func (l *LogReader) collect(
 			l.cluster.cfg.Logger.Warn("an archive cannot be read", "member", localcluster.NodeName(i), "error", err)
 			gaps = append(gaps, archive.Gap{After: reached, From: math.MaxUint64})
 		}
-		if last = max(last, reached); i == 0 {
+		last = max(last, reached)
+		if i == 0 {
 			missing = gaps
 		} else {
 			missing = intersect(missing, gaps)
@@ -102,7 +104,8 @@ func intersect(a, b []archive.Gap) (common []archive.Gap) {
 }
 
 func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPosition) (LogPart, error) {
-	at, kinds := map[holdfast.CommandID]holdfast.LogPosition{}, map[command.Kind]int{}
+	at := map[holdfast.CommandID]holdfast.LogPosition{}
+	kinds := map[command.Kind]int{}
 	for index := l.readUntil + 1; index <= to.Index; index++ {
 		// Skip missing indexes: they are Raft's internal entries, which are not archived.
 		one, ours := entries[index]
@@ -132,6 +135,7 @@ func (l *LogReader) read(entries map[uint64]archivedEntry, to holdfast.LogPositi
 			}
 		}
 	}
-	l.readUntil, l.clock = to.Index, to.Clock
+	l.readUntil = to.Index
+	l.clock = to.Clock
 	return LogPart{Positions: at, Kinds: kinds}, nil
 }

@@ -79,7 +79,8 @@ var clusters atomic.Int32
 
 func newNamespaces(memberCount int) (_ *namespaces, err error) {
 	removeStale()
-	pid, parity := os.Getpid(), int(clusters.Add(1)%2)
+	pid := os.Getpid()
+	parity := int(clusters.Add(1) % 2)
 	s := &namespaces{
 		bridge:      fmt.Sprintf("hfj%d-%c", pid, 'a'+parity),
 		subnet:      fmt.Sprintf("10.%d.%d", 128+64*parity+pid>>8%64, pid%256),
@@ -99,7 +100,8 @@ func newNamespaces(memberCount int) (_ *namespaces, err error) {
 	do("ip", "link", "add", s.bridge, "type", "bridge")
 	do("ip", "link", "set", s.bridge, "up")
 	for i := range memberCount {
-		name, outer := s.name(i), fmt.Sprintf("%sv%d", s.bridge, i)
+		name := s.name(i)
+		outer := fmt.Sprintf("%sv%d", s.bridge, i)
 		do("ip", "addr", "add", s.proxyAddress(i)+"/24", "dev", s.bridge)
 		do("ip", "netns", "add", name)
 		do("ip", "link", "add", outer, "type", "veth", "peer", "name", "eth0", "netns", name)

@@ -153,7 +153,8 @@ func (n *network) set(from, to int, l Link) error {
 		if err != nil {
 			return err
 		}
-		l.Cut, l.LossPercent = false, 0
+		l.Cut = false
+		l.LossPercent = 0
 	}
 	n.directions[[2]int{from, to}].set(l)
 	return nil

@@ -56,7 +56,8 @@ func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
 	defer cancel()
 	var printed strings.Builder
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Env, cmd.Stderr = append(os.Environ(), env...), &printed
+	cmd.Env = append(os.Environ(), env...)
+	cmd.Stderr = &printed
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %s%s", strings.Join(command, " "), err, out, printed.String())

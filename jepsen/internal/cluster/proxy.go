@@ -147,10 +147,19 @@ func (p *proxy) serve(accepted net.Conn) {
 		defer p.mu.Unlock()
 		delete(p.pairs, one)
 	}()
-	context.AfterFunc(ctx, func() { accepted.Close(); dialled.Close() })
+	context.AfterFunc(ctx, func() {
+		accepted.Close()
+		dialled.Close()
+	})
 	var both sync.WaitGroup
-	both.Go(func() { p.forward(ctx, accepted, dialled, p.toTarget); end() })
-	both.Go(func() { p.forward(ctx, dialled, accepted, p.fromTarget); end() })
+	both.Go(func() {
+		p.forward(ctx, accepted, dialled, p.toTarget)
+		end()
+	})
+	both.Go(func() {
+		p.forward(ctx, dialled, accepted, p.fromTarget)
+		end()
+	})
 	both.Wait()
 }
 
@@ -179,7 +188,10 @@ func (p *proxy) forward(ctx context.Context, from io.Reader, to io.Writer, d *di
 		for range chunks { // drain the channel, so that the read loop below never blocks on it
 		}
 	}()
-	defer func() { close(chunks); <-done }()
+	defer func() {
+		close(chunks)
+		<-done
+	}()
 	free := time.Now() // when the link can accept more data
 	for {
 		buffer := make([]byte, chunkBytes)

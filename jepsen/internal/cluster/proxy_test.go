@@ -22,18 +22,25 @@ func echo(t *testing.T) (p *proxy, there, back *direction) {
 			if err != nil {
 				return
 			}
-			go func() { defer conn.Close(); io.Copy(conn, conn) }()
+			go func() {
+				defer conn.Close()
+				io.Copy(conn, conn)
+			}()
 		}
 	}()
 	front, err := listenLocal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	there, back = newDirection(), newDirection()
+	there = newDirection()
+	back = newDirection()
 	p = newProxy(front, func(ctx context.Context) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", l.Addr().String())
 	}, there, back)
-	t.Cleanup(func() { p.Close(); l.Close() })
+	t.Cleanup(func() {
+		p.Close()
+		l.Close()
+	})
 	return p, there, back
 }
 

@@ -103,7 +103,8 @@ func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
 
 // SendWebhook sends a frontend a signed webhook about a payment, and waits for the answer.
 func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
-	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().
+	body := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`
+	at := time.Now().
 		Unix()
 	code := hmac.New(sha256.New, []byte(s.Keys.Webhook))
 	fmt.Fprintf(code, "%d.%s", at, body)

@@ -53,7 +53,8 @@ type ednEvent struct {
 // ednEvents returns the invocation and the completion of an operation. Each operation gets its own Jepsen process
 // number, because Jepsen does not let a process continue after an unknown outcome.
 func ednEvents(number int, o *Operation) []ednEvent {
-	process, f := fmt.Sprint(number), ":"+o.Kind.String()
+	process := fmt.Sprint(number)
+	f := ":" + o.Kind.String()
 	value := func(more string) string {
 		return fmt.Sprintf(
 			"{:client %d, :hold %q, :buyer %q, :seats %v%s%s}",

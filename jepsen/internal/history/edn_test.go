@@ -20,7 +20,8 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 	if want := 2 * (len(h.Operations) + len(h.Faults)); len(lines) != want {
 		t.Fatalf("%d lines, want %d", len(lines), want)
 	}
-	invoked, before := map[any]map[any]any{}, int64(0)
+	invoked := map[any]map[any]any{}
+	before := int64(0)
 	for i, line := range lines {
 		value, rest, err := readEDN(line)
 		event, isMap := value.(map[any]any)
@@ -32,7 +33,8 @@ func TestTheEDNIsAHistoryOfJepsens(t *testing.T) {
 			t.Errorf("line %d has index %v at %v, after %v", i, event[keyword("index")], at, before)
 		}
 		before = at
-		process, kind := event[keyword("process")], event[keyword("type")]
+		process := event[keyword("process")]
+		kind := event[keyword("type")]
 		if _, is := event[keyword("f")].(keyword); !is || event[keyword("value")] == nil {
 			t.Errorf("line %d: %s", i, line)
 		}
@@ -99,7 +101,8 @@ func readEDN(s string) (value any, rest string, err error) {
 		return strings.Trim(quoted, `"`), s[len(quoted):], err
 	}
 	end := strings.IndexAny(s+" ", " ,}]")
-	word, rest := s[:end], s[end:]
+	word := s[:end]
+	rest = s[end:]
 	if name, is := strings.CutPrefix(word, ":"); is {
 		if name == "" || strings.ContainsAny(name, `"{}[]();@^~\`) {
 			return nil, "", fmt.Errorf("%q is no keyword", word)

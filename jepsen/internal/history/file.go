@@ -180,7 +180,8 @@ func (h *History) Write(to io.Writer) error {
 		return err
 	}
 	buffer := bufio.NewWriter(zip)
-	encode, lines := json.NewEncoder(buffer), 0
+	encode := json.NewEncoder(buffer)
+	lines := 0
 	put := func(l line) {
 		if err == nil {
 			err = encode.Encode(l)
@@ -271,7 +272,8 @@ func newOpLine(o *Operation) *opLine {
 		Amount:         o.Amount,
 	}
 	if !o.Unknown() {
-		l.OutcomeName, l.LogPosition = o.Outcome.String(), &o.LogPosition
+		l.OutcomeName = o.Outcome.String()
+		l.LogPosition = &o.LogPosition
 	}
 	if o.Committed.Index != 0 {
 		l.Committed = &o.Committed
@@ -334,7 +336,8 @@ func Decode(from io.Reader) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, decode := &History{}, json.NewDecoder(zip)
+	h := &History{}
+	decode := json.NewDecoder(zip)
 	for n := 0; ; n++ {
 		var l line
 		if err := decode.Decode(&l); err != nil {

@@ -16,7 +16,8 @@ import (
 // fullHistory returns a history in which every field is set.
 func fullHistory() *History {
 	logPosition := holdfast.LogPosition{Shard: 1, Term: 2, Index: 3, Slot: 4, Clock: 5}
-	states, seats := []holdfast.SeatState{holdfast.Sold, holdfast.Free}, []holdfast.SeatIndex{0, 9}
+	states := []holdfast.SeatState{holdfast.Sold, holdfast.Free}
+	seats := []holdfast.SeatIndex{0, 9}
 	return &History{
 		Head: Head{
 			Workload:          "w",
@@ -210,7 +211,8 @@ func fullHistory() *History {
 }
 
 func TestAHistorySurvivesItsFile(t *testing.T) {
-	want, path := fullHistory(), filepath.Join(t.TempDir(), "h"+Suffix)
+	want := fullHistory()
+	path := filepath.Join(t.TempDir(), "h"+Suffix)
 	if err := want.Save(path); err != nil {
 		t.Fatal(err)
 	}

@@ -134,7 +134,9 @@ func (o *Operation) SeatSelections() (all []command.SeatSelection) {
 		case selection.General:
 			s.Kind = command.SelectGeneral
 		default:
-			s.Kind, s.Tier, s.Adjacent = command.SelectBest, selection.Tier, selection.Adjacent
+			s.Kind = command.SelectBest
+			s.Tier = selection.Tier
+			s.Adjacent = selection.Adjacent
 		}
 		all = append(all, s)
 	}
@@ -347,10 +349,17 @@ type PersonalDataOp struct {
 
 // Values of PersonalDataOp.Kind and PersonalDataOp.Answer. The blob is the buyer's encrypted data.
 const (
-	PutKey, GetKey, GetKeyFromMember, EraseKey = "put", "get", "ask", "forget"
-	WriteBlob, ReadBlob                        = "write", "read"
+	PutKey           = "put"
+	GetKey           = "get"
+	GetKeyFromMember = "ask"
+	EraseKey         = "forget"
+	WriteBlob        = "write"
+	ReadBlob         = "read"
 
-	AnswerOK, AnswerNotFound, AnswerErased, AnswerRefused = "ok", "none", "forgotten", "refused"
+	AnswerOK       = "ok"
+	AnswerNotFound = "none"
+	AnswerErased   = "forgotten"
+	AnswerRefused  = "refused"
 )
 
 // Final is the final state, read after all faults were healed.

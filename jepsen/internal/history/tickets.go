@@ -19,8 +19,16 @@ type TicketOp struct {
 
 // Values of TicketOp.Kind. ResellTicket is the sale of the ticket's seat to another buyer.
 const (
-	ScanIn, ScanOut, UndoScan                              = "scan", "scan-out", "undo"
-	OfferTicket, WithdrawOffer, AcceptTicket, RecallTicket = "offer", "withdraw-offer", "accept", "recall"
-	ReturnTicket, WithdrawReturn, ResellTicket             = "return", "withdraw-return", "resell"
-	RefundTicket, ReadTicket                               = "refund", "read"
+	ScanIn         = "scan"
+	ScanOut        = "scan-out"
+	UndoScan       = "undo"
+	OfferTicket    = "offer"
+	WithdrawOffer  = "withdraw-offer"
+	AcceptTicket   = "accept"
+	RecallTicket   = "recall"
+	ReturnTicket   = "return"
+	WithdrawReturn = "withdraw-return"
+	ResellTicket   = "resell"
+	RefundTicket   = "refund"
+	ReadTicket     = "read"
 )

@@ -25,7 +25,8 @@ func (a AnswerTimes) LongestGap(from, until time.Duration) (longest time.Duratio
 	before := from
 	for _, next := range append(a[at:len(a):len(a)], until) {
 		next = min(next, until)
-		longest, before = max(longest, next-before), next
+		longest = max(longest, next-before)
+		before = next
 	}
 	return longest
 }

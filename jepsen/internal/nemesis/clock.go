@@ -44,7 +44,8 @@ var clockFaults = []Fault{
 		Description:  "the leader's wall clock jumps back and forth ten times a second",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			i, ahead := target.leader(r), false
+			i := target.leader(r)
+			ahead := false
 			return repeatUntilHealed(50*time.Millisecond, func() error {
 				ahead = !ahead
 				s := testhooks.Skew{OffsetMs: 2000}

@@ -68,7 +68,11 @@ func flood(target *Target, send func(ctx context.Context, frontend int)) (stop f
 			})
 		}
 	}
-	return func() error { cancel(); running.Wait(); return nil }
+	return func() error {
+		cancel()
+		running.Wait()
+		return nil
+	}
 }
 
 const (

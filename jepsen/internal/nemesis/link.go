@@ -97,7 +97,8 @@ func (target *Target) allLinks() (links [][2]int) {
 }
 
 func flap(target *Target, r *rand.Rand) (func() error, error) {
-	links, isCut := target.linksOf(target.randomMember(r)), false
+	links := target.linksOf(target.randomMember(r))
+	isCut := false
 	set := func(cut bool) error {
 		_, err := setLinks(target, links, cluster.Link{Cut: cut})
 		isCut = cut
@@ -116,7 +117,8 @@ func repeatUntilHealed(every time.Duration, do, end func() error) (func() error,
 	if err := do(); err != nil {
 		return end, err
 	}
-	stop, stopped := make(chan struct{}), make(chan error, 1)
+	stop := make(chan struct{})
+	stopped := make(chan error, 1)
 	go func() {
 		ticker := time.NewTicker(every)
 		defer ticker.Stop()

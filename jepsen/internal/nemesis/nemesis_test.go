@@ -77,7 +77,8 @@ func TestScheduleIsDeterminedBySeed(t *testing.T) {
 // A fault that never ends must be reported, since it blocks the run.
 func TestStuckFaultIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		began, freed := time.Now(), make(chan struct{})
+		began := time.Now()
+		freed := make(chan struct{})
 		s := Schedule{
 			Log:    slog.New(slog.DiscardHandler),
 			Scale:  1,

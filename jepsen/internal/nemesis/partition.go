@@ -64,7 +64,8 @@ var partitionFaults = []Fault{
 			return nil
 		},
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			all, n := target.shuffled(r), target.Cluster.Members()
+			all := target.shuffled(r)
+			n := target.Cluster.Members()
 			var links [][2]int
 			for i := range n {
 				// Arrange the members in a ring, and cut the links between those more than n/4 places apart. Each member

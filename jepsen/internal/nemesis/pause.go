@@ -55,7 +55,8 @@ func pause(target *Target, members ...int) (func() error, error) {
 
 // pauseLeaders repeatedly pauses the current leader, so that leadership changes as often as possible.
 func pauseLeaders(target *Target, r *rand.Rand) (func() error, error) {
-	stop, stopped := make(chan struct{}), make(chan struct{})
+	stop := make(chan struct{})
+	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
 		for {

@@ -105,7 +105,8 @@ func (s *Schedule) inject(
 	now func() time.Duration,
 	faults []Fault,
 ) (record history.Fault, err error) {
-	record.From, record.Single = now(), len(faults) == 1 && faults[0].SingleMember
+	record.From = now()
+	record.Single = len(faults) == 1 && faults[0].SingleMember
 	record.Names = names(faults)
 	stuck := time.AfterFunc(stuckMax, func() { s.OnStuck(record.Names) })
 	defer stuck.Stop()
@@ -113,7 +114,8 @@ func (s *Schedule) inject(
 	for _, f := range faults {
 		record.Destroys = record.Destroys || f.LosesData
 		heal, failed := f.Inject(s.Target, s.random)
-		if heals = append(heals, heal); failed != nil {
+		heals = append(heals, heal)
+		if failed != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", f.Name, failed))
 		}
 	}

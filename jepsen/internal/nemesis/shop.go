@@ -45,7 +45,10 @@ var shopFaults = []Fault{
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			frontend := target.Shop.Frontends[r.IntN(len(target.Shop.Frontends))]
 			frontend.Pause()
-			return func() error { frontend.Resume(); return nil }, nil
+			return func() error {
+				frontend.Resume()
+				return nil
+			}, nil
 		},
 	},
 	{

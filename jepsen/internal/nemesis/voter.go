@@ -34,7 +34,8 @@ var voterFaults = []Fault{
 func wipeVoter(target *Target, r *rand.Rand) (heal func() error, err error) {
 	leader := target.leader(r)
 	others := target.others(leader)
-	behind, wiped := others[0], others[1]
+	behind := others[0]
+	wiped := others[1]
 	if r.IntN(2) == 0 {
 		behind, wiped = wiped, behind
 	}

@@ -20,7 +20,9 @@ func CounterModel(capacity int) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{capacity} },
 		Step: func(state, input, output any) []any {
-			left, in, out := state.(int), input.(CounterInput), output.(CounterOutput)
+			left := state.(int)
+			in := input.(CounterInput)
+			out := output.(CounterOutput)
 			after := left - in.Take
 			possible := after >= 0 && after <= capacity
 			switch {

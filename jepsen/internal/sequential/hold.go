@@ -44,7 +44,8 @@ func HoldModel(mayExpire bool) porcupine.Model {
 			return after
 		},
 		DescribeOperation: func(input, output any) string {
-			in, out := input.(HoldInput), output.(HoldOutput)
+			in := input.(HoldInput)
+			out := output.(HoldOutput)
 			return fmt.Sprintf("%s %d → %s", in.Kind, in.Attempt, out.Outcome)
 		},
 		DescribeState: func(state any) string {
@@ -153,7 +154,8 @@ func (h holdState) pay(in HoldInput) (after holdState, expected holdfast.Outcome
 	case in.Attempt != h.attempt && in.Attempt != h.attempt+1:
 		return h, holdfast.AttemptStale
 	}
-	h.state, h.attempt = holdfast.HoldPaying, in.Attempt
+	h.state = holdfast.HoldPaying
+	h.attempt = in.Attempt
 	return h, holdfast.OK
 }
 

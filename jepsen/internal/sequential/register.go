@@ -21,7 +21,8 @@ func RegisterModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{""} },
 		Step: func(state, input, output any) []any {
-			in, out := input.(RegisterInput), output.(RegisterOutput)
+			in := input.(RegisterInput)
+			out := output.(RegisterOutput)
 			switch {
 			case in.Write && out.Unknown:
 				return []any{state, in.Value}
@@ -33,7 +34,8 @@ func RegisterModel() porcupine.Model {
 			return nil
 		},
 		DescribeOperation: func(input, output any) string {
-			in, out := input.(RegisterInput), output.(RegisterOutput)
+			in := input.(RegisterInput)
+			out := output.(RegisterOutput)
 			if in.Write {
 				return fmt.Sprintf("write %q", in.Value)
 			}

@@ -21,7 +21,9 @@ func SaleModel() porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{holdfast.SaleOpen} },
 		Step: func(state, input, output any) []any {
-			current, in, out := state.(holdfast.SaleState), input.(SaleInput), output.(SaleOutput)
+			current := state.(holdfast.SaleState)
+			in := input.(SaleInput)
+			out := output.(SaleOutput)
 			canSet := in.Set != 0 && (current != holdfast.SaleClosed || in.Set == current)
 			switch {
 			case out.Unknown && canSet && in.Set != current:
@@ -36,7 +38,8 @@ func SaleModel() porcupine.Model {
 			return nil
 		},
 		DescribeOperation: func(input, output any) string {
-			in, out := input.(SaleInput), output.(SaleOutput)
+			in := input.(SaleInput)
+			out := output.(SaleOutput)
 			what := "request seats"
 			if in.Set != 0 {
 				what = "set " + in.Set.String()

@@ -42,7 +42,9 @@ func SeatModel(mayExpire bool) porcupine.Model {
 	m := porcupine.NondeterministicModel{
 		Init: func() []any { return []any{seat{}} },
 		Step: func(state, input, output any) []any {
-			s, in, out := state.(seat), input.(SeatInput), output.(SeatOutput)
+			s := state.(seat)
+			in := input.(SeatInput)
+			out := output.(SeatOutput)
 			after := stepSeat(s, in, out)
 			if mayExpire && (s.state == holdfast.Held || s.state == holdfast.Paying) {
 				after = append(after, stepSeat(seat{}, in, out)...)
@@ -108,8 +110,9 @@ func stepSeat(s seat, in SeatInput, out SeatOutput) []any {
 
 func refusalPossible(s seat, in SeatInput, out SeatOutput) bool {
 	ownedByHold := s.owner == in.Hold && s.state != holdfast.Free && s.state != holdfast.Blocked
-	requestsSeats, needsHold := in.Kind == history.Hold ||
-		in.Kind == history.Swap, in.Kind != history.Hold && in.Kind != history.Block &&
+	requestsSeats := in.Kind == history.Hold ||
+		in.Kind == history.Swap
+	needsHold := in.Kind != history.Hold && in.Kind != history.Block &&
 		in.Kind != history.Unblock
 	switch out.Outcome {
 	case holdfast.SeatSold, holdfast.SeatInPayment, holdfast.SeatHeld, holdfast.SeatRestricted:

@@ -24,9 +24,10 @@ func runBubble(t *testing.T, test func(t *testing.T)) {
 	bubble := ""
 	defer func() {
 		if cause := recover(); cause != nil {
-			if left := leakedGoroutines(
+			left := leakedGoroutines(
 				bubble,
-			); len(left) > 0 ||
+			)
+			if len(left) > 0 ||
 				!strings.HasPrefix(fmt.Sprint(cause), "deadlock: main bubble goroutine has exited") {
 				panic(fmt.Sprintf("%v\n\n%s", cause, strings.Join(left, "\n\n")))
 			}

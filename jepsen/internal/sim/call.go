@@ -120,11 +120,12 @@ func (c *Cluster) seats(
 	}
 	a, err := request(c, i, func(ctx context.Context, n *node.Node) (a answer) {
 		var view *fsm.StateView
-		if view, a.at, a.err = n.StateView(
+		view, a.at, a.err = n.StateView(
 			ctx,
 			Shard,
 			stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n),
-		); a.err == nil {
+		)
+		if a.err == nil {
 			defer view.Release()
 			a.states, _, _ = view.Seats(event)
 		}

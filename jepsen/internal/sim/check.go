@@ -100,10 +100,11 @@ func (sim *simulation) submit(
 	var reply node.Reply
 	err = sim.await(fmt.Sprintf("shard %d decides", shard), func() bool {
 		for i := range Members {
-			if reply = sim.cluster.Submit(
+			reply = sim.cluster.Submit(
 				i,
 				node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1},
-			); reply.Err == nil {
+			)
+			if reply.Err == nil {
 				return true
 			}
 		}
@@ -189,7 +190,8 @@ func (sim *simulation) readFinalState(r *Report) error {
 			view, logPosition, err := proc.Node.StateView(ctx, Shard, false)
 			cancel()
 			if err == nil {
-				r.Final, at = sim.finalState(view), logPosition
+				r.Final = sim.finalState(view)
+				at = logPosition
 				view.Release()
 				return true
 			}
@@ -199,7 +201,8 @@ func (sim *simulation) readFinalState(r *Report) error {
 	if err != nil {
 		return err
 	}
-	r.Entries, r.Terms = at.Index, at.Term
+	r.Entries = at.Index
+	r.Terms = at.Term
 	r.Commits, r.Leaders = sim.cluster.log.count(at.Index)
 	positions, err := sim.cluster.log.positions(Shard, at.Index)
 	if err != nil {
@@ -271,10 +274,11 @@ func (sim *simulation) hashes(
 	clock holdfast.Clock,
 ) (sums [][32]byte, at holdfast.LogPosition, err error) {
 	sim.hashCommands++
-	if _, at, err = sim.submit(
+	_, at, err = sim.submit(
 		shard,
 		&command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)},
-	); err != nil {
+	)
+	if err != nil {
 		return nil, at, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), sim.plan.readyTimeout())
@@ -313,7 +317,8 @@ func (sim *simulation) sampleInvariants(r *Report) (stop func()) {
 		}
 	})
 	return func() {
-		if end(); found != "" {
+		end()
+		if found != "" {
 			r.violation("invariants", "%s", found)
 		}
 	}

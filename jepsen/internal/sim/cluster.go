@@ -158,7 +158,8 @@ func (c *Cluster) startNode(i int) {
 	case err != nil:
 		c.errors = append(c.errors, fmt.Sprintf("%s does not start: %v", m.name, err))
 	default:
-		m.process, m.lastProcess = proc, proc
+		m.process = proc
+		m.lastProcess = proc
 		c.nodeWatchers.Go(func() { c.watchNode(i, proc) })
 	}
 }
@@ -186,7 +187,10 @@ func (c *Cluster) configure(i int, cfg *node.Config) {
 	}
 	if c.plan.Sluggish[i] {
 		const long = 5 * time.Second
-		cfg.Timing.HeartbeatTimeout, cfg.Timing.ElectionTimeout, cfg.Timing.Lease, cfg.Timing.RPC = long, long, long, long
+		cfg.Timing.HeartbeatTimeout = long
+		cfg.Timing.ElectionTimeout = long
+		cfg.Timing.Lease = long
+		cfg.Timing.RPC = long
 	}
 }
 
@@ -261,11 +265,13 @@ func (c *Cluster) process(i int) *nodeProcess {
 // leader returns the index of the node that leads the shard, or -1 if there is none. If two nodes both believe that
 // they lead, it returns the one with the higher term.
 func (c *Cluster) leader() int {
-	leader, term := -1, uint64(0)
+	leader := -1
+	term := uint64(0)
 	for i := range c.members {
 		if proc := c.process(i); proc != nil && proc.Node.IsLeader(Shard) {
 			if at := proc.Node.Routes().Shards[Shard].Term; at > term {
-				leader, term = i, at
+				leader = i
+				term = at
 			}
 		}
 	}

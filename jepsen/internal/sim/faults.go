@@ -110,7 +110,10 @@ func (c *Cluster) startEnvironmentFault(f Fault) (end func()) {
 		}
 		return func() {}
 	case SlowDisk, StuckDisk:
-		return c.impairDisk(f.Node, func(d *memcluster.Faults) { d.SyncTime, d.SyncJitter = f.Size/2, f.Size/2 })
+		return c.impairDisk(f.Node, func(d *memcluster.Faults) {
+			d.SyncTime = f.Size / 2
+			d.SyncJitter = f.Size / 2
+		})
 	case FailDisk:
 		return c.failDisk(f.Node)
 	case FullDisk:
@@ -197,7 +200,9 @@ func (c *Cluster) jumpLeaderClocks(every time.Duration) (end func()) {
 func (c *Cluster) repeatTransfers(f Fault) (end func()) {
 	random := rand.New(rand.NewPCG(c.plan.Seed, uint64(f.At)))
 	return repeat(f.Size, func() {
-		shard, from, to := holdfast.ShardID(random.IntN(int(Shard)+1)), c.leader(), random.IntN(Members)
+		shard := holdfast.ShardID(random.IntN(int(Shard) + 1))
+		from := c.leader()
+		to := random.IntN(Members)
 		if from < 0 {
 			from = random.IntN(Members)
 		}

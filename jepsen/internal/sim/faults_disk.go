@@ -25,7 +25,8 @@ type crashPoint struct {
 // crashAtStep counts the node's disk operations for which matches returns true, and crashes the node at number f.Nth.
 // If the node never gets that far, it crashes when the fault ends.
 func (c *Cluster) crashAtStep(f Fault, matches func(memcluster.Step) bool) (end func()) {
-	m, point := c.members[f.Node], &crashPoint{f.Kind, max(f.Nth, 1), matches}
+	m := c.members[f.Node]
+	point := &crashPoint{f.Kind, max(f.Nth, 1), matches}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m.crashPoints = append(m.crashPoints, point)
@@ -49,7 +50,8 @@ func (c *Cluster) onDiskStep(i int, s memcluster.Step) {
 		if cp.stepsLeft == 0 || !cp.matches(s) {
 			continue
 		}
-		if cp.stepsLeft--; cp.stepsLeft == 0 {
+		cp.stepsLeft--
+		if cp.stepsLeft == 0 {
 			c.triggered[cp.kind]++
 			c.crashLocked(i)
 		}
@@ -170,10 +172,12 @@ func (c *Cluster) mayLoseDisk() bool {
 // allMembersVote reports whether the voters of each shard are exactly the current members. A member gets a new id when
 // its disk is wiped, so its old id must no longer be among the voters.
 func (c *Cluster) allMembersVote() bool {
-	ids, leaders := []string{}, map[holdfast.ShardID]node.ShardStatus{}
+	ids := []string{}
+	leaders := map[holdfast.ShardID]node.ShardStatus{}
 	for _, m := range c.members {
 		c.mu.Lock()
-		proc, corrupted := m.process, m.corrupted
+		proc := m.process
+		corrupted := m.corrupted
 		c.mu.Unlock()
 		if proc == nil || corrupted {
 			return false

@@ -74,7 +74,8 @@ func (s *scenario) watch() (stop func()) {
 		case now < 0:
 			s.leaderless += every
 		case now != last:
-			s.leaders, last = s.leaders+1, now
+			s.leaders = s.leaders + 1
+			last = now
 		}
 	})
 }
@@ -91,7 +92,8 @@ func (s *scenario) hold(seat holdfast.SeatIndex) *pendingCommand {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leaders, s.leaderless = 0, 0
+	s.leaders = 0
+	s.leaderless = 0
 	return h
 }
 
@@ -121,7 +123,10 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 	held, freed := s.awaitFree(h)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	const tick, perLeader = 250 * time.Millisecond, 500 * time.Millisecond
+	const (
+		tick      = 250 * time.Millisecond
+		perLeader = 500 * time.Millisecond
+	)
 	ttl := s.plan.Rules.HoldTTL
 	if early := ttl - (freed - h.Call); early > 0 {
 		s.t.Errorf("the hold expired %v early", early)
@@ -190,7 +195,10 @@ func TestHoldExpiresAfterPausedLeader(t *testing.T) {
 // When all nodes are paused for 4 s, a hold expires almost 4 s later. The hold clock counts only a small part of the
 // pause: up to 500 ms in the first log entry afterwards, plus the time in entries that were already in flight.
 func TestHoldClockStopsWhileAllNodesAreStopped(t *testing.T) {
-	const stopped, lostMost = 4 * time.Second, 500*time.Millisecond + 2*250*time.Millisecond
+	const (
+		stopped  = 4 * time.Second
+		lostMost = 500*time.Millisecond + 2*250*time.Millisecond
+	)
 	runScenario(t, 10*time.Second, [Members]bool{true, true, true}, func(s *scenario) {
 		h := s.hold(1)
 		time.Sleep(3 * time.Second)

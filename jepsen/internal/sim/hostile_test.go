@@ -12,7 +12,8 @@ import (
 // else.
 func TestHostileClientsDelayNobody(t *testing.T) {
 	plan := onlyWorkload(t, "lan", "direct-sale", *seedFlag, soak.Pick(10*time.Second, 30*time.Second))
-	plan.Faults, plan.FrontFaults = nil, nil
+	plan.Faults = nil
+	plan.FrontFaults = nil
 	plan.drawAttacks()
 	r := play(t, plan)
 	holds := 0

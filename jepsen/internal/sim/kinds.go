@@ -39,7 +39,8 @@ func NewPlan(kind string, seed uint64, length time.Duration) (Plan, error) {
 		}
 		n := rand.New(rand.NewPCG(seed, 10)).IntN(sum)
 		for _, k := range kinds {
-			if n -= k.weight; n < 0 {
+			n -= k.weight
+			if n < 0 {
 				return k.plan(seed, length), nil
 			}
 		}
@@ -210,7 +211,8 @@ func (pb *planBuilder) addDataLoss(scale time.Duration) {
 		return
 	}
 	losses := 1
-	if pb.AutoReplace = pb.random.IntN(2) == 0; pb.AutoReplace {
+	pb.AutoReplace = pb.random.IntN(2) == 0
+	if pb.AutoReplace {
 		losses = 5
 	}
 	for range losses {

@@ -42,8 +42,13 @@ func TestTriggeredFaultsTrigger(t *testing.T) {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			p := newLANPlan(3, soak.Pick(10*time.Second, 40*time.Second))
-			p.Load.Clients, p.Load.BatchMax, p.Snapshot, p.Faults, p.Timing.RebalanceInterval = 4, 3, 30, nil, 0
-			p.Workloads, p.FrontFaults = soak.Pick(nil, p.Workloads), soak.Pick(nil, p.FrontFaults)
+			p.Load.Clients = 4
+			p.Load.BatchMax = 3
+			p.Snapshot = 30
+			p.Faults = nil
+			p.Timing.RebalanceInterval = 0
+			p.Workloads = soak.Pick(nil, p.Workloads)
+			p.FrontFaults = soak.Pick(nil, p.FrontFaults)
 			// Avoid frequent snapshots. Once a snapshot includes the corrupted log entry, the node might never read
 			// that entry and notice the damage.
 			if kind == Corrupt {

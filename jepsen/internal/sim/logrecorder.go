@@ -54,7 +54,8 @@ func (rec *logRecorder) store(shard holdfast.ShardID, previousTerm uint64, logs 
 
 // committedEntries returns a shard's committed log entries, up to and including the given index.
 func (rec *logRecorder) committedEntries(shard holdfast.ShardID, until uint64) ([]*raft.Log, error) {
-	entries, term := make([]*raft.Log, until), uint64(math.MaxUint64)
+	entries := make([]*raft.Log, until)
+	term := uint64(math.MaxUint64)
 	for index := until; index > 0; index-- {
 		var at recordedEntry
 		// After leader changes, nodes may have stored different entries at this index. Pick the one with the highest

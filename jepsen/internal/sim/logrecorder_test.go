@@ -13,7 +13,8 @@ import (
 // term 2 at that index.
 func TestLogRecorderFollowsTerms(t *testing.T) {
 	entry := func(index, term uint64) *raft.Log { return &raft.Log{Index: index, Term: term} }
-	tape, shard := newLogRecorder(), holdfast.ShardID(1)
+	tape := newLogRecorder()
+	shard := holdfast.ShardID(1)
 	tape.store(shard, 0, []*raft.Log{entry(1, 1), entry(2, 2), entry(3, 2)})
 	tape.store(shard, 2, []*raft.Log{entry(3, 3)})
 	tape.store(shard, 2, []*raft.Log{entry(4, 4)})

@@ -130,7 +130,9 @@ func startWorker(command []string, n int) (*worker, error) {
 		output:  &cappedOutput{},
 	}
 	w.process.ExtraFiles = []*os.File{to}
-	w.process.Stdout, w.process.Stderr = w.output, w.output // capture both: test failures are printed to stdout
+	// Capture both: test failures are printed to stdout.
+	w.process.Stdout = w.output
+	w.process.Stderr = w.output
 	w.process.Env = append(os.Environ(), runtimeSettings(n)...)
 	if w.jobs, err = w.process.StdinPipe(); err == nil {
 		err = w.process.Start()

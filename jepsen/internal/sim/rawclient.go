@@ -137,9 +137,10 @@ func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingC
 		Amount:   h.amount,
 	}
 	if attempt != 0 {
-		cmd.SaleKind, cmd.Payment = holdfast.SoldByPayment, "pay_"+strconv.Itoa(
+		cmd.SaleKind = holdfast.SoldByPayment
+		cmd.Payment = "pay_" + strconv.Itoa(
 			int(attempt),
-		)+strings.TrimPrefix(
+		) + strings.TrimPrefix(
 			h.Hold.String(),
 			"hold",
 		)
@@ -216,7 +217,8 @@ func (cl *rawClient) send(claims []*pendingCommand) {
 
 // sendDuplicate sends a copy of a batch to a random node, either immediately or seconds later. The answer is ignored.
 func (cl *rawClient) sendDuplicate(b node.Batch) {
-	at, after := cl.random.IntN(Members), time.Duration(0)
+	at := cl.random.IntN(Members)
+	after := time.Duration(0)
 	if cl.random.IntN(2) == 0 {
 		after = time.Duration(cl.random.Int64N(int64(retryTimeout)))
 	}
@@ -261,7 +263,8 @@ func (cl *rawClient) replaceIDs(packed []byte) {
 
 // switchNode pauses after a failure and selects the leader named in the error, or another node.
 func (cl *rawClient) switchNode(failure *holdfast.Error) {
-	next, wait := (cl.leader+1)%Members, time.Duration(cl.random.Int64N(int64(50*time.Millisecond)))
+	next := (cl.leader + 1) % Members
+	wait := time.Duration(cl.random.Int64N(int64(50 * time.Millisecond)))
 	if failure != nil {
 		wait += failure.RetryAfter / 4
 		for i := range Members {
@@ -278,7 +281,8 @@ func (cl *rawClient) switchNode(failure *holdfast.Error) {
 }
 
 func (cl *rawClient) applyResults(claims []*pendingCommand, r node.Reply) {
-	rest, at := r.Results, r.LogPosition
+	rest := r.Results
+	at := r.LogPosition
 	cl.clock = max(cl.clock, at.Clock)
 	for _, c := range claims {
 		var result command.Result
@@ -298,8 +302,13 @@ func (cl *rawClient) applyResult(c *pendingCommand, result *command.Result, at h
 	if result.Outcome == holdfast.CommandExpired && c.maybeCommitted {
 		return
 	}
-	c.Return, c.Outcome, c.Repeated, c.LogPosition = cl.sim.now(), result.Outcome, result.Repeated, at
-	c.Unavailable, c.Deadline, c.Amount = result.Unavailable, result.Deadline, result.Amount.AmountMinor
+	c.Return = cl.sim.now()
+	c.Outcome = result.Outcome
+	c.Repeated = result.Repeated
+	c.LogPosition = at
+	c.Unavailable = result.Unavailable
+	c.Deadline = result.Deadline
+	c.Amount = result.Amount.AmountMinor
 	c.answered = true
 }
 
@@ -319,6 +328,8 @@ func (cl *rawClient) read(seats []holdfast.SeatIndex) {
 	for _, s := range seats {
 		o.States = append(o.States, holdfast.SeatState(states[s]))
 	}
-	o.Return, o.Outcome, o.LogPosition = cl.sim.now(), holdfast.OK, at
+	o.Return = cl.sim.now()
+	o.Outcome = holdfast.OK
+	o.LogPosition = at
 	cl.sim.recorder.Add(o)
 }

@@ -52,7 +52,8 @@ func (cl *rawClient) drawSeats(most int) []holdfast.SeatIndex {
 	load := cl.sim.plan.Load
 	first := int(float64(cl.sim.now()) / float64(cl.sim.plan.Length) * float64(load.Seats-width))
 	from := min(max(first, 0), load.Seats-width)
-	apart, seats := cl.random.IntN(3) == 0, []holdfast.SeatIndex(nil)
+	apart := cl.random.IntN(3) == 0
+	seats := []holdfast.SeatIndex(nil)
 	for next := from + cl.random.IntN(width); len(seats) < most && next < load.Seats; next++ {
 		seats = append(seats, holdfast.SeatIndex(next))
 		if cl.random.IntN(3) == 0 {
@@ -85,7 +86,8 @@ func (cl *rawClient) holdAndBuy(buyers int) {
 		switch n := cl.random.IntN(20); {
 		case n < 8:
 			p := cl.pay(h, 1)
-			next, paying = append(next, p), append(paying, p)
+			next = append(next, p)
+			paying = append(paying, p)
 		case n < 11:
 			next = append(next, cl.sell(h, 0))
 		case n < 14:

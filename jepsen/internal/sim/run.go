@@ -43,7 +43,9 @@ type FaultRecord struct {
 }
 
 func (r *Report) String() string {
-	outcomes, reads, repeated := map[holdfast.Outcome]int{}, 0, 0
+	outcomes := map[holdfast.Outcome]int{}
+	reads := 0
+	repeated := 0
 	for i := range r.Operations {
 		o := &r.Operations[i]
 		if o.Kind == history.Read {
@@ -178,7 +180,8 @@ func (sim *simulation) runLoad(r *Report) {
 	random := rand.New(rand.NewPCG(sim.plan.Seed, 12))
 	r.Faults = sim.playFaults(sim.plan.Faults, func(f *Fault) (end func()) {
 		if f.Node == Leader {
-			if f.Node = sim.cluster.leader(); f.Node < 0 {
+			f.Node = sim.cluster.leader()
+			if f.Node < 0 {
 				f.Node = random.IntN(Members)
 			}
 		}

@@ -42,7 +42,8 @@ func TestSabotageIsDetected(t *testing.T) {
 			t.Parallel()
 			wantDetected(t, c.broken, c.by, seedsMax, func(seed uint64) Plan {
 				plan := newLANPlan(seed, soak.Pick(10*time.Second, 20*time.Second))
-				plan.Snapshot, plan.Load.Loss = 0, 0.02
+				plan.Snapshot = 0
+				plan.Load.Loss = 0.02
 				c.faults(&plan)
 				return plan
 			})
@@ -74,7 +75,9 @@ func onlyFaults(kinds ...Kind) func(*Plan) {
 // isolatePreferred repeatedly isolates the shard's usual leader for long enough that the others elect a new one. The
 // isolated member has long timeouts (Plan.Sluggish), so it still believes that it leads, and clients keep using it.
 func isolatePreferred(p *Plan) {
-	p.Length, p.Sluggish, p.Faults = 40*time.Second, [Members]bool{preferred: true}, nil
+	p.Length = 40 * time.Second
+	p.Sluggish = [Members]bool{preferred: true}
+	p.Faults = nil
 	for at := 13 * time.Second; at < p.Length-4*time.Second; at += 15 * time.Second {
 		p.Faults = append(p.Faults, Fault{At: at, For: 3 * time.Second, Kind: Isolate, Node: preferred})
 	}

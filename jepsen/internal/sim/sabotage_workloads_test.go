@@ -35,7 +35,8 @@ func TestSabotageIsDetectedByWorkloads(t *testing.T) {
 			t.Parallel()
 			wantDetected(t, c.broken, c.by, seedsMax, func(seed uint64) Plan {
 				plan := onlyWorkload(t, "lan", c.workload, seed, 20*time.Second)
-				if plan.Snapshot = 0; c.faults != nil {
+				plan.Snapshot = 0
+				if c.faults != nil {
 					c.faults(&plan)
 				}
 				return plan

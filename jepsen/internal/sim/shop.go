@@ -88,7 +88,8 @@ func (sim *simulation) openShop() (err error) {
 	if s.provider, err = sandbox.New(cfg); err != nil {
 		return err
 	}
-	sim.shop, s.toProvider.next = s, s.provider.Transport()
+	sim.shop = s
+	s.toProvider.next = s.provider.Transport()
 	for i := range s.frontends {
 		s.frontends[i] = &frontendHost{shop: s, host: Members + i, stopCount: 1}
 		if err := s.frontends[i].start(); err != nil {
@@ -234,7 +235,8 @@ const (
 
 // webhook returns the raw text of an HTTP request that delivers a correctly signed Stripe webhook.
 func (s *shop) webhook() string {
-	body, at := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`, time.Now().
+	body := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`
+	at := time.Now().
 		Unix()
 	code := hmac.New(sha256.New, []byte(s.secret.Reveal()))
 	fmt.Fprintf(code, "%d.%s", at, body)
@@ -271,7 +273,10 @@ func (s *shop) attack(host int, request func() string) (end func()) {
 			}
 		})
 	}
-	return func() { cancel(); running.Wait() }
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // frontendHost is a machine that runs a frontend. The frontend keeps nothing on disk.
@@ -296,7 +301,8 @@ func (f *frontendHost) worker() *settlement.Worker {
 func (f *frontendHost) start() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.stopCount--; f.stopCount > 0 {
+	f.stopCount--
+	if f.stopCount > 0 {
 		return nil
 	}
 	cluster := f.shop.sim.cluster
@@ -327,14 +333,17 @@ func (f *frontendHost) crash() {
 	f.shop.sim.cluster.launcher.Network.Crash(hostName(f.host))
 	if f.kill != nil {
 		f.kill()
-		f.kill, f.payments = nil, nil
+		f.kill = nil
+		f.payments = nil
 	}
 }
 
 // serve runs one frontend until ctx ends. It sets up the same components as the "holdfast frontend run" command.
 func (f *frontendHost) serve(ctx context.Context, c *client.Client, network transport.Network) error {
-	s, name := f.shop, hostName(f.host)
-	sabotage, logger := s.sim.cluster.sabotage, s.sim.cluster.logger
+	s := f.shop
+	name := hostName(f.host)
+	sabotage := s.sim.cluster.sabotage
+	logger := s.sim.cluster.logger
 	secret, publishable := s.provider.Keys()
 	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal()}
 	if s.sim.plan.Provider.ImmediateCapture {

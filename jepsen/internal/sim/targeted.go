@@ -12,7 +12,8 @@ func targetedKinds() []planKind {
 		{name: "refund-retries", lengthFactor: 1, build: func(pb *planBuilder) {
 			lan(pb)
 			pb.runOnly("box-office")
-			pb.Faults, pb.FrontFaults = nil, cycleFaults(2*time.Second, pb.Length, hostCount, RefundAnswersLost)
+			pb.Faults = nil
+			pb.FrontFaults = cycleFaults(2*time.Second, pb.Length, hostCount, RefundAnswersLost)
 		}},
 	}
 	for _, o := range workloadWeights {
@@ -28,7 +29,9 @@ func targetedKinds() []planKind {
 func repeatFaults(kinds ...Kind) func(*planBuilder) {
 	return func(pb *planBuilder) {
 		lan(pb)
-		pb.Workloads, pb.FrontFaults, pb.Snapshot = nil, nil, 50
+		pb.Workloads = nil
+		pb.FrontFaults = nil
+		pb.Snapshot = 50
 		pb.Faults = cycleFaults(3*time.Second, pb.Length-cycledFaultLength, Leader, kinds...)
 	}
 }

@@ -236,7 +236,8 @@ func (sim *simulation) closeWorkloads() {
 		_ = sim.client.Close() // errors are expected, since faults may have broken its connections
 		time.Sleep(lingerTime)
 	}
-	sim.shop, sim.client = nil, nil
+	sim.shop = nil
+	sim.client = nil
 }
 
 // lingerTime is how long closeWorkloads waits for leftover connection attempts and provider requests to time out.
@@ -276,7 +277,10 @@ func (sim *simulation) startFrontendFault(f *Fault) (end func()) {
 	case f.Kind == HostileSilence:
 		healProvider := sim.shop.failProvider(*f)
 		end := sim.shop.attack(f.Node, sim.shop.webhook)
-		return func() { healProvider(); end() }
+		return func() {
+			healProvider()
+			end()
+		}
 	}
 	return sim.shop.failProvider(*f)
 }

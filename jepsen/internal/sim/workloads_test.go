@@ -77,7 +77,8 @@ func TestEveryMishapIsPlayed(t *testing.T) {
 // answered with errors when the payment was to be created.
 func TestHoldsEndAfterProviderErrors(t *testing.T) {
 	p := checkoutsOnly(t)
-	p.Length, p.Provider = 10*time.Second, ProviderPlan{ImmediateCapture: true}
+	p.Length = 10 * time.Second
+	p.Provider = ProviderPlan{ImmediateCapture: true}
 	p.FrontFaults = []Fault{{At: time.Second, For: 8 * time.Second, Kind: ProviderFails, Node: hostCount}}
 	play(t, p)
 }
@@ -85,7 +86,11 @@ func TestHoldsEndAfterProviderErrors(t *testing.T) {
 // checkoutsOnly returns a short plan with many buyers, no faults and hardly any other load.
 func checkoutsOnly(t *testing.T) Plan {
 	p := onlyWorkload(t, "lan", "checkout", 1, 16*time.Second)
-	p.Workloads[0].Intensity, p.Load.Clients, p.Load.Think, p.Faults, p.FrontFaults = 0.4, 1, time.Second, nil, nil
+	p.Workloads[0].Intensity = 0.4
+	p.Load.Clients = 1
+	p.Load.Think = time.Second
+	p.Faults = nil
+	p.FrontFaults = nil
 	p.Sluggish = [Members]bool{}
 	return p
 }

@@ -12,7 +12,10 @@ import (
 // This test measures how long the cluster answers no commands after a fault hits the leader. Time is virtual, so the
 // test machine's load does not matter: the result depends on timeouts, elections, and how soon clients switch nodes.
 func TestWriteGapAfterFault(t *testing.T) {
-	const every, lasts = 15 * time.Second, 4 * time.Second
+	const (
+		every = 15 * time.Second
+		lasts = 4 * time.Second
+	)
 	for _, c := range []struct {
 		kind Kind
 		most time.Duration

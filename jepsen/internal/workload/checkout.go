@@ -28,8 +28,12 @@ var checkout = Workload{
 // buy holds seats and pays for them, or abandons the visit. It reports false if no seats could be held.
 func (v *visit) buy() bool {
 	want := visitor.SeatSelection{Best: &visitor.Best{Count: 1 + v.random.IntN(4), AllowSplit: true}}
-	key, hold := visitor.NewKey(), visitor.Hold{}
-	err := v.retry(func(ctx context.Context) (err error) { hold, err = v.Hold(ctx, key, want); return err })
+	key := visitor.NewKey()
+	hold := visitor.Hold{}
+	err := v.retry(func(ctx context.Context) (err error) {
+		hold, err = v.Hold(ctx, key, want)
+		return err
+	})
 	defer v.repeatHold(key, want, hold.ID, err)
 	if err != nil {
 		return false
@@ -57,8 +61,12 @@ func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, 
 	defer func() { v.record = record }()
 	v.SwitchFrontend()
 	var again visitor.Hold
-	err := v.retry(func(ctx context.Context) (err error) { again, err = v.Hold(ctx, key, want); return err })
-	first, now := codeOf(refused), codeOf(err)
+	err := v.retry(func(ctx context.Context) (err error) {
+		again, err = v.Hold(ctx, key, want)
+		return err
+	})
+	first := codeOf(refused)
+	now := codeOf(err)
 	switch {
 	case first == undecided || now == undecided:
 	case first == "" && slices.Contains([]string{"hold_expired", "hold_released", "hold_unknown"}, now) && !v.record.Sold:
@@ -100,10 +108,14 @@ func (v *visit) pay(hold visitor.Hold) {
 			return err
 		})
 	}
-	key, c := visitor.NewKey(), visitor.Checkout{}
+	key := visitor.NewKey()
+	c := visitor.Checkout{}
 	buyer := visitor.NumberedBuyer(v.record.Number)
 	if v.retry(
-		func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err },
+		func(ctx context.Context) (err error) {
+			c, err = v.Checkout(ctx, key, hold.ID, buyer)
+			return err
+		},
 	) != nil {
 		return
 	}
@@ -111,7 +123,8 @@ func (v *visit) pay(hold visitor.Hold) {
 	if v.head.Workload == "checkout" && v.playMishap(hold, c) {
 		return
 	}
-	cards, authenticates := []string{visitor.CardAccepted}, v.random.IntN(2) == 0
+	cards := []string{visitor.CardAccepted}
+	authenticates := v.random.IntN(2) == 0
 	switch v.random.IntN(12) {
 	case 0:
 		v.record.LastAnswer = "left before paying"

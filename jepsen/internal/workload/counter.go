@@ -16,7 +16,9 @@ import (
 // cashier's total must count each sale and each refund once.
 func playCounter(s *script) {
 	spec := s.scriptSpec("counter", 8)
-	spec.Status, spec.TimeZone.Name, spec.PaymentRules.AllowInvoices = eventspec.StatusDraft, "UTC", true
+	spec.Status = eventspec.StatusDraft
+	spec.TimeZone.Name = "UTC"
+	spec.PaymentRules.AllowInvoices = true
 	spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Hall"},
 		Starts: eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, 0).Truncate(time.Minute).UnixMilli()}}
 	s.create(spec)
@@ -34,14 +36,16 @@ func playCounter(s *script) {
 		s.send(holdfast.OK, sale)
 		return sale.Hold.Order()
 	}
-	cash, paid, unpaid := sell(
+	cash := sell(
 		holdfast.SoldForCash,
 		0,
 		1,
-	), sell(
+	)
+	paid := sell(
 		holdfast.SoldByInvoice,
 		2,
-	), sell(
+	)
+	unpaid := sell(
 		holdfast.SoldByInvoice,
 		3,
 	)

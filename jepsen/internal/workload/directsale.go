@@ -62,7 +62,8 @@ func (load *directSaleLoad) visit(lc *loadClient) {
 	defer cancel()
 	one := history.WebHold{Call: lc.now()}
 	h, err := v.Hold(ctx, visitor.NewKey(), visitor.SeatSelection{Best: &visitor.Best{Count: 1}})
-	if one.Return = lc.now(); err != nil {
+	one.Return = lc.now()
+	if err != nil {
 		one.Error = err.Error()
 	}
 	load.mu.Lock()

@@ -75,40 +75,52 @@ func (load *doorLoad) step(lc *loadClient) {
 	known := *t
 	load.mu.Unlock()
 
-	order, number, op := t.id.Order, t.id.Number, history.TicketOp{Version: known.code.Version}
+	order := t.id.Order
+	number := t.id.Number
+	op := history.TicketOp{Version: known.code.Version}
 	var cmd command.Command
 	switch n := lc.random.IntN(100); {
 	case n < 32:
 		load.scan(lc, t, known.code, n < 14)
 		return
 	case n < 37 && known.entry != (holdfast.ScanID{}):
-		op.Kind, op.ID, cmd = history.UndoScan, known.entry.String(), &command.UndoScan{Scan: known.entry}
+		op.Kind = history.UndoScan
+		op.ID = known.entry.String()
+		cmd = &command.UndoScan{Scan: known.entry}
 	case n < 49:
 		id := holdfast.NewTransferID(
 			load.event.ID,
 			load.Began,
 			[6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())),
 		)
-		op.Kind, op.ID = history.OfferTicket, id.String()
+		op.Kind = history.OfferTicket
+		op.ID = id.String()
 		cmd = &command.OfferTicket{Order: order, Ticket: number, Version: op.Version, Transfer: id}
 	case n < 60 && !known.offer.IsZero():
-		op.Kind, op.ID, cmd = history.AcceptTicket, known.offer.String(), &command.AcceptTicket{
+		op.Kind = history.AcceptTicket
+		op.ID = known.offer.String()
+		cmd = &command.AcceptTicket{
 			Order:    order,
 			Transfer: known.offer,
 		}
 	case n < 63 && !known.offer.IsZero():
-		op.Kind, op.ID, cmd = history.WithdrawOffer, known.offer.String(), &command.WithdrawOffer{
+		op.Kind = history.WithdrawOffer
+		op.ID = known.offer.String()
+		cmd = &command.WithdrawOffer{
 			Order:    order,
 			Transfer: known.offer,
 		}
 	case n < 63:
 		return
 	case n < 68:
-		op.Kind, cmd = history.RecallTicket, &command.RecallTicket{Order: order, Ticket: number}
+		op.Kind = history.RecallTicket
+		cmd = &command.RecallTicket{Order: order, Ticket: number}
 	case n < 74:
-		op.Kind, cmd = history.ReturnTicket, &command.ReturnTicket{Order: order, Ticket: number, Version: op.Version}
+		op.Kind = history.ReturnTicket
+		cmd = &command.ReturnTicket{Order: order, Ticket: number, Version: op.Version}
 	case n < 80:
-		op.Kind, cmd = history.WithdrawReturn, &command.WithdrawReturn{Order: order, Ticket: number}
+		op.Kind = history.WithdrawReturn
+		cmd = &command.WithdrawReturn{Order: order, Ticket: number}
 	case n < 84:
 		load.buy(lc, true, t.seat)
 		return
@@ -174,7 +186,8 @@ func (load *doorLoad) record(lc *loadClient, t *doorTicket, op history.TicketOp,
 	op.Call = load.now()
 	r, unknown := load.send(cmd)
 	if r.Outcome != 0 {
-		op.Return, op.Answer = max(load.now(), 1), r.Outcome.String()
+		op.Return = max(load.now(), 1)
+		op.Answer = r.Outcome.String()
 	}
 	if r.Scan != nil && op.Kind != history.UndoScan {
 		op.Answer = r.Scan.Verdict.String()
@@ -188,7 +201,8 @@ func (load *doorLoad) record(lc *loadClient, t *doorTicket, op history.TicketOp,
 func (load *doorLoad) add(client int, t *doorTicket, op history.TicketOp) {
 	load.mu.Lock()
 	defer load.mu.Unlock()
-	op.Client, op.Ticket = client, t.id.String()
+	op.Client = client
+	op.Ticket = t.id.String()
 	load.records = append(load.records, op)
 }
 
@@ -246,7 +260,10 @@ func (load *doorLoad) read(number int, t *doorTicket) error {
 		return err
 	}
 	now := order.Tickets[t.id.Number-1]
-	if op.Return, op.Version, op.Answer = max(load.now(), 1), now.Version, now.Status.String(); now.Inside {
+	op.Return = max(load.now(), 1)
+	op.Version = now.Version
+	op.Answer = now.Status.String()
+	if now.Inside {
 		op.Answer += " inside"
 	}
 	load.add(number, t, op)

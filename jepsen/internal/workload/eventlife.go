@@ -59,7 +59,8 @@ func (l *life) play(name string, pictureBytes int) {
 	l.verify()
 
 	l.abandonPayments(l.hold(holdfast.OK, noCode, 5))
-	reseated, returned := l.buy(l.hold(holdfast.OK, noCode, 0, 1)), l.buy(l.hold(holdfast.OK, noCode, 2, 3))
+	reseated := l.buy(l.hold(holdfast.OK, noCode, 0, 1))
+	returned := l.buy(l.hold(holdfast.OK, noCode, 2, 3))
 	l.codeUses++
 	press := l.buy(l.hold(holdfast.OK, l.code, 6))
 	l.hold(holdfast.CodeUsedUp, l.code, 7)
@@ -89,9 +90,12 @@ func (l *life) play(name string, pictureBytes int) {
 
 // draft creates the event, deletes it, and creates it again under the same name.
 func (l *life) draft(name string, pictureBytes int) {
-	l.spec, l.orders = l.scriptSpec(name, lifeSeats), map[holdfast.OrderID]*orderFacts{}
-	l.picture, l.code = append(make([]byte, pictureBytes), l.spec.Name...), eventspec.AccessCodeOf(l.spec.Name)
-	l.spec.Status, l.spec.TimeZone.Name = eventspec.StatusDraft, "UTC"
+	l.spec = l.scriptSpec(name, lifeSeats)
+	l.orders = map[holdfast.OrderID]*orderFacts{}
+	l.picture = append(make([]byte, pictureBytes), l.spec.Name...)
+	l.code = eventspec.AccessCodeOf(l.spec.Name)
+	l.spec.Status = eventspec.StatusDraft
+	l.spec.TimeZone.Name = "UTC"
 	l.spec.Allocations = []eventspec.Allocation{{Name: "press"}}
 	l.spec.Details = eventspec.Details{Venue: eventspec.Venue{Name: "Old Hall"}, Starts: l.inYears(1),
 		Picture: eventspec.Picture{Hash: sha256.Sum256(l.picture), Width: 1, Height: 1}}
@@ -197,12 +201,15 @@ func (l *life) joinWaitlist() (offer holdfast.HoldID) {
 
 // postpone gives the event a new date and venue, and lets buyers return their orders.
 func (l *life) postpone() {
-	starts, until, venue := l.inYears(2), l.inYears(1).UnixMs, eventspec.Venue{Name: "New Hall"}
+	starts := l.inYears(2)
+	until := l.inYears(1).UnixMs
+	venue := eventspec.Venue{Name: "New Hall"}
 	l.send(holdfast.ConfirmationRequired, &command.PostponeEvent{Starts: starts, RefundUntilMs: until})
 	l.verify()
 	l.send(holdfast.OK, &command.PostponeEvent{Starts: starts, RefundUntilMs: until, Confirm: true})
 	l.send(holdfast.OK, &command.ChangeVenue{Venue: venue, Confirm: true})
-	l.spec.Details.Starts, l.spec.Details.Venue = starts, venue
+	l.spec.Details.Starts = starts
+	l.spec.Details.Venue = venue
 	l.verify()
 }
 
@@ -210,7 +217,8 @@ func (l *life) postpone() {
 func (l *life) move() {
 	l.send(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	if shards := l.shards(); len(shards) > 1 {
-		from, to := l.event, shards[(slices.Index(shards, l.event.Shard)+1)%len(shards)]
+		from := l.event
+		to := shards[(slices.Index(shards, l.event.Shard)+1)%len(shards)]
 		l.step("move", func(ctx context.Context) (err error) {
 			l.event, err = l.admin().MoveEvent(ctx, from, to)
 			return err
@@ -227,12 +235,15 @@ func (l *life) move() {
 
 // refundFails has the bank send a completed refund back. The second try fails too, so the organizer pays by hand.
 func (l *life) refundFails(p purchase) {
-	o, total := l.order(p), p.total().AmountMinor
+	o := l.order(p)
+	total := p.total().AmountMinor
 	l.complete(holdfast.EffectRefund, p)
-	o.Owed, o.Refunded = 0, total
+	o.Owed = 0
+	o.Refunded = total
 	l.verify()
 	l.send(holdfast.OK, &command.ReportRefunds{Payment: p.payment(), Refunded: euroCents(0), RecordedMinor: total})
-	o.Owed, o.Refunded = total, 0
+	o.Owed = total
+	o.Refunded = 0
 	l.verify()
 	l.send(holdfast.OK, &command.RetryEffect{Effect: l.effect(holdfast.EffectRefund, p.hold).ID})
 	l.send(
@@ -247,7 +258,9 @@ func (l *life) refundFails(p purchase) {
 		holdfast.OK,
 		&command.MarkRefunded{Effect: l.effect(holdfast.EffectRefund, p.hold).ID, Reference: "transfer"},
 	)
-	o.Owed, o.Refunded, o.ByHand = 0, total, total
+	o.Owed = 0
+	o.Refunded = total
+	o.ByHand = total
 	l.verify()
 }
 

@@ -21,7 +21,8 @@ var limits = Workload{
 	Name: "limits",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := rulesWithoutExpiry()
-		rules.SeatsPerBuyer, rules.ManyOpenHolds = limitSeats, true
+		rules.SeatsPerBuyer = limitSeats
+		rules.ManyOpenHolds = true
 		n := 10 + int(e.Length.Seconds())*4
 		c, err := openEvent(
 			ctx,

@@ -60,8 +60,12 @@ func (v *visit) submitCard(c visitor.Checkout, card string) {
 
 // checkOutAgain starts another checkout of the same hold.
 func (v *visit) checkOutAgain(hold visitor.Hold, promo string) (c visitor.Checkout, ok bool) {
-	key, buyer := visitor.NewKey(), visitor.Buyer{Mail: "again@example.org", Name: "A Buyer", Promo: promo}
-	err := v.retry(func(ctx context.Context) (err error) { c, err = v.Checkout(ctx, key, hold.ID, buyer); return err })
+	key := visitor.NewKey()
+	buyer := visitor.Buyer{Mail: "again@example.org", Name: "A Buyer", Promo: promo}
+	err := v.retry(func(ctx context.Context) (err error) {
+		c, err = v.Checkout(ctx, key, hold.ID, buyer)
+		return err
+	})
 	v.record.Amount = c.Quote.Total.AmountMinor
 	return c, err == nil
 }
@@ -98,7 +102,8 @@ func (v *visit) payAtDeadline(hold visitor.Hold, c visitor.Checkout) {
 func disputeAtOnce(decision string) func(*visit, visitor.Hold, visitor.Checkout) {
 	return func(v *visit, hold visitor.Hold, c visitor.Checkout) {
 		v.submitCard(c, visitor.CardAccepted)
-		if v.confirm(hold); !v.record.Sold || !v.Shop.Repairs {
+		v.confirm(hold)
+		if !v.record.Sold || !v.Shop.Repairs {
 			return
 		}
 		for range 20 { // only the first try after the capture has an effect

@@ -20,7 +20,8 @@ var organizer = Workload{
 	Name: "organizer",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := rulesWithoutExpiry()
-		rules.SeatsPerBuyer, rules.ManyOpenHolds = 12, true
+		rules.SeatsPerBuyer = 12
+		rules.ManyOpenHolds = true
 		n := 4 + int(e.Length.Seconds())/2
 		c, err := openEvent(ctx, e, "organizer", eventspec.Spec{HoldRules: rules, Sections: []eventspec.Section{
 			{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)},
@@ -70,7 +71,8 @@ type organizerLoad struct{ seatLoad }
 
 // drawHold builds a random hold request: for specific seats, best available seats, general admission, or a combination.
 func (c *organizerLoad) drawHold(lc *loadClient) request {
-	buyer, seats := lc.sharedBuyer(), c.drawSeats(lc)
+	buyer := lc.sharedBuyer()
+	seats := c.drawSeats(lc)
 	named := history.Selection{Count: len(seats), Seats: seats}
 	general := func(s holdfast.SectionIndex) history.Selection {
 		return history.Selection{Count: 1 + lc.random.IntN(3), Section: s, Tier: holdfast.AnyTier, General: true}

@@ -43,11 +43,12 @@ var personalData = Workload{
 		}
 		load := &personalDataLoad{eventLoad: c, conns: map[string]*grpc.ClientConn{}}
 		for name, address := range e.Members {
-			if load.conns[name], err = grpc.NewClient(
+			load.conns[name], err = grpc.NewClient(
 				"passthrough:///"+address,
 				append(
 					[]grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())},
-					e.DialOptions...)...); err != nil {
+					e.DialOptions...)...)
+			if err != nil {
 				return nil, errors.Join(err, load.close())
 			}
 		}
@@ -147,14 +148,18 @@ func (load *personalDataLoad) record(
 ) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	op.Client, op.Hold, op.Key, op.Call = client, p.hold, hex.EncodeToString(p.key.Salt[:]), load.now()
+	op.Client = client
+	op.Hold = p.hold
+	op.Key = hex.EncodeToString(p.key.Salt[:])
+	op.Call = load.now()
 	err := do(ctx, &op)
 	if err == nil {
 		op.Return = load.now()
 	}
-	if kind := holdfast.KindOf(
+	kind := holdfast.KindOf(
 		err,
-	); err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown &&
+	)
+	if err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown &&
 		kind != holdfast.Overloaded {
 		load.addError(fmt.Errorf("%s: %w", op.Kind, err))
 	}
@@ -170,11 +175,14 @@ func keyPrefix(wrapped []byte) string { return hex.EncodeToString(wrapped[:min(l
 func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err error) error {
 	switch {
 	case err == nil:
-		op.Answer, op.Value = history.AnswerOK, keyPrefix(key.Wrapped[:])
+		op.Answer = history.AnswerOK
+		op.Value = keyPrefix(key.Wrapped[:])
 	case errors.Is(err, holdfast.ErrErased):
-		op.Answer, err = history.AnswerErased, nil
+		op.Answer = history.AnswerErased
+		err = nil
 	case errors.Is(err, holdfast.NotFound):
-		op.Answer, err = history.AnswerNotFound, nil
+		op.Answer = history.AnswerNotFound
+		err = nil
 	}
 	return err
 }
@@ -222,7 +230,8 @@ func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member s
 			case len(answer.GetWrapped()) == 0:
 				op.Answer = history.AnswerNotFound
 			default:
-				op.Answer, op.Value = history.AnswerOK, keyPrefix(answer.GetWrapped())
+				op.Answer = history.AnswerOK
+				op.Value = keyPrefix(answer.GetWrapped())
 			}
 			return nil
 		},

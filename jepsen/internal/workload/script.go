@@ -63,7 +63,8 @@ func (j *scriptJob) Wait() { j.running.Wait() }
 func (j *scriptJob) Finish(context.Context) (h *history.History, err error) {
 	h = &history.History{Head: j.head}
 	for _, s := range j.scripts {
-		if h.Steps += s.steps; !errors.Is(s.err, errOutcomeLost) {
+		h.Steps += s.steps
+		if !errors.Is(s.err, errOutcomeLost) {
 			err = errors.Join(err, s.err)
 		}
 	}
@@ -194,7 +195,8 @@ func (s *script) sell(p purchase) {
 func (s *script) effect(kind holdfast.EffectKind, hold holdfast.HoldID) (found holdfast.Effect) {
 	s.retry(fmt.Sprintf("wait for the %s of %s", kind, hold), func(ctx context.Context) error {
 		for e, err := range s.Client.Effects(ctx, s.event) {
-			if found = e; err != nil || e.Kind == kind && e.Hold == hold {
+			found = e
+			if err != nil || e.Kind == kind && e.Hold == hold {
 				return err
 			}
 		}

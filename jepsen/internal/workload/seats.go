@@ -17,7 +17,8 @@ var seats = Workload{
 		if e.Intensity < 0.05 {
 			// Every round's event stays in memory. After an hour they would have nine million seats, and a small
 			// machine would do little but write and load snapshots.
-			o.seatsPerSecond, o.batchSize = 100, 8
+			o.seatsPerSecond = 100
+			o.batchSize = 8
 		}
 		return startSeats(ctx, e, "seats", rulesWithoutExpiry(), o)
 	},
@@ -105,7 +106,8 @@ func (s *seatLoad) drawSeats(lc *loadClient) (wanted []holdfast.SeatIndex) {
 // holdAndBuy sends a batch of holds for different buyers. It then buys, releases or abandons each successful hold.
 func (s *seatLoad) holdAndBuy(lc *loadClient) {
 	held := lc.hold(s.options.batchSize, func() request {
-		buyer, wanted := lc.newBuyer(), s.drawSeats(lc)
+		buyer := lc.newBuyer()
+		wanted := s.drawSeats(lc)
 		// Sometimes decrease the counter that generates buyer ids, so that earlier buyers return. This tests the rule
 		// that a buyer must wait for a while after their hold has expired.
 		if s.options.holdsExpire && lc.random.IntN(4) == 0 {

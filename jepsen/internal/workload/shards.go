@@ -55,7 +55,10 @@ func (s *script) addShards() {
 
 // setUpOrganization sends the commands of an organization's owners. Each must bear a repeat after a lost answer.
 func (s *script) setUpOrganization() {
-	const name, mail = "acme", "invited@example.org"
+	const (
+		name = "acme"
+		mail = "invited@example.org"
+	)
 	for _, cmd := range []command.Command{
 		&command.PutProfile{Organization: name, Profile: organization.Profile{Name: "Acme"}},
 		&command.PutTranslations{Organization: name,

@@ -16,7 +16,8 @@ func playShow(s *script) {
 	code := eventspec.AccessCodeOf("one use")
 	for i, name := range []string{"show", "show-later"} {
 		spec := s.scriptSpec(name, 4)
-		spec.TimeZone.Name, spec.HoldRules.SeatsPerBuyer = "UTC", 2
+		spec.TimeZone.Name = "UTC"
+		spec.HoldRules.SeatsPerBuyer = 2
 		spec.Details = eventspec.Details{Show: s.scriptSpec("show", 4).Name, Venue: eventspec.Venue{Name: "Hall"},
 			Starts: eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, i).Truncate(time.Minute).UnixMilli()}}
 		s.create(spec)

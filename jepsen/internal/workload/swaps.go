@@ -96,7 +96,8 @@ func (lc *loadClient) swapOrExtend(held []history.Operation, drawTarget swapDraw
 	for i, o := range lc.do(next...) {
 		h := asked[i]
 		if o.Outcome == holdfast.OK && o.Kind == history.Swap {
-			h.Seats, h.Amount = o.Seats, o.Amount
+			h.Seats = o.Seats
+			h.Amount = o.Amount
 		}
 		if o.Outcome != holdfast.HoldExpired && o.Outcome != holdfast.HoldUnknown {
 			remaining = append(remaining, h)

@@ -117,10 +117,11 @@ func startVisits(
 	}
 	if e.Shop.Beacon != nil && e.Seed%2 == 0 {
 		load.beacon = e.Shop.Beacon
-		rules.Beacon, rules.DrawMs, rules.FallbackMs = load.beacon.Beacon, time.Now().
-			Add(3*time.Second).
-			UnixMilli(),
-			30_000
+		rules.Beacon = load.beacon.Beacon
+		rules.DrawMs = time.Now().
+			Add(3 * time.Second).
+			UnixMilli()
+		rules.FallbackMs = 30_000
 	}
 	var err error
 	load.eventLoad, err = openEvent(ctx, e, name, eventspec.Spec{
@@ -312,14 +313,15 @@ func (v *visit) holdTooEarly() {
 	ref := entryRef(v.event, visitor.QueueEntry{}, v.record.Key)
 	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
 	defer cancel()
-	if _, err := v.Client.Hold(
+	_, err := v.Client.Hold(
 		ctx,
 		client.HoldRequest{
 			Event:      v.event,
 			Buyer:      ref.Key.Buyer(),
 			Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}},
 		},
-	); err == nil {
+	)
+	if err == nil {
 		v.addError(fmt.Errorf("visitor %d holds seats without having been admitted", v.record.Number))
 	}
 }
@@ -346,7 +348,11 @@ func (load *visitLoad) Finish(ctx context.Context) (*history.History, error) {
 		load.awaitReconciled(ctx)
 	}
 	h, err := load.eventLoad.Finish(ctx)
-	h.Visits, h.Polls, h.Refunds, h.Final.Settled, h.AwaitedSettlement = load.visits, load.polls, load.refunds, settled, true
+	h.Visits = load.visits
+	h.Polls = load.polls
+	h.Refunds = load.refunds
+	h.Final.Settled = settled
+	h.AwaitedSettlement = true
 	h.ImmediateCapture = load.Shop.ImmediateCapture
 	if err != nil {
 		return h, err

@@ -123,7 +123,8 @@ func (w *watcher) run() {
 				States:   slices.Clone(c.SeatStates),
 			}
 			if c.Full {
-				change.Seats, change.States = nil, slices.Clone(c.States)
+				change.Seats = nil
+				change.States = slices.Clone(c.States)
 			}
 			from = c.Revision
 			w.mu.Lock()
@@ -138,7 +139,8 @@ func (w *watcher) run() {
 
 // churn holds a few seats and usually releases them again.
 func (lc *loadClient) churn() {
-	first, buyer := lc.random.IntN(400-4), lc.newBuyer()
+	first := lc.random.IntN(400 - 4)
+	buyer := lc.newBuyer()
 	var some []holdfast.SeatIndex
 	for i := range 1 + lc.random.IntN(4) {
 		some = append(some, holdfast.SeatIndex(first+i))

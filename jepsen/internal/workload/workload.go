@@ -148,7 +148,9 @@ const (
 
 // openEvent creates an event and opens its sale.
 func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*eventLoad, error) {
-	spec.Name, spec.Title, spec.Currency = fmt.Sprintf("%s-%d-%d", name, e.Seed, e.Round), name, currency
+	spec.Name = fmt.Sprintf("%s-%d-%d", name, e.Seed, e.Round)
+	spec.Title = name
+	spec.Currency = currency
 	if len(spec.Tiers) == 0 {
 		spec.Tiers = []eventspec.Tier{{Name: "all", PriceMinor: price}}
 	}
@@ -297,11 +299,14 @@ func (lc *loadClient) do(requests ...request) []history.Operation {
 	if len(requests) == 0 {
 		return nil
 	}
-	operations, cmds := make([]history.Operation, len(requests)), make([]command.Command, len(requests))
+	operations := make([]history.Operation, len(requests))
+	cmds := make([]command.Command, len(requests))
 	for i, r := range requests {
-		operations[i], cmds[i] = r.Operation, r.cmd
+		operations[i] = r.Operation
+		cmds[i] = r.cmd
 	}
-	call, maybeExecuted := lc.now(), false
+	call := lc.now()
+	maybeExecuted := false
 	for try := 0; ; try++ {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		results, err := conn.Of(lc.Client).SubmitBatch(ctx, lc.event, cmds, lc.results)
@@ -362,9 +367,14 @@ func (lc *loadClient) resend(operations []history.Operation, cmds []command.Comm
 }
 
 func (lc *loadClient) applyResult(o *history.Operation, r *conn.Result) {
-	o.Return, o.Outcome, o.Repeated, o.Unavailable, o.Deadline, o.LogPosition = lc.now(), r.Outcome, r.Repeated, clone(
+	o.Return = lc.now()
+	o.Outcome = r.Outcome
+	o.Repeated = r.Repeated
+	o.Unavailable = clone(
 		r.Unavailable,
-	), r.Deadline, r.LogPosition
+	)
+	o.Deadline = r.Deadline
+	o.LogPosition = r.LogPosition
 	o.Amount = r.Amount.AmountMinor
 	if o.Selection != nil && r.Outcome == holdfast.OK {
 		o.Seats = clone(r.Seats)
@@ -379,7 +389,9 @@ func clone(seats []holdfast.SeatIndex) []holdfast.SeatIndex {
 // setIdentity fills in the operation's client number, call time and command id. A new hold has the same id as the
 // command that creates it.
 func (lc *loadClient) setIdentity(o *history.Operation, cmd command.Command, call time.Duration) {
-	o.Client, o.Call, o.Command = lc.number, call, cmd.Head().ID
+	o.Client = lc.number
+	o.Call = call
+	o.Command = cmd.Head().ID
 	if o.Kind == history.Hold {
 		o.Hold = holdfast.HoldID(o.Command)
 	}
@@ -419,7 +431,9 @@ func (lc *loadClient) read(seats []holdfast.SeatIndex) {
 	if err != nil {
 		return // a failed read has no effect, so it is left out of the history
 	}
-	o.Return, o.Outcome, o.LogPosition = lc.now(), holdfast.OK, m.LogPosition
+	o.Return = lc.now()
+	o.Outcome = holdfast.OK
+	o.LogPosition = m.LogPosition
 	for _, s := range o.Seats {
 		o.States = append(o.States, m.States[s])
 	}
@@ -439,7 +453,10 @@ func (lc *loadClient) readAll(stale bool) {
 	if err != nil {
 		return
 	}
-	s.Return, s.Revision, s.LogPosition, s.States = lc.now(), m.Revision, m.LogPosition, m.States
+	s.Return = lc.now()
+	s.Revision = m.Revision
+	s.LogPosition = m.LogPosition
+	s.States = m.States
 	lc.mu.Lock()
 	defer lc.mu.Unlock()
 	lc.fullReads = append(lc.fullReads, s)
@@ -456,7 +473,10 @@ func (c *eventLoad) Finish(ctx context.Context) (*history.History, error) {
 		return h, err
 	}
 	f := &h.Final
-	f.Seats, f.Revision, f.Clock, f.Position = seats.States, seats.Revision, seats.LogPosition.Clock, seats.LogPosition
+	f.Seats = seats.States
+	f.Revision = seats.Revision
+	f.Clock = seats.LogPosition.Clock
+	f.Position = seats.LogPosition
 	for o, err := range c.Client.Orders(ctx, c.event) {
 		if err != nil {
 			return h, err

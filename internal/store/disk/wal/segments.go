@@ -62,7 +62,8 @@ func (s *segmentList) Load(string) (state types.PersistentState, err error) {
 	if err != nil {
 		return state, err
 	}
-	tail.ID, tail.BaseIndex = state.NextSegmentID, tail.MinIndex
+	tail.ID = state.NextSegmentID
+	tail.BaseIndex = tail.MinIndex
 	state.NextSegmentID++
 	if err := s.write(tail, entries); err != nil {
 		return state, err

@@ -40,7 +40,8 @@ func Open(dir string, meta raft.StableStore) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, filer := &Log{lastIndexFile: indexFile}, segment.NewFiler(dir, files{walfs.New()})
+	l := &Log{lastIndexFile: indexFile}
+	filer := segment.NewFiler(dir, files{walfs.New()})
 	durableIndex, err := l.readDurableIndex()
 	if err == nil {
 		list := &segmentList{store: meta, filer: filer, durableIndex: durableIndex}

@@ -80,7 +80,9 @@ func buying() []State {
 	return []State{
 		seatMap("plain", func(v *page.SeatsView) { v.RemainingLimit = 4 }),
 		seatMap("hold", func(v *page.SeatsView) {
-			v.Hold, v.AcceptsCode, v.Request.Code = &h, true, "FRIENDS"
+			v.Hold = &h
+			v.AcceptsCode = true
+			v.Request.Code = "FRIENDS"
 			v.Notice = &page.Notice{Kind: page.NoticeSuccess, Text: "These seats are reserved for you."}
 		}),
 		seatMap("refused", func(v *page.SeatsView) {
@@ -96,11 +98,15 @@ func buying() []State {
 				{Count: 2, Wheelchairs: 1, Section: "Stalls left", Price: euros(8900), Wish: "2.1.0.8900.0.0"},
 				{Count: 3, Standing: true, Section: "Standing", Price: euros(4500), Wish: "3.0.0.4500.0.6"}}}
 		}),
-		seatMap("read-only", func(v *page.SeatsView) { v.ReadOnly, v.Timer = true, nil }),
+		seatMap("read-only", func(v *page.SeatsView) {
+			v.ReadOnly = true
+			v.Timer = nil
+		}),
 		checkout("details", func(*page.CheckoutView) {}),
 		checkout("price-types", func(v *page.CheckoutView) {
 			for i := range v.Hold.Seats {
-				v.Hold.Seats[i].PriceType, v.Hold.Seats[i].Choices = PriceTypes()[i].Name, PriceTypes()
+				v.Hold.Seats[i].PriceType = PriceTypes()[i].Name
+				v.Hold.Seats[i].Choices = PriceTypes()
 			}
 			v.LineItems = append(
 				[]page.LineItem{
@@ -108,7 +114,8 @@ func buying() []State {
 					{Text: "Stalls, Child", Count: 1, Amount: euros(4500)},
 				},
 				v.LineItems[1:]...)
-			v.Total, v.TaxIncluded = euros(13_400), euros(877)
+			v.Total = euros(13_400)
+			v.TaxIncluded = euros(877)
 		}),
 		checkout("questions", func(v *page.CheckoutView) {
 			v.Extras = []page.Extra{{Field: "extra-7", Name: "Parking", Price: euros(800), Max: 2}, {Name: "Programme"}}
@@ -130,7 +137,8 @@ func buying() []State {
 			}
 		}),
 		checkout("wrong", func(v *page.CheckoutView) {
-			v.Mail, v.Promo = "nobody", "SPRNG"
+			v.Mail = "nobody"
+			v.Promo = "SPRNG"
 			v.Errors = map[string]string{
 				"mail":  "Please enter a valid email address.",
 				"name":  "Please enter your name.",
@@ -138,7 +146,11 @@ func buying() []State {
 			}
 		}),
 		checkout("promo", func(v *page.CheckoutView) {
-			v.Mail, v.Name, v.Promo, v.PromoOK, v.Total = "ada@example.org", "Ada", "SPRING", true, euros(16_020)
+			v.Mail = "ada@example.org"
+			v.Name = "Ada"
+			v.Promo = "SPRING"
+			v.PromoOK = true
+			v.Total = euros(16_020)
 			v.TaxIncluded = euros(1074)
 			v.LineItems = append(v.LineItems, page.LineItem{Text: "Discount", Amount: euros(-1780)})
 		}),
@@ -146,22 +158,36 @@ func buying() []State {
 			"stripe",
 			func(v *page.CheckoutView) { v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"} },
 		),
-		checkout("free", func(v *page.CheckoutView) { v.Pay, v.Bill = page.Pay{}, page.Bill{Total: euros(0)} }),
+		checkout("free", func(v *page.CheckoutView) {
+			v.Pay = page.Pay{}
+			v.Bill = page.Bill{Total: euros(0)}
+		}),
 		checkout("paying-sandbox", func(v *page.CheckoutView) {
-			v.State, v.Pay.ClientSecret, v.Pay.ReturnURL = page.CheckoutPaying, "pi_1_secret_2", "/e/moonlight/checkout"
+			v.State = page.CheckoutPaying
+			v.Pay.ClientSecret = "pi_1_secret_2"
+			v.Pay.ReturnURL = "/e/moonlight/checkout"
 		}),
 		checkout("paying-stripe", func(v *page.CheckoutView) {
-			v.State, v.Pay = page.CheckoutPaying, page.Pay{
+			v.State = page.CheckoutPaying
+			v.Pay = page.Pay{
 				Provider:       "stripe",
 				PublishableKey: "pk_live_sample",
 				ClientSecret:   "pi_1_secret_2",
 			}
 		}),
 		checkout("paying", func(v *page.CheckoutView) { v.State = page.CheckoutPaying }),
-		checkout("closing", func(v *page.CheckoutView) { v.State, v.Timer = page.CheckoutClosing, nil }),
-		checkout("last-minute", func(v *page.CheckoutView) { v.Timer.RemainingMs, v.Timer.Form = 58_000, "pay" }),
+		checkout("closing", func(v *page.CheckoutView) {
+			v.State = page.CheckoutClosing
+			v.Timer = nil
+		}),
+		checkout("last-minute", func(v *page.CheckoutView) {
+			v.Timer.RemainingMs = 58_000
+			v.Timer.Form = "pay"
+		}),
 		checkout("declined", func(v *page.CheckoutView) {
-			v.State, v.Pay.ClientSecret, v.Timer.Extendable = page.CheckoutPaying, "pi_1_secret_2", false
+			v.State = page.CheckoutPaying
+			v.Pay.ClientSecret = "pi_1_secret_2"
+			v.Timer.Extendable = false
 			v.Failure = "The card was declined because it has expired. Please use another card."
 		}),
 		state("expired-hold", (*page.Pages).Expired, page.ExpiredView{Frame: frame(), Event: Head(), HadSeats: true}),

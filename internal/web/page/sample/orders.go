@@ -75,34 +75,47 @@ func orders() []State {
 		order("wallets", func(v *page.OrderView) {
 			v.KeepUntilMs = instant
 			for i := range v.Tickets {
-				v.Tickets[i].ApplePass, v.Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=apple", "/o/evt_7-12/pass?wallet=google"
+				v.Tickets[i].ApplePass = "/o/evt_7-12/pass?wallet=apple"
+				v.Tickets[i].GooglePass = "/o/evt_7-12/pass?wallet=google"
 			}
 		}),
 		order("unpaid", func(v *page.OrderView) {
-			v.State, v.PayAgain, v.PayAgainRemainingMs = page.OrderUnpaid, &page.Link{
+			v.State = page.OrderUnpaid
+			v.PayAgain = &page.Link{
 				Text: "Pay again",
 				URL:  "/o/ord_12340000000000000000000000000000ff/pay?t=1",
-			}, 3_500_000
+			}
+			v.PayAgainRemainingMs = 3_500_000
 			invalidate(v, "Not paid")
 		}),
 		order("refunded", func(v *page.OrderView) {
-			v.State, v.Refunded = page.OrderRefunded, euros(18_200)
+			v.State = page.OrderRefunded
+			v.Refunded = euros(18_200)
 			invalidate(v, "Refunded")
 		}),
 		order("refund-failed", func(v *page.OrderView) {
-			v.State, v.FailedRefund = page.OrderRefunded, euros(18_200)
+			v.State = page.OrderRefunded
+			v.FailedRefund = euros(18_200)
 			invalidate(v, "Refunded")
 		}),
 		order("partly-refunded", func(v *page.OrderView) {
-			v.Refunded, v.NewTotal, v.Tickets[1].InvalidReason = euros(9100), euros(9100), "Refunded"
+			v.Refunded = euros(9100)
+			v.NewTotal = euros(9100)
+			v.Tickets[1].InvalidReason = "Refunded"
 			v.Receipts = []page.Link{{Text: "Receipt E7-000012", URL: "/o/1/receipts.pdf?number=E7-000012"},
 				{Text: "Credit note E7-000031", URL: "/o/1/receipts.pdf?number=E7-000031"}}
 			v.Changes = []page.Change{
 				{AtMs: instant, Text: "Refund: Stalls centre, row F, seat 13", Amount: euros(-9100)},
 			}
 		}),
-		order("cancelled", func(v *page.OrderView) { v.State = page.OrderCancelled; invalidate(v, "Cancelled") }),
-		order("disputed", func(v *page.OrderView) { v.State = page.OrderDisputed; invalidate(v, "Payment disputed") }),
+		order("cancelled", func(v *page.OrderView) {
+			v.State = page.OrderCancelled
+			invalidate(v, "Cancelled")
+		}),
+		order("disputed", func(v *page.OrderView) {
+			v.State = page.OrderDisputed
+			invalidate(v, "Payment disputed")
+		}),
 	}
 }
 
@@ -121,19 +134,38 @@ func otherPages() []State {
 			Request:   page.SeatRequest{Count: 2, Tier: holdfast.AnyTier, Section: holdfast.AnySection},
 		}
 	})
-	h, busy := hold(), frame()
-	busy.Back, busy.Refresh = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}, 5
+	h := hold()
+	busy := frame()
+	busy.Back = &page.Link{Text: "Back to the shop", URL: "https://shop.example/"}
+	busy.Refresh = 5
 	return []State{
 		waitlist("sold-out", func(*page.WaitlistView) {}),
-		waitlist("more-coming", func(v *page.WaitlistView) { v.Sale.MoreMs, v.Sale.Zone = instant, Head().Zone }),
+		waitlist("more-coming", func(v *page.WaitlistView) {
+			v.Sale.MoreMs = instant
+			v.Sale.Zone = Head().Zone
+		}),
 		waitlist(
 			"all-reserved",
-			func(v *page.WaitlistView) { v.Sale.Held, v.Sale.Paying, v.ReservedUntilMs = 12, 3, instant },
+			func(v *page.WaitlistView) {
+				v.Sale.Held = 12
+				v.Sale.Paying = 3
+				v.ReservedUntilMs = instant
+			},
 		),
-		waitlist("joined", func(v *page.WaitlistView) { v.Joined, v.AheadKnown, v.Ahead = true, true, 7 }),
-		waitlist("next", func(v *page.WaitlistView) { v.Joined, v.AheadKnown = true, true }),
+		waitlist("joined", func(v *page.WaitlistView) {
+			v.Joined = true
+			v.AheadKnown = true
+			v.Ahead = 7
+		}),
+		waitlist("next", func(v *page.WaitlistView) {
+			v.Joined = true
+			v.AheadKnown = true
+		}),
 		waitlist("joined-unknown", func(v *page.WaitlistView) { v.Joined = true }),
-		waitlist("offer", func(v *page.WaitlistView) { v.Joined, v.Offer = true, &h }),
+		waitlist("offer", func(v *page.WaitlistView) {
+			v.Joined = true
+			v.Offer = &h
+		}),
 		waitlist("none", func(v *page.WaitlistView) { v.Joinable = false }),
 		state("find-form", (*page.Pages).Find, page.FindView{Frame: frame()}),
 		state("find-sent", (*page.Pages).Find, page.FindView{Frame: frame(), Mail: "ada@example.org", Sent: true}),

@@ -181,7 +181,10 @@ func DrawFacts(drawn bool) *page.Draw {
 		AtMs:   instant,
 	}
 	if drawn {
-		d.Frozen, d.Drawn, d.Entries, d.AtInMs = true, true, 48_211, 0
+		d.Frozen = true
+		d.Drawn = true
+		d.Entries = 48_211
+		d.AtInMs = 0
 		d.Root = "0f1e2d3c4b5a69788796a5b4c3d2e1f00f1e2d3c4b5a69788796a5b4c3d2e1f0"
 		d.Seed = "a0b1c2d3e4f5061728394a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d8e9f"
 		d.Beacon = "drand quicknet, round 18,240,113"
@@ -197,7 +200,8 @@ func shop() []State {
 		Sale:      page.Sale{State: holdfast.SaleOpen, Total: 900},
 		From:      euros(3900),
 	}
-	second.Name, second.When = "moonlight-2", "Sunday, 13 June 2027, 20:00"
+	second.Name = "moonlight-2"
+	second.When = "Sunday, 13 June 2027, 20:00"
 	derby := page.EventHead{
 		Name:  "derby",
 		Title: "City Derby",
@@ -254,13 +258,25 @@ func shop() []State {
 		event("without-queue", func(*page.EventView) {}),
 		event("soon", func(v *page.EventView) { v.Sale = soon() }),
 		event("join", func(v *page.EventView) {
-			v.HasQueue, v.Join, v.Draw, v.Sale = true, joinOpen(), DrawFacts(false), soon()
+			v.HasQueue = true
+			v.Join = joinOpen()
+			v.Draw = DrawFacts(false)
+			v.Sale = soon()
 		}),
 		event("queue-opens", func(v *page.EventView) {
-			v.HasQueue, v.Sale, v.Join = true, soon(), page.JoinForm{OpensInMs: 90_000, OpensMs: instant - 3_600_000}
+			v.HasQueue = true
+			v.Sale = soon()
+			v.Join = page.JoinForm{OpensInMs: 90_000, OpensMs: instant - 3_600_000}
 		}),
-		event("in-queue", func(v *page.EventView) { v.HasQueue, v.InQueue = true, true }),
-		event("admitted", func(v *page.EventView) { v.HasQueue, v.InQueue, v.Admitted = true, true, true }),
+		event("in-queue", func(v *page.EventView) {
+			v.HasQueue = true
+			v.InQueue = true
+		}),
+		event("admitted", func(v *page.EventView) {
+			v.HasQueue = true
+			v.InQueue = true
+			v.Admitted = true
+		}),
 		event("hold", func(v *page.EventView) { v.Hold = &h }),
 		event("paused", func(v *page.EventView) { v.Sale.State = holdfast.SalePaused }),
 		event("leaderless", func(v *page.EventView) { v.Sale.Leaderless = true }),
@@ -269,9 +285,13 @@ func shop() []State {
 		event("more-coming", func(v *page.EventView) {
 			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840, MoreMs: instant, Zone: Head().Zone}
 		}),
-		event("over", func(v *page.EventView) { v.Sale.State, v.Sale.Over = holdfast.SaleClosed, true }),
+		event("over", func(v *page.EventView) {
+			v.Sale.State = holdfast.SaleClosed
+			v.Sale.Over = true
+		}),
 		event("phases", func(v *page.EventView) {
-			v.NeedsCode, v.Phases = true, []page.Phase{
+			v.NeedsCode = true
+			v.Phases = []page.Phase{
 				{
 					Name:     "Members' presale",
 					OpensMs:  instant,

@@ -26,16 +26,25 @@ func transfers() []State {
 	holder := page.HolderView{Frame: frame(), TicketList: Order().TicketList}
 	holder.Tickets = holder.Tickets[:1]
 	held := &holder.Tickets[0]
-	held.OneOf, held.Price, held.Change = "", holdfast.Money{}, &page.Link{
+	held.OneOf = ""
+	held.Price = holdfast.Money{}
+	held.Change = &page.Link{
 		Text: "Pass on",
 		URL:  "/o/evt_7-12-1/tickets/1?t=x",
 	}
 	return []State{
 		change("both", func(*page.ChangeTicketView) {}),
-		change("offered", func(v *page.ChangeTicketView) { v.OfferedUntil, v.OfferedTo = deadline, "bob@example.org" }),
+		change("offered", func(v *page.ChangeTicketView) {
+			v.OfferedUntil = deadline
+			v.OfferedTo = "bob@example.org"
+		}),
 		change(
 			"returned",
-			func(v *page.ChangeTicketView) { v.CanPassOn, v.CanReturn, v.Returned = false, false, true },
+			func(v *page.ChangeTicketView) {
+				v.CanPassOn = false
+				v.CanReturn = false
+				v.Returned = true
+			},
 		),
 		state("accept", (*page.Pages).Accept, page.AcceptView{Frame: frame(), Event: Head(), Seat: seats()[0],
 			Action: "/o/evt_7-12/accept?t=x", Until: deadline}),

@@ -42,14 +42,21 @@ func waitingRoom() []State {
 	})
 	outside := func(name string, join page.JoinForm) State {
 		return queue(name, func(v *page.WaitingRoomView) {
-			v.Screen, v.Join, v.Draw, v.Sale, v.Entry, v.Refresh = page.ScreenJoin, join, DrawFacts(
+			v.Screen = page.ScreenJoin
+			v.Join = join
+			v.Draw = DrawFacts(
 				false,
-			), soon(), page.QueueEntry{}, 0
+			)
+			v.Sale = soon()
+			v.Entry = page.QueueEntry{}
+			v.Refresh = 0
 		})
 	}
 	return []State{
 		wish("saved", func(v *page.WishView) {
-			v.Wish.Saved, v.Wish.Preferred[0], v.Wish.PriceMaxMinor = true, 1, v.Wish.Prices[1].AmountMinor
+			v.Wish.Saved = true
+			v.Wish.Preferred[0] = 1
+			v.Wish.PriceMaxMinor = v.Wish.Prices[1].AmountMinor
 		}),
 		outside("join", joinOpen()),
 		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
@@ -79,9 +86,12 @@ func waitingRoom() []State {
 			},
 		),
 		queue("before-draw", func(v *page.WaitingRoomView) {
-			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, DrawFacts(
+			v.Screen = page.ScreenBeforeDraw
+			v.Draw = DrawFacts(
 				false,
-			), soon(), page.QueueEntry{
+			)
+			v.Sale = soon()
+			v.Entry = page.QueueEntry{
 				Number:     30_117,
 				Ahead:      -1,
 				NextPollMs: 5000,
@@ -89,8 +99,12 @@ func waitingRoom() []State {
 		}),
 		queue("frozen", func(v *page.WaitingRoomView) {
 			d := DrawFacts(true)
-			d.Drawn, d.Seed = false, ""
-			v.Screen, v.Draw, v.Sale, v.Entry = page.ScreenBeforeDraw, d, soon(), page.QueueEntry{
+			d.Drawn = false
+			d.Seed = ""
+			v.Screen = page.ScreenBeforeDraw
+			v.Draw = d
+			v.Sale = soon()
+			v.Entry = page.QueueEntry{
 				Number:     30_117,
 				Ahead:      -1,
 				NextPollMs: 1000,
@@ -98,7 +112,8 @@ func waitingRoom() []State {
 		}),
 		queue("waiting", func(v *page.WaitingRoomView) { v.Message = "The bar on the terrace opens at seven." }),
 		queue("delayed", func(v *page.WaitingRoomView) {
-			v.Entry.DelayReason, v.Entry.Availability = "The wait has grown because the organizer admits fewer people.", page.AvailabilityUnlikely
+			v.Entry.DelayReason = "The wait has grown because the organizer admits fewer people."
+			v.Entry.Availability = page.AvailabilityUnlikely
 		}),
 		queue("unknown", func(v *page.WaitingRoomView) {
 			v.Entry = page.QueueEntry{
@@ -110,29 +125,51 @@ func waitingRoom() []State {
 			}
 		}),
 		queue("all-reserved", func(v *page.WaitingRoomView) { v.Sale.Free = 0 }),
-		queue("paused", func(v *page.WaitingRoomView) { v.Paused, v.Entry.WaitMinMs, v.Entry.WaitMaxMs = true, 0, 0 }),
+		queue("paused", func(v *page.WaitingRoomView) {
+			v.Paused = true
+			v.Entry.WaitMinMs = 0
+			v.Entry.WaitMaxMs = 0
+		}),
 		queue("leaderless", func(v *page.WaitingRoomView) { v.Sale.Leaderless = true }),
-		queue("turn", func(v *page.WaitingRoomView) { v.Screen, v.Entry.CallRemainingMs = page.ScreenTurn, 117_000 }),
+		queue("turn", func(v *page.WaitingRoomView) {
+			v.Screen = page.ScreenTurn
+			v.Entry.CallRemainingMs = 117_000
+		}),
 		queue(
 			"admitted",
-			func(v *page.WaitingRoomView) { v.Screen, v.Entry.SessionRemainingMs = page.ScreenAdmitted, 840_000 },
+			func(v *page.WaitingRoomView) {
+				v.Screen = page.ScreenAdmitted
+				v.Entry.SessionRemainingMs = 840_000
+			},
 		),
 		queue(
 			"sign-in",
-			func(v *page.WaitingRoomView) { v.SignIn, v.Join = true, page.JoinForm{Open: true, NeedsMail: true} },
+			func(v *page.WaitingRoomView) {
+				v.SignIn = true
+				v.Join = page.JoinForm{Open: true, NeedsMail: true}
+			},
 		),
 		queue("requeued", func(v *page.WaitingRoomView) {
-			v.Screen, v.Entry.Ahead, v.Entry.Availability = page.ScreenRequeued, 64, page.AvailabilityLikely
+			v.Screen = page.ScreenRequeued
+			v.Entry.Ahead = 64
+			v.Entry.Availability = page.AvailabilityLikely
 		}),
 		queue("back-of-queue", func(v *page.WaitingRoomView) { v.Screen = page.ScreenBackOfQueue }),
 		queue("purchased", func(v *page.WaitingRoomView) { v.Screen = page.ScreenPurchased }),
-		queue("left", func(v *page.WaitingRoomView) { v.Screen, v.Join = page.ScreenLeft, joinOpen() }),
+		queue("left", func(v *page.WaitingRoomView) {
+			v.Screen = page.ScreenLeft
+			v.Join = joinOpen()
+		}),
 		queue(
 			"sale-closed",
-			func(v *page.WaitingRoomView) { v.Screen, v.Sale.State = page.ScreenSaleClosed, holdfast.SaleClosed },
+			func(v *page.WaitingRoomView) {
+				v.Screen = page.ScreenSaleClosed
+				v.Sale.State = holdfast.SaleClosed
+			},
 		),
 		queue("sold-out", func(v *page.WaitingRoomView) {
-			v.Screen, v.Sale = page.ScreenSoldOut, page.Sale{State: holdfast.SaleOpen, Total: 2840}
+			v.Screen = page.ScreenSoldOut
+			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840}
 		}),
 	}
 }
