@@ -68,10 +68,11 @@ func BenchmarkSingleCallers(b *testing.B) {
 						if n > uint64(b.N)+1 {
 							return
 						}
-						h, err := c.Hold(
-							b.Context(),
-							client.HoldRequest{Event: event, Buyer: buyer(n), Selections: selections},
-						)
+						h, err := c.Hold(b.Context(), client.HoldRequest{
+							Event:      event,
+							Buyer:      buyer(n),
+							Selections: selections,
+						})
 						if err == nil {
 							err = c.Release(b.Context(), client.HoldRef{Event: event, Buyer: buyer(n), Hold: h.ID})
 						}

@@ -48,9 +48,7 @@ type cancellingCaller struct {
 // call cancels a call to one client method, and then retries it. The callback do must invoke the method, with the given
 // command id if the method takes one, and return the answer in a comparable form.
 func (q *cancellingCaller) call(
-	name string,
-	shard holdfast.ShardID,
-	do func(context.Context, holdfast.CommandID) (any, error),
+	name string, shard holdfast.ShardID, do func(context.Context, holdfast.CommandID) (any, error),
 ) {
 	q.t.Helper()
 	ctx, cancel := context.WithCancel(q.t.Context())
@@ -170,34 +168,31 @@ func (q *cancellingCaller) sellSeats() {
 		return q.Hold(ctx, client.HoldRequest{CommandID: id, Event: event, Buyer: anna, Selections: wantSeats(1, 2)})
 	}
 	hold("hold", want)
-	q.call(
-		"release",
-		event.Shard,
-		func(ctx context.Context, id holdfast.CommandID) (any, error) { return nil, q.Release(ctx, ref(id)) },
-	)
+	q.call("release", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
+		return nil, q.Release(ctx, ref(id))
+	})
 	hold("hold again", want)
 	hold("swap", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
-		return q.Swap(
-			ctx,
-			client.SwapRequest{CommandID: id, Event: event, Buyer: anna, Hold: held.ID, Selections: wantSeats(2, 3)},
-		)
+		return q.Swap(ctx, client.SwapRequest{
+			CommandID:  id,
+			Event:      event,
+			Buyer:      anna,
+			Hold:       held.ID,
+			Selections: wantSeats(2, 3),
+		})
 	})
-	hold(
-		"extend",
-		func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) { return q.Extend(ctx, ref(id)) },
-	)
+	hold("extend", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
+		return q.Extend(ctx, ref(id))
+	})
 	hold("begin payment", func(ctx context.Context, id holdfast.CommandID) (holdfast.Hold, error) {
-		return q.BeginPayment(
-			ctx,
-			client.PaymentRequest{
-				CommandID: id,
-				Event:     event,
-				Buyer:     anna,
-				Hold:      held.ID,
-				Attempt:   1,
-				Amount:    held.Amount,
-			},
-		)
+		return q.BeginPayment(ctx, client.PaymentRequest{
+			CommandID: id,
+			Event:     event,
+			Buyer:     anna,
+			Hold:      held.ID,
+			Attempt:   1,
+			Amount:    held.Amount,
+		})
 	})
 	attempt := client.AttemptRef{Event: event, Hold: held.ID, Attempt: 1, Payment: "pi_1"}
 	q.call("attach payment", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -205,30 +200,25 @@ func (q *cancellingCaller) sellSeats() {
 		return nil, q.AttachPayment(ctx, attempt)
 	})
 	q.call("sell", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		o, err := q.Sell(
-			ctx,
-			client.SellRequest{
-				CommandID: id,
-				Event:     event,
-				Hold:      held.ID,
-				SaleKind:  holdfast.SoldByPayment,
-				Attempt:   1,
-				Amount:    held.Amount,
-				Payment:   "pi_1",
-				Mode:      holdfast.ModeTest,
-				Account:   "acct_1",
-			},
-		)
+		o, err := q.Sell(ctx, client.SellRequest{
+			CommandID: id,
+			Event:     event,
+			Hold:      held.ID,
+			SaleKind:  holdfast.SoldByPayment,
+			Attempt:   1,
+			Amount:    held.Amount,
+			Payment:   "pi_1",
+			Mode:      holdfast.ModeTest,
+			Account:   "acct_1",
+		})
 		return o.ID, err
 	})
 	q.plain("put person", event, func(ctx context.Context) error {
 		return person.StoreOf(q.Client).PutPerson(ctx, event, held.ID, []byte("encrypted"))
 	})
-	q.plain(
-		"erase person",
-		event,
-		func(ctx context.Context) error { return person.StoreOf(q.Client).ErasePerson(ctx, event, held.ID) },
-	)
+	q.plain("erase person", event, func(ctx context.Context) error {
+		return person.StoreOf(q.Client).ErasePerson(ctx, event, held.ID)
+	})
 	q.settle(event, held)
 	q.plain("close sale", event, func(ctx context.Context) error {
 		return conn.Of(q).Send(ctx, event, &command.SetSale{State: holdfast.SaleClosed})
@@ -244,33 +234,27 @@ func (q *cancellingCaller) settle(event holdfast.EventRef, sold holdfast.Hold) {
 	}
 	capture := lease.Effects[0]
 	q.call("acknowledge effect", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		return nil, q.ReportEffect(
-			ctx,
-			client.EffectReport{
-				CommandID: id,
-				Event:     event,
-				Effect:    capture.ID,
-				Result:    holdfast.EffectDone,
-				Payment:   "pi_1",
-				Amount:    capture.Amount,
-			},
-		)
+		return nil, q.ReportEffect(ctx, client.EffectReport{
+			CommandID: id,
+			Event:     event,
+			Effect:    capture.ID,
+			Result:    holdfast.EffectDone,
+			Payment:   "pi_1",
+			Amount:    capture.Amount,
+		})
 	})
 	q.call("refund", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
 		r, err := conn.Of(q).Submit(ctx, event, &command.Refund{Header: command.Header{ID: id}, Order: sold.ID.Order(), Reason: holdfast.RefundBuyer})
 		return r.Effect, err
 	})
 	q.call("dispute", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
-		return nil, q.ReportDispute(
-			ctx,
-			client.DisputeRequest{
-				CommandID: id,
-				Event:     event,
-				Payment:   "pi_1",
-				State:     holdfast.DisputeOpened,
-				Amount:    sold.Amount,
-			},
-		)
+		return nil, q.ReportDispute(ctx, client.DisputeRequest{
+			CommandID: id,
+			Event:     event,
+			Payment:   "pi_1",
+			State:     holdfast.DisputeOpened,
+			Amount:    sold.Amount,
+		})
 	})
 	unmatched := client.UnmatchedPayment{
 		AttemptRef: client.AttemptRef{Event: event, Hold: sold.ID, Attempt: 2, Payment: "pi_2"},
@@ -298,13 +282,9 @@ func (q *cancellingCaller) runWaitingRoom() {
 		entry.Number = result.QueueNumber
 		return result.QueueNumber, err
 	})
-	q.plain(
-		"change waiting room",
-		event,
-		func(ctx context.Context) error {
-			return conn.Of(q).Send(ctx, event, &command.SetQueue{Change: holdfast.QueueCeiling, Value: 7})
-		},
-	)
+	q.plain("change waiting room", event, func(ctx context.Context) error {
+		return conn.Of(q).Send(ctx, event, &command.SetQueue{Change: holdfast.QueueCeiling, Value: 7})
+	})
 	q.plain("draw", event, func(ctx context.Context) error { return conn.Of(q).Send(ctx, event, &command.Draw{}) })
 	q.cluster.AdvanceQueue(event, 2)
 	q.call("start session", event.Shard, func(ctx context.Context, id holdfast.CommandID) (any, error) {
@@ -327,10 +307,11 @@ func (q *cancellingCaller) runWaitingRoom() {
 		}
 		return results[0].Hold, nil
 	})
-	err := q.Release(
-		q.t.Context(),
-		client.HoldRef{Event: event, Buyer: entry.Key.Buyer(), Hold: holdfast.HoldID(wants[0].Head().ID)},
-	)
+	err := q.Release(q.t.Context(), client.HoldRef{
+		Event: event,
+		Buyer: entry.Key.Buyer(),
+		Hold:  holdfast.HoldID(wants[0].Head().ID),
+	})
 	if err != nil {
 		q.t.Error(err)
 	}
@@ -357,13 +338,8 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		if read, _ := request.(*api.ReadRequest); read.GetRead() != query.LeaseEffects.Name {
 			return err
 		}
-		lease, _ := query.LeaseEffects.DecodeAnswer(
-			reply.(*api.ReadAnswer).GetAnswer(),
-			query.Origin{},
-		)
-		if len(
-			lease.Effects,
-		) > 0 {
+		lease, _ := query.LeaseEffects.DecodeAnswer(reply.(*api.ReadAnswer).GetAnswer(), query.Origin{})
+		if len(lease.Effects) > 0 {
 			cancel()
 			return status.FromContextError(ctx.Err()).Err()
 		}
@@ -381,26 +357,26 @@ func TestEffectWithLostLeaseAnswerIsLeasedAgain(t *testing.T) {
 		leased <- err
 	}()
 	h := hold(t, c, event, anna, 1)
-	_, err := c.BeginPayment(
-		t.Context(),
-		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	)
+	_, err := c.BeginPayment(t.Context(), client.PaymentRequest{
+		Event:   event,
+		Buyer:   anna,
+		Hold:    h.ID,
+		Attempt: 1,
+		Amount:  h.Amount,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = c.Sell(
-		t.Context(),
-		client.SellRequest{
-			Event:    event,
-			Hold:     h.ID,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   h.Amount,
-			Payment:  "pi_1",
-			Mode:     holdfast.ModeTest,
-			Account:  "acct_1",
-		},
-	)
+	_, err = c.Sell(t.Context(), client.SellRequest{
+		Event:    event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   h.Amount,
+		Payment:  "pi_1",
+		Mode:     holdfast.ModeTest,
+		Account:  "acct_1",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,11 +13,7 @@ import (
 // Quote returns the price of a hold after applying a promotion code. Pass a zero promo for no code. If
 // the hold does not exist, the error matches holdfast.NotFound. Other obstacles to a payment are in the quote's Refused.
 func (c *Client) Quote(
-	ctx context.Context,
-	event holdfast.EventRef,
-	hold holdfast.HoldID,
-	promo holdfast.PromoCode,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, hold holdfast.HoldID, promo holdfast.PromoCode, opts ...ReadOption,
 ) (holdfast.Quote, error) {
 	q, err := conn.Ask(ctx, c, event, query.Quote, query.QuoteRequest{Hold: hold, Promo: promo}, conn.ReadOptions(opts)...)
 	if q.Refused == holdfast.HoldUnknown {
@@ -50,13 +46,7 @@ type PaymentRequest struct {
 // deadline, so that the buyer has as long to pay as the event's rules allow.
 func (c *Client) BeginPayment(ctx context.Context, req PaymentRequest) (holdfast.Hold, error) {
 	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.BeginPayment{
-		Header: conn.BuyerHeader(
-			req.CommandID,
-			req.IdempotencyKey,
-			command.KindBeginPayment,
-			req.Buyer,
-			req.Hold,
-		),
+		Header:   conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment, req.Buyer, req.Hold),
 		Buyer:    req.Buyer,
 		Hold:     req.Hold,
 		Attempt:  req.Attempt,
@@ -111,13 +101,8 @@ type SellRequest struct {
 func (c *Client) Sell(ctx context.Context, req SellRequest) (holdfast.Order, error) {
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSell, holdfast.BuyerID(req.Hold), req.Hold)
 	if req.IdempotencyScope != (holdfast.BuyerID{}) {
-		head = conn.BuyerHeader(
-			req.CommandID,
-			req.IdempotencyKey,
-			command.KindBeginPayment,
-			req.IdempotencyScope,
-			req.Hold,
-		)
+		head = conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindBeginPayment,
+			req.IdempotencyScope, req.Hold)
 	}
 	result, err := c.conn().SubmitWithPerson(ctx, req.Event, req.Hold, req.Person, &command.Sell{
 		Header:          head,

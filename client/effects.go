@@ -17,9 +17,7 @@ import (
 // Holdfast's frontends carry out the effects of their payment account. A shop with its own provider does so itself, and
 // calls ReportEffect for each. An effect is listed until then, so make the provider's calls idempotent.
 func (c *Client) Effects(
-	ctx context.Context,
-	event holdfast.EventRef,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, opts ...ReadOption,
 ) iter.Seq2[holdfast.Effect, error] {
 	return func(yield func(holdfast.Effect, error) bool) {
 		current, err := c.conn().FindListed(ctx, event) // not from the cache, because the event may have moved

@@ -85,11 +85,8 @@ func TestRoutesStatusAndDigest(t *testing.T) {
 	if err != nil || first == [32]byte{} {
 		t.Errorf("the state hash is %x, %v", first, err)
 	}
-	if _, err := admin.Of(c).
-		Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(
-		err,
-		holdfast.NotFound,
-	) {
+	if _, err := admin.Of(c).Digest(t.Context(), cluster.Endpoints()[0], event.Shard, mark.Index-1); !errors.Is(err,
+		holdfast.NotFound) {
 		t.Errorf("the hash of an entry without HashState returned %v", err)
 	}
 }

@@ -90,10 +90,11 @@ func ExampleClient_Hold_refused() {
 	ctx := context.Background()
 
 	selections := []client.Selection{client.Seats{"stalls/A/5", "stalls/A/6"}}
-	if _, err := c.Hold(
-		ctx,
-		client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("ada"), Selections: selections},
-	); err != nil {
+	if _, err := c.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      holdfast.BuyerOf("ada"),
+		Selections: selections,
+	}); err != nil {
 		log.Fatal(err)
 	}
 	_, err := c.Hold(ctx, client.HoldRequest{Event: event, Buyer: holdfast.BuyerOf("bob"), Selections: selections})
@@ -151,9 +152,8 @@ func ExampleClient_Hold_idempotencyKey() {
 		log.Fatal(err)
 	}
 	cluster.Advance(2 * time.Minute)
-	again, err := cluster.Client(identity.Operator).
-		Hold(ctx, request)
-		// retry from a new client, which never saw the first answer
+	again, err := cluster.Client(identity.Operator).Hold(ctx, request)
+	// retry from a new client, which never saw the first answer
 	fmt.Println("the same hold:", again.ID == first.ID, again.Seats, "for", again.Remaining, err)
 
 	cluster.Advance(3 * time.Minute)

@@ -67,36 +67,22 @@ func (c *Client) Hold(ctx context.Context, req HoldRequest) (holdfast.Hold, erro
 		return holdfast.Hold{}, conn.WithOp(op, conn.Invalid("buyer", "it is missing: see holdfast.BuyerOf"))
 	}
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindHold, req.Buyer, holdfast.HoldID{})
-	result, err := c.submitSelections(
-		ctx,
-		op,
-		req.Event,
-		req.Allocation,
-		req.Selections,
-		req.ByIndex,
+	result, err := c.submitSelections(ctx, op, req.Event, req.Allocation, req.Selections, req.ByIndex,
 		func(s selected) command.Command {
 			return &command.Hold{Header: head, Buyer: req.Buyer, Allocation: s.allocation, Selections: s.selections,
 				Code: req.Code, SpecVersion: s.specVersion}
-		},
-	)
+		})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
 // Swap replaces the seats of an open hold. If it fails, the hold keeps its old seats.
 func (c *Client) Swap(ctx context.Context, req SwapRequest) (holdfast.Hold, error) {
 	head := conn.BuyerHeader(req.CommandID, req.IdempotencyKey, command.KindSwap, req.Buyer, req.Hold)
-	result, err := c.submitSelections(
-		ctx,
-		"swap",
-		req.Event,
-		req.Allocation,
-		req.Selections,
-		req.ByIndex,
+	result, err := c.submitSelections(ctx, "swap", req.Event, req.Allocation, req.Selections, req.ByIndex,
 		func(s selected) command.Command {
 			return &command.Swap{Header: head, Buyer: req.Buyer, Hold: req.Hold, Allocation: s.allocation,
 				Selections: s.selections, Code: req.Code, SpecVersion: s.specVersion}
-		},
-	)
+		})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
@@ -128,18 +114,17 @@ func (c *Client) SetPriceTypes(ctx context.Context, req PriceTypesRequest) (hold
 		result, err := c.conn().Submit(ctx, req.Event, cmd)
 		return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 	}
-	result, err := c.conn().
-		SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
-			cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}
-			for _, seat := range slices.Sorted(maps.Keys(req.Types)) { // sorted, so that a repeat is the same command
-				priceType, err := e.Spec.FindPriceType(req.Types[seat])
-				if err != nil {
-					return nil, err
-				}
-				cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
+	result, err := c.conn().SubmitNamed(ctx, "set price types", req.Event, func(e *view.Event) (command.Command, error) {
+		cmd := &command.SetPriceTypes{Header: head, Buyer: req.Buyer, Hold: req.Hold, SpecVersion: e.Version}
+		for _, seat := range slices.Sorted(maps.Keys(req.Types)) { // sorted, so that a repeat is the same command
+			priceType, err := e.Spec.FindPriceType(req.Types[seat])
+			if err != nil {
+				return nil, err
 			}
-			return cmd, nil
-		})
+			cmd.Seats = append(cmd.Seats, command.SeatPriceType{Seat: seat, Type: priceType})
+		}
+		return cmd, nil
+	})
 	return c.conn().HoldFromResult(ctx, &result, err, req.Buyer, holdfast.HoldHeld)
 }
 
@@ -159,20 +144,14 @@ func (c *Client) Release(ctx context.Context, req HoldRef) error {
 // GetHold reads a hold. If the hold has expired or was released, it returns a refusal with holdfast.HoldExpired or
 // holdfast.HoldReleased. If the shard no longer has a record of the hold, the error is of kind holdfast.NotFound.
 func (c *Client) GetHold(
-	ctx context.Context,
-	event holdfast.EventRef,
-	id holdfast.HoldID,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, id holdfast.HoldID, opts ...ReadOption,
 ) (holdfast.Hold, error) {
 	return c.conn().GetHold(ctx, event, id, conn.ReadOptions(opts))
 }
 
 // CheckCode reads one access code. It returns an error of kind holdfast.NotFound if the code does not exist.
 func (c *Client) CheckCode(
-	ctx context.Context,
-	event holdfast.EventRef,
-	code holdfast.AccessCode,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, code holdfast.AccessCode, opts ...ReadOption,
 ) (holdfast.Code, error) {
 	return conn.Ask(ctx, c, event, query.Code, query.CodeRequest{Code: code}, conn.ReadOptions(opts)...)
 }

@@ -63,11 +63,7 @@ var (
 )
 
 func hold(
-	t *testing.T,
-	c *client.Client,
-	event holdfast.EventRef,
-	buyer holdfast.BuyerID,
-	seats ...holdfast.SeatIndex,
+	t *testing.T, c *client.Client, event holdfast.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex,
 ) holdfast.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})
@@ -93,10 +89,13 @@ func TestHoldIsPaidAndSold(t *testing.T) {
 	if h, err = c.Extend(ctx, ref); err != nil || h.Remaining != 7*time.Minute {
 		t.Fatalf("Extend returned %+v, %v", h, err)
 	}
-	h, err = c.BeginPayment(
-		ctx,
-		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	)
+	h, err = c.BeginPayment(ctx, client.PaymentRequest{
+		Event:   event,
+		Buyer:   anna,
+		Hold:    h.ID,
+		Attempt: 1,
+		Amount:  h.Amount,
+	})
 	if err != nil ||
 		h.Attempt != 1 {
 		t.Fatalf("BeginPayment returned %+v, %v", h, err)
@@ -182,15 +181,12 @@ func TestUnknownOutcomeIsFoundWithSameID(t *testing.T) {
 	if !errors.Is(err, holdfast.Unknown) || !errors.As(err, &unknown) || unknown.Command == (holdfast.CommandID{}) {
 		t.Fatalf("without an answer the error is %v", err)
 	}
-	h, err = c.Hold(
-		t.Context(),
-		client.HoldRequest{
-			CommandID:  unknown.Command,
-			Event:      event,
-			Buyer:      holdfast.BuyerID{3},
-			Selections: wantSeats(5),
-		},
-	)
+	h, err = c.Hold(t.Context(), client.HoldRequest{
+		CommandID:  unknown.Command,
+		Event:      event,
+		Buyer:      holdfast.BuyerID{3},
+		Selections: wantSeats(5),
+	})
 	if err != nil || h.ID != holdfast.HoldID(unknown.Command) {
 		t.Errorf("the repeat returned %+v, %v", h, err)
 	}
@@ -225,10 +221,12 @@ func TestLateRepeatDoesNotClaimThatNothingHappened(t *testing.T) {
 	cluster, event, c := evening(t)
 	h := hold(t, c, event, bert, 9)
 	cluster.Advance(2 * time.Minute)
-	_, err := c.Hold(
-		t.Context(),
-		client.HoldRequest{CommandID: holdfast.CommandID(h.ID), Event: event, Buyer: bert, Selections: wantSeats(9)},
-	)
+	_, err := c.Hold(t.Context(), client.HoldRequest{
+		CommandID:  holdfast.CommandID(h.ID),
+		Event:      event,
+		Buyer:      bert,
+		Selections: wantSeats(9),
+	})
 	if !errors.Is(err, holdfast.CommandExpired) ||
 		!strings.Contains(err.Error(), "an earlier attempt may have been executed") {
 		t.Errorf("after the id's validity the repeat returned %v", err)
@@ -289,13 +287,11 @@ func TestNoLeaderIsUnavailable(t *testing.T) {
 	must(t, err)
 	defer c.Close()
 	event := holdfast.EventRef{ID: 1, Shard: 1}
-	if _, err := c.Hold(
-		t.Context(),
-		client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(1)},
-	); !errors.Is(
-		err,
-		holdfast.Unavailable,
-	) {
+	if _, err := c.Hold(t.Context(), client.HoldRequest{
+		Event:      event,
+		Buyer:      anna,
+		Selections: wantSeats(1),
+	}); !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("without a cluster Hold returned %v", err)
 	}
 	if _, err := c.Event(t.Context(), event); !errors.Is(err, holdfast.Unavailable) {
@@ -327,14 +323,8 @@ func TestMalformedCommandIsNotSent(t *testing.T) {
 		"too many seats in all":     slices.Repeat(wantSeats(make([]holdfast.SeatIndex, 60)...), 2),
 		"too many seats":            wantSeats(make([]holdfast.SeatIndex, 300)...),
 	} {
-		_, err := c.Hold(
-			t.Context(),
-			client.HoldRequest{Event: event, Buyer: anna, Selections: selections},
-		)
-		if !errors.Is(
-			err,
-			holdfast.Invalid,
-		) {
+		_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: selections})
+		if !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("%s returned %v", name, err)
 		}
 	}
@@ -364,14 +354,11 @@ func TestConcurrentCallersGetTheirOwnOutcomes(t *testing.T) {
 			if side == 1 {
 				ref = other
 			}
-			h, err := c.Hold(
-				t.Context(),
-				client.HoldRequest{
-					Event:      ref,
-					Buyer:      holdfast.BuyerID{byte(i), byte(i >> 8), 1},
-					Selections: wantSeats(seat),
-				},
-			)
+			h, err := c.Hold(t.Context(), client.HoldRequest{
+				Event:      ref,
+				Buyer:      holdfast.BuyerID{byte(i), byte(i >> 8), 1},
+				Selections: wantSeats(seat),
+			})
 			if err == nil && h.Seats[0] != seat || err != nil && !errors.Is(err, holdfast.SeatHeld) {
 				t.Errorf("caller %d got %+v, %v", i, h, err)
 			}
@@ -439,14 +426,8 @@ func TestCloseEndsRunningCalls(t *testing.T) {
 	if err := <-ended; !errors.Is(err, holdfast.Unknown) {
 		t.Errorf("a call during Close returned %v", err)
 	}
-	_, err := c.Hold(
-		t.Context(),
-		client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)},
-	)
-	if !errors.Is(
-		err,
-		holdfast.Unavailable,
-	) {
+	_, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)})
+	if !errors.Is(err, holdfast.Unavailable) {
 		t.Errorf("a call after Close returned %v", err)
 	}
 	if err := c.Close(); err != nil {
@@ -463,14 +444,8 @@ func TestReleaseDeletesHold(t *testing.T) {
 			t.Errorf("%d holds are left", n)
 		}
 	})
-	err := c.Release(
-		t.Context(),
-		client.HoldRef{Event: event, Buyer: anna, Hold: h.ID},
-	)
-	if !errors.Is(
-		err,
-		holdfast.HoldReleased,
-	) {
+	err := c.Release(t.Context(), client.HoldRef{Event: event, Buyer: anna, Hold: h.ID})
+	if !errors.Is(err, holdfast.HoldReleased) {
 		t.Errorf("releasing again returned %v", err)
 	}
 }

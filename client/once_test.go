@@ -16,11 +16,9 @@ func TestPaymentIsCancelledOnce(t *testing.T) {
 	ctx := t.Context()
 	ref := client.HoldRef{IdempotencyKey: "again", Event: event, Buyer: h.Buyer, Hold: h.ID}
 	pay := func(attempt holdfast.Attempt, key string) {
-		_, err := c.BeginPayment(
-			ctx,
+		_, err := c.BeginPayment(ctx,
 			client.PaymentRequest{IdempotencyKey: key, Event: event, Buyer: h.Buyer, Hold: h.ID,
-				Attempt: attempt, Amount: h.Amount},
-		)
+				Attempt: attempt, Amount: h.Amount})
 		must(t, err)
 	}
 	state := func() holdfast.HoldState {

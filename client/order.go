@@ -12,10 +12,7 @@ import (
 
 // GetOrder reads an order. It returns an error of kind holdfast.NotFound if the order does not exist.
 func (c *Client) GetOrder(
-	ctx context.Context,
-	event holdfast.EventRef,
-	id holdfast.OrderID,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...ReadOption,
 ) (holdfast.Order, error) {
 	return conn.Ask(ctx, c, event, query.Order, query.OrderRequest{Order: id}, conn.ReadOptions(opts)...)
 }
@@ -23,19 +20,14 @@ func (c *Client) GetOrder(
 // Orders returns a consistent listing of all orders of an event. If the iterator yields an error, it stops, and the
 // listing is incomplete.
 func (c *Client) Orders(
-	ctx context.Context,
-	event holdfast.EventRef,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, opts ...ReadOption,
 ) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c, event, query.Orders, query.OrdersRequest{}, conn.ReadOptions(opts)...)
 }
 
 // OrdersOf is like Orders, but returns only the orders placed with the email address that mailHash identifies.
 func (c *Client) OrdersOf(
-	ctx context.Context,
-	event holdfast.EventRef,
-	mailHash holdfast.MailHash,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, mailHash holdfast.MailHash, opts ...ReadOption,
 ) iter.Seq2[holdfast.Order, error] {
 	return conn.Items(ctx, c, event, query.OrdersOf, query.OrdersOfRequest{MailHash: mailHash}, conn.ReadOptions(opts)...)
 }
@@ -46,10 +38,7 @@ func (c *Client) OrdersOf(
 // Pass a zero mailHash to use the order's current address. Another value is for holdfast's own programs, which store the
 // new address first. It invalidates the links in earlier emails: see holdfast.Order.TicketVersion.
 func (c *Client) MailOrder(
-	ctx context.Context,
-	event holdfast.EventRef,
-	id holdfast.OrderID,
-	mailHash holdfast.MailHash,
+	ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, mailHash holdfast.MailHash,
 ) error {
 	_, err := c.conn().Submit(ctx, event, &command.MailOrder{Order: id, MailHash: mailHash})
 	return err

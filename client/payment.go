@@ -106,9 +106,7 @@ func (c *Client) ReportDispute(ctx context.Context, req DisputeRequest) error {
 
 // Payments reads all payments of an event, from one consistent state.
 func (c *Client) Payments(
-	ctx context.Context,
-	event holdfast.EventRef,
-	opts ...ReadOption,
+	ctx context.Context, event holdfast.EventRef, opts ...ReadOption,
 ) (holdfast.EventPayments, error) {
 	pages, err := conn.AllPages(ctx, c, event, query.Payments, query.None{}, conn.ReadOptions(opts)...)
 	if err != nil {

@@ -51,11 +51,7 @@ func openQueue(t *testing.T) (*testcluster.Cluster, holdfast.EventRef, *client.C
 
 // queuedSpec returns an event whose queue opens in one hour, whose lottery runs in two, and whose sale opens in three.
 func queuedSpec(cluster *testcluster.Cluster) eventspec.Spec {
-	spec := hall(
-		"evening",
-		10,
-		10,
-	)
+	spec := hall("evening", 10, 10)
 	at := func(hours int) int64 { return cluster.Wall().Add(time.Duration(hours) * time.Hour).UnixMilli() }
 	spec.Queue = eventspec.QueueRules{Enabled: true, OpensMs: at(1), DrawMs: at(2), SaleMs: at(3), Ceiling: 10}
 	return spec
@@ -100,10 +96,7 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 	}
 
 	cluster.SetWall(start.Add(3 * time.Hour))
-	if e, err := c.Event(
-		ctx,
-		event,
-	); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil ||
+	if e, err := c.Event(ctx, event); err != nil || e.Sale != holdfast.SaleOpen || e.Queue == nil ||
 		e.Queue.Units.Free != 20 {
 		t.Errorf("the event when its sale opens: %+v, %v", e, err)
 	}
@@ -132,23 +125,23 @@ func TestQueueEntryLeadsToOrder(t *testing.T) {
 		v.SessionRemaining <= 0 {
 		t.Errorf("the visitor: %+v, %v", v, err)
 	}
-	if _, err := c.Hold(
-		ctx,
-		client.HoldRequest{Event: event, Buyer: late.Key.Buyer(), Selections: wantSeats(1)},
-	); !errors.Is(
-		err,
-		holdfast.SessionRequired,
-	) {
+	if _, err := c.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      late.Key.Buyer(),
+		Selections: wantSeats(1),
+	}); !errors.Is(err, holdfast.SessionRequired) {
 		t.Errorf("a hold without a session: %v", err)
 	}
 	held := hold(t, c, event, buyer, 1)
 	if v, err := queue.ReadVisitor(ctx, c, event, buyer); err != nil || len(v.Holds) != 1 || v.Holds[0] != held.ID {
 		t.Errorf("the visitor with a hold: %+v, %v", v, err)
 	}
-	if _, err := c.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: held.ID, SaleKind: holdfast.SoldByInvoice, Amount: held.Amount},
-	); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     held.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   held.Amount,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	if p, err := queue.ReadEntry(ctx, c, first); err != nil || p.State != holdfast.EntryFinished {
@@ -212,10 +205,8 @@ func TestQueueIsPausedLimitedLeftAndClosed(t *testing.T) {
 	if err := conn.Of(c).Send(ctx, event, &command.SetQueue{Change: holdfast.QueueClose}); err != nil {
 		t.Errorf("closing the queue returned %v", err)
 	}
-	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(
-		err,
-		holdfast.QueueEnded,
-	) {
+	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{Count: 1, Root: draw.Hash{1}}); !errors.Is(err,
+		holdfast.QueueEnded) {
 		t.Errorf("joining a closed queue returned %v", err)
 	}
 	if _, err := conn.Of(c).Submit(ctx, event, &command.JoinBatch{}); !errors.Is(err, holdfast.Invalid) {

@@ -61,9 +61,7 @@ func TestBestKeepsToItsSectionTierAndRow(t *testing.T) {
 		{client.Best{Count: 2, Section: "balcony", AllowSplit: true}, []holdfast.SeatIndex{4, 5}},
 	} {
 		h, err := c.Hold(t.Context(), holdOf(event, byte(1+i), want.best))
-		_, refused := errors.AsType[*holdfast.Refusal](
-			err,
-		)
+		_, refused := errors.AsType[*holdfast.Refusal](err)
 		if !slices.Equal(h.Seats, want.seats) ||
 			refused != (want.seats == nil) {
 			t.Errorf("%+v got %v, %v", want.best, h.Seats, err)
@@ -83,14 +81,8 @@ func TestZeroValuesAreRefused(t *testing.T) {
 	wantInvalid(t, hold(holdOf(event, 1, nil)), "selections", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.Best{})), "count", "")
 	wantInvalid(t, hold(holdOf(event, 1, client.General{Count: 257})), "count", "")
-	_, err := c.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: holdfast.HoldID{1}},
-	)
-	if !errors.Is(
-		err,
-		holdfast.Invalid,
-	) {
+	_, err := c.Sell(ctx, client.SellRequest{Event: event, Hold: holdfast.HoldID{1}})
+	if !errors.Is(err, holdfast.Invalid) {
 		t.Errorf("a sale without a kind: %v", err)
 	}
 }

@@ -13,9 +13,7 @@ import (
 //
 // Watches never delay commands. A client can have about 1,800 of them open at each member; more wait for room.
 func (c *Client) Watch(
-	ctx context.Context,
-	event holdfast.EventRef,
-	from holdfast.Revision,
+	ctx context.Context, event holdfast.EventRef, from holdfast.Revision,
 ) iter.Seq2[holdfast.Changes, error] {
 	return c.conn().Watch(ctx, event, from)
 }

@@ -71,17 +71,8 @@ func TestCompose(t *testing.T) {
 			Volumes []struct{ Source string }
 		}
 	}
-	config := run(
-		t,
-		"docker-compose",
-		"-f",
-		dir+"/compose/compose.yaml",
-		"--profile",
-		"cli",
-		"config",
-		"--format",
-		"json",
-	)
+	config := run(t, "docker-compose", "-f", dir+"/compose/compose.yaml", "--profile", "cli", "config",
+		"--format", "json")
 	must(t, json.Unmarshal([]byte(config), &project))
 	for _, name := range strings.Fields("n1 n2 n3 f1 f2 cli") {
 		if args := project.Services[name].Command; len(args) < 2 || !accepts(args...) {

@@ -60,10 +60,7 @@ func codeOutcome(c *accesscode.Code, phase int) holdfast.Outcome {
 // currentSlot identifies the code that the hold already uses, and the result slot identifies the code that it will use.
 // Both are indexes into state.accessCodes, or 0 for no code.
 func (m *Machine) checkAccess(
-	e *event,
-	allocation holdfast.AllocationIndex,
-	code holdfast.AccessCode,
-	currentSlot uint32,
+	e *event, allocation holdfast.AllocationIndex, code holdfast.AccessCode, currentSlot uint32,
 ) (slot uint32, outcome holdfast.Outcome) {
 	needsCode := e.audience != eventspec.ForEveryone && (allocation == holdfast.Public || e.isAccessible(allocation))
 	switch {
@@ -92,9 +89,7 @@ func (m *Machine) checkAccess(
 // the requested allocation, for example if the buyer's access code unlocks reserved seats. codeSlot is that code's
 // index in state.accessCodes, or 0 for no code.
 func (m *Machine) allocationFor(
-	e *event,
-	allocation holdfast.AllocationIndex,
-	codeSlot uint32,
+	e *event, allocation holdfast.AllocationIndex, codeSlot uint32,
 ) holdfast.AllocationIndex {
 	if codeSlot != 0 && !e.isAccessible(allocation) {
 		if unlocked := m.state.accessCodes.At(codeSlot).Allocation; unlocked != holdfast.Public {
@@ -137,10 +132,11 @@ func (m *Machine) chooseCodeSeats(e *event, codeSlot uint32, request *seating.Re
 			toPick = toPick - 1
 		}
 	}
-	request.Selections = append(
-		extras,
-		command.SeatSelection{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats},
-	)
+	request.Selections = append(extras, command.SeatSelection{
+		Kind:  command.SelectSeats,
+		Count: uint8(len(seats)),
+		Seats: seats,
+	})
 	return toPick == 0
 }
 

@@ -65,9 +65,7 @@ func (q *queueRecord) turnClock(clock holdfast.Clock) holdfast.Clock {
 // turnState returns whether the visitor at a queue position is still waiting, may enter now, or has missed their turn.
 // It also returns when the turn ends.
 func (q *queueRecord) turnState(
-	position holdfast.QueuePosition,
-	clock holdfast.Clock,
-	turnMs uint32,
+	position holdfast.QueuePosition, clock holdfast.Clock, turnMs uint32,
 ) (holdfast.QueueEntryState, holdfast.Clock) {
 	if position >= q.calledUpTo {
 		return holdfast.EntryWaiting, 0
@@ -232,9 +230,7 @@ func (m *Machine) refillRateCredit(q *queueRecord, rules *eventspec.QueueRules) 
 // countCallable returns how many more visitors may be given their turn now, at most c.Count, and the limit that gave
 // that number. It allows for visitors who will not show up, based on the recent average.
 func (m *Machine) countCallable(
-	e *event,
-	rules *eventspec.QueueRules,
-	c *command.AdvanceQueue,
+	e *event, rules *eventspec.QueueRules, c *command.AdvanceQueue,
 ) (uint32, holdfast.LimitedBy) {
 	q := e.queue
 	ceiling, rate := q.activeLimits(rules)

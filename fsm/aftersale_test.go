@@ -102,15 +102,12 @@ func TestMovedTicketsKeepTheirPrices(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	order := s.paidOrder("pi_1", 10, 11)
-	s.must(
-		holdfast.OK,
-		&command.ReseatOrder{
-			Order: order,
-			From:  []holdfast.SeatIndex{10, 11},
-			To:    []holdfast.SeatIndex{11, 0},
-			Block: true,
-		},
-	)
+	s.must(holdfast.OK, &command.ReseatOrder{
+		Order: order,
+		From:  []holdfast.SeatIndex{10, 11},
+		To:    []holdfast.SeatIndex{11, 0},
+		Block: true,
+	})
 	o, _ := s.m.Order(order)
 	equalAll(t, "seats", o.Seats, 11, 0)
 	equal(t, "old seat", s.m.event(theEvent).units.State(10), holdfast.Blocked)
@@ -148,10 +145,11 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 	s := newCheckout(t, func(spec *eventspec.Spec) { spec.PaymentRules.AllowInvoices = true })
 	s.compareWithRestored()
 	r := s.hold(1, 0, 10)
-	order := s.must(
-		holdfast.OK,
-		&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount},
-	).Hold.Order()
+	order := s.must(holdfast.OK, &command.Sell{
+		Hold:     r.Hold,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   r.Amount,
+	}).Hold.Order()
 	byHand := func(reference string, seats ...holdfast.SeatIndex) command.Command {
 		return &command.Refund{
 			Order:           order,
@@ -166,12 +164,11 @@ func TestRefundByHandWithoutAPayment(t *testing.T) {
 	to := shardWithNeighbour(t, 4)
 	equal(t, "move to another shard", move(s, to), holdfast.OK)
 	s = to
-	equal(
-		t,
-		"after the cancellation",
-		s.progress(),
-		holdfast.RefundProgress{Orders: 1, PaidElsewhere: 1, RefundedMinor: 5000},
-	)
+	equal(t, "after the cancellation", s.progress(), holdfast.RefundProgress{
+		Orders:        1,
+		PaidElsewhere: 1,
+		RefundedMinor: 5000,
+	})
 	s.must(holdfast.SeatNotInOrder, byHand("one seat", 10))
 	s.must(holdfast.OK, byHand("SEPA 7"))
 	s.must(holdfast.OK, byHand("twice"))
@@ -186,14 +183,11 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 	s := newCheckout(t)
 	s.compareWithRestored()
 	s.paidOrder("paid", 0)
-	s.must(
-		holdfast.OK,
-		&command.Refund{
-			Order:  s.paidOrder("half", 1, 10),
-			Reason: holdfast.RefundBuyer,
-			Seats:  []holdfast.SeatIndex{1},
-		},
-	)
+	s.must(holdfast.OK, &command.Refund{
+		Order:  s.paidOrder("half", 1, 10),
+		Reason: holdfast.RefundBuyer,
+		Seats:  []holdfast.SeatIndex{1},
+	})
 	s.must(holdfast.OK, &command.Refund{Order: s.paidOrder("refunded", 2), Reason: holdfast.RefundBuyer})
 	s.paidOrder("won", 3)
 	s.paidOrder("lost", 4)
@@ -209,11 +203,9 @@ func TestCancellationRefundsOrdersInEveryState(t *testing.T) {
 
 	s.must(holdfast.OK, &command.CancelEvent{Confirm: true})
 	s.must(holdfast.HoldReleased, paidBy(paying, 1, "late"))
-	s.must(
-		holdfast.OK,
+	s.must(holdfast.OK,
 		&command.ReportUnmatchedPayment{Hold: paying.Hold, Attempt: 1, Amount: eur(5000), Captured: true,
-			Mode: holdfast.ModeTest, Account: "acct", Payment: "late"},
-	)
+			Mode: holdfast.ModeTest, Account: "acct", Payment: "late"})
 	s.must(holdfast.EventClosed, wantSeats(2, 8))
 	s.must(holdfast.EventConflict, &command.PublishEvent{})
 	equal(t, "disputed", s.progress().Disputed, 2)

@@ -81,13 +81,11 @@ var machineAnswers = query.Table(
 		}
 		return 0, nil
 	}),
-	query.Answer(
-		query.OrderReceipts,
+	query.Answer(query.OrderReceipts,
 		func(m *Machine, c *query.Call, q query.OrderRequest) ([]holdfast.Receipt, error) {
 			all, ok := m.OrderReceipts(c.Event, q.Order)
 			return all, found(ok, "order", q.Order)
-		},
-	),
+		}),
 	query.Answer(query.RefundPreview,
 		func(m *Machine, c *query.Call, refund command.Refund) (holdfast.RefundPreview, error) {
 			refund.Event = c.Event
@@ -182,10 +180,9 @@ var viewAnswers = query.Table(
 			orders := sv.Orders(c.Event)
 			if q.Code != nil {
 				withCode := sv.state.accessCodes.HoldsWith(*q.Code)
-				orders = sv.ordersWhere(
-					c.Event,
-					func(o *orderRecord) bool { return withCode[sv.state.holds.At(o.Hold).ID] },
-				)
+				orders = sv.ordersWhere(c.Event, func(o *orderRecord) bool {
+					return withCode[sv.state.holds.At(o.Hold).ID]
+				})
 			}
 			return query.InPages(orders, ordersPerPage, nil, send)
 		}),

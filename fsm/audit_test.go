@@ -152,9 +152,7 @@ func TestAuditLogIsBounded(t *testing.T) {
 	for range 20 {
 		l.Add(&auditlog.Record{Command: make([]byte, holdfast.SpecBytesMax)})
 	}
-	n := len(
-		view.Records(),
-	)
+	n := len(view.Records())
 	if n != auditlog.RecordsMax || first != 2*auditlog.RecordsMax ||
 		view.Records()[0].Index != first {
 		t.Errorf("%d records, the first %d", n, first)

@@ -165,14 +165,12 @@ func both(b *testing.B, run func(b *testing.B, answer bool)) {
 func BenchmarkApplyHold(b *testing.B) {
 	c := newCrowd()
 	for _, seat := range c.random.Perm(benchSeats) {
-		c.add(
-			&command.Hold{
-				Buyer: c.newBuyer(),
-				Selections: []command.SeatSelection{
-					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
-				},
+		c.add(&command.Hold{
+			Buyer: c.newBuyer(),
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
 			},
-		)
+		})
 	}
 	both(b, func(b *testing.B, answer bool) { c.run(b, 0, answer) })
 }
@@ -181,14 +179,12 @@ func BenchmarkApplyHold(b *testing.B) {
 func BenchmarkApplyLose(b *testing.B) {
 	c := newCrowd()
 	hold := func(seat int) {
-		c.add(
-			&command.Hold{
-				Buyer: c.newBuyer(),
-				Selections: []command.SeatSelection{
-					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
-				},
+		c.add(&command.Hold{
+			Buyer: c.newBuyer(),
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(seat)}},
 			},
-		)
+		})
 	}
 	for seat := range 50_000 {
 		hold(seat)
@@ -203,20 +199,18 @@ func BenchmarkApplyLose(b *testing.B) {
 func BenchmarkApplyBest(b *testing.B) {
 	c := newCrowd()
 	for range benchSeats / 2 {
-		c.add(
-			&command.Hold{
-				Buyer: c.newBuyer(),
-				Selections: []command.SeatSelection{
-					{
-						Kind:     command.SelectBest,
-						Section:  holdfast.AnySection,
-						Tier:     holdfast.AnyTier,
-						Count:    2,
-						Adjacent: true,
-					},
+		c.add(&command.Hold{
+			Buyer: c.newBuyer(),
+			Selections: []command.SeatSelection{
+				{
+					Kind:     command.SelectBest,
+					Section:  holdfast.AnySection,
+					Tier:     holdfast.AnyTier,
+					Count:    2,
+					Adjacent: true,
 				},
 			},
-		)
+		})
 	}
 	both(b, func(b *testing.B, answer bool) { c.run(b, 0, answer) })
 }
@@ -232,15 +226,13 @@ func BenchmarkApplySell(b *testing.B) {
 		id := c.newID()
 		holds[i] = holdfast.HoldID(id)
 		buyers[i] = c.newBuyer()
-		c.add(
-			&command.Hold{
-				Header: command.Header{ID: id},
-				Buyer:  buyers[i],
-				Selections: []command.SeatSelection{
-					{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}},
-				},
+		c.add(&command.Hold{
+			Header: command.Header{ID: id},
+			Buyer:  buyers[i],
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{holdfast.SeatIndex(i)}},
 			},
-		)
+		})
 	}
 	c.finish()
 	held := len(c.entries)
@@ -250,15 +242,13 @@ func BenchmarkApplySell(b *testing.B) {
 	c.finish()
 	paying := len(c.entries)
 	for _, i := range c.random.Perm(n) {
-		c.add(
-			&command.Sell{
-				Hold:     holds[i],
-				SaleKind: holdfast.SoldByPayment,
-				Attempt:  1,
-				Amount:   amount(i),
-				Payment:  fmt.Sprintf("pi_%024d", i),
-			},
-		)
+		c.add(&command.Sell{
+			Hold:     holds[i],
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   amount(i),
+			Payment:  fmt.Sprintf("pi_%024d", i),
+		})
 	}
 	b.Run("begin", func(b *testing.B) {
 		begins := *c

@@ -20,10 +20,11 @@ func TestOrderTotalsAreStoredOnlyIfTheyDifferFromTheDefault(t *testing.T) {
 	refunded := s.order(1, "pi_refunded")
 	equal(t, "totals stored for orders that cost the sum of their seats", s.m.state.orderDetails.Len(), 0)
 
-	s.must(
-		holdfast.OK,
-		&command.Refund{Order: refunded.Hold.Order(), Reason: holdfast.RefundOrganizer, ReturnSeats: true},
-	)
+	s.must(holdfast.OK, &command.Refund{
+		Order:       refunded.Hold.Order(),
+		Reason:      holdfast.RefundOrganizer,
+		ReturnSeats: true,
+	})
 	equal(t, "totals stored after a refund", s.m.state.orderDetails.Len(), 1)
 	s.must(holdfast.OK, &command.Refund{Order: plain.Hold.Order(), Reason: holdfast.RefundOrganizer, Seats: nil})
 	twin := restored(t, snapshot(t, s.m))

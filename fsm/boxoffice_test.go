@@ -28,10 +28,7 @@ func newBoxOffice(t *testing.T) *shard {
 
 // sellAs sells seats in the name of a cashier. An invoice is open.
 func (s *shard) sellAs(
-	cashier string,
-	by holdfast.SaleKind,
-	minor int64,
-	seats ...holdfast.SeatIndex,
+	cashier string, by holdfast.SaleKind, minor int64, seats ...holdfast.SeatIndex,
 ) holdfast.OrderID {
 	s.Helper()
 	hold := s.must(holdfast.OK, staffSeats(seats...)).Hold
@@ -86,12 +83,10 @@ func TestEachCashierHasATotal(t *testing.T) {
 	card := s.sellAs("ann", holdfast.SoldByCard, 5100, 1)
 	gift := s.sellAs("bob", holdfast.SoldComplimentary, 0, 2, 3)
 	s.mustHaveLedger(gift, "sale 0, #1 0/0, #2 0/0")
-	equal(
-		t,
-		"a gift is a discount",
-		s.orderOf(gift).Amounts,
-		holdfast.Amounts{PriceMinor: 10_000, DiscountMinor: -10_000},
-	)
+	equal(t, "a gift is a discount", s.orderOf(gift).Amounts, holdfast.Amounts{
+		PriceMinor:    10_000,
+		DiscountMinor: -10_000,
+	})
 	nextDay := s.m.state.wallMs + 1
 	s.authored([]string{"bob"}, ofSeats(cash, 10))
 	equal(t, "the day of the sales", s.takings(0, nextDay),

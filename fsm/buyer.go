@@ -93,10 +93,7 @@ func (m *Machine) coolDownAfterRelease(e *event, h *holdRecord) {
 		holdTimeMs += uint64(e.rules.ExtensionMs)
 	}
 	leftMs := uint64(max(h.Deadline, m.state.clock)-m.state.clock) / 1000
-	usedMs := holdTimeMs - min(
-		leftMs,
-		holdTimeMs,
-	) // the min prevents an underflow if the hold time was shortened meanwhile
+	usedMs := holdTimeMs - min(leftMs, holdTimeMs) // the min prevents an underflow if the hold time was shortened meanwhile
 	seconds := uint64(e.rules.CoolDownMs) * usedMs / max(holdTimeMs, 1) / 1000
 	m.extendCoolDown(h.Buyer, m.state.clock+holdfast.Clock(seconds)*1_000_000)
 }

@@ -33,10 +33,11 @@ func TestCancelledPaymentFreesTheBuyer(t *testing.T) {
 			s.must(holdfast.AttemptOver, begin(r, 1))
 			s.must(holdfast.AttemptStale, paidBy(r, 1, "pi_1"))
 
-			r = s.must(
-				holdfast.OK,
-				&command.Swap{Buyer: buyerNo(1), Hold: r.Hold, Selections: wantSeats(1, 3).Selections},
-			)
+			r = s.must(holdfast.OK, &command.Swap{
+				Buyer:      buyerNo(1),
+				Hold:       r.Hold,
+				Selections: wantSeats(1, 3).Selections,
+			})
 			again := s.must(holdfast.OK, begin(r, 2))
 			equal(t, "deadline of the next attempt", again.Deadline, deadline)
 			s.must(holdfast.OK, cancel(r))
@@ -58,10 +59,12 @@ func TestMoneyOfACancelledPaymentIsRefunded(t *testing.T) {
 	s.must(holdfast.OK, cancel(r))
 	s.must(holdfast.OK, &command.Release{Buyer: buyerNo(1), Hold: r.Hold})
 	void, _ := s.m.Attempt(r.Hold, 1)
-	s.must(
-		holdfast.OK,
-		&command.AckEffect{Effect: void.Effect, Result: holdfast.EffectFailed, Amount: r.Amount, Payment: "pi_1"},
-	)
+	s.must(holdfast.OK, &command.AckEffect{
+		Effect:  void.Effect,
+		Result:  holdfast.EffectFailed,
+		Amount:  r.Amount,
+		Payment: "pi_1",
+	})
 	p, _ := s.m.Payment("pi_1")
 	equal(t, "ledger", p.Ledger, holdfast.Ledger{Captured: 5000, Owed: 5000})
 	refund, _ := s.m.Effect(p.Effect)
@@ -182,32 +185,28 @@ func TestRefundDoesNotWaitForAPendingOne(t *testing.T) {
 				s := newCheckout(t)
 				r := s.hold(1, 1, 2)
 				s.must(holdfast.OK, begin(r, 1))
-				s.must(
-					holdfast.OK,
-					&command.AckEffect{
-						Effect: s.must(holdfast.OK, paidBy(r, 1, "pi_1")).Effect,
-						Result: holdfast.EffectDone,
-						Amount: r.Amount,
-					},
-				)
+				s.must(holdfast.OK, &command.AckEffect{
+					Effect: s.must(holdfast.OK, paidBy(r, 1, "pi_1")).Effect,
+					Result: holdfast.EffectDone,
+					Amount: r.Amount,
+				})
 				refund := func(seat holdfast.SeatIndex) holdfast.EffectID {
-					s.must(
-						holdfast.OK,
-						&command.Refund{
-							Order:  r.Hold.Order(),
-							Reason: holdfast.RefundBuyer,
-							Seats:  []holdfast.SeatIndex{seat},
-						},
-					)
+					s.must(holdfast.OK, &command.Refund{
+						Order:  r.Hold.Order(),
+						Reason: holdfast.RefundBuyer,
+						Seats:  []holdfast.SeatIndex{seat},
+					})
 					p, _ := s.m.Payment("pi_1")
 					return p.Effect
 				}
 				first := refund(1)
 				ack := func(id holdfast.EffectID, result holdfast.EffectResult, amount int64) {
-					s.must(
-						holdfast.OK,
-						&command.AckEffect{Effect: id, Result: result, Amount: eur(amount), ErrorCode: "bank"},
-					)
+					s.must(holdfast.OK, &command.AckEffect{
+						Effect:    id,
+						Result:    result,
+						Amount:    eur(amount),
+						ErrorCode: "bank",
+					})
 				}
 				if late {
 					ack(first, answer, 0)

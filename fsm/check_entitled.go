@@ -42,15 +42,9 @@ func (c *checker) checkEntitlements() {
 			key := earlySeats{e.index, e.units.Tier(unit), e.seatsAtPriceOf(unit)}
 			early[key]++
 			if early[key] > key.limit {
-				c.require(
-					false,
-					RuleEntitled,
+				c.require(false, RuleEntitled,
 					"%s has unit %d at the price %d, which at most %d seats of its tier can have",
-					h.ID,
-					unit,
-					e.units.Price(unit),
-					key.limit,
-				)
+					h.ID, unit, e.units.Price(unit), key.limit)
 			}
 		}
 	}

@@ -15,73 +15,33 @@ func (c *checker) checkPayments() {
 	for slot, p := range c.state.payments.All() {
 		if int(p.Event) >= len(c.state.events) || p.Order != 0 && !c.state.orders.Has(p.Order) ||
 			p.Effect != 0 && !c.state.effects.Has(p.Effect) {
-			c.require(
-				false,
-				RuleMoney,
-				"payment %q has the invalid event %d, order %d or effect %d",
-				p.ref(),
-				p.Event,
-				p.Order,
-				p.Effect,
-			)
+			c.require(false, RuleMoney, "payment %q has the invalid event %d, order %d or effect %d",
+				p.ref(), p.Event, p.Order, p.Effect)
 			continue
 		}
-		c.require(
-			c.state.ledgerBalanced(slot, p),
-			RuleMoney,
-			"the ledger of payment %q of %s does not add up: %+v",
-			p.ref(),
-			p.Hold,
-			c.state.ledgerOf(p),
-		)
-		c.require(
-			p.Order != 0 || p.State != holdfast.PaymentCapturing,
-			RuleMoney,
-			"payment %q is capturing, but has no order",
-			p.ref(),
-		)
+		c.require(c.state.ledgerBalanced(slot, p), RuleMoney, "the ledger of payment %q of %s does not add up: %+v",
+			p.ref(), p.Hold, c.state.ledgerOf(p))
+		c.require(p.Order != 0 || p.State != holdfast.PaymentCapturing, RuleMoney,
+			"payment %q is capturing, but has no order", p.ref())
 		c.checkOutbox(p)
 		if p.Unmatched {
 			unmatched++
 		} else {
 			found := c.findAttempt(p.Hold, p.Attempt)
-			c.require(
-				found == slot,
-				RuleIndex,
-				"attempt %d of %s is in slot %d, but the index says %d",
-				p.Attempt,
-				p.Hold,
-				slot,
-				found,
-			)
+			c.require(found == slot, RuleIndex, "attempt %d of %s is in slot %d, but the index says %d",
+				p.Attempt, p.Hold, slot, found)
 		}
 		if p.RefBytes > 0 {
 			refs++
 			found := c.findPaymentByRef(p.ref())
-			c.require(
-				found == slot,
-				RulePayment,
-				"payment %q is in slot %d, but the index says %d",
-				p.ref(),
-				slot,
-				found,
-			)
+			c.require(found == slot, RulePayment, "payment %q is in slot %d, but the index says %d",
+				p.ref(), slot, found)
 		}
 	}
-	c.require(
-		c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched,
-		RuleIndex,
-		"%d attempts, but %d in the index",
-		c.state.payments.Len()-unmatched,
-		c.paymentByAttempt.Len(),
-	)
-	c.require(
-		c.paymentByProviderPaymentID.Len() == refs,
-		RuleIndex,
-		"%d references, but %d in the index",
-		refs,
-		c.paymentByProviderPaymentID.Len(),
-	)
+	c.require(c.paymentByAttempt.Len() == c.state.payments.Len()-unmatched, RuleIndex,
+		"%d attempts, but %d in the index", c.state.payments.Len()-unmatched, c.paymentByAttempt.Len())
+	c.require(c.paymentByProviderPaymentID.Len() == refs, RuleIndex, "%d references, but %d in the index",
+		refs, c.paymentByProviderPaymentID.Len())
 	c.checkEffects()
 	c.checkOrderMoney()
 	c.checkPromos()
@@ -121,17 +81,8 @@ func (c *checker) checkOutbox(p *paymentRecord) {
 	case holdfast.PaymentVoided, holdfast.PaymentFailed, holdfast.PaymentReturned:
 		ok = kind == 0 && p.EndedMs > 0 && p.Order == 0
 	}
-	c.require(
-		ok,
-		RuleOutbox,
-		"payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s",
-		p.ref(),
-		p.Hold,
-		p.Attempt,
-		p.State,
-		hold,
-		kind,
-	)
+	c.require(ok, RuleOutbox, "payment %q of %s, attempt %d, is %s; its hold is %s and its effect %s",
+		p.ref(), p.Hold, p.Attempt, p.State, hold, kind)
 }
 
 // checkEffects checks each effect in the outbox, and that the due effects are sorted correctly.
@@ -144,14 +95,8 @@ func (c *checker) checkEffects() {
 		found := c.findEffect(x.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", x.ID, slot, found)
 		aboutMoney := x.Kind >= holdfast.EffectCheckStatus && x.Kind <= holdfast.EffectRefund
-		c.require(
-			aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID,
-			RuleOutbox,
-			"%s is a %s of payment %d",
-			x.ID,
-			x.Kind,
-			x.Payment,
-		)
+		c.require(aboutMoney == (x.Payment != 0) && x.ID <= c.state.lastEffectID, RuleOutbox,
+			"%s is a %s of payment %d", x.ID, x.Kind, x.Payment)
 		if x.Payment != 0 {
 			owns := c.state.payments.Has(x.Payment) && c.state.payments.At(x.Payment).Effect == slot
 			if !owns && x.Kind == holdfast.EffectRefund {
@@ -161,25 +106,13 @@ func (c *checker) checkEffects() {
 			c.require(owns, RuleOutbox, "%s belongs to a payment that has another effect", x.ID)
 			if owns && x.Kind == holdfast.EffectRefund {
 				p := c.state.payments.At(x.Payment)
-				c.require(
-					x.Amount > 0 && x.Amount <= p.Owed && p.Order == x.Order,
-					RuleMoney,
-					"%s refunds %d, but %d are pending",
-					x.ID,
-					x.Amount,
-					p.Owed,
-				)
+				c.require(x.Amount > 0 && x.Amount <= p.Owed && p.Order == x.Order, RuleMoney,
+					"%s refunds %d, but %d are pending", x.ID, x.Amount, p.Owed)
 			}
 			if owns && x.Kind == holdfast.EffectCapture {
 				p := c.state.payments.At(x.Payment)
-				c.require(
-					x.Amount == p.Quote.TotalMinor && p.Order == x.Order,
-					RuleMoney,
-					"%s captures %d, but the order's total is %d",
-					x.ID,
-					x.Amount,
-					p.Quote.TotalMinor,
-				)
+				c.require(x.Amount == p.Quote.TotalMinor && p.Order == x.Order, RuleMoney,
+					"%s captures %d, but the order's total is %d", x.ID, x.Amount, p.Quote.TotalMinor)
 			}
 		}
 		if x.State == holdfast.EffectDeadLettered {
@@ -222,15 +155,9 @@ func (c *checker) checkEffects() {
 			failedRefunds[slot],
 			manualByPayment[slot],
 		)
-		c.require(
-			p.EarlierRefunds == earlierRefunds[slot] && p.EarlierRefunds <= p.Owed,
-			RuleOutbox,
+		c.require(p.EarlierRefunds == earlierRefunds[slot] && p.EarlierRefunds <= p.Owed, RuleOutbox,
 			"payment %q has earlier refunds of %d, but their effects have %d, and %d are pending",
-			p.ref(),
-			p.EarlierRefunds,
-			earlierRefunds[slot],
-			p.Owed,
-		)
+			p.ref(), p.EarlierRefunds, earlierRefunds[slot], p.Owed)
 	}
 	ready := 0
 	last := container.Priority{}
@@ -241,14 +168,8 @@ func (c *checker) checkEffects() {
 		}
 		x := c.state.effects.At(slot)
 		r := effectPriority(x)
-		c.require(
-			x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock,
-			RuleOutbox,
-			"%s is due, but it is %s until %d",
-			x.ID,
-			x.State,
-			x.NotBefore,
-		)
+		c.require(x.State == holdfast.EffectPending && x.NotBefore <= c.state.clock, RuleOutbox,
+			"%s is due, but it is %s until %d", x.ID, x.State, x.NotBefore)
 		c.require(ready == 0 || last.Before(r), RuleOutbox, "%s is out of order among the due effects", x.ID)
 		last = r
 		ready++
@@ -275,25 +196,15 @@ func (c *checker) checkOrderMoney() {
 		}
 		h := c.state.holds.At(o.Hold)
 		hasPaymentRules := c.state.events[h.Event].paymentRules.Enabled()
-		c.require(
-			o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled,
-			RuleMoney,
-			"%s is in the unknown state %d",
-			h.ID.Order(),
-			o.State,
-		)
+		c.require(o.State >= holdfast.OrderCapturing && o.State <= holdfast.OrderCancelled, RuleMoney,
+			"%s is in the unknown state %d", h.ID.Order(), o.State)
 		if o.Details != 0 && !c.state.orderDetails.Has(o.Details) {
 			continue // checkOrders reports the missing details record
 		}
 		details := c.state.detailsOf(o)
 		unrefunded := c.unrefundedUnits(o)
-		c.require(
-			unrefunded > 0 || details.RemainingMinor == 0,
-			RuleMoney,
-			"%s has no units left, but the value %d",
-			h.ID.Order(),
-			details.RemainingMinor,
-		)
+		c.require(unrefunded > 0 || details.RemainingMinor == 0, RuleMoney, "%s has no units left, but the value %d",
+			h.ID.Order(), details.RemainingMinor)
 		state := holdfast.PaymentState(0)
 		if o.Payment != 0 && c.state.payments.Has(o.Payment) && c.state.payments.At(o.Payment).Order == slot {
 			state = c.state.payments.At(o.Payment).State
@@ -312,25 +223,10 @@ func (c *checker) checkOrderMoney() {
 		case holdfast.OrderCancelled:
 			ok = o.Payment == 0 && h.UnitCount == 0 && details.RemainingMinor == 0
 		}
-		c.require(
-			ok,
-			RuleMoney,
-			"%s is %s with %d units left, kind %d, and payment %d, which is %s",
-			h.ID.Order(),
-			o.State,
-			unrefunded,
-			o.Kind,
-			o.Payment,
-			state,
-		)
-		c.require(
-			(h.Deadline > 0) == (o.State == holdfast.OrderUnpaid),
-			RuleHold,
-			"%s is %s with deadline %d",
-			h.ID.Order(),
-			o.State,
-			h.Deadline,
-		)
+		c.require(ok, RuleMoney, "%s is %s with %d units left, kind %d, and payment %d, which is %s",
+			h.ID.Order(), o.State, unrefunded, o.Kind, o.Payment, state)
+		c.require((h.Deadline > 0) == (o.State == holdfast.OrderUnpaid), RuleHold, "%s is %s with deadline %d",
+			h.ID.Order(), o.State, h.Deadline)
 	}
 }
 
@@ -351,22 +247,11 @@ func (c *checker) checkPromos() {
 	for slot, p := range c.state.promos.All() {
 		found := c.findPromo(p.Event, p.Code)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", p.Code, slot, found)
-		c.require(
-			p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses,
-			RulePromo,
-			"%s counts %d uses, but there are %d",
-			p.Code,
-			p.Uses,
-			uses[promoRecord{Code: p.Code, Event: p.Event}],
-		)
+		c.require(p.Uses > 0 && uses[promoRecord{Code: p.Code, Event: p.Event}] == p.Uses, RulePromo,
+			"%s counts %d uses, but there are %d", p.Code, p.Uses, uses[promoRecord{Code: p.Code, Event: p.Event}])
 	}
-	c.require(
-		len(uses) == c.state.promos.Len() && c.promoByCode.Len() == c.state.promos.Len(),
-		RulePromo,
-		"%d codes are in use, but %d have a record",
-		len(uses),
-		c.state.promos.Len(),
-	)
+	c.require(len(uses) == c.state.promos.Len() && c.promoByCode.Len() == c.state.promos.Len(), RulePromo,
+		"%d codes are in use, but %d have a record", len(uses), c.state.promos.Len())
 	chunks := 0
 	waiting := c.state.transferIDs()
 	for _, r := range c.state.waitlist.All() {
@@ -374,14 +259,8 @@ func (c *checker) checkPromos() {
 	}
 	for slot, p := range c.state.persons.All() {
 		found := c.findPerson(p.Hold)
-		c.require(
-			found == slot,
-			RuleIndex,
-			"the personal data of %s is in slot %d, but the index says %d",
-			p.Hold,
-			slot,
-			found,
-		)
+		c.require(found == slot, RuleIndex, "the personal data of %s is in slot %d, but the index says %d",
+			p.Hold, slot, found)
 		c.require(c.findHold(p.Hold) != 0 || c.findLateCapture(p.Hold) != 0 || waiting[p.Hold],
 			RulePerson, "there is personal data of %s, which has ended for good", p.Hold)
 		chunks += chunksFor(int(p.Bytes))
@@ -391,11 +270,6 @@ func (c *checker) checkPromos() {
 			chunks += chunksFor(4 * int(p.SeatCount))
 		}
 	}
-	c.require(
-		chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(),
-		RuleIndex,
-		"%d chunks, but %d are used",
-		c.state.chunks.Len(),
-		chunks,
-	)
+	c.require(chunks == c.state.chunks.Len() && c.personByHold.Len() == c.state.persons.Len(), RuleIndex,
+		"%d chunks, but %d are used", c.state.chunks.Len(), chunks)
 }

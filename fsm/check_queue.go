@@ -22,13 +22,8 @@ func (c *checker) checkQueues() {
 	}
 	waiting := 0
 	for i, e := range c.state.events {
-		c.require(
-			e.needsSession == e.queueSpec.Enabled && e.phaseIndex == e.spec.PhaseAt(c.state.wallMs),
-			RuleEvent,
-			"%s requires a session: %t",
-			e.id,
-			e.needsSession,
-		)
+		c.require(e.needsSession == e.queueSpec.Enabled && e.phaseIndex == e.spec.PhaseAt(c.state.wallMs), RuleEvent,
+			"%s requires a session: %t", e.id, e.needsSession)
 		c.checkWaitlist(e)
 		waiting += len(e.waitlist)
 		if e.queue == nil {
@@ -37,60 +32,31 @@ func (c *checker) checkQueues() {
 		c.checkDraw(e)
 		q := e.queue
 		t := &tallies[i]
-		c.require(
-			q.entriesByState == t.counts && q.idleSessions == t.idleSessions,
-			RuleQueue,
+		c.require(q.entriesByState == t.counts && q.idleSessions == t.idleSessions, RuleQueue,
 			"%s counts the entries %v and %d idle sessions, recount %v and %d",
-			e.id,
-			q.entriesByState,
-			q.idleSessions,
-			t.counts,
-			t.idleSessions,
-		)
+			e.id, q.entriesByState, q.idleSessions, t.counts, t.idleSessions)
 		tracked := q.purgedCount
 		for _, n := range q.entriesByState {
 			tracked += n
 		}
-		c.require(
-			tracked <= q.entryCount,
-			RuleQueue,
-			"%s has %d entries, but knows the state of %d",
-			e.id,
-			q.entryCount,
-			tracked,
-		)
+		c.require(tracked <= q.entryCount, RuleQueue, "%s has %d entries, but knows the state of %d",
+			e.id, q.entryCount, tracked)
 		sum := uint32(0)
 		for _, n := range q.countEntries(q.expectedArrivals(c.state.clock, e.queueRules().CallMs)) {
 			sum += n
 		}
-		c.require(
-			sum == q.entryCount,
-			RuleQueue,
-			"%s has %d entries, but the counts by state add up to %d",
-			e.id,
-			q.entryCount,
-			sum,
-		)
+		c.require(sum == q.entryCount, RuleQueue, "%s has %d entries, but the counts by state add up to %d",
+			e.id, q.entryCount, sum)
 		c.require(!q.changed && !e.offersDue, RuleQueue, "%s has an unpublished change", e.id)
 	}
-	c.require(
-		waiting == c.state.waitlist.Len(),
-		RuleWaitlist,
-		"%d waitlist entries, but %d in the lists",
-		c.state.waitlist.Len(),
-		waiting,
-	)
+	c.require(waiting == c.state.waitlist.Len(), RuleWaitlist, "%d waitlist entries, but %d in the lists",
+		c.state.waitlist.Len(), waiting)
 	browsing := uint32(0)
 	for i := range tallies {
 		browsing += tallies[i].idleSessions
 	}
-	c.require(
-		c.sessionTimers.Len() == int(browsing),
-		RuleSession,
-		"%d sessions without a hold, but %d in the wheel",
-		browsing,
-		c.sessionTimers.Len(),
-	)
+	c.require(c.sessionTimers.Len() == int(browsing), RuleSession, "%d sessions without a hold, but %d in the wheel",
+		browsing, c.sessionTimers.Len())
 }
 
 // queueRecount holds an event's queue entry counts, recomputed from scratch.
@@ -120,50 +86,23 @@ func (c *checker) checkQueueEntry(slot uint32, b *buyerRecord, tally *queueRecou
 		return
 	}
 	tally.counts[state]++
-	c.require(
-		uint32(b.QueueNumber) < e.queue.entryCount && !tally.numbers[b.QueueNumber],
-		RuleQueue,
-		"%s has the entry %d of %d, which is invalid or used twice",
-		b.ID,
-		b.QueueNumber,
-		e.queue.entryCount,
-	)
+	c.require(uint32(b.QueueNumber) < e.queue.entryCount && !tally.numbers[b.QueueNumber], RuleQueue,
+		"%s has the entry %d of %d, which is invalid or used twice", b.ID, b.QueueNumber, e.queue.entryCount)
 	tally.numbers[b.QueueNumber] = true
-	c.require(
-		b.QueuePosition < max(e.queue.tail, 1),
-		RuleQueue,
-		"%s has position %d, but the queue ends at %d",
-		b.ID,
-		b.QueuePosition,
-		e.queue.tail,
-	)
+	c.require(b.QueuePosition < max(e.queue.tail, 1), RuleQueue, "%s has position %d, but the queue ends at %d",
+		b.ID, b.QueuePosition, e.queue.tail)
 	idle := state == holdfast.EntryAdmitted && b.NewestHold == 0
 	if idle {
 		tally.idleSessions++
-		c.require(
-			b.sessionDeadline() > c.state.clock,
-			RuleOverdue,
+		c.require(b.sessionDeadline() > c.state.clock, RuleOverdue,
 			"the session of %s should have ended at %d, and the clock is at %d",
-			b.ID,
-			b.sessionDeadline(),
-			c.state.clock,
-		)
+			b.ID, b.sessionDeadline(), c.state.clock)
 	}
-	c.require(
-		c.sessionTimers.Has(slot) == idle && (!idle || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()),
-		RuleSession,
-		"the session of %s, %s, ends at %d, but the wheel has another time or none",
-		b.ID,
-		state,
-		b.sessionDeadline(),
-	)
-	c.require(
-		state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0,
-		RuleSession,
-		"%s is %s, but has a session",
-		b.ID,
-		state,
-	)
+	c.require(c.sessionTimers.Has(slot) == idle && (!idle || c.sessionTimers.Deadline(slot) <= b.sessionDeadline()),
+		RuleSession, "the session of %s, %s, ends at %d, but the wheel has another time or none",
+		b.ID, state, b.sessionDeadline())
+	c.require(state == holdfast.EntryAdmitted || b.SessionEnds == 0 && b.IdleEnds == 0, RuleSession,
+		"%s is %s, but has a session", b.ID, state)
 	c.require(state != holdfast.EntryOffered || b.NewestHold != 0, RuleQueue, "%s has an offer without a hold", b.ID)
 }
 
@@ -174,59 +113,26 @@ func (c *checker) checkDraw(e *event) {
 	chain := draw.EmptyChain(e.id)
 	for i := range uint32(q.batches.Len()) {
 		batch := q.batches.At(i)
-		c.require(
-			uint32(batch.Base) == issued && batch.Count > 0,
-			RuleQueue,
-			"%s: batch %d has %d entries from %d, expected from %d",
-			e.id,
-			i,
-			batch.Count,
-			batch.Base,
-			issued,
-		)
+		c.require(uint32(batch.Base) == issued && batch.Count > 0, RuleQueue,
+			"%s: batch %d has %d entries from %d, expected from %d", e.id, i, batch.Count, batch.Base, issued)
 		if leaves := q.listedJoins.Batch(batch.Base); leaves != nil {
-			c.require(
-				len(leaves) == int(batch.Count) && draw.Root(leaves) == batch.Root,
-				RuleQueue,
-				"%s: batch %d does not match its list",
-				e.id,
-				i,
-			)
+			c.require(len(leaves) == int(batch.Count) && draw.Root(leaves) == batch.Root, RuleQueue,
+				"%s: batch %d does not match its list", e.id, i)
 		}
 		if !q.pastCutOff || issued < q.drawSize {
 			chain = draw.ExtendChain(chain, batch)
 		}
 		issued += batch.Count
 	}
-	c.require(
-		issued == q.entryCount && q.batches.Len() <= holdfast.JoinBatchesMax,
-		RuleQueue,
-		"%s has %d entries, but its %d batches have %d",
-		e.id,
-		q.entryCount,
-		q.batches.Len(),
-		issued,
-	)
-	c.require(
-		chain == q.batchChain && q.drawSize <= issued,
-		RuleQueue,
-		"%s: the hash chain of the %d participants differs",
-		e.id,
-		q.drawSize,
-	)
-	c.require(
-		q.commitment == draw.Commitment(e.id, q.secret),
-		RuleQueue,
-		"%s: the commitment does not fit the secret",
-		e.id,
-	)
+	c.require(issued == q.entryCount && q.batches.Len() <= holdfast.JoinBatchesMax, RuleQueue,
+		"%s has %d entries, but its %d batches have %d", e.id, q.entryCount, q.batches.Len(), issued)
+	c.require(chain == q.batchChain && q.drawSize <= issued, RuleQueue,
+		"%s: the hash chain of the %d participants differs", e.id, q.drawSize)
+	c.require(q.commitment == draw.Commitment(e.id, q.secret), RuleQueue,
+		"%s: the commitment does not fit the secret", e.id)
 	if q.drawn {
-		c.require(
-			q.seed == draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound()),
-			RuleQueue,
-			"%s was drawn from another seed",
-			e.id,
-		)
+		c.require(q.seed == draw.Seed(q.secret, q.batchChain, q.drawSize, q.beaconRound()), RuleQueue,
+			"%s was drawn from another seed", e.id)
 	}
 	drawn := q.drawn
 	c.require(
@@ -239,36 +145,16 @@ func (c *checker) checkDraw(e *event) {
 		q.cutOffMs,
 		q.drawnMs,
 	)
-	c.require(
-		q.calledUpTo <= q.tail && uint32(q.tail) >= q.entryCount && (drawn || q.calledUpTo == 0),
-		RuleQueue,
-		"%s has called %d of %d positions for %d entries",
-		e.id,
-		q.calledUpTo,
-		q.tail,
-		q.entryCount,
-	)
+	c.require(q.calledUpTo <= q.tail && uint32(q.tail) >= q.entryCount && (drawn || q.calledUpTo == 0), RuleQueue,
+		"%s has called %d of %d positions for %d entries", e.id, q.calledUpTo, q.tail, q.entryCount)
 	groupStart := q.admission.expiredBefore
 	for i, group := range q.admission.calledGroups {
-		c.require(
-			group.endPosition > groupStart,
-			RuleQueue,
-			"%s: call %d ends at position %d, after %d",
-			e.id,
-			i,
-			group.endPosition,
-			groupStart,
-		)
+		c.require(group.endPosition > groupStart, RuleQueue, "%s: call %d ends at position %d, after %d",
+			e.id, i, group.endPosition, groupStart)
 		groupStart = group.endPosition
 	}
-	c.require(
-		groupStart == q.calledUpTo && len(q.admission.calledGroups) <= calledGroupsMax,
-		RuleQueue,
-		"%s has called %d positions, but its last call ends at %d",
-		e.id,
-		q.calledUpTo,
-		groupStart,
-	)
+	c.require(groupStart == q.calledUpTo && len(q.admission.calledGroups) <= calledGroupsMax, RuleQueue,
+		"%s has called %d positions, but its last call ends at %d", e.id, q.calledUpTo, groupStart)
 }
 
 // checkWaitlist checks that e.waitlist lists exactly the event's waitlist records, in the right order.
@@ -277,22 +163,11 @@ func (c *checker) checkWaitlist(e *event) {
 	for slot, r := range c.state.waitlist.All() {
 		if r.Event == e.index {
 			want = append(want, slot)
-			c.require(
-				c.state.buyers.Has(r.Buyer) && c.state.buyers.At(r.Buyer).WaitlistSlot == slot,
-				RuleWaitlist,
-				"%s: waitlist entry %d belongs to a buyer who has another",
-				e.id,
-				slot,
-			)
+			c.require(c.state.buyers.Has(r.Buyer) && c.state.buyers.At(r.Buyer).WaitlistSlot == slot, RuleWaitlist,
+				"%s: waitlist entry %d belongs to a buyer who has another", e.id, slot)
 		}
 	}
 	slices.SortFunc(want, c.compareWaitlist)
-	c.require(
-		slices.Equal(want, e.waitlist),
-		RuleWaitlist,
-		"%s: the waitlist is %v, the records say %v",
-		e.id,
-		e.waitlist,
-		want,
-	)
+	c.require(slices.Equal(want, e.waitlist), RuleWaitlist, "%s: the waitlist is %v, the records say %v",
+		e.id, e.waitlist, want)
 }

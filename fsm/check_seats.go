@@ -18,104 +18,44 @@ func (c *checker) checkHolds() {
 			continue
 		}
 		e := c.state.events[h.Event]
-		c.require(
-			c.findHold(h.ID) == slot,
-			RuleIndex,
-			"%s is in slot %d, but the index says %d",
-			h.ID,
-			slot,
-			c.findHold(h.ID),
-		)
+		c.require(c.findHold(h.ID) == slot, RuleIndex, "%s is in slot %d, but the index says %d",
+			h.ID, slot, c.findHold(h.ID))
 		c.checkHoldUnits(e, slot, h)
 		buyer := c.state.buyers.At(h.Buyer)
-		c.require(
-			buyer.Event == h.Event,
-			RuleHold,
-			"%s is of event %d, but its buyer of event %d",
-			h.ID,
-			h.Event,
-			buyer.Event,
-		)
+		c.require(buyer.Event == h.Event, RuleHold, "%s is of event %d, but its buyer of event %d",
+			h.ID, h.Event, buyer.Event)
 		if h.Deadline != 0 {
 			withDeadline++
-			c.require(
-				h.Deadline > c.state.clock,
-				RuleOverdue,
-				"%s should have ended at %d, and the clock is at %d",
-				h.ID,
-				h.Deadline,
-				c.state.clock,
-			)
-			c.require(
-				c.holdTimers.Has(slot) && c.holdTimers.Deadline(slot) == h.Deadline,
-				RuleWheel,
-				"%s has the deadline %d, but the wheel has another or none",
-				h.ID,
-				h.Deadline,
-			)
+			c.require(h.Deadline > c.state.clock, RuleOverdue, "%s should have ended at %d, and the clock is at %d",
+				h.ID, h.Deadline, c.state.clock)
+			c.require(c.holdTimers.Has(slot) && c.holdTimers.Deadline(slot) == h.Deadline, RuleWheel,
+				"%s has the deadline %d, but the wheel has another or none", h.ID, h.Deadline)
 		}
 		if h.State == holdfast.HoldSold {
-			c.require(
-				c.state.orders.Has(h.Order) && c.state.orders.At(h.Order).Hold == slot,
-				RuleHold,
-				"%s is sold, but order %d belongs to another hold",
-				h.ID,
-				h.Order,
-			)
-			c.require(
-				h.Newer == 0 && h.Older == 0,
-				RuleHold,
-				"%s is sold, but still in the buyer's list of holds",
-				h.ID,
-			)
+			c.require(c.state.orders.Has(h.Order) && c.state.orders.At(h.Order).Hold == slot, RuleHold,
+				"%s is sold, but order %d belongs to another hold", h.ID, h.Order)
+			c.require(h.Newer == 0 && h.Older == 0, RuleHold,
+				"%s is sold, but still in the buyer's list of holds", h.ID)
 			continue
 		}
-		c.require(
-			(h.Deadline == 0) == (h.State == holdfast.HoldCancelling),
-			RuleOverdue,
-			"%s is %s with deadline %d",
-			h.ID,
-			h.State,
-			h.Deadline,
-		)
+		c.require((h.Deadline == 0) == (h.State == holdfast.HoldCancelling), RuleOverdue, "%s is %s with deadline %d",
+			h.ID, h.State, h.Deadline)
 		c.require(h.Order == 0, RuleHold, "%s is %s, but has order %d", h.ID, h.State, h.Order)
-		c.require(
-			h.State == holdfast.HoldHeld || h.Attempt != 0,
-			RuleHold,
-			"%s is %s with payment attempt %d",
-			h.ID,
-			h.State,
-			h.Attempt,
-		)
+		c.require(h.State == holdfast.HoldHeld || h.Attempt != 0, RuleHold, "%s is %s with payment attempt %d",
+			h.ID, h.State, h.Attempt)
 	}
-	c.require(
-		c.holdByID.Len() == c.state.holds.Len(),
-		RuleIndex,
-		"%d holds and orders, but %d in the index",
-		c.state.holds.Len(),
-		c.holdByID.Len(),
-	)
-	c.require(
-		c.holdTimers.Len() == withDeadline,
-		RuleWheel,
-		"%d holds and orders with a deadline, but %d in the wheel",
-		withDeadline,
-		c.holdTimers.Len(),
-	)
+	c.require(c.holdByID.Len() == c.state.holds.Len(), RuleIndex, "%d holds and orders, but %d in the index",
+		c.state.holds.Len(), c.holdByID.Len())
+	c.require(c.holdTimers.Len() == withDeadline, RuleWheel, "%d holds and orders with a deadline, but %d in the wheel",
+		withDeadline, c.holdTimers.Len())
 }
 
 // checkHoldUnits checks each seat in a hold's linked list of seats. Each seat must point back to this hold, which
 // proves that no seat is in two holds.
 func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 	state, ok := unitStateFor(h.State)
-	c.require(
-		ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax,
-		RuleHold,
-		"%s is in state %d with %d units",
-		h.ID,
-		h.State,
-		h.UnitCount,
-	)
+	c.require(ok && (h.UnitCount > 0 || h.State == holdfast.HoldSold) && h.UnitCount <= holdfast.UnitsPerHoldMax,
+		RuleHold, "%s is in state %d with %d units", h.ID, h.State, h.UnitCount)
 	amount := int64(0)
 	seen := []holdfast.SeatIndex(nil)
 	unit := h.FirstUnit
@@ -127,17 +67,8 @@ func (c *checker) checkHoldUnits(e *event, slot uint32, h *holdRecord) {
 		seen = append(seen, unit)
 		unitState := e.units.State(unit)
 		holder := e.units.Owner(unit)
-		c.require(
-			unitState == state && holder == slot,
-			RuleOwner,
-			"%s in slot %d is %s, but its unit %d is %s with owner %d",
-			h.ID,
-			slot,
-			h.State,
-			unit,
-			unitState,
-			holder,
-		)
+		c.require(unitState == state && holder == slot, RuleOwner,
+			"%s in slot %d is %s, but its unit %d is %s with owner %d", h.ID, slot, h.State, unit, unitState, holder)
 		amount += e.units.Price(unit)
 		unit = e.units.Next(unit)
 	}
@@ -159,15 +90,8 @@ func (c *checker) checkUnits() {
 		for unit := range holdfast.SeatIndex(e.units.Len()) {
 			s := e.units.State(unit)
 			holder := e.units.Owner(unit)
-			c.require(
-				s < holdfast.SeatStateCount && belongsToHold(s) == (holder != 0),
-				RuleOwner,
-				"%s: unit %d is %s with owner %d",
-				e.id,
-				unit,
-				s,
-				holder,
-			)
+			c.require(s < holdfast.SeatStateCount && belongsToHold(s) == (holder != 0), RuleOwner,
+				"%s: unit %d is %s with owner %d", e.id, unit, s, holder)
 			if s < holdfast.SeatStateCount {
 				count.add(&e.units, unit, s)
 			}
@@ -175,29 +99,16 @@ func (c *checker) checkUnits() {
 				owned++
 			}
 		}
-		c.require(
-			owned == unitsInHolds[e.index],
-			RuleOwner,
-			"%s: %d units have an owner, but its holds have %d units",
-			e.id,
-			owned,
-			unitsInHolds[e.index],
-		)
+		c.require(owned == unitsInHolds[e.index], RuleOwner, "%s: %d units have an owner, but its holds have %d units",
+			e.id, owned, unitsInHolds[e.index])
 		total := e.units.Total()
 		c.require(total == count.total, RuleConservation, "%s: counters %v, recount %v", e.id, total, count.total)
 		for _, counter := range []struct {
 			what          string
 			have, recount []seating.Counts
 		}{{"sections", e.units.BySection(), count.sections}, {"tiers", e.units.ByTier(), count.tiers}, {"allocations", e.units.ByAllocation(), count.allocations}} {
-			c.require(
-				slices.Equal(counter.have, counter.recount),
-				RuleConservation,
-				"%s: %s counters %v, recount %v",
-				e.id,
-				counter.what,
-				counter.have,
-				counter.recount,
-			)
+			c.require(slices.Equal(counter.have, counter.recount), RuleConservation, "%s: %s counters %v, recount %v",
+				e.id, counter.what, counter.have, counter.recount)
 		}
 		for _, wrong := range e.units.Check() {
 			c.require(false, RuleInventory, "%s: %s", e.id, wrong)
@@ -250,22 +161,10 @@ func (c *checker) checkBuyers() {
 		}
 		found := c.findBuyer(c.state.events[b.Event], b.ID)
 		c.require(found == slot, RuleIndex, "%s is in slot %d, but the index says %d", b.ID, slot, found)
-		c.require(
-			b.Tickets == tickets[slot],
-			RuleBuyer,
-			"%s has %d units, but its holds and orders have %d",
-			b.ID,
-			b.Tickets,
-			tickets[slot],
-		)
-		c.require(
-			c.orderCounts.get(slot) == orders[slot],
-			RuleBuyer,
-			"%s has %d orders, but the counter says %d",
-			b.ID,
-			orders[slot],
-			c.orderCounts.get(slot),
-		)
+		c.require(b.Tickets == tickets[slot], RuleBuyer, "%s has %d units, but its holds and orders have %d",
+			b.ID, b.Tickets, tickets[slot])
+		c.require(c.orderCounts.get(slot) == orders[slot], RuleBuyer, "%s has %d orders, but the counter says %d",
+			b.ID, orders[slot], c.orderCounts.get(slot))
 		listed := 0
 		newer := uint32(0)
 		for at := b.NewestHold; at != 0 && listed <= unsold[slot]; listed++ {
@@ -277,13 +176,8 @@ func (c *checker) checkBuyers() {
 		}
 		c.require(listed == unsold[slot], RuleBuyer, "%s has %d holds, but %d in its list", b.ID, unsold[slot], listed)
 	}
-	c.require(
-		c.buyerByID.Len() == c.state.buyers.Len(),
-		RuleIndex,
-		"%d buyers, but %d in the index",
-		c.state.buyers.Len(),
-		c.buyerByID.Len(),
-	)
+	c.require(c.buyerByID.Len() == c.state.buyers.Len(), RuleIndex, "%d buyers, but %d in the index",
+		c.state.buyers.Len(), c.buyerByID.Len())
 }
 
 // checkOrders checks that each order and its hold refer to each other, and that no payment belongs to more than one
@@ -293,56 +187,24 @@ func (c *checker) checkOrders() {
 	detailsInUse := map[uint32]bool{}
 	for slot, o := range c.state.orders.All() {
 		if o.Details != 0 {
-			c.require(
-				c.state.orderDetails.Has(o.Details) && !detailsInUse[o.Details],
-				RuleHold,
-				"order %d has the totals in slot %d, which are missing or belong to another order",
-				slot,
-				o.Details,
-			)
+			c.require(c.state.orderDetails.Has(o.Details) && !detailsInUse[o.Details], RuleHold,
+				"order %d has the totals in slot %d, which are missing or belong to another order", slot, o.Details)
 			detailsInUse[o.Details] = true
 		}
-		c.require(
-			c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot,
-			RuleHold,
-			"order %d has the hold in slot %d, which has another order",
-			slot,
-			o.Hold,
-		)
-		c.require(
-			o.Kind.Valid(),
-			RuleHold,
-			"order %d has the unknown kind %d",
-			slot,
-			o.Kind,
-		)
+		c.require(c.state.holds.Has(o.Hold) && c.state.holds.At(o.Hold).Order == slot, RuleHold,
+			"order %d has the hold in slot %d, which has another order", slot, o.Hold)
+		c.require(o.Kind.Valid(), RuleHold, "order %d has the unknown kind %d", slot, o.Kind)
 		if o.Kind == holdfast.SoldByPayment {
 			paid++
 			found := c.findOrderByPayment(o.ref())
-			c.require(
-				found == slot,
-				RulePayment,
-				"payment %q belongs to order %d, but the index says %d",
-				o.ref(),
-				slot,
-				found,
-			)
+			c.require(found == slot, RulePayment, "payment %q belongs to order %d, but the index says %d",
+				o.ref(), slot, found)
 		}
 	}
-	c.require(
-		len(detailsInUse) == c.state.orderDetails.Len(),
-		RuleHold,
-		"%d orders have totals, but there are %d",
-		len(detailsInUse),
-		c.state.orderDetails.Len(),
-	)
-	c.require(
-		c.orderByProviderPaymentID.Len() == paid,
-		RuleIndex,
-		"%d paid orders, but %d payments in the index",
-		paid,
-		c.orderByProviderPaymentID.Len(),
-	)
+	c.require(len(detailsInUse) == c.state.orderDetails.Len(), RuleHold, "%d orders have totals, but there are %d",
+		len(detailsInUse), c.state.orderDetails.Len())
+	c.require(c.orderByProviderPaymentID.Len() == paid, RuleIndex, "%d paid orders, but %d payments in the index",
+		paid, c.orderByProviderPaymentID.Len())
 }
 
 // checkEvents checks that each event's rules and counters agree with its spec and its holds.
@@ -360,60 +222,25 @@ func (c *checker) checkEvents() {
 	}
 	for i, e := range c.state.events {
 		index, ok := c.eventIndex[e.id]
-		c.require(
-			ok && int(index) == i && e.index == index,
-			RuleIndex,
-			"%s has the index %d, but the map says %d",
-			e.id,
-			i,
-			index,
-		)
-		c.require(
-			e.units.Len() == e.spec.Units(),
-			RuleEvent,
-			"%s has %d units, but its description has %d",
-			e.id,
-			e.units.Len(),
-			e.spec.Units(),
-		)
+		c.require(ok && int(index) == i && e.index == index, RuleIndex, "%s has the index %d, but the map says %d",
+			e.id, i, index)
+		c.require(e.units.Len() == e.spec.Units(), RuleEvent, "%s has %d units, but its description has %d",
+			e.id, e.units.Len(), e.spec.Units())
 		rules, _ := e.spec.RulesIn(e.phaseIndex)
-		c.require(
-			e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode,
-			RuleEvent,
-			"%s has the wrong rules %v",
-			e.id,
-			e.rules,
-		)
-		c.require(
-			e.holdCount == holds[i] && len(e.orders) == int(orders[i]),
-			RuleEvent,
+		c.require(e.rules == rules.WithDefaults() && e.paymentRules.Mode == e.spec.PaymentRules.Mode, RuleEvent,
+			"%s has the wrong rules %v", e.id, e.rules)
+		c.require(e.holdCount == holds[i] && len(e.orders) == int(orders[i]), RuleEvent,
 			"%s counts %d holds and %d orders, but there are %d and %d",
-			e.id,
-			e.holdCount,
-			len(e.orders),
-			holds[i],
-			orders[i],
-		)
+			e.id, e.holdCount, len(e.orders), holds[i], orders[i])
 		c.require(e.life.Over == isDue(e.endMs(), c.state.wallMs) && e.life.withinLimits(), RuleEvent,
 			"%s ends at %d, and is over: %t", e.id, e.endMs(), e.life.Over)
 		c.require(!e.life.Over || e.saleState == holdfast.SaleClosed && holds[i] == 0, RuleEvent,
 			"%s is over, but its sale is %s with %d holds", e.id, e.saleState, holds[i])
-		c.require(
-			e.saleState <= holdfast.SaleClosed && e.version > 0,
-			RuleEvent,
-			"%s is %s with version %d",
-			e.id,
-			e.saleState,
-			e.version,
-		)
+		c.require(e.saleState <= holdfast.SaleClosed && e.version > 0, RuleEvent, "%s is %s with version %d",
+			e.id, e.saleState, e.version)
 	}
-	c.require(
-		len(c.eventIndex) == len(c.state.events),
-		RuleIndex,
-		"%d events, but %d in the map",
-		len(c.state.events),
-		len(c.eventIndex),
-	)
+	c.require(len(c.eventIndex) == len(c.state.events), RuleIndex, "%d events, but %d in the map",
+		len(c.state.events), len(c.eventIndex))
 }
 
 // checkDedupTable checks the deduplication table.

@@ -88,15 +88,8 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 	v := c.state.valueOf(o)
 	if v.remaining < 0 || v.remaining > v.lines.Total() ||
 		slices.ContainsFunc(v.kept[:], func(kept taxedSum) bool { return min(kept.Minor, kept.TaxMinor) < 0 }) {
-		c.require(
-			false,
-			RulePrice,
-			"%s has %d remaining of %d, and kept fees of %+v",
-			id,
-			v.remaining,
-			v.lines.Total(),
-			v.kept,
-		)
+		c.require(false, RulePrice, "%s has %d remaining of %d, and kept fees of %+v",
+			id, v.remaining, v.lines.Total(), v.kept)
 	}
 	sum := details.Quote.Amounts()
 	booked := s.allTickets(o)
@@ -129,15 +122,9 @@ func (c *checker) checkLedgerOf(o *orderRecord, h *holdRecord, details *orderDet
 		p := s.payments.At(o.Payment)
 		earned := p.capturedOrCapturing() + p.ChargebackLoss - p.Owed - p.Refunded - p.ChargedBack
 		if sum.Total() != earned || chargedBack != p.ChargedBack && !s.isLedgerFull(o) {
-			c.require(
-				false,
-				RulePrice,
+			c.require(false, RulePrice,
 				"the ledger of %s adds up to %d after chargebacks of %d, but its payment has %+v",
-				id,
-				sum.Total(),
-				chargedBack,
-				s.ledgerOf(p),
-			)
+				id, sum.Total(), chargedBack, s.ledgerOf(p))
 		}
 	}
 }

@@ -55,16 +55,9 @@ func (c *checker) checkTransfersOf(o *orderRecord, details *orderDetails, index 
 	withOthers := count[holdfast.TransferOffered]+count[holdfast.TransferAccepted] > 0
 	if !ok || version > t.Version || offers > holdfast.TransfersPerTicketMax ||
 		withOthers && details.ForResale.has(index) {
-		c.require(
-			false,
-			RuleHolder,
+		c.require(false, RuleHolder,
 			"ticket %d of %s has the version %d, and transfers up to version %d in the states %v",
-			index+1,
-			c.state.holds.At(o.Hold).ID.Order(),
-			t.Version,
-			version,
-			count,
-		)
+			index+1, c.state.holds.At(o.Hold).ID.Order(), t.Version, version, count)
 	}
 }
 

@@ -105,10 +105,9 @@ func (m *Machine) findScannedTicket(e *event, ref holdfast.TicketRef) (order, ti
 }
 
 func (m *Machine) findScan(e *event, id holdfast.ScanID) uint32 {
-	return e.scanByID.Find(
-		container.HashID(m.hashSeed, id),
-		func(slot uint32) bool { return e.scans.At(slot).ID == id },
-	)
+	return e.scanByID.Find(container.HashID(m.hashSeed, id), func(slot uint32) bool {
+		return e.scans.At(slot).ID == id
+	})
 }
 
 // scan decides and records a scan.

@@ -99,10 +99,7 @@ func (m *Machine) cancelPayment(c *command.CancelPayment) holdfast.Outcome {
 // checkAttempt returns the price breakdown for a payment attempt, and OK if the attempt may begin. repeated is true if
 // the command has the same attempt number as the hold's latest attempt.
 func (m *Machine) checkAttempt(
-	e *event,
-	h *holdRecord,
-	c *command.BeginPayment,
-	repeated bool,
+	e *event, h *holdRecord, c *command.BeginPayment, repeated bool,
 ) (quote eventspec.Quote, o holdfast.Outcome) {
 	current := m.currentPayment(h)
 	promo := (*eventspec.Promo)(nil)

@@ -186,23 +186,13 @@ func TestOneKeyIsOneVisitor(t *testing.T) {
 			called := q.queueView().CalledUpTo
 			outcome := q.entry(0, &command.StartSession{Proof: proof(entry)})[0].Outcome
 			if outcome == holdfast.OK && turns[person] >= called {
-				t.Fatalf(
-					"seed %d: entry %d was admitted, but the turn of person %d is at %d of %d",
-					seed,
-					entry,
-					person,
-					turns[person],
-					called,
-				)
+				t.Fatalf("seed %d: entry %d was admitted, but the turn of person %d is at %d of %d",
+					seed, entry, person, turns[person], called)
 			}
 			admitted[person] = admitted[person] || outcome == holdfast.OK
 			if turns[person] < called && entry == first[person] && outcome != holdfast.OK {
-				t.Fatalf(
-					"seed %d: the first entry of person %d is called, but the answer is %s",
-					seed,
-					person,
-					outcome.String(),
-				)
+				t.Fatalf("seed %d: the first entry of person %d is called, but the answer is %s",
+					seed, person, outcome.String())
 			}
 			sessions := 0
 			for _, in := range admitted {
@@ -256,18 +246,22 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	q := newQueue(t, eventspec.QueueRules{OfferMs: 10_000, IdleMs: 3_600_000, SessionMs: 3_600_000}, 6)
 	q.must(holdfast.OK, &command.AdvanceQueue{Count: 4})
 	q.redeem(holdfast.OK, 0)
-	q.must(
-		holdfast.WaitlistNotNeeded,
-		&command.JoinWaitlist{Proof: q.proof(4), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2},
-	)
+	q.must(holdfast.WaitlistNotNeeded, &command.JoinWaitlist{
+		Proof:   q.proof(4),
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+		Count:   2,
+	})
 	q.blockAllBut(1, 2)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1, 2))
 	// Join the waitlist out of order: ranks must follow the queue positions, not the order of these requests.
 	for _, i := range []int{4, 2, 5} {
-		q.must(
-			holdfast.OK,
-			&command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2},
-		)
+		q.must(holdfast.OK, &command.JoinWaitlist{
+			Proof:   q.proof(i),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+			Count:   2,
+		})
 	}
 	equal(t, "waitlist rank of person 2", q.entryView(2).WaitlistRank, 0)
 	equal(t, "waitlist rank of person 4", q.entryView(4).WaitlistRank, 1)
@@ -280,10 +274,11 @@ func TestWaitlistFollowsQueueOrderAndShowsRank(t *testing.T) {
 	equal(t, "person 2 after the offer expired", q.entryView(2).State, holdfast.EntrySessionExpired)
 	equal(t, "person 4 after the offer to person 2 expired", q.entryView(4).State, holdfast.EntryOffered)
 	v, _ := q.m.Visitor(theEvent, queueKey(4).Buyer())
-	q.must(
-		holdfast.OK,
-		&command.Sell{Hold: v.Holds[0], SaleKind: holdfast.SoldByInvoice, Amount: q.amountOf(v.Holds[0])},
-	)
+	q.must(holdfast.OK, &command.Sell{
+		Hold:     v.Holds[0],
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   q.amountOf(v.Holds[0]),
+	})
 	equal(t, "person 4 after the purchase", q.entryView(4).State, holdfast.EntryFinished)
 	equal(t, "people on the waitlist", q.queueView().Waitlisted, 1)
 }
@@ -294,10 +289,12 @@ func TestNothingIsOfferedWhenTheSaleIsNotOpen(t *testing.T) {
 	q.redeem(holdfast.OK, 0)
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
-	q.must(
-		holdfast.OK,
-		&command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1},
-	)
+	q.must(holdfast.OK, &command.JoinWaitlist{
+		Proof:   q.proof(1),
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+		Count:   1,
+	})
 	q.must(holdfast.OK, &command.SetSale{State: holdfast.SalePaused})
 	q.must(holdfast.OK, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold})
 	equal(t, "while the sale is paused", q.entryView(1).State, holdfast.EntryWaiting)
@@ -342,10 +339,12 @@ func TestPollingForReturnsGetsNothing(t *testing.T) {
 	q.redeem(holdfast.OK, 1)
 	q.blockAllBut(1)
 	h := q.must(holdfast.OK, holdBy(queueKey(0), 1))
-	q.must(
-		holdfast.OK,
-		&command.JoinWaitlist{Proof: q.proof(2), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 1},
-	)
+	q.must(holdfast.OK, &command.JoinWaitlist{
+		Proof:   q.proof(2),
+		Section: holdfast.AnySection,
+		Tier:    holdfast.AnyTier,
+		Count:   1,
+	})
 	// Another buyer tries to grab the seat right after its release, in the same log entry. The waitlist must still get
 	// it first.
 	r := q.entry(0, &command.Release{Buyer: queueKey(0).Buyer(), Hold: h.Hold}, holdBy(queueKey(1), 1))

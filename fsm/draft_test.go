@@ -23,9 +23,7 @@ func TestScheduleOfADraftStartsWhenItIsPublished(t *testing.T) {
 	for range 50 {
 		s.wait(500)
 	}
-	_, published := s.m.Listing(
-		theEvent,
-	)
+	_, published := s.m.Listing(theEvent)
 	if published || s.m.event(theEvent).saleState != holdfast.SaleDraft ||
 		len(s.m.EventsWithQueue()) > 0 {
 		t.Error("the draft is visible, on sale, or has a queue")
@@ -76,10 +74,10 @@ func TestOnlyUnusedDraftsCanBeDeleted(t *testing.T) {
 	s.must(holdfast.EventUnknown, &command.DeleteEvent{})
 	s.must(holdfast.OK, &command.PutEvent{Spec: draft()})
 	s.must(holdfast.OK, &command.Block{Seats: []holdfast.SeatIndex{1}})
-	s.must(
-		holdfast.OK,
-		&command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}},
-	)
+	s.must(holdfast.OK, &command.PutCodes{
+		Codes:     []holdfast.AccessCode{{1}},
+		CodeTerms: holdfast.CodeTerms{Allocation: 1},
+	})
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, &command.DeleteEvent{}).Version, 2)
 	}

@@ -130,10 +130,9 @@ func (m *Machine) codeAllowsSeats(e *event, selections []command.SeatSelection) 
 func (m *Machine) planAgain(e *event, buyer holdfast.BuyerID, units []holdfast.SeatIndex,
 	types []holdfast.PriceTypeIndex) holdfast.Outcome {
 	requested := holdfast.Public
-	if slices.ContainsFunc(
-		units,
-		func(u holdfast.SeatIndex) bool { return e.units.Access(u) != eventspec.OrdinarySeat },
-	) {
+	if slices.ContainsFunc(units, func(u holdfast.SeatIndex) bool {
+		return e.units.Access(u) != eventspec.OrdinarySeat
+	}) {
 		requested = e.spec.Accessible.Allocation
 	}
 	p := m.beginPlan(e, buyer, 0, 0, requested)

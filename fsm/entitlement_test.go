@@ -217,11 +217,9 @@ func TestLatePaymentBuysOnlyWhatItsBuyerCouldHold(t *testing.T) {
 			if c.meanwhile != nil {
 				c.meanwhile(s)
 			}
-			s.must(
-				holdfast.OK,
+			s.must(holdfast.OK,
 				&command.ReportUnmatchedPayment{Hold: h.Hold, Attempt: 1, Amount: h.Amount, Captured: true,
-					Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"},
-			)
+					Mode: holdfast.ModeTest, Account: "acct", Payment: "pi_1"})
 			_, sold := s.m.Order(h.Hold.Order())
 			equal(t, "sold", sold, c.sold)
 			equal(t, "all is to be refunded", s.m.Ledger(theEvent).Owed == h.Amount.AmountMinor, !c.sold)
@@ -277,13 +275,10 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 		4,
 	}
 	for code, uses := range []uint32{1, 2, 0} {
-		s.must(
-			holdfast.OK,
-			&command.PutCodes{
-				Codes:     []holdfast.AccessCode{{byte(code + 1)}},
-				CodeTerms: holdfast.CodeTerms{UsesMax: uses},
-			},
-		)
+		s.must(holdfast.OK, &command.PutCodes{
+			Codes:     []holdfast.AccessCode{{byte(code + 1)}},
+			CodeTerms: holdfast.CodeTerms{UsesMax: uses},
+		})
 	}
 	join := func(people []int, codes ...holdfast.AccessCode) (refusals []holdfast.Outcome) {
 		c := &command.JoinBatch{Codes: codes}
@@ -300,19 +295,9 @@ func TestCodeGivesAsManyQueueEntriesAsUses(t *testing.T) {
 	s.must(holdfast.CodeRequired, &command.JoinBatch{Leaves: [][32]byte{{1}}})
 	equalAll(t, "first visitor", join([]int{0}, once), 0)
 	equalAll(t, "again, and another", join([]int{0, 1}, once, once), 0, usedUp)
-	equalAll(
-		t,
-		"one batch",
+	equalAll(t, "one batch",
 		join([]int{2, 2, 3, 4, 5, 6, 7, 8}, twice, twice, twice, twice, always, always, wrong, holdfast.AccessCode{}),
-		0,
-		0,
-		0,
-		usedUp,
-		0,
-		0,
-		holdfast.CodeInvalid,
-		holdfast.CodeRequired,
-	)
+		0, 0, 0, usedUp, 0, 0, holdfast.CodeInvalid, holdfast.CodeRequired)
 	equal(t, "entries", s.m.event(theEvent).queue.entryCount, 5)
 
 	s.must(holdfast.OK, &command.LeaveQueue{Proof: command.Proof{Key: queueKey(0)}})

@@ -186,30 +186,12 @@ func TestRemovedUnitsStayBlocked(t *testing.T) {
 	// Removing all 20 places of the floor must fail, because unit 59 is held.
 	change(holdfast.EventConflict, 1, 0)
 	change(holdfast.OK, 1, 18)
-	equalAll(
-		t,
-		"states",
-		s.states(30, 39, 55, 56, 57, 58, 59),
-		holdfast.Blocked,
-		holdfast.Blocked,
-		holdfast.Free,
-		holdfast.Blocked,
-		holdfast.Blocked,
-		holdfast.Blocked,
-		holdfast.Held,
-	)
+	equalAll(t, "states", s.states(30, 39, 55, 56, 57, 58, 59), holdfast.Blocked, holdfast.Blocked, holdfast.Free,
+		holdfast.Blocked, holdfast.Blocked, holdfast.Blocked, holdfast.Held)
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{30}})
 	s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{58}})
 	s.must(holdfast.SelectionInvalid, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{57}})
 	change(holdfast.OK, 2, 19)
-	equalAll(
-		t,
-		"states",
-		s.states(30, 39, 56, 57, 58),
-		holdfast.Blocked,
-		holdfast.Free,
-		holdfast.Blocked,
-		holdfast.Free,
-		holdfast.Free,
-	)
+	equalAll(t, "states", s.states(30, 39, 56, 57, 58), holdfast.Blocked, holdfast.Free, holdfast.Blocked,
+		holdfast.Free, holdfast.Free)
 }

@@ -18,11 +18,9 @@ import (
 //   - While sales are suspended after a restore, the deadline moves instead.
 func (m *Machine) expireHolds() {
 	now := m.state.clock
-	m.expiredSlots = m.holdTimers.Due(
-		now,
-		m.expiredSlots[:0],
-		func(slot uint32) holdfast.HoldID { return m.state.holds.At(slot).ID },
-	)
+	m.expiredSlots = m.holdTimers.Due(now, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID {
+		return m.state.holds.At(slot).ID
+	})
 	for _, slot := range m.expiredSlots {
 		if m.state.pausedAfterRestore {
 			m.setDeadline(slot, now+clockFromMs(suspendedHoldExtensionMs))

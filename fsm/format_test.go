@@ -68,18 +68,8 @@ func describeState(m *Machine) string {
 	// Do not print the event's spec. The comparison of the snapshot bytes already covers it.
 	event.Spec = eventspec.Spec{}
 	event.Queue = nil
-	fmt.Fprintf(
-		&b,
-		"index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n",
-		m.Index(),
-		m.Clock(),
-		m.WallMs(),
-		life,
-		suspended,
-		event,
-		queue,
-		m.Ledger(theEvent),
-	)
+	fmt.Fprintf(&b, "index %d, clock %d, wall clock %d, life %d, %t\n%+v\n%+v\n%+v\n",
+		m.Index(), m.Clock(), m.WallMs(), life, suspended, event, queue, m.Ledger(theEvent))
 	states, _, _ := c.Seats(theEvent)
 	fmt.Fprintf(&b, "%v\n", states)
 	for _, h := range m.state.holds.All() {
@@ -130,11 +120,8 @@ func TestClusterVersionNeverGoesBack(t *testing.T) {
 	)
 	m := New(Config{Shard: newShard(t).m.shard})
 	for i, step := range []struct{ entry, want uint8 }{{old, old}, {latest, latest}, {old, latest}} {
-		m.Apply(
-			uint64(i+1),
-			command.FinishEntry(command.BeginEntryAtVersion(nil, step.entry), 0, 0, 0),
-			&command.Output{},
-		)
+		m.Apply(uint64(i+1), command.FinishEntry(command.BeginEntryAtVersion(nil, step.entry), 0, 0, 0),
+			&command.Output{})
 		if m.ClusterVersion() != step.want {
 			t.Errorf("entry %d was decided at cluster version %d, want %d", i+1, m.ClusterVersion(), step.want)
 		}

@@ -157,10 +157,11 @@ func FuzzApply(f *testing.F) {
 		opening = command.Append(opening, &command.OpenQueue{Header: of(104), Secret: holdfast.QueueSecret{1}})
 		// Three visitors join. The draw takes place right after the first join, so the queue stays in order of arrival.
 		for n := range 3 {
-			opening = command.Append(
-				opening,
-				&command.JoinBatch{Header: of(byte(105 + n)), Count: 1, Root: draw.Leaf(2, keyOf(fmt.Sprint(n)))},
-			)
+			opening = command.Append(opening, &command.JoinBatch{
+				Header: of(byte(105 + n)),
+				Count:  1,
+				Root:   draw.Leaf(2, keyOf(fmt.Sprint(n))),
+			})
 			opening = command.Append(opening, &command.Draw{Header: of(byte(110 + n))})
 		}
 		opening = command.Append(opening, &command.AdvanceQueue{Header: of(120), Count: 1})

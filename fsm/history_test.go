@@ -77,15 +77,8 @@ func TestMailsCannotPushChangesOutOfAHistory(t *testing.T) {
 	}
 	lines := s.history(order)
 	equal(t, "entries", len(lines), 1+holdfast.HistoryMax)
-	equalAll(
-		t,
-		"the first entries",
-		lines[:4],
-		"booked sale [1]",
-		"captured",
-		"reseated [1] 10 to 11",
-		"mail_requested",
-	)
+	equalAll(t, "the first entries", lines[:4], "booked sale [1]", "captured", "reseated [1] 10 to 11",
+		"mail_requested")
 
 	for range holdfast.HistoryMax / 2 {
 		s.must(holdfast.OK, reseat(11, 12))

@@ -81,11 +81,8 @@ func (m *Machine) fillHoldResult(c *command.Hold, outcome holdfast.Outcome) {
 		}
 		m.addBuyerToResult(e, c.Buyer, outcome)
 		allocation := m.allocationFor(e, c.Allocation, m.state.accessCodes.Find(e.index, c.Code))
-		m.addSeatConflictsToResult(
-			e,
-			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans},
-			outcome,
-		)
+		m.addSeatConflictsToResult(e,
+			&seating.Request{Allocation: allocation, Selections: c.Selections, NoOrphans: e.rules.NoOrphans}, outcome)
 		m.addChoicesToResult(e, c, outcome)
 	}
 }
@@ -285,10 +282,9 @@ func (e *event) validSelections(allocation holdfast.AllocationIndex, selections 
 
 // selectsSeat reports whether any of the selections lists the unit explicitly.
 func selectsSeat(selections []command.SeatSelection, unit holdfast.SeatIndex) bool {
-	return slices.ContainsFunc(
-		selections,
-		func(selection command.SeatSelection) bool { return slices.Contains(selection.Seats, unit) },
-	)
+	return slices.ContainsFunc(selections, func(selection command.SeatSelection) bool {
+		return slices.Contains(selection.Seats, unit)
+	})
 }
 
 // addSeatConflictsToResult adds the unavailable seats and alternatives to the result.

@@ -147,10 +147,13 @@ func (m *Machine) transitionUnit(e *event, unit holdfast.SeatIndex, from, to hol
 	if len(m.resales) > 0 && (to == holdfast.Sold || to == holdfast.Blocked) {
 		m.noteResale(e, unit)
 	}
-	m.output.changes = append(
-		m.output.changes,
-		Change{Event: e.id, Revision: e.revision, Seat: unit, State: to, Sale: e.saleState},
-	)
+	m.output.changes = append(m.output.changes, Change{
+		Event:    e.id,
+		Revision: e.revision,
+		Seat:     unit,
+		State:    to,
+		Sale:     e.saleState,
+	})
 }
 
 // unitsOf appends the hold's seats and extras to the given slice, in the order in which they were assigned.

@@ -51,13 +51,8 @@ func (e *event) impactsOf(next *eventspec.Spec) (impacts []view.Impact) {
 			}
 		}
 	}
-	add(
-		otherAccess > 0,
-		"sections",
-		0,
-		"sold seats become, or stop being, wheelchair or companion seats: %d",
-		otherAccess,
-	)
+	add(otherAccess > 0, "sections", 0,
+		"sold seats become, or stop being, wheelchair or companion seats: %d", otherAccess)
 	for i, t := range old.Prices.Types {
 		after := &next.Prices.Types[i]
 		if soldTypes[i] && !t.Removed {

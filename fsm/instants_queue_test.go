@@ -59,15 +59,12 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.blockAllBut(1, 2)
 		r := q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
 		for _, i := range []int{2, 3} {
-			q.must(
-				holdfast.OK,
-				&command.JoinWaitlist{
-					Proof:   q.proof(i),
-					Section: holdfast.AnySection,
-					Tier:    holdfast.AnyTier,
-					Count:   2,
-				},
-			)
+			q.must(holdfast.OK, &command.JoinWaitlist{
+				Proof:   q.proof(i),
+				Section: holdfast.AnySection,
+				Tier:    holdfast.AnyTier,
+				Count:   2,
+			})
 		}
 		q.must(holdfast.OK, &command.Release{Buyer: queueKey(1).Buyer(), Hold: r.Hold})
 		for offer, person := range []int{2, 3} {
@@ -115,12 +112,8 @@ var queueInstants = map[string]func(t *testing.T) *history{
 		q.must(holdfast.OK, &command.SetQueue{Change: holdfast.QueueFreeze})
 		frozen := holdfast.WallMs(q.queueView().FrozenAt)
 		without := spec.Queue.Beacon.RoundTimeMs(draw.RoundFor(&spec.Queue.Beacon, frozen)) + 5_000
-		h.atWall(
-			"the draw is possible without the beacon",
-			without,
-			1,
-			h.outcome(func() command.Command { return &command.Draw{} }),
-		)
+		h.atWall("the draw is possible without the beacon", without, 1,
+			h.outcome(func() command.Command { return &command.Draw{} }))
 		return h
 	},
 	"queue entries are deleted": func(t *testing.T) *history {

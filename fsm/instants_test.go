@@ -43,14 +43,8 @@ func seen(m *Machine, out *command.Output) string {
 		due = append(due, x.ID)
 		return true
 	})
-	return fmt.Sprintf(
-		"results %x, changes %v, due %v, wakes at %d, timed %t",
-		out.Results,
-		m.Changes(),
-		due,
-		m.NextScheduledMs(),
-		m.HasTimers(),
-	)
+	return fmt.Sprintf("results %x, changes %v, due %v, wakes at %d, timed %t",
+		out.Results, m.Changes(), due, m.NextScheduledMs(), m.HasTimers())
 }
 
 // restoreEverywhere restores a machine from each recorded snapshot, replays the remaining log entries, and checks that
@@ -63,13 +57,8 @@ func (h *history) restoreEverywhere() {
 		for _, next := range h.moments[i+1:] {
 			m.Apply(next.index, next.entry, &out)
 			if got := seen(m, &out); got != next.seen {
-				h.Fatalf(
-					"restored after entry %d: entry %d has the effects\n%s\nwithout the restore it has\n%s",
-					h.moments[i].index,
-					next.index,
-					got,
-					next.seen,
-				)
+				h.Fatalf("restored after entry %d: entry %d has the effects\n%s\nwithout the restore it has\n%s",
+					h.moments[i].index, next.index, got, next.seen)
 			}
 			if !bytes.Equal(snapshot(h, m), next.snapshot) {
 				h.Fatalf("restored after entry %d: the state after entry %d differs", h.moments[i].index, next.index)
@@ -130,11 +119,8 @@ var instants = map[string]func(t *testing.T) *history{
 		extended := h.must(holdfast.OK, &command.Extend{Buyer: buyerNo(2), Hold: second.Hold})
 		h.at("a hold expires", first.Deadline, h.stateOf(first.Hold))
 		h.at("an extended hold expires", extended.Deadline, h.stateOf(second.Hold))
-		h.at(
-			"the cool-down ends",
-			first.Deadline+1_500_000,
-			h.outcome(func() command.Command { return wantSeats(1, 3) }),
-		)
+		h.at("the cool-down ends", first.Deadline+1_500_000,
+			h.outcome(func() command.Command { return wantSeats(1, 3) }))
 		return h
 	},
 	"commands expire": func(t *testing.T) *history {
@@ -200,10 +186,11 @@ var instants = map[string]func(t *testing.T) *history{
 		again(second.Effect, holdfast.EffectRetry)
 		again(capture.Effect, holdfast.EffectRetry)
 		again(capture.Effect, holdfast.EffectRetry)
-		h.must(
-			holdfast.OK,
-			&command.AckEffect{Effect: capture.Effect, Result: holdfast.EffectDone, Amount: capture.Amount},
-		)
+		h.must(holdfast.OK, &command.AckEffect{
+			Effect: capture.Effect,
+			Result: holdfast.EffectDone,
+			Amount: capture.Amount,
+		})
 		h.must(holdfast.OK, &command.Refund{Order: capture.Hold.Order(), Reason: holdfast.RefundOrganizer})
 		refund := h.m.Effects(1, 10)[1]
 		again(refund.ID, holdfast.EffectInProgress)

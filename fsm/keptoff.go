@@ -91,10 +91,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 	case e.isAccessible(to):
 		return e.refuse(c, invalid("allocation", "it is that of the wheelchair spaces"))
 	case to != holdfast.Public && isDue(e.spec.Allocations[to-1].Release.UnixMs, m.state.wallMs):
-		return e.refuse(
-			c,
-			invalid("allocation", "its release time has come, so its seats are on sale: block them instead"),
-		)
+		return e.refuse(c,
+			invalid("allocation", "its release time has come, so its seats are on sale: block them instead"))
 	}
 	layout := e.units.Layout(e.spec)
 	removed := e.spec.RemovedUnits()
@@ -120,10 +118,8 @@ func (m *Machine) allocate(e *event, c *command.Allocate) holdfast.Outcome {
 		}
 	}
 	if len(names)+len(e.life.RemovedBlocks) > keptOffMax {
-		return e.refuse(
-			c,
-			invalid("seats", "at most %d seats can be allocated so: write them into the file", keptOffMax),
-		)
+		return e.refuse(c,
+			invalid("seats", "at most %d seats can be allocated so: write them into the file", keptOffMax))
 	}
 	// keepAllocated numbers the seats in the same way, and so writes the same spans when the old file is applied.
 	fresh := e.spec.FreshLayout()

@@ -139,10 +139,12 @@ func TestRefundOfOneTicketIsWhatItCost(t *testing.T) {
 
 	// The adult moves to the child's former seat. The old ticket for that seat is not affected.
 	s.must(holdfast.SeatNotInOrder, ofSeats(order, 10))
-	s.must(
-		holdfast.SeatNotInOrder,
-		&command.Refund{Order: order, Reason: child.Reason, Seats: child.Seats, ReturnSeats: true},
-	)
+	s.must(holdfast.SeatNotInOrder, &command.Refund{
+		Order:       order,
+		Reason:      child.Reason,
+		Seats:       child.Seats,
+		ReturnSeats: true,
+	})
 	s.must(holdfast.OK, moveSeat(order, 0, 10))
 	s.mustRefund(6300, &command.Refund{Order: order, Seats: child.Seats, ReturnSeats: true})
 	equal(t, "the tier of the adult's ticket", s.figures().Tiers[0], view.Group{Name: "gold", Sold: 1, Refunded: 1})
@@ -157,13 +159,9 @@ func TestKeptFeesKeepTheirTaxAndCanBeRefundedLater(t *testing.T) {
 	f := s.figures()
 	equal(t, "total", f.Total,
 		view.Group{Sold: 2, Refunded: 1, OffSale: 1, RevenueMinor: 9000, FeesMinor: 2500, TaxMinor: 1500})
-	equalAll(
-		t,
-		"other rows",
-		f.Other,
+	equalAll(t, "other rows", f.Other,
 		view.Group{Name: "kept_fees", RevenueMinor: 1200, FeesMinor: 1000, TaxMinor: 200},
-		view.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100},
-	)
+		view.Group{Name: "order_fee", RevenueMinor: 600, FeesMinor: 500, TaxMinor: 100})
 	equalAll(t, "days", f.Days,
 		view.Group{Name: f.Days[0].Name, Sold: 2, RevenueMinor: 12600, FeesMinor: 2500, TaxMinor: 2100},
 		view.Group{Name: f.Days[len(f.Days)-1].Name, Refunded: 1, RevenueMinor: -3600, TaxMinor: -600})
@@ -193,12 +191,8 @@ func TestKeptFeesGiveBackExactlyTheirTax(t *testing.T) {
 		s.mustRefund(3600, ofSeats(order, 10))
 		for i, minor := range c.refunds {
 			s.mustRefund(minor, goodwill(order, minor))
-			equal(
-				t,
-				fmt.Sprint("tax in refund ", i, " of ", c.refunds),
-				s.orderOf(order).Entries[i+2].Amounts().Tax(),
-				-c.taxes[i],
-			)
+			equal(t, fmt.Sprint("tax in refund ", i, " of ", c.refunds),
+				s.orderOf(order).Entries[i+2].Amounts().Tax(), -c.taxes[i])
 		}
 	}
 }
@@ -209,10 +203,11 @@ func TestFreeTicketsAndPriceTypesAreInTheLedger(t *testing.T) {
 		spec.Prices.Types = []eventspec.PriceType{{Name: "adult"}, {Name: "baby", TierMinor: []int64{0, 0, 0}}}
 	})
 	r := s.hold(1, 0, 1, 2)
-	s.must(
-		holdfast.OK,
-		&command.SetPriceTypes{Buyer: buyerNo(1), Hold: r.Hold, Seats: []command.SeatPriceType{{Seat: 1, Type: 1}}},
-	)
+	s.must(holdfast.OK, &command.SetPriceTypes{
+		Buyer: buyerNo(1),
+		Hold:  r.Hold,
+		Seats: []command.SeatPriceType{{Seat: 1, Type: 1}},
+	})
 	r.Amount = eur(12500)
 	s.must(holdfast.OK, begin(r, 1))
 	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
@@ -393,10 +388,11 @@ func TestTicketStatusAndVersion(t *testing.T) {
 	want("before the capture", "valid v0, valid v0")
 	s.finishEffects()
 	want("after the capture", "valid v0, valid v0")
-	s.must(
-		holdfast.OK,
-		&command.ReseatOrder{Order: order, From: []holdfast.SeatIndex{1, 0}, To: []holdfast.SeatIndex{1, 11}},
-	)
+	s.must(holdfast.OK, &command.ReseatOrder{
+		Order: order,
+		From:  []holdfast.SeatIndex{1, 0},
+		To:    []holdfast.SeatIndex{1, 11},
+	})
 	want("after a move", "valid v1, valid v0")
 	f := s.figures()
 	equal(t, "the tier that was sold", f.Tiers[0],
@@ -447,10 +443,11 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 	s.must(holdfast.OK, ofSeats(order, 10))
 	// The chargeback pays for the second refund, which was not sent yet, and for 10.00 of the first.
 	s.must(holdfast.OK, &command.Dispute{Payment: "pi", State: holdfast.DisputeLost, Amount: eur(4000)})
-	s.must(
-		holdfast.OK,
-		&command.AckEffect{Effect: s.m.Effects(1, 1)[0].ID, Result: holdfast.EffectFailed, Amount: eur(0)},
-	)
+	s.must(holdfast.OK, &command.AckEffect{
+		Effect: s.m.Effects(1, 1)[0].ID,
+		Result: holdfast.EffectFailed,
+		Amount: eur(0),
+	})
 	rest := s.m.Effects(1, 1)[0]
 	equal(t, "the new refund", fmt.Sprint(rest.Tickets, rest.Amount.AmountMinor), "[1] 4000")
 }
@@ -458,10 +455,11 @@ func TestRefundThatAChargebackPaysOnlyInPartKeepsItsTickets(t *testing.T) {
 func TestInvoicedOrdersHaveALedgerToo(t *testing.T) {
 	s := newTaxedSale(t)
 	r := s.hold(1, 0, 10)
-	order := s.must(
-		holdfast.OK,
-		&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(12600)},
-	).Hold.Order()
+	order := s.must(holdfast.OK, &command.Sell{
+		Hold:     r.Hold,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   eur(12600),
+	}).Hold.Order()
 	byHand := ofSeats(order, 10)
 	byHand.ManualReference = "cash"
 	s.mustRefund(3600, byHand)

@@ -76,11 +76,10 @@ func TestDescriptionSetsNeitherStatusNorPostponement(t *testing.T) {
 		}
 	}
 	spec.Removed = []eventspec.Removal{{Section: 2, Units: 1}}
-	s.refused(
-		holdfast.EventConflict,
-		"removed",
-		&command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: spec},
-	)
+	s.refused(holdfast.EventConflict, "removed", &command.PutEvent{
+		Header: command.Header{Event: theEvent + 1},
+		Spec:   spec,
+	})
 }
 
 func TestStepsOfAnEventNeedTheRightStatus(t *testing.T) {
@@ -221,11 +220,8 @@ func TestNewDateMustFitTheEvent(t *testing.T) {
 	s.must(holdfast.EventChanged, with(func(c *command.PostponeEvent) { c.ExpectedVersion = 9 }))
 	s.refused(holdfast.ConfirmationRequired, "starts", with(func(c *command.PostponeEvent) { c.Confirm = false }))
 	s.refused(holdfast.ConfirmationRequired, "status", &command.CancelEvent{})
-	s.refused(
-		holdfast.EventConflict,
-		"starts",
-		s.changed(true, func(spec *eventspec.Spec) { spec.Details.Starts.UnixMs-- }),
-	)
+	s.refused(holdfast.EventConflict, "starts",
+		s.changed(true, func(spec *eventspec.Spec) { spec.Details.Starts.UnixMs-- }))
 	equal(t, "mails", s.notices(), "map[]")
 	for range 2 {
 		equal(t, "version", s.must(holdfast.OK, postponeTo(2*day, 0)).Version, 2)
@@ -392,12 +388,8 @@ func TestChangeOfVenueIsToldBesideAPostponement(t *testing.T) {
 	s.compareWithRestored()
 	s.paidOrder("pi_1", 0)
 	s.refused(holdfast.ConfirmationRequired, "venue.name", &command.ChangeVenue{Venue: barn})
-	s.entry(
-		0,
-		postponeTo(2*day, 0),
-		&command.ChangeVenue{Venue: barn, Confirm: true},
-		&command.ChangeVenue{Venue: barn},
-	)
+	s.entry(0, postponeTo(2*day, 0), &command.ChangeVenue{Venue: barn, Confirm: true},
+		&command.ChangeVenue{Venue: barn})
 	equal(t, "version", s.eventView().Version, 3)
 	equal(t, "mails", s.notices(), "map[postponed:1 venue_changed:1]")
 }
@@ -470,13 +462,10 @@ func TestSeatsStayOffSale(t *testing.T) {
 			s.respecify(holdfast.OK, file)
 			equal(t, name+", after the sections have returned", s.offSale(), want)
 		}
-		s.respecify(
-			holdfast.OK,
-			func(spec *eventspec.Spec) {
-				file(spec)
-				spec.Allocations = []eventspec.Allocation{{Name: "media"}}
-			},
-		)
+		s.respecify(holdfast.OK, func(spec *eventspec.Spec) {
+			file(spec)
+			spec.Allocations = []eventspec.Allocation{{Name: "media"}}
+		})
 		equal(t, name+", with one allocation renamed and one gone", s.offSale(),
 			"map[floor blocked:3 right, row A, seat 1 blocked:1 right, row A, seat 2 media:1]")
 		s.must(holdfast.OK, &command.Block{Unblock: true, Seats: []holdfast.SeatIndex{20}})
@@ -523,14 +512,10 @@ func TestAnyDescriptionCanFollowAnyOther(t *testing.T) {
 				first = spec
 				s.must(holdfast.OK, &command.PutEvent{Spec: spec})
 				seats := []holdfast.SeatIndex{holdfast.SeatIndex(rapid.IntRange(0, spec.Units()-1).Draw(rt, "seat"))}
-				s.entry(
-					0,
-					&command.Block{Seats: []holdfast.SeatIndex{0}},
-					&command.Allocate{
-						Allocation: spec.AllocationName(holdfast.AllocationIndex(min(len(spec.Allocations), 1))),
-						Seats:      seats,
-					},
-				)
+				s.entry(0, &command.Block{Seats: []holdfast.SeatIndex{0}}, &command.Allocate{
+					Allocation: spec.AllocationName(holdfast.AllocationIndex(min(len(spec.Allocations), 1))),
+					Seats:      seats,
+				})
 				if rapid.Bool().Draw(rt, "used") {
 					s.entry(0, &command.SetSale{State: holdfast.SaleClosed})
 				}

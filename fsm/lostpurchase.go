@@ -74,12 +74,8 @@ func (e *event) parsePurchase(b []byte) (p purchase, ok bool) {
 	afterExtra := false
 	for len(b) > 0 {
 		unit := holdfast.SeatIndex(below(uint64(e.units.Len())))
-		kind := holdfast.PriceTypeIndex(
-			below(uint64(e.spec.PriceTypes())),
-		)
-		price := int64(
-			below(eventspec.PriceMinorMax + 1),
-		)
+		kind := holdfast.PriceTypeIndex(below(uint64(e.spec.PriceTypes())))
+		price := int64(below(eventspec.PriceMinorMax + 1))
 		extra := ok && e.units.IsExtra(unit)
 		if !ok || slices.Contains(p.units, unit) || len(p.units) == holdfast.UnitsPerHoldMax ||
 			extra && (kind != 0 || len(p.units) == 0) || !extra && afterExtra {
@@ -179,10 +175,7 @@ func (m *Machine) dropOfferOf(id holdfast.HoldID) {
 		return
 	}
 	for _, e := range m.state.events {
-		i := slices.IndexFunc(
-			e.waitlist,
-			func(r uint32) bool { return m.state.waitlist.At(r).Offer == id },
-		)
+		i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == id })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}

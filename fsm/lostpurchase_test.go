@@ -91,10 +91,8 @@ func TestHoldWithTheIDOfARecoveredOrderIsRefused(t *testing.T) {
 	s.must(holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 1, Reconciled: true})
 	s.wait(5_000)
 	s.must(holdfast.CommandExpired, &command.Hold{
-		Header: command.Header{ID: holdfast.CommandID(lost.ID.Hold())},
-		Buyer: buyerNo(
-			1,
-		),
+		Header:     command.Header{ID: holdfast.CommandID(lost.ID.Hold())},
+		Buyer:      buyerNo(1),
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{9}}},
 	})
 }

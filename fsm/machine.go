@@ -281,10 +281,12 @@ func (e *event) isAccessible(allocation holdfast.AllocationIndex) bool {
 // publishEventChange tells watchers, such as frontends, about a change to the event as a whole, not to one seat.
 func (m *Machine) publishEventChange(e *event) {
 	e.revision++
-	m.output.changes = append(
-		m.output.changes,
-		Change{Event: e.id, Revision: e.revision, Seat: NoSeat, Sale: e.saleState},
-	)
+	m.output.changes = append(m.output.changes, Change{
+		Event:    e.id,
+		Revision: e.revision,
+		Seat:     NoSeat,
+		Sale:     e.saleState,
+	})
 }
 
 // markQueueChanged marks the queue as changed. Watchers are told once, at the end of the log entry.

@@ -219,14 +219,11 @@ func TestHoldIsAllOrNothing(t *testing.T) {
 	equal(t, "alternatives", len(r.Alternatives), 3)
 	equalAll(t, "states", s.states(4, 5, 6), holdfast.Free, holdfast.Held, holdfast.Free)
 	s.must(holdfast.SeatRestricted, wantSeats(2, 5, 30))
-	s.must(
-		holdfast.OK,
-		&command.Hold{
-			Buyer:      buyerNo(2),
-			Allocation: 1,
-			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{30}}},
-		},
-	)
+	s.must(holdfast.OK, &command.Hold{
+		Buyer:      buyerNo(2),
+		Allocation: 1,
+		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{30}}},
+	})
 }
 
 func TestNamedGeneralAndBestInOneHold(t *testing.T) {
@@ -377,10 +374,8 @@ func TestFullDedupTableRefusesCommands(t *testing.T) {
 
 func TestApplyPanicsOnImpossibleEntries(t *testing.T) {
 	good := command.FinishEntry(
-		command.Append(
-			command.BeginEntry(nil),
-			&command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}},
-		),
+		command.Append(command.BeginEntry(nil),
+			&command.HashState{Header: command.Header{ID: holdfast.CommandID{5: 9}}}),
 		0,
 		0,
 		1,

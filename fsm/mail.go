@@ -79,15 +79,13 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	case o.Payment != 0 && m.state.payments.At(o.Payment).Dispute == holdfast.DisputeOpened:
 		reason = holdfast.NotificationDisputed
 	}
-	m.addEffect(
-		effectRecord{
-			Kind:   holdfast.EffectReceipt,
-			Order:  order,
-			Event:  e.index,
-			Reason: reason,
-			State:  holdfast.EffectPending,
-		},
-	)
+	m.addEffect(effectRecord{
+		Kind:   holdfast.EffectReceipt,
+		Order:  order,
+		Event:  e.index,
+		Reason: reason,
+		State:  holdfast.EffectPending,
+	})
 	return holdfast.OK
 }
 

@@ -32,10 +32,12 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 			}
 			sell := func(r command.Result, kind holdfast.SaleKind, address holdfast.MailHash) holdfast.OrderID {
 				t.Helper()
-				sold := s.must(
-					holdfast.OK,
-					&command.Sell{Hold: r.Hold, SaleKind: kind, Amount: r.Amount, MailHash: address},
-				)
+				sold := s.must(holdfast.OK, &command.Sell{
+					Hold:     r.Hold,
+					SaleKind: kind,
+					Amount:   r.Amount,
+					MailHash: address,
+				})
 				equal(t, "state", sold.OrderState, holdfast.OrderPaid)
 				return r.Hold.Order()
 			}
@@ -52,10 +54,11 @@ func TestMailsDoNotDependOnPaymentRules(t *testing.T) {
 			added("receipt paid")
 			s.must(holdfast.OK, &command.MailOrder{Order: free, MailHash: holdfast.MailHash{4}})
 			added("receipt address_changed", "receipt paid")
-			s.must(
-				holdfast.OK,
-				&command.ReseatOrder{Order: free, From: []holdfast.SeatIndex{1}, To: []holdfast.SeatIndex{2}},
-			)
+			s.must(holdfast.OK, &command.ReseatOrder{
+				Order: free,
+				From:  []holdfast.SeatIndex{1},
+				To:    []holdfast.SeatIndex{2},
+			})
 			added("receipt moved", "notify moved")
 		})
 	}

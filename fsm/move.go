@@ -180,9 +180,7 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	from.state.lastEffectID = m.state.lastEffectID
 	from.applyDueSchedules()
 	from.publishQueueChanges()
-	m.state.endedHolds.AddAll(
-		&from.state.endedHolds,
-	) // only those that have just ended: an export has none
+	m.state.endedHolds.AddAll(&from.state.endedHolds)                            // only those that have just ended: an export has none
 	if from.state.lastEffectID != m.state.lastEffectID && m.output.wantResults { // as addEffect does
 		m.output.result.Effect = from.state.lastEffectID
 	}
@@ -378,15 +376,9 @@ func (c *eventCopy) linkHolds() {
 	for b := range c.to.buyers.EditEach(c.buyers) {
 		b.NewestHold = c.holds[b.NewestHold]
 		b.WaitlistSlot = c.waitlist[b.WaitlistSlot]
-		b.CoolDownUntil = c.convertTime(
-			b.CoolDownUntil,
-		)
-		b.SessionEnds = c.convertTime(
-			b.SessionEnds,
-		)
-		b.IdleEnds = c.convertTime(
-			b.IdleEnds,
-		)
+		b.CoolDownUntil = c.convertTime(b.CoolDownUntil)
+		b.SessionEnds = c.convertTime(b.SessionEnds)
+		b.IdleEnds = c.convertTime(b.IdleEnds)
 	}
 }
 
@@ -483,12 +475,8 @@ func (c *eventCopy) convertQueueTimes(q *queueRecord) {
 	if q == nil {
 		return
 	}
-	q.timersPausedAt = c.convertTime(
-		q.timersPausedAt,
-	)
-	q.admission.rateCreditAt = c.convertTime(
-		q.admission.rateCreditAt,
-	)
+	q.timersPausedAt = c.convertTime(q.timersPausedAt)
+	q.admission.rateCreditAt = c.convertTime(q.admission.rateCreditAt)
 	q.admission.calledGroups = slices.Clone(q.admission.calledGroups)
 	for i := range q.admission.calledGroups {
 		q.admission.calledGroups[i].calledAt = c.convertTime(q.admission.calledGroups[i].calledAt)

@@ -129,13 +129,10 @@ func TestMovesChangeNothingThatReadersSee(t *testing.T) {
 		to := shardWithNeighbour(t, 4)
 		for i := range 200 {
 			cmds := []command.Command{r.command(from), r.command(from), r.command(from)}
-			cmds = slices.DeleteFunc(
-				cmds,
-				func(c command.Command) bool {
-					_, is := c.(*command.SetRestoreEpoch)
-					return is
-				},
-			)
+			cmds = slices.DeleteFunc(cmds, func(c command.Command) bool {
+				_, is := c.(*command.SetRestoreEpoch)
+				return is
+			})
 			r.after(from, cmds, from.entry(uint32(r.IntN(2)*500), cmds...))
 			if i%20 != 19 {
 				continue
@@ -192,14 +189,19 @@ func TestNoCommandIsExecutedTwiceAcrossMoves(t *testing.T) {
 
 func TestMoveRefusesDamagedData(t *testing.T) {
 	s := newShard(t)
-	s.must(
-		holdfast.EventChanged,
-		&command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Offset: 1, Data: []byte("x")},
-	)
-	s.must(
-		holdfast.OK,
-		&command.MoveEvent{Step: command.MoveReceive, MoveNumber: 1, To: 3, Data: []byte("no snapshot")},
-	)
+	s.must(holdfast.EventChanged, &command.MoveEvent{
+		Step:       command.MoveReceive,
+		MoveNumber: 1,
+		To:         3,
+		Offset:     1,
+		Data:       []byte("x"),
+	})
+	s.must(holdfast.OK, &command.MoveEvent{
+		Step:       command.MoveReceive,
+		MoveNumber: 1,
+		To:         3,
+		Data:       []byte("no snapshot"),
+	})
 	s.must(holdfast.EventConflict, &command.MoveEvent{Step: command.MoveImport, MoveNumber: 1, To: 3})
 }
 

@@ -252,10 +252,9 @@ func (s *state) validateMoves(o *orderRecord) bool {
 	h := s.holds.At(o.Hold)
 	links, _ := s.events[h.Event].movesOf(h.ID.Order())
 	for _, x := range links {
-		if slices.ContainsFunc(
-			x.Tickets,
-			func(n holdfast.TicketNumber) bool { return n < 1 || n > holdfast.UnitsPerHoldMax },
-		) {
+		if slices.ContainsFunc(x.Tickets, func(n holdfast.TicketNumber) bool {
+			return n < 1 || n > holdfast.UnitsPerHoldMax
+		}) {
 			return false
 		}
 	}

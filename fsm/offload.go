@@ -102,11 +102,9 @@ func (c *ColdEvent) Export() []byte {
 type coldEvents []*ColdEvent
 
 func (t coldEvents) search(id holdfast.EventID) (int, bool) {
-	return slices.BinarySearchFunc(
-		t,
-		id,
-		func(c *ColdEvent, id holdfast.EventID) int { return cmp.Compare(c.Event, id) },
-	)
+	return slices.BinarySearchFunc(t, id, func(c *ColdEvent, id holdfast.EventID) int {
+		return cmp.Compare(c.Event, id)
+	})
 }
 
 func (t coldEvents) of(id holdfast.EventID) *ColdEvent {

@@ -63,10 +63,9 @@ func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step fu
 		}
 	}
 	if q.ByChange {
-		slices.SortFunc(
-			slots,
-			func(a, b uint32) int { return cmp.Compare(s.orders.At(a).Change, s.orders.At(b).Change) },
-		)
+		slices.SortFunc(slots, func(a, b uint32) int {
+			return cmp.Compare(s.orders.At(a).Change, s.orders.At(b).Change)
+		})
 	}
 	page.More = len(slots) > limit
 	for _, slot := range slots[:min(len(slots), limit)] {

@@ -140,14 +140,11 @@ func (m *Machine) unscheduleEffect(slot uint32) {
 
 // activateDelayedEffects moves effects whose delay has passed to dueEffects.
 func (m *Machine) activateDelayedEffects() {
-	m.activatedEffects = m.delayedEffects.Due(
-		m.state.clock,
-		m.activatedEffects[:0],
+	m.activatedEffects = m.delayedEffects.Due(m.state.clock, m.activatedEffects[:0],
 		func(slot uint32) (id holdfast.HoldID) {
 			binary.BigEndian.PutUint64(id[:], uint64(m.state.effects.At(slot).ID))
 			return id
-		},
-	)
+		})
 	for _, slot := range m.activatedEffects {
 		m.delayedEffects.Remove(slot)
 		m.dueEffects.Add(slot, effectPriority(m.state.effects.At(slot)))

@@ -44,10 +44,9 @@ func (m *Machine) findPaymentByRef(ref []byte) uint32 {
 	if len(ref) == 0 {
 		return 0
 	}
-	return m.paymentByProviderPaymentID.Find(
-		container.Hash(m.hashSeed, ref),
-		func(slot uint32) bool { return bytes.Equal(m.state.payments.At(slot).ref(), ref) },
-	)
+	return m.paymentByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool {
+		return bytes.Equal(m.state.payments.At(slot).ref(), ref)
+	})
 }
 
 // findAttempt returns the index in state.payments of one attempt to pay for a hold, or 0 if not found. Events that use
@@ -96,10 +95,8 @@ func (m *Machine) indexPayment(slot uint32) {
 // dropPayment deletes a payment record. No order or effect may still refer to it.
 func (m *Machine) dropPayment(slot uint32) {
 	p := m.state.payments.At(slot)
-	invariant.Require(
-		p.Order == 0 && p.Effect == 0 && !p.CountsPromo,
-		"a payment with an order or an effect cannot be deleted",
-	)
+	invariant.Require(p.Order == 0 && p.Effect == 0 && !p.CountsPromo,
+		"a payment with an order or an effect cannot be deleted")
 	if !p.Unmatched {
 		m.paymentByAttempt.Remove(m.hashAttempt(p.Hold, p.Attempt), slot)
 	}
@@ -228,14 +225,8 @@ func (s *state) attemptSeats(p *paymentRecord) (units []holdfast.SeatIndex, type
 	}
 	for b := s.readChunks(p.Seats, 4*int(p.SeatCount), nil); len(b) > 0; b = b[4:] {
 		word := binary.LittleEndian.Uint32(b)
-		units = append(
-			units,
-			holdfast.SeatIndex(word&0xFF_FFFF),
-		)
-		types = append(
-			types,
-			holdfast.PriceTypeIndex(word>>24),
-		)
+		units = append(units, holdfast.SeatIndex(word&0xFF_FFFF))
+		types = append(types, holdfast.PriceTypeIndex(word>>24))
 	}
 	return units, types
 }
@@ -258,9 +249,7 @@ func (m *Machine) sweepEffects(commandCount int) {
 			m.state.effectSweepCursor = 1
 		}
 		if slot := m.state.effectSweepCursor; effects.Has(slot) {
-			x := effects.At(
-				slot,
-			)
+			x := effects.At(slot)
 			if x.Payment == 0 && x.State == holdfast.EffectDeadLettered &&
 				x.DeadlineMs+retentionMs <= m.state.wallMs {
 				m.dropEffect(slot)

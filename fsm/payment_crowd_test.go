@@ -164,15 +164,9 @@ func (r *randomQueuePayments) command(s *shard) command.Command {
 				r.IntN(2) == 0 {
 				c.Hold = p.Hold
 				c.Attempt = p.Attempt
-				c.Amount = eur(
-					p.Quote.TotalMinor,
-				)
+				c.Amount = eur(p.Quote.TotalMinor)
 				c.Captured = true
-				c.Payment = fmt.Sprintf(
-					"pi_%x_%d",
-					p.Hold[12:],
-					p.Attempt,
-				)
+				c.Payment = fmt.Sprintf("pi_%x_%d", p.Hold[12:], p.Attempt)
 			}
 		}
 	}
@@ -235,17 +229,10 @@ func checkNoOvertaking(s *shard) {
 			r.Position > e.queue.calledUpTo {
 			continue
 		}
-		if s.m.picker.Pick(
-			&e.units,
-			&seating.Request{Selections: []command.SeatSelection{r.selection(e)}},
-		) == holdfast.OK {
-			s.Fatalf(
-				"entry %d: seats %v are free, but %s is on the waitlist for %d",
-				s.index,
-				s.m.picker.Units,
-				b.ID,
-				r.Count,
-			)
+		if s.m.picker.Pick(&e.units,
+			&seating.Request{Selections: []command.SeatSelection{r.selection(e)}}) == holdfast.OK {
+			s.Fatalf("entry %d: seats %v are free, but %s is on the waitlist for %d",
+				s.index, s.m.picker.Units, b.ID, r.Count)
 		}
 	}
 }

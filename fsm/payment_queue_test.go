@@ -41,10 +41,12 @@ func (q *queue) begins(capture holdfast.CaptureMethod, withWaitlist bool) comman
 	c.Capture = capture
 	q.must(holdfast.OK, c)
 	if withWaitlist {
-		q.must(
-			holdfast.OK,
-			&command.JoinWaitlist{Proof: q.proof(1), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2},
-		)
+		q.must(holdfast.OK, &command.JoinWaitlist{
+			Proof:   q.proof(1),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+			Count:   2,
+		})
 	}
 	return r
 }
@@ -123,18 +125,15 @@ func TestLatePaymentNeedsNoSession(t *testing.T) {
 		q.wait(5_000 + 15_000)
 		effects := q.m.Effects(1, 10)
 		q.must(holdfast.OK, &command.AckEffect{Effect: effects[0].ID, Result: holdfast.EffectDone, Amount: eur(0)})
-		q.must(
-			holdfast.OK,
-			&command.ReportUnmatchedPayment{
-				Hold:     r.Hold,
-				Attempt:  1,
-				Amount:   r.Amount,
-				Captured: true,
-				Mode:     holdfast.ModeTest,
-				Account:  "acct",
-				Payment:  "pi_1",
-			},
-		)
+		q.must(holdfast.OK, &command.ReportUnmatchedPayment{
+			Hold:     r.Hold,
+			Attempt:  1,
+			Amount:   r.Amount,
+			Captured: true,
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Payment:  "pi_1",
+		})
 		p, _ := q.m.Payment("pi_1")
 		want := holdfast.Ledger{Captured: r.Amount.AmountMinor, NetSales: r.Amount.AmountMinor}
 		if returns {

@@ -256,14 +256,8 @@ func (b *bank) agree(s *shard) {
 	s.salesAddUp(b.captured - b.refunded - b.chargeback)
 	ledger := s.m.Ledger(theEvent)
 	if ledger.Captured != b.captured || ledger.Refunded != b.refunded || ledger.ChargedBack != b.chargeback {
-		s.Fatalf(
-			"entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v",
-			s.index,
-			b.captured,
-			b.refunded,
-			b.chargeback,
-			ledger,
-		)
+		s.Fatalf("entry %d: the bank captured %d, refunded %d and lost %d to disputes; the ledger is %+v",
+			s.index, b.captured, b.refunded, b.chargeback, ledger)
 	}
 	for _, p := range s.m.event(theEvent).paymentRules.Promos {
 		if uses := s.m.promoUses(0, p.Code); uses > p.UsesMax {

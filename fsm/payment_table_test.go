@@ -40,13 +40,8 @@ func TestPaymentTransitionsMatchTheDocumentation(t *testing.T) {
 			x.applyAction(cells[2])
 			payment, stands, owed := x.describe()
 			if payment != cells[3] || stands != cells[4] || owed != cells[5] {
-				t.Errorf(
-					"the new state is | %s | %s | %s |, but the table has | %s |",
-					payment,
-					stands,
-					owed,
-					strings.Join(cells[3:], " | "),
-				)
+				t.Errorf("the new state is | %s | %s | %s |, but the table has | %s |",
+					payment, stands, owed, strings.Join(cells[3:], " | "))
 			}
 		})
 	}
@@ -160,18 +155,15 @@ func (x *situation) applyAction(what string) {
 	case "Sell":
 		x.entry(0, paidBy(x.hold, x.attempt, ref))
 	case "ReportUnmatchedPayment, authorised", "ReportUnmatchedPayment, captured":
-		x.entry(
-			0,
-			&command.ReportUnmatchedPayment{
-				Hold:     x.hold.Hold,
-				Attempt:  x.attempt,
-				Amount:   x.hold.Amount,
-				Captured: strings.HasSuffix(what, "captured"),
-				Mode:     holdfast.ModeTest,
-				Account:  "acct",
-				Payment:  ref,
-			},
-		)
+		x.entry(0, &command.ReportUnmatchedPayment{
+			Hold:     x.hold.Hold,
+			Attempt:  x.attempt,
+			Amount:   x.hold.Amount,
+			Captured: strings.HasSuffix(what, "captured"),
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+			Payment:  ref,
+		})
 	case "Refund":
 		x.entry(0, &command.Refund{Order: x.hold.Hold.Order(), Reason: holdfast.RefundBuyer})
 	case "a dispute":
@@ -184,19 +176,21 @@ func (x *situation) applyAction(what string) {
 		}
 	case "the refund is done, then fails":
 		ack(holdfast.EffectDone, x.hold.Amount.AmountMinor)
-		x.must(
-			holdfast.OK,
-			&command.ReportRefunds{Payment: ref, RecordedMinor: x.hold.Amount.AmountMinor, Refunded: eur(0)},
-		)
+		x.must(holdfast.OK, &command.ReportRefunds{
+			Payment:       ref,
+			RecordedMinor: x.hold.Amount.AmountMinor,
+			Refunded:      eur(0),
+		})
 	case "the refund fails, MarkRefunded":
 		x.applyAction("the refund fails")
 		x.act("MarkRefunded")
 	case "the notification fails":
 		all := x.m.Effects(1, 100)
-		x.must(
-			holdfast.OK,
-			&command.AckEffect{Effect: all[len(all)-1].ID, Result: holdfast.EffectFailed, Amount: eur(0)},
-		)
+		x.must(holdfast.OK, &command.AckEffect{
+			Effect: all[len(all)-1].ID,
+			Result: holdfast.EffectFailed,
+			Amount: eur(0),
+		})
 	case "the capture gets no answer":
 		for p, _ := x.m.Attempt(x.hold.Hold, x.attempt); !p.DeadLettered; p, _ = x.m.Attempt(x.hold.Hold, x.attempt) {
 			ack(holdfast.EffectRetry, 0)

@@ -83,35 +83,38 @@ func (s *shard) order(seat holdfast.SeatIndex, ref string) command.Result {
 
 func TestFreeAndInvoicedSales(t *testing.T) {
 	s := newSale(t)
-	gift := s.must(
-		holdfast.OK,
-		&command.Hold{
-			Buyer:      buyerNo(1),
-			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}},
-		},
-	)
+	gift := s.must(holdfast.OK, &command.Hold{
+		Buyer:      buyerNo(1),
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Section: 2, Count: 2}},
+	})
 	s.must(holdfast.AttemptStale, paid(gift, 1, "pi"))
-	s.must(
-		holdfast.AmountMismatch,
-		&command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(1)},
-	)
+	s.must(holdfast.AmountMismatch, &command.Sell{
+		Hold:     gift.Hold,
+		SaleKind: holdfast.SoldWithoutCharge,
+		Amount:   eur(1),
+	})
 	s.must(holdfast.OK, &command.Sell{Hold: gift.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)})
 
 	dear := s.hold(2, 1)
-	s.must(
-		holdfast.PaymentRequired,
-		&command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldWithoutCharge, Amount: eur(0)},
-	)
+	s.must(holdfast.PaymentRequired, &command.Sell{
+		Hold:     dear.Hold,
+		SaleKind: holdfast.SoldWithoutCharge,
+		Amount:   eur(0),
+	})
 	s.must(holdfast.AmountMismatch, &command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: eur(0)})
-	s.must(
-		holdfast.OK,
-		&command.Sell{Hold: dear.Hold, SaleKind: holdfast.SoldByInvoice, Amount: dear.Amount, Payment: "invoice 1"},
-	)
+	s.must(holdfast.OK, &command.Sell{
+		Hold:     dear.Hold,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   dear.Amount,
+		Payment:  "invoice 1",
+	})
 	also := s.hold(3, 2)
-	s.must(
-		holdfast.OK,
-		&command.Sell{Hold: also.Hold, SaleKind: holdfast.SoldByInvoice, Amount: also.Amount, Payment: "invoice 1"},
-	)
+	s.must(holdfast.OK, &command.Sell{
+		Hold:     also.Hold,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   also.Amount,
+		Payment:  "invoice 1",
+	})
 }
 
 // isPaymentRefusal reports whether the payment tests must cover outcome o. It must agree with the function of the same
@@ -342,21 +345,12 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		},
 		refusal{holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000)},
 	)
-	ladder(
-		"refund",
-		s,
+	ladder("refund", s,
 		refusal{holdfast.EventUnknown, &command.Refund{Header: elsewhere, Reason: holdfast.RefundBuyer}},
-		refusal{holdfast.OrderUnknown, refund(used.Hold)},
-		refusal{holdfast.OrderDisputed, refund(b.Hold, 9)},
-	)
+		refusal{holdfast.OrderUnknown, refund(used.Hold)}, refusal{holdfast.OrderDisputed, refund(b.Hold, 9)})
 	s.must(holdfast.OK, dispute(holdfast.DisputeWon, "pi_b", 5000))
-	ladder(
-		"refund of seats",
-		s,
-		refusal{holdfast.SeatNotInOrder, refund(b.Hold, 9)},
-		refusal{holdfast.SeatNotInOrder, refund(b.Hold, 2, 2)},
-		refusal{holdfast.OK, refund(b.Hold, 2)},
-	)
+	ladder("refund of seats", s, refusal{holdfast.SeatNotInOrder, refund(b.Hold, 9)},
+		refusal{holdfast.SeatNotInOrder, refund(b.Hold, 2, 2)}, refusal{holdfast.OK, refund(b.Hold, 2)})
 	last := s.m.Effects(1, 1000)
 	pending := last[len(last)-1].ID
 	ladder(
@@ -397,11 +391,8 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.OK, refunded("pi_b", "eur", 0, 0)},
 	)
 	s.must(holdfast.OK, dispute(holdfast.DisputeOpened, "pi_b", 5000))
-	ladder(
-		"mark a refund during a dispute",
-		s,
-		refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}},
-	)
+	ladder("mark a refund during a dispute", s,
+		refusal{holdfast.OrderDisputed, &command.MarkRefunded{Effect: pending, Reference: "r"}})
 	ladder(
 		"retry effect",
 		s,
@@ -469,19 +460,11 @@ func TestPaymentRefusalsAreInOrder(t *testing.T) {
 		refusal{holdfast.OrderUnknown, &command.MailOrder{Order: holdfast.OrderID{9}}},
 		refusal{holdfast.OrderWithoutMail, &command.MailOrder{Order: b.Hold.Order()}},
 	)
-	ladder(
-		"incarnation",
-		s,
-		refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}},
+	ladder("incarnation", s, refusal{holdfast.OK, &command.SetRestoreEpoch{RestoreEpoch: 5}},
 		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 4}},
-		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 6, Reconciled: true}},
-	)
-	ladder(
-		"begin payment after a restore",
-		s,
-		refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)},
-		refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)},
-	)
+		refusal{holdfast.RestoreEpochStale, &command.SetRestoreEpoch{RestoreEpoch: 6, Reconciled: true}})
+	ladder("begin payment after a restore", s, refusal{holdfast.AmountMismatch, pay(c, 1, 1, 0)},
+		refusal{holdfast.PaymentsPaused, pay(c, 1, 3000, 2)})
 
 	for _, o := range holdfast.Outcomes() {
 		if isPaymentRefusal(o) && !reached[o] {
@@ -558,10 +541,11 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			})
 			capturing := s.order(1, "pi_1")
 			refunding := s.order(2, "pi_2")
-			s.must(
-				holdfast.OK,
-				&command.AckEffect{Effect: refunding.Effect, Result: holdfast.EffectDone, Amount: eur(5000)},
-			)
+			s.must(holdfast.OK, &command.AckEffect{
+				Effect: refunding.Effect,
+				Result: holdfast.EffectDone,
+				Amount: eur(5000),
+			})
 			s.must(holdfast.OK, &command.Refund{Order: refunding.Hold.Order(), Reason: holdfast.RefundBuyer})
 			r := s.hold(1, 3)
 			pay := begin(r, 1)
@@ -569,27 +553,21 @@ func TestCheckFindsEveryInjectedPaymentFault(t *testing.T) {
 			pay.Amount = eur(4999)
 			s.must(holdfast.OK, pay)
 			s.must(holdfast.OK, &command.PutPerson{Hold: r.Hold, Ciphertext: make([]byte, 300)})
-			s.must(
-				holdfast.OK,
-				&command.ReportUnmatchedPayment{
-					Hold:     r.Hold,
-					Attempt:  9,
-					Amount:   eur(7),
-					Captured: true,
-					Mode:     holdfast.ModeTest,
-					Account:  "acct",
-					Payment:  "pi_s",
-				},
-			)
-			c.plant(
-				s.m,
-				marks{
-					s.m.findAttempt(r.Hold, 1),
-					s.m.findAttempt(capturing.Hold, 1),
-					s.m.findAttempt(refunding.Hold, 1),
-					s.m.findPaymentByRef([]byte("pi_s")),
-				},
-			)
+			s.must(holdfast.OK, &command.ReportUnmatchedPayment{
+				Hold:     r.Hold,
+				Attempt:  9,
+				Amount:   eur(7),
+				Captured: true,
+				Mode:     holdfast.ModeTest,
+				Account:  "acct",
+				Payment:  "pi_s",
+			})
+			c.plant(s.m, marks{
+				s.m.findAttempt(r.Hold, 1),
+				s.m.findAttempt(capturing.Hold, 1),
+				s.m.findAttempt(refunding.Hold, 1),
+				s.m.findPaymentByRef([]byte("pi_s")),
+			})
 			s.mustViolate(c.rule)
 		})
 	}
@@ -649,15 +627,12 @@ func TestApplyCostDoesNotDependOnTheBacklog(t *testing.T) {
 				Payment:  fmt.Sprint("pi_s", i),
 			}
 			b = command.Append(b, hold)
-			b = command.Append(
-				b,
-				&command.AckEffect{
-					Header: command.Header{ID: s.newID(1000), Event: theEvent},
-					Effect: x + 1,
-					Result: holdfast.EffectDone,
-					Amount: eur(5),
-				},
-			)
+			b = command.Append(b, &command.AckEffect{
+				Header: command.Header{ID: s.newID(1000), Event: theEvent},
+				Effect: x + 1,
+				Result: holdfast.EffectDone,
+				Amount: eur(5),
+			})
 			s.index++
 			s.m.Apply(s.index, command.FinishEntry(b, 100, 1000, 2), &out)
 		}
@@ -713,10 +688,12 @@ func TestRetriesBackOffAndAreDeadLettered(t *testing.T) {
 	id := s.order(1, "pi_1").Effect
 	last := holdfast.Clock(0)
 	for try := range effectTriesMax {
-		s.must(
-			holdfast.OK,
-			&command.AckEffect{Effect: id, Result: holdfast.EffectRetry, Amount: eur(0), ErrorCode: "timeout"},
-		)
+		s.must(holdfast.OK, &command.AckEffect{
+			Effect:    id,
+			Result:    holdfast.EffectRetry,
+			Amount:    eur(0),
+			ErrorCode: "timeout",
+		})
 		x, _ := s.m.Effect(id)
 		wait := x.NotBefore - s.m.Clock()
 		if try+1 == effectTriesMax {
@@ -844,15 +821,9 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 		s := newCheckout(t, func(spec *eventspec.Spec) {
 			spec.Tiers[0].PriceMinor = 1 + r.Int64N(9999)
 			spec.Tiers[1].PriceMinor = 1 + r.Int64N(9999)
-			spec.PaymentRules.FeePerOrderMinor = r.Int64N(
-				777,
-			)
-			spec.PaymentRules.TaxBps = uint16(
-				r.IntN(2500),
-			)
-			spec.PaymentRules.KeepFees = r.IntN(
-				2,
-			) == 0
+			spec.PaymentRules.FeePerOrderMinor = r.Int64N(777)
+			spec.PaymentRules.TaxBps = uint16(r.IntN(2500))
+			spec.PaymentRules.KeepFees = r.IntN(2) == 0
 		})
 		seats := []holdfast.SeatIndex{1, 2, 11, 12, 45}
 		held := s.hold(1, seats...)
@@ -863,15 +834,12 @@ func TestRefundsAddUpInAnyOrder(t *testing.T) {
 		s.must(holdfast.OK, &command.AckEffect{Effect: x, Result: holdfast.EffectDone, Amount: q.Total})
 		r.Shuffle(len(seats), func(i, j int) { seats[i], seats[j] = seats[j], seats[i] })
 		for _, seat := range seats {
-			s.must(
-				holdfast.OK,
-				&command.Refund{
-					Order:       held.Hold.Order(),
-					Reason:      holdfast.RefundReason(1 + r.IntN(2)),
-					ReturnSeats: r.IntN(2) == 0,
-					Seats:       []holdfast.SeatIndex{seat},
-				},
-			)
+			s.must(holdfast.OK, &command.Refund{
+				Order:       held.Hold.Order(),
+				Reason:      holdfast.RefundReason(1 + r.IntN(2)),
+				ReturnSeats: r.IntN(2) == 0,
+				Seats:       []holdfast.SeatIndex{seat},
+			})
 		}
 		p, _ := s.m.Payment("pi_1")
 		if l := p.Ledger; l.NetSales != 0 || l.Owed+l.RetainedFees != q.Total.AmountMinor ||

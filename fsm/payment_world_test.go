@@ -127,10 +127,10 @@ func (x *explorer) open() {
 			AutoCaptureWindowMs: 300,
 		}
 	})
-	x.hold = sale.must(
-		holdfast.OK,
-		&command.Hold{Buyer: buyerNo(1), Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}}},
-	).Hold
+	x.hold = sale.must(holdfast.OK, &command.Hold{
+		Buyer:      buyerNo(1),
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+	}).Hold
 	x.m = sale.m
 	x.s = systemState{parent: -1}
 	x.add(-1, "hold", false)
@@ -176,16 +176,12 @@ func (x *explorer) steps(at int) (onward bool) {
 		for status := unconfirmed; status <= cancelled; status++ {
 			if from.intents[a].seen>>status&1 != 0 {
 				old := from.intents[a].status != status
-				try(
-					old,
-					fmt.Sprintf("hint: %d is %d", a, status),
-					func() bool { return x.reportProviderState(a, status) },
-				)
-				try(
-					old,
-					fmt.Sprintf("unmatched: %d is %d", a, status),
-					func() bool { return x.reportUnmatched(a, status) },
-				)
+				try(old, fmt.Sprintf("hint: %d is %d", a, status), func() bool {
+					return x.reportProviderState(a, status)
+				})
+				try(old, fmt.Sprintf("unmatched: %d is %d", a, status), func() bool {
+					return x.reportUnmatched(a, status)
+				})
 			}
 		}
 	}
@@ -206,15 +202,13 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 		try(true, fmt.Sprintf("begin %d", a), func() bool {
 			h := x.m.state.holds.At(max(x.m.findHold(x.hold), 1))
 			return h.ID == x.hold && h.Attempt+1 == a &&
-				x.ask(
-					&command.BeginPayment{
-						Buyer:   buyerNo(1),
-						Hold:    x.hold,
-						Attempt: a,
-						Amount:  eur(seatPrice),
-						Capture: x.attempts[a-1],
-					},
-				) == holdfast.OK
+				x.ask(&command.BeginPayment{
+					Buyer:   buyerNo(1),
+					Hold:    x.hold,
+					Attempt: a,
+					Amount:  eur(seatPrice),
+					Capture: x.attempts[a-1],
+				}) == holdfast.OK
 		})
 		try(true, fmt.Sprintf("cancel %d", a), func() bool {
 			slot := x.m.findHold(x.hold)
@@ -242,19 +236,19 @@ func (x *explorer) buyers(from systemState, try func(free bool, name string, ste
 	try(true, "rival", func() bool {
 		x.s.secondBuyerHeld = true
 		return x.secondBuyer && !from.secondBuyerHeld &&
-			x.ask(
-				&command.Hold{
-					Buyer:      buyerNo(2),
-					Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
-				},
-			) == holdfast.OK
+			x.ask(&command.Hold{
+				Buyer:      buyerNo(2),
+				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+			}) == holdfast.OK
 	})
 	try(true, "refund", func() bool {
 		x.s.refund = true
 		return x.refund && !from.refund &&
-			x.ask(
-				&command.Refund{Order: x.hold.Order(), Reason: holdfast.RefundBuyer, ReturnSeats: true},
-			) == holdfast.OK
+			x.ask(&command.Refund{
+				Order:       x.hold.Order(),
+				Reason:      holdfast.RefundBuyer,
+				ReturnSeats: true,
+			}) == holdfast.OK
 	})
 	for state := holdfast.DisputeOpened; state <= holdfast.DisputeLost; state++ {
 		try(state == holdfast.DisputeOpened, "dispute "+state.String(), func() bool {
@@ -330,27 +324,22 @@ func (x *explorer) reportProviderState(a holdfast.Attempt, status uint8) bool {
 		if x.capturesEarly && status == authorised && x.s.intents[a].status == authorised {
 			x.setProviderState(a, captured)
 		}
-		slot := x.m.findAttempt(
-			x.hold,
-			a,
-		)
+		slot := x.m.findAttempt(x.hold, a)
 		if x.voidedAttemptSells && slot != 0 && x.m.state.payments.At(slot).State == holdfast.PaymentVoidPending &&
 			x.m.findHold(x.hold) != 0 {
 			x.m.dropEffect(x.m.state.payments.At(slot).Effect)
 			x.m.setPaymentState(slot, holdfast.PaymentBegun)
 			x.m.state.holds.Edit(x.m.findHold(x.hold)).Attempt = a
 		}
-		o := x.ask(
-			&command.Sell{
-				Hold:     x.hold,
-				SaleKind: holdfast.SoldByPayment,
-				Attempt:  a,
-				Amount:   eur(seatPrice),
-				Payment:  ref(a),
-				Mode:     holdfast.ModeTest,
-				Account:  "acct",
-			},
-		)
+		o := x.ask(&command.Sell{
+			Hold:     x.hold,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  a,
+			Amount:   eur(seatPrice),
+			Payment:  ref(a),
+			Mode:     holdfast.ModeTest,
+			Account:  "acct",
+		})
 		x.s.intents[a].refused = x.s.intents[a].refused || o != holdfast.OK
 	default:
 		return false
@@ -364,17 +353,15 @@ func (x *explorer) reportUnmatched(a holdfast.Attempt, status uint8) bool {
 	if !x.s.intents[a].refused || status != authorised && status != captured {
 		return false
 	}
-	x.ask(
-		&command.ReportUnmatchedPayment{
-			Hold:     x.hold,
-			Attempt:  a,
-			Payment:  ref(a),
-			Amount:   eur(seatPrice),
-			Captured: status == captured,
-			Mode:     holdfast.ModeTest,
-			Account:  "acct",
-		},
-	)
+	x.ask(&command.ReportUnmatchedPayment{
+		Hold:     x.hold,
+		Attempt:  a,
+		Payment:  ref(a),
+		Amount:   eur(seatPrice),
+		Captured: status == captured,
+		Mode:     holdfast.ModeTest,
+		Account:  "acct",
+	})
 	return true
 }
 
@@ -460,10 +447,8 @@ func (x *explorer) ask(c command.Command) holdfast.Outcome {
 	x.n++
 	head := c.Head()
 	head.Event = theEvent
-	head.ID = holdfast.NewCommandID(
-		x.m.Clock()+1_000_000,
-		[10]byte{byte(x.n >> 24), byte(x.n >> 16), byte(x.n >> 8), byte(x.n)},
-	)
+	head.ID = holdfast.NewCommandID(x.m.Clock()+1_000_000,
+		[10]byte{byte(x.n >> 24), byte(x.n >> 16), byte(x.n >> 8), byte(x.n)})
 	return x.entry(0, c)
 }
 
@@ -550,44 +535,18 @@ func (x *explorer) key() string {
 		fmt.Fprintf(&b, "hold %x %d %d %d;", h.ID[12:], h.State, h.Attempt, h.UnitCount)
 	}
 	for _, o := range s.orders.All() {
-		fmt.Fprintf(
-			&b,
-			"order %d %d %d %d;",
-			o.State,
-			s.detailsOf(o).RemainingMinor,
-			s.detailsOf(o).Refunded,
-			o.Payment,
-		)
+		fmt.Fprintf(&b, "order %d %d %d %d;",
+			o.State, s.detailsOf(o).RemainingMinor, s.detailsOf(o).Refunded, o.Payment)
 	}
 	for a := range holdfast.Attempt(len(x.attempts)) {
 		if slot := x.m.findAttempt(x.hold, a+1); slot != 0 {
 			p := s.payments.At(slot)
-			fmt.Fprintf(
-				&b,
-				"payment %d %t %d %d %d %d %d %d %d %d;",
-				a,
-				p.Seats != 0,
-				p.State,
-				p.Captured,
-				s.ledgerOf(p).RetainedFees,
-				p.Owed,
-				p.Refunded,
-				p.ChargedBack,
-				p.ChargebackLoss,
-				p.RefBytes,
-			)
+			fmt.Fprintf(&b, "payment %d %t %d %d %d %d %d %d %d %d;", a, p.Seats != 0, p.State, p.Captured,
+				s.ledgerOf(p).RetainedFees, p.Owed, p.Refunded, p.ChargedBack, p.ChargebackLoss, p.RefBytes)
 		}
 	}
-	fmt.Fprintf(
-		&b,
-		"seat %d;%v %t %t %t %d;",
-		s.events[0].units.State(0),
-		x.s.intents,
-		x.s.secondBuyerHeld,
-		x.s.refund,
-		x.s.refundBounced,
-		x.s.dispute,
-	)
+	fmt.Fprintf(&b, "seat %d;%v %t %t %t %d;",
+		s.events[0].units.State(0), x.s.intents, x.s.secondBuyerHeld, x.s.refund, x.s.refundBounced, x.s.dispute)
 	var jobs []string
 	for _, j := range x.s.jobs {
 		state := holdfast.EffectState(0)

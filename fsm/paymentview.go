@@ -15,9 +15,7 @@ import (
 // Quote returns the amount to pay for a hold, or for an order whose first payment failed. code is an optional promotion
 // code. An outcome other than OK says why there is no quote, such as an unknown code.
 func (m *Machine) Quote(
-	event holdfast.EventID,
-	hold holdfast.HoldID,
-	code holdfast.PromoCode,
+	event holdfast.EventID, hold holdfast.HoldID, code holdfast.PromoCode,
 ) (holdfast.Quote, holdfast.Outcome) {
 	e, slot, o := m.findCommandHold(event, hold)
 	if o != holdfast.OK {
@@ -188,16 +186,14 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 	x := s.effects.At(slot)
 	e := s.events[x.Event]
 	v := holdfast.Effect{
-		ID:        x.ID,
-		Event:     holdfast.EventRef{ID: e.id},
-		Kind:      x.Kind,
-		State:     x.State,
-		Reason:    x.Reason,
-		Amount:    e.money(x.Amount),
-		NotBefore: x.NotBefore,
-		Deadline: holdfast.WallTime(
-			x.DeadlineMs,
-		),
+		ID:          x.ID,
+		Event:       holdfast.EventRef{ID: e.id},
+		Kind:        x.Kind,
+		State:       x.State,
+		Reason:      x.Reason,
+		Amount:      e.money(x.Amount),
+		NotBefore:   x.NotBefore,
+		Deadline:    holdfast.WallTime(x.DeadlineMs),
 		Tries:       int(x.Tries),
 		BlocksSeats: x.BlocksSeats,
 		Code:        string(x.lastCode()),
@@ -217,9 +213,7 @@ func (s *state) effectView(slot uint32) holdfast.Effect {
 		v.Hold = p.Hold
 		v.Attempt = p.Attempt
 		v.RestoreEpoch = p.RestoreEpoch
-		v.Payment = string(
-			p.ref(),
-		)
+		v.Payment = string(p.ref())
 		v.CaptureMethod = p.Capture
 		v.StartedAt = holdfast.WallTime(p.StartedMs)
 		v.RefundedMinor = p.refundedByProvider() + p.EarlierRefunds
@@ -250,13 +244,11 @@ func (s *state) paymentView(slot uint32) holdfast.Payment {
 		Ref:           string(p.ref()),
 		State:         p.State,
 		CaptureMethod: p.Capture,
-		Amount: e.money(
-			p.Quote.TotalMinor,
-		),
-		StartedAt: holdfast.WallTime(p.StartedMs),
-		Unmatched: p.Unmatched,
-		Dispute:   p.Dispute,
-		Ledger:    s.ledgerOf(p),
+		Amount:        e.money(p.Quote.TotalMinor),
+		StartedAt:     holdfast.WallTime(p.StartedMs),
+		Unmatched:     p.Unmatched,
+		Dispute:       p.Dispute,
+		Ledger:        s.ledgerOf(p),
 	}
 	if p.Order != 0 {
 		v.Order = p.Hold.Order()
@@ -360,10 +352,11 @@ func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) 
 	}
 	add := func(x *effectRecord) {
 		if x.Payment == payment && x.Kind == holdfast.EffectRefund && x.State == holdfast.EffectDeadLettered {
-			views = append(
-				views,
-				holdfast.FailedRefund{Effect: x.ID, AmountMinor: x.Amount, Code: string(x.lastCode())},
-			)
+			views = append(views, holdfast.FailedRefund{
+				Effect:      x.ID,
+				AmountMinor: x.Amount,
+				Code:        string(x.lastCode()),
+			})
 			left = left - x.Amount
 		}
 	}
@@ -391,15 +384,12 @@ func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 	payment := s.orders.At(order).Payment
 	for _, r := range s.manualRefunds {
 		if r.Order == order || payment != 0 && r.Payment == payment {
-			views = append(
-				views,
-				holdfast.ManualRefund{
-					At:          holdfast.WallTime(r.AtMs),
-					AmountMinor: r.AmountMinor,
-					Author:      r.Author,
-					Reference:   r.Reference,
-				},
-			)
+			views = append(views, holdfast.ManualRefund{
+				At:          holdfast.WallTime(r.AtMs),
+				AmountMinor: r.AmountMinor,
+				Author:      r.Author,
+				Reference:   r.Reference,
+			})
 		}
 	}
 	return views

@@ -12,10 +12,9 @@ import (
 
 // findPerson returns the slot of the personal data stored for a hold or order, or 0 if there is none.
 func (m *Machine) findPerson(hold holdfast.HoldID) uint32 {
-	return m.personByHold.Find(
-		container.HashID(m.hashSeed, hold),
-		func(slot uint32) bool { return m.state.persons.At(slot).Hold == hold },
-	)
+	return m.personByHold.Find(container.HashID(m.hashSeed, hold), func(slot uint32) bool {
+		return m.state.persons.At(slot).Hold == hold
+	})
 }
 
 // putPerson stores or replaces the buyer's encrypted personal data for a hold or order.
@@ -50,10 +49,7 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 	// If the erased data is the email address of a waitlist entry, remove that entry too. Otherwise seats would be
 	// reserved for a buyer who can no longer be notified.
 	if c.Hold.IsMailedOffer() {
-		i := slices.IndexFunc(
-			e.waitlist,
-			func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold },
-		)
+		i := slices.IndexFunc(e.waitlist, func(r uint32) bool { return m.state.waitlist.At(r).Offer == c.Hold })
 		if i >= 0 {
 			m.removeFromWaitlist(e, m.state.waitlist.At(e.waitlist[i]).Buyer)
 		}

@@ -100,13 +100,10 @@ func TestBuyerOfALatePaymentGetsAReceipt(t *testing.T) {
 // TestUnneededPersonalDataIsDeleted checks that a buyer's personal data is deleted as soon as the hold ends, provided
 // that no payment can still arrive and buy the seats.
 func TestUnneededPersonalDataIsDeleted(t *testing.T) {
-	s := newCheckout(
-		t,
-		func(spec *eventspec.Spec) {
-			spec.HoldRules.HoldTTLMs = 5_000
-			spec.HoldRules.PayWindowMs = 5_000
-		},
-	)
+	s := newCheckout(t, func(spec *eventspec.Spec) {
+		spec.HoldRules.HoldTTLMs = 5_000
+		spec.HoldRules.PayWindowMs = 5_000
+	})
 	r := s.hold(1, 1)
 	// Pay by card. A card is charged only after the sale, so no money can arrive after the hold has expired.
 	s.must(holdfast.OK, begin(r, 1))

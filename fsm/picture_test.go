@@ -29,10 +29,10 @@ func TestEventsShareAPicture(t *testing.T) {
 	at := func(id holdfast.EventID) command.Header { return command.Header{Event: id} }
 	s.must(holdfast.EventUnknown, &command.PutPicture{Header: at(1), Data: first})
 	for id := holdfast.EventID(1); id <= 3; id++ {
-		s.must(
-			holdfast.OK,
-			&command.PutEvent{Header: at(id), Spec: withPicture(fmt.Sprint("event-", uint32(id)), first)},
-		)
+		s.must(holdfast.OK, &command.PutEvent{
+			Header: at(id),
+			Spec:   withPicture(fmt.Sprint("event-", uint32(id)), first),
+		})
 	}
 	equal(t, "picture before it is stored", len(s.m.Picture(1)), 0)
 	s.must(holdfast.EventChanged, &command.PutPicture{Header: at(1), Data: second})
@@ -53,12 +53,8 @@ func TestEventsShareAPicture(t *testing.T) {
 	twin := restored(t, image)
 	for id, want := range map[holdfast.EventID][]byte{1: second, 2: first, 3: first, 4: first} {
 		if !bytes.Equal(twin.Picture(id), want) {
-			t.Errorf(
-				"event %d has a picture of %d bytes after the restore, want %d",
-				id,
-				len(twin.Picture(id)),
-				len(want),
-			)
+			t.Errorf("event %d has a picture of %d bytes after the restore, want %d",
+				id, len(twin.Picture(id)), len(want))
 		}
 	}
 }

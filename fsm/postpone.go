@@ -57,10 +57,8 @@ func (m *Machine) postponeEvent(e *event, c *command.PostponeEvent) holdfast.Out
 	case r != nil:
 		return e.refuse(c, r)
 	case len(earlier) > postponementsMax:
-		return e.refuse(
-			c,
-			invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)),
-		)
+		return e.refuse(c,
+			invalid("refund-until", "%d earlier deadlines are still running: choose a later one", len(earlier)))
 	case len(e.orders) > 0 && !c.Confirm:
 		return e.refuse(c, needsConfirmation([]view.Impact{{Field: "starts", Text: "they are for another date"}}))
 	}

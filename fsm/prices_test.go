@@ -46,15 +46,12 @@ func TestRefundsFollowThePriceTypes(t *testing.T) {
 	equal(t, "price", h.Amount, eur(7000))
 	s.must(holdfast.OK, begin(h, 1))
 	s.must(holdfast.OK, paidBy(h, 1, "pi_1"))
-	s.must(
-		holdfast.OK,
-		&command.Refund{
-			Order:       h.Hold.Order(),
-			Reason:      holdfast.RefundBuyer,
-			Seats:       []holdfast.SeatIndex{0},
-			ReturnSeats: true,
-		},
-	)
+	s.must(holdfast.OK, &command.Refund{
+		Order:       h.Hold.Order(),
+		Reason:      holdfast.RefundBuyer,
+		Seats:       []holdfast.SeatIndex{0},
+		ReturnSeats: true,
+	})
 	order, _ := s.m.Order(h.Hold.Order())
 	equal(t, "refund of the child", order.Ledger.Owed, 2000)
 	equalAll(t, "prices", soldAt(order), holdfast.SeatPrice{Type: 1, AmountMinor: 2000},
@@ -76,27 +73,19 @@ func TestLatePaymentsKeepThePriceTypes(t *testing.T) {
 	s.must(holdfast.OK, &command.AckEffect{Effect: p.Effect, Result: holdfast.EffectDone, Amount: eur(0)})
 	s.hold(2, 2)
 	equal(t, "state of the seat", s.states(0)[0], holdfast.Free)
-	s.must(
-		holdfast.OK,
-		&command.ReportUnmatchedPayment{
-			Hold:     h.Hold,
-			Attempt:  1,
-			Amount:   h.Amount,
-			Captured: true,
-			Mode:     holdfast.ModeTest,
-			Account:  "acct",
-			Payment:  "pi_1",
-		},
-	)
+	s.must(holdfast.OK, &command.ReportUnmatchedPayment{
+		Hold:     h.Hold,
+		Attempt:  1,
+		Amount:   h.Amount,
+		Captured: true,
+		Mode:     holdfast.ModeTest,
+		Account:  "acct",
+		Payment:  "pi_1",
+	})
 	order, ok := s.m.Order(h.Hold.Order())
 	equal(t, "there is an order", ok, true)
-	equalAll(
-		t,
-		"prices",
-		soldAt(order),
-		holdfast.SeatPrice{AmountMinor: 5000},
-		holdfast.SeatPrice{Type: 1, AmountMinor: 2000},
-	)
+	equalAll(t, "prices", soldAt(order), holdfast.SeatPrice{AmountMinor: 5000},
+		holdfast.SeatPrice{Type: 1, AmountMinor: 2000})
 }
 
 // TestMoneyOfExtras checks payments for extras, here a parking space. Parking incurs no per-seat fee. A payment that
@@ -126,26 +115,25 @@ func TestMoneyOfExtras(t *testing.T) {
 	p, _ := s.m.Attempt(h.Hold, 1)
 	s.must(holdfast.OK, &command.AckEffect{Effect: p.Effect, Result: holdfast.EffectDone, Amount: eur(0)})
 	other := s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(2), Selections: withParking(1)})
-	s.must(
-		holdfast.OK,
-		&command.ReportUnmatchedPayment{
-			Hold:     h.Hold,
-			Attempt:  1,
-			Amount:   h.Amount,
-			Captured: true,
-			Mode:     holdfast.ModeTest,
-			Account:  "acct",
-			Payment:  "pi_1",
-		},
-	)
+	s.must(holdfast.OK, &command.ReportUnmatchedPayment{
+		Hold:     h.Hold,
+		Attempt:  1,
+		Amount:   h.Amount,
+		Captured: true,
+		Mode:     holdfast.ModeTest,
+		Account:  "acct",
+		Payment:  "pi_1",
+	})
 	order, _ := s.m.Order(h.Hold.Order())
 	equalAll(t, "units", order.Seats, 0, other.Seats[1]+1)
 
 	s.must(holdfast.ExtraUnavailable, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})
-	s.must(
-		holdfast.OK,
-		&command.Refund{Order: order.ID, Reason: holdfast.RefundBuyer, Seats: order.Seats[1:], ReturnSeats: true},
-	)
+	s.must(holdfast.OK, &command.Refund{
+		Order:       order.ID,
+		Reason:      holdfast.RefundBuyer,
+		Seats:       order.Seats[1:],
+		ReturnSeats: true,
+	})
 	order, _ = s.m.Order(order.ID)
 	equal(t, "refund", order.Ledger.Owed, 800)
 	s.must(holdfast.OK, &command.Hold{Buyer: buyerNo(3), Selections: withParking(2)})

@@ -310,9 +310,7 @@ func (e *event) drawRecord() *draw.Record {
 	if q.drawn {
 		r.Drawn = true
 		r.DrawnMs = q.drawnMs
-		r.Secret = draw.RevealedSecret(
-			q.secret,
-		)
+		r.Secret = draw.RevealedSecret(q.secret)
 		r.Round = q.beaconRound()
 		r.Fallback = q.drawnWithoutBeacon
 		r.Seed = q.seed

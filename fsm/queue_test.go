@@ -86,10 +86,12 @@ func randomQueue(t testing.TB) (*queue, []uint32) {
 	q.blockAllBut(1, 2)
 	q.must(holdfast.OK, holdBy(queueKey(1), 1, 2))
 	for _, i := range []int{3, 5} {
-		q.must(
-			holdfast.OK,
-			&command.JoinWaitlist{Proof: q.proof(i), Section: holdfast.AnySection, Tier: holdfast.AnyTier, Count: 2},
-		)
+		q.must(holdfast.OK, &command.JoinWaitlist{
+			Proof:   q.proof(i),
+			Section: holdfast.AnySection,
+			Tier:    holdfast.AnyTier,
+			Count:   2,
+		})
 	}
 	q.must(holdfast.OK, &command.LeaveQueue{Proof: q.proof(7)})
 	e := q.m.event(theEvent)
@@ -153,18 +155,8 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 		t.Fatal(err)
 	}
 	queueView := q.queueView()
-	told := fmt.Sprintf(
-		"%s %v %x %+v %x %+v %v %+v %+v",
-		text,
-		r,
-		q.out.Results,
-		queueView,
-		queueView.Seed,
-		view,
-		record.Batches,
-		entry,
-		q.m.Changes(),
-	)
+	told := fmt.Sprintf("%s %v %x %+v %x %+v %v %+v %+v",
+		text, r, q.out.Results, queueView, queueView.Seed, view, record.Batches, entry, q.m.Changes())
 	for _, form := range []string{string(secret[:8]), fmt.Sprintf("%x", secret[:8]), fmt.Sprint(secret[:8])[1:]} {
 		if bytes.Contains([]byte(told), []byte(form)) {
 			t.Errorf("the secret is visible as %q in %s", form, told)
@@ -173,13 +165,8 @@ func TestSecretIsNotReadableBeforeTheDraw(t *testing.T) {
 	q.must(holdfast.OK, &command.Draw{})
 	after := q.m.StateView()
 	defer after.Release()
-	record, _ = after.DrawRecord(
-		theEvent,
-	)
-	if draw.Commitment(
-		theEvent,
-		holdfast.QueueSecret(record.Secret),
-	) != q.queueView().Commitment {
+	record, _ = after.DrawRecord(theEvent)
+	if draw.Commitment(theEvent, holdfast.QueueSecret(record.Secret)) != q.queueView().Commitment {
 		t.Error("the draw record does not contain the secret")
 	}
 }
@@ -353,12 +340,8 @@ func TestListedJoinsSurviveASnapshot(t *testing.T) {
 	image := snapshot(t, s.m)
 	twin := restored(t, image)
 	equal(t, "same snapshot", bytes.Equal(snapshot(t, twin), image), true)
-	equal(
-		t,
-		"same entries",
-		reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts, nil), entries),
-		true,
-	)
+	equal(t, "same entries",
+		reflect.DeepEqual(twin.event(theEvent).queue.listedJoins.Entries(firsts, nil), entries), true)
 	equal(t, "last number", entries[127].QueueNumber, 127*128/2+2*127)
 }
 
@@ -380,11 +363,7 @@ func TestListedJoinsAreLimited(t *testing.T) {
 	}
 	equal(t, "outcome of a new visitor", s.m.joinQueue(list(holdfast.ListedJoinsMax, 1)), holdfast.QueueFull)
 	equal(t, "outcome of a repetition", s.m.joinQueue(list(7, holdfast.JoinLeavesMax)), holdfast.OK)
-	equal(
-		t,
-		"outcome without a list",
-		s.m.joinQueue(&command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 2}),
-		holdfast.OK,
-	)
+	equal(t, "outcome without a list",
+		s.m.joinQueue(&command.JoinBatch{Header: command.Header{Event: theEvent}, Count: 2}), holdfast.OK)
 	equal(t, "entries", s.m.event(theEvent).queue.entryCount, holdfast.ListedJoinsMax+2)
 }

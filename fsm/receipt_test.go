@@ -68,10 +68,7 @@ func TestAPromotionAndPartialRefundsAcrossTwoRates(t *testing.T) {
 	pay := begin(r, 1)
 	pay.Promo = holdfast.PromoCode{1}
 	s.must(holdfast.OK, pay)
-	s.respecify(
-		holdfast.OK,
-		func(spec *eventspec.Spec) { spec.PaymentRules.FeeTax.Bps = 2100 },
-	) // too late for this order
+	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.PaymentRules.FeeTax.Bps = 2100 }) // too late for this order
 	order := s.must(holdfast.OK, paidBy(r, 1, "pi")).Hold.Order()
 	s.finishEffects()
 
@@ -165,11 +162,8 @@ func TestLetterheadsHaveALimit(t *testing.T) {
 		s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Title = fmt.Sprint("Ball ", i) })
 		s.must(holdfast.OK, goodwill(order, 1))
 	}
-	s.refused(
-		holdfast.EventConflict,
-		"seller",
-		s.changed(true, func(spec *eventspec.Spec) { spec.Seller.Name = "Other" }),
-	)
+	s.refused(holdfast.EventConflict, "seller",
+		s.changed(true, func(spec *eventspec.Spec) { spec.Seller.Name = "Other" }))
 	s.respecify(holdfast.OK, func(spec *eventspec.Spec) { spec.Tiers[0].PriceMinor++ })
 }
 

@@ -41,15 +41,8 @@ func TestRecordedEntriesAreDecidedTheSame(t *testing.T) {
 				results := crc32.ChecksumIEEE(out.Results) == sale.Results[i]
 				state := stateSum(m) == sale.States[i]
 				if !results || !state {
-					t.Errorf(
-						"%s, sale %d, entry %d: same results %t, same state %t: %x",
-						file,
-						n,
-						i,
-						results,
-						state,
-						entry,
-					)
+					t.Errorf("%s, sale %d, entry %d: same results %t, same state %t: %x",
+						file, n, i, results, state, entry)
 					break
 				}
 			}

@@ -417,11 +417,8 @@ func (s *state) unrefundedUnits(o *orderRecord) int {
 	n := int(s.holds.At(o.Hold).UnitCount)
 	if o.Details != 0 {
 		details := s.orderDetails.At(o.Details)
-		n += bits.OnesCount64(
-			uint64(details.ForResale|details.Moved&^details.Refunded),
-		) - bits.OnesCount64(
-			uint64(details.Refunded&^details.Returned),
-		)
+		n += bits.OnesCount64(uint64(details.ForResale|details.Moved&^details.Refunded)) - bits.OnesCount64(
+			uint64(details.Refunded&^details.Returned))
 	}
 	return n
 }

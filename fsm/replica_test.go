@@ -27,10 +27,10 @@ func TestReplicasAreEqual(t *testing.T) {
 		}
 		// Add 20 rows, so that the event does not sell out.
 		for i := range 20 {
-			spec.Sections[1].Rows = append(
-				spec.Sections[1].Rows[:2+i:2+i],
-				eventspec.Row{Label: fmt.Sprint(i), Seats: 11},
-			)
+			spec.Sections[1].Rows = append(spec.Sections[1].Rows[:2+i:2+i], eventspec.Row{
+				Label: fmt.Sprint(i),
+				Seats: 11,
+			})
 		}
 	})
 	follower := leader.restoredCopy()
@@ -184,21 +184,19 @@ func (w *randomWalk) wants() (selections []command.SeatSelection) {
 		case 0, 1:
 			selections = append(selections, command.SeatSelection{Kind: command.SelectSeats, Seats: w.seats(3)})
 		case 2:
-			selections = append(
-				selections,
-				command.SeatSelection{
-					Kind:     command.SelectBest,
-					Section:  holdfast.AnySection,
-					Tier:     holdfast.AnyTier,
-					Count:    count,
-					Adjacent: w.random.IntN(2) == 0,
-				},
-			)
+			selections = append(selections, command.SeatSelection{
+				Kind:     command.SelectBest,
+				Section:  holdfast.AnySection,
+				Tier:     holdfast.AnyTier,
+				Count:    count,
+				Adjacent: w.random.IntN(2) == 0,
+			})
 		default:
-			selections = append(
-				selections,
-				command.SeatSelection{Kind: command.SelectGeneral, Section: 2, Count: count},
-			)
+			selections = append(selections, command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Section: 2,
+				Count:   count,
+			})
 		}
 	}
 	return selections

@@ -153,10 +153,9 @@ func (m *Machine) noteResalesOf(order uint32) {
 // when all records are consistent. If the old payment is disputed, the money waits for the bank's decision.
 func (m *Machine) refundResales() {
 	due := m.resalesDue
-	slices.SortFunc(
-		due,
-		func(a, b resaleSeat) int { return cmp.Or(cmp.Compare(a.event, b.event), cmp.Compare(a.seat, b.seat)) },
-	)
+	slices.SortFunc(due, func(a, b resaleSeat) int {
+		return cmp.Or(cmp.Compare(a.event, b.event), cmp.Compare(a.seat, b.seat))
+	})
 	m.resalesDue = nil
 	for _, key := range due {
 		e := m.state.events[key.event]

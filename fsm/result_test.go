@@ -50,10 +50,8 @@ func TestResultShowsNoHoldOfAnotherEvent(t *testing.T) {
 	other.Name = "other"
 	s.must(holdfast.OK, &command.PutEvent{Header: command.Header{Event: theEvent + 1}, Spec: other})
 	s.m.output.result.Reset()
-	s.m.execute(
-		command.Encode(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}),
-		holdfast.OK,
-	)
+	s.m.execute(command.Encode(&command.Extend{Header: command.Header{Event: theEvent + 1}, Hold: held.Hold}),
+		holdfast.OK)
 	equalAll(t, "seats", s.m.output.result.Seats)
 }
 

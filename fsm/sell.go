@@ -128,9 +128,7 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), order)
 	// Copy the hash of the buyer's email address from the new payment, unless the address on the order has been
 	// corrected. A payment that began before the correction still has the wrong address.
-	if c := m.state.payments.At(
-		payment,
-	).MailHash; c != (holdfast.MailHash{}) &&
+	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) &&
 		m.state.detailsOf(o).TicketVersion == 0 {
 		m.editDetails(order).MailHash = c
 	}
@@ -253,10 +251,9 @@ func (m *Machine) checkRepeatedSale(e *event, h *holdRecord, c *command.Sell) ho
 
 // findOrderByPayment returns the slot of the order with this payment, or 0 if there is none.
 func (m *Machine) findOrderByPayment(ref []byte) uint32 {
-	return m.orderByProviderPaymentID.Find(
-		container.Hash(m.hashSeed, ref),
-		func(slot uint32) bool { return bytes.Equal(m.state.orders.At(slot).ref(), ref) },
-	)
+	return m.orderByProviderPaymentID.Find(container.Hash(m.hashSeed, ref), func(slot uint32) bool {
+		return bytes.Equal(m.state.orders.At(slot).ref(), ref)
+	})
 }
 
 // addOrder stores a new order and returns its index in state.orders. It also ends the buyer's queue and waitlist

@@ -74,13 +74,8 @@ func (e *event) validProof(proof *command.Proof) bool {
 		}
 	}
 	batch := batches.At(low)
-	return draw.VerifyPath(
-		batch.Root,
-		batch.Count,
-		uint32(proof.QueueNumber-batch.Base),
-		draw.Leaf(e.id, proof.Key),
-		proof.Path,
-	)
+	return draw.VerifyPath(batch.Root, batch.Count, uint32(proof.QueueNumber-batch.Base),
+		draw.Leaf(e.id, proof.Key), proof.Path)
 }
 
 // drawnPosition computes the position that the draw gave to a queue entry. A position can change later, so if the
@@ -216,15 +211,10 @@ func (m *Machine) closeSession(e *event, slot uint32) {
 		m.sessionTimers.Remove(slot)
 		e.queue.idleSessions--
 	}
-	startedAt := m.state.buyers.At(
-		slot,
-	).SessionEnds - min(
-		clockFromMs(e.queueRules().SessionMs),
-		m.state.buyers.At(slot).SessionEnds,
-	)
+	startedAt := m.state.buyers.At(slot).SessionEnds - min(clockFromMs(e.queueRules().SessionMs),
+		m.state.buyers.At(slot).SessionEnds)
 	e.queue.admission.recordSession(
-		uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)),
-	)
+		uint32(min((m.state.clock-min(startedAt, m.state.clock))/1000, eventspec.DurationMsMax)))
 	b := m.state.buyers.Edit(slot)
 	b.SessionEnds = 0
 	b.IdleEnds = 0
@@ -303,11 +293,9 @@ func (m *Machine) finishQueueEntry(h *holdRecord) {
 // activity extends their deadline but does not reset their timer, so the deadline is checked again when the timer
 // fires. No session expires while the queue or the sale is paused.
 func (m *Machine) expireSessions() {
-	m.expiredSlots = m.sessionTimers.Due(
-		m.state.clock,
-		m.expiredSlots[:0],
-		func(slot uint32) holdfast.HoldID { return holdfast.HoldID(m.state.buyers.At(slot).ID) },
-	)
+	m.expiredSlots = m.sessionTimers.Due(m.state.clock, m.expiredSlots[:0], func(slot uint32) holdfast.HoldID {
+		return holdfast.HoldID(m.state.buyers.At(slot).ID)
+	})
 	toEnd := m.expiredSlots[:0]
 	for _, slot := range m.expiredSlots {
 		b := m.state.buyers.At(slot)
@@ -360,9 +348,7 @@ func (m *Machine) addQueueEntryToResult(e *event, p *command.Proof) {
 // effectiveState returns the queue state to show to a visitor, and when that state ends. It can differ from the stored
 // state, because "it is your turn" is never stored, but computed when needed.
 func (m *Machine) effectiveState(
-	e *event,
-	b *buyerRecord,
-	state holdfast.QueueEntryState,
+	e *event, b *buyerRecord, state holdfast.QueueEntryState,
 ) (holdfast.QueueEntryState, holdfast.Clock) {
 	switch state {
 	case holdfast.EntryAdmitted:
@@ -378,11 +364,7 @@ func (m *Machine) effectiveState(
 		if !e.queue.drawn {
 			return state, 0
 		}
-		turn, until := e.queue.turnState(
-			b.QueuePosition,
-			m.state.clock,
-			e.queueRules().CallMs,
-		)
+		turn, until := e.queue.turnState(b.QueuePosition, m.state.clock, e.queueRules().CallMs)
 		if turn != holdfast.EntryWaiting {
 			return turn, until
 		}
@@ -402,10 +384,7 @@ func (m *Machine) hasOpenTurns(e *event) bool {
 // QueueEntry returns the state of a queue entry. It returns false unless key and the Merkle path prove that the caller
 // owns the entry.
 func (m *Machine) QueueEntry(
-	id holdfast.EventID,
-	number holdfast.QueueNumber,
-	key holdfast.QueueKey,
-	path [][32]byte,
+	id holdfast.EventID, number holdfast.QueueNumber, key holdfast.QueueKey, path [][32]byte,
 ) (holdfast.QueueEntry, bool) {
 	e := m.event(id)
 	if e == nil || !e.validProof(&command.Proof{QueueNumber: number, Key: key, Path: path}) {

@@ -100,10 +100,9 @@ func (m *Machine) coldDatesFor(e *event, kind command.Kind) []holdfast.EventID {
 		e.saleState == holdfast.SaleClosed && (kind.IsShopping() || len(e.life.Moves) == 0) {
 		return nil
 	}
-	return slices.DeleteFunc(
-		slices.Clone(m.state.datesOf(e)),
-		func(id holdfast.EventID) bool { return m.Cold(id) == nil },
-	)
+	return slices.DeleteFunc(slices.Clone(m.state.datesOf(e)), func(id holdfast.EventID) bool {
+		return m.Cold(id) == nil
+	})
 }
 
 // showIsFinished reports whether every date of the event's show is finished, and has no pending work. pending comes from

@@ -156,11 +156,8 @@ func readHead(r io.Reader) error {
 		return fault("not a snapshot of a shard: it begins with %q", head)
 	}
 	if format := binary.LittleEndian.Uint32(number); format != snapshotFormat {
-		return fault(
-			"the snapshot has format %d, but this build reads only format %d: see docs/operating/upgrades.md",
-			format,
-			snapshotFormat,
-		)
+		return fault("the snapshot has format %d, but this build reads only format %d: see docs/operating/upgrades.md",
+			format, snapshotFormat)
 	}
 	return nil
 }
@@ -223,16 +220,10 @@ func readEvent(f *frame.Reader) *event {
 	e := &event{}
 	f.Begin(partEvent)
 	e.activity.Read(f)
-	e.id = holdfast.EventID(
-		f.U32(),
-	)
-	e.saleState = holdfast.SaleState(
-		f.U8(),
-	)
+	e.id = holdfast.EventID(f.U32())
+	e.saleState = holdfast.SaleState(f.U8())
 	e.version = f.U32()
-	e.revision = holdfast.Revision(
-		f.U64(),
-	)
+	e.revision = holdfast.Revision(f.U64())
 	packed := f.Long(f.Count("bytes of description", holdfast.SpecBytesMax))
 	e.termsVersion = f.U16()
 	if f.Failed() {
@@ -274,14 +265,8 @@ func (s *state) validate() error {
 				owner != 0 && !belongsToHold(is) ||
 				next != NoSeat && int(next) >= e.units.Len() ||
 				int(e.units.PriceType(u)) >= e.spec.PriceTypes() {
-				return fmt.Errorf(
-					"%s: unit %d is %s, owned by slot %d and followed by unit %d",
-					e.id,
-					u,
-					is,
-					owner,
-					next,
-				)
+				return fmt.Errorf("%s: unit %d is %s, owned by slot %d and followed by unit %d",
+					e.id, u, is, owner, next)
 			}
 		}
 	}
@@ -300,12 +285,8 @@ func (s *state) validate() error {
 	}
 	for slot, b := range s.buyers.All() {
 		if int(b.Event) >= len(s.events) || b.NewestHold != 0 && !s.holds.Has(b.NewestHold) {
-			return fmt.Errorf(
-				"the buyer in slot %d has an invalid event (%d) or hold (slot %d)",
-				slot,
-				b.Event,
-				b.NewestHold,
-			)
+			return fmt.Errorf("the buyer in slot %d has an invalid event (%d) or hold (slot %d)",
+				slot, b.Event, b.NewestHold)
 		}
 	}
 	if err := s.validateQueues(); err != nil {
@@ -439,10 +420,7 @@ func (m *Machine) rebuildPaymentIndexes() {
 	m.state.paymentLists = container.Lists{}
 	m.state.effectLists = container.Lists{}
 	m.paymentByProviderPaymentID = container.Index{}
-	m.paymentByAttempt = container.NewIndex(
-		m.state.payments.Len(),
-		nil,
-	)
+	m.paymentByAttempt = container.NewIndex(m.state.payments.Len(), nil)
 	for slot, p := range m.state.payments.All() {
 		// Reset the payment's refund sums, because they are recomputed below. They can still hold old values if the
 		// event has just moved here from another shard.
@@ -454,14 +432,9 @@ func (m *Machine) rebuildPaymentIndexes() {
 		}
 		m.indexPayment(slot)
 	}
-	m.effectByID = container.NewIndex(
-		m.state.effects.Len(),
-		nil,
-	)
+	m.effectByID = container.NewIndex(m.state.effects.Len(), nil)
 	m.dueEffects = container.PriorityQueue{}
-	m.delayedEffects = container.NewWheel(
-		m.state.clock,
-	)
+	m.delayedEffects = container.NewWheel(m.state.clock)
 	m.deadLetterCount = 0
 	for slot, x := range m.state.effects.All() {
 		m.effectByID.Add(m.hashEffect(x.ID), slot)

@@ -168,12 +168,8 @@ func (s *state) readQueues(f *frame.Reader) {
 	for f.BeginEither(partQueue, partWaitlist) == partQueue {
 		index := int(f.U16())
 		if index <= last || index >= len(s.events) || !s.events[index].spec.Queue.Enabled {
-			f.Fail(
-				"unexpected queue of event %d after that of event %d; there are %d events",
-				index,
-				last,
-				len(s.events),
-			)
+			f.Fail("unexpected queue of event %d after that of event %d; there are %d events",
+				index, last, len(s.events))
 		}
 		if f.Failed() {
 			return
@@ -255,15 +251,9 @@ func (a *admissionState) read(f *frame.Reader) {
 	if a.limitedBy >= holdfast.LimitedByCount {
 		f.Fail("unknown limit %d", a.limitedBy)
 	}
-	a.showUpRate = movingAverage(
-		f.U32(),
-	)
-	a.ticketsPerOrder = movingAverage(
-		f.U32(),
-	)
-	a.conversionRate = movingAverage(
-		f.U32(),
-	)
+	a.showUpRate = movingAverage(f.U32())
+	a.ticketsPerOrder = movingAverage(f.U32())
+	a.conversionRate = movingAverage(f.U32())
 	a.sessionMeanMs = f.U32()
 	t := &a.totals
 	for _, v := range []*uint64{&t.Arrived, &t.Payments} {
@@ -313,13 +303,8 @@ func (s *state) validateQueues() error {
 		switch {
 		case !ok:
 		case q == nil || state >= holdfast.EntryPurged || uint32(b.QueueNumber) >= q.entryCount:
-			return fmt.Errorf(
-				"the buyer in slot %d has the invalid queue entry %d in state %d of event %d",
-				slot,
-				b.QueueNumber,
-				b.QueueEntryState,
-				b.Event,
-			)
+			return fmt.Errorf("the buyer in slot %d has the invalid queue entry %d in state %d of event %d",
+				slot, b.QueueNumber, b.QueueEntryState, b.Event)
 		case state == holdfast.EntryAdmitted && b.NewestHold == 0 && b.sessionDeadline() <= s.clock:
 			return fmt.Errorf("the session of the buyer in slot %d has expired", slot)
 		case b.WaitlistSlot != 0 && (!s.waitlist.Has(b.WaitlistSlot) || s.waitlist.At(b.WaitlistSlot).Buyer != slot):

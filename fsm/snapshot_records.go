@@ -234,23 +234,13 @@ func (p *paymentRecord) read(f *frame.Reader) {
 	p.Order = f.U32()
 	p.Effect = f.U32()
 	p.Seats = f.U32()
-	p.Attempt = holdfast.Attempt(
-		f.U32(),
-	)
-	p.RestoreEpoch = holdfast.RestoreEpoch(
-		f.U32(),
-	)
+	p.Attempt = holdfast.Attempt(f.U32())
+	p.RestoreEpoch = holdfast.RestoreEpoch(f.U32())
 	p.Event = f.U16()
 	p.SeatCount = f.U8()
-	p.State = holdfast.PaymentState(
-		f.U8(),
-	)
-	p.Capture = holdfast.CaptureMethod(
-		f.U8(),
-	)
-	p.Dispute = holdfast.DisputeState(
-		f.U8(),
-	)
+	p.State = holdfast.PaymentState(f.U8())
+	p.Capture = holdfast.CaptureMethod(f.U8())
+	p.Dispute = holdfast.DisputeState(f.U8())
 	p.Unmatched = f.Bool()
 	p.CountsPromo = f.Bool()
 	p.RefBytes = readRef(f, &p.Ref)
@@ -289,32 +279,18 @@ func (x *effectRecord) write(f *frame.Writer) {
 }
 
 func (x *effectRecord) read(f *frame.Reader) {
-	x.ID = holdfast.EffectID(
-		f.U64(),
-	)
-	x.NotBefore = holdfast.Clock(
-		f.U64(),
-	)
-	x.DeadlineMs = int64(
-		f.U64(),
-	)
-	x.Amount = int64(
-		f.U64(),
-	)
+	x.ID = holdfast.EffectID(f.U64())
+	x.NotBefore = holdfast.Clock(f.U64())
+	x.DeadlineMs = int64(f.U64())
+	x.Amount = int64(f.U64())
 	x.Tickets = ticketSet(f.U64())
 	x.Payment = f.U32()
 	x.Order = f.U32()
 	x.Tries = f.U16()
 	x.Event = f.U16()
-	x.Kind = holdfast.EffectKind(
-		f.U8(),
-	)
-	x.State = holdfast.EffectState(
-		f.U8(),
-	)
-	x.Reason = holdfast.NotificationReason(
-		f.U8(),
-	)
+	x.Kind = holdfast.EffectKind(f.U8())
+	x.State = holdfast.EffectState(f.U8())
+	x.Reason = holdfast.NotificationReason(f.U8())
 	x.BlocksSeats = f.Bool()
 	x.CodeBytes = f.U8()
 	if x.CodeBytes > errorCodeBytesMax {

@@ -337,18 +337,12 @@ func TestRestoreErrors(t *testing.T) {
 	if _, err := Restore(Config{Shard: 3}, iotest.ErrReader(broken)); !errors.Is(err, broken) {
 		t.Errorf("a reader's error: %v", err)
 	}
-	m, err := Restore(
-		Config{Shard: 3},
-		iotest.OneByteReader(bytes.NewReader(whole)),
-	)
+	m, err := Restore(Config{Shard: 3}, iotest.OneByteReader(bytes.NewReader(whole)))
 	if err != nil ||
 		m.Index() != s.index {
 		t.Errorf("with a reader that returns one byte at a time: %v", err)
 	}
-	if m, err := Restore(
-		Config{Shard: 3},
-		iotest.DataErrReader(bytes.NewReader(whole)),
-	); err != nil ||
+	if m, err := Restore(Config{Shard: 3}, iotest.DataErrReader(bytes.NewReader(whole))); err != nil ||
 		m.Index() != s.index {
 		t.Errorf("with a reader that returns EOF with the last data: %v", err)
 	}
@@ -507,10 +501,11 @@ func BenchmarkSnapshot(b *testing.B) {
 	spec.Allocations = nil
 	spec.Sections = []eventspec.Section{{Name: "all", Tier: eventspec.TierOf(0)}}
 	for r := range seats / row {
-		spec.Sections[0].Rows = append(
-			spec.Sections[0].Rows,
-			eventspec.Row{Label: holdfast.ShardID(r).String(), First: 1, Seats: row},
-		)
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{
+			Label: holdfast.ShardID(r).String(),
+			First: 1,
+			Seats: row,
+		})
 	}
 	s := newShard(b)
 	s.must(holdfast.OK, &command.PutEvent{Spec: spec})

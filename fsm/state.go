@@ -93,18 +93,10 @@ func (s *state) freeze(pin *container.Pin) state {
 		frozen.scans = e.scans.Freeze(pin)
 		view.events[i] = &frozen
 	}
-	view.holds = s.holds.Freeze(
-		pin,
-	)
-	view.orders = s.orders.Freeze(
-		pin,
-	)
-	view.orderDetails = s.orderDetails.Freeze(
-		pin,
-	)
-	view.buyers = s.buyers.Freeze(
-		pin,
-	)
+	view.holds = s.holds.Freeze(pin)
+	view.orders = s.orders.Freeze(pin)
+	view.orderDetails = s.orderDetails.Freeze(pin)
+	view.buyers = s.buyers.Freeze(pin)
 	view.tickets = s.tickets.Freeze(pin)
 	view.entries = s.entries.Freeze(pin)
 	view.transfers = s.transfers.Freeze(pin)
@@ -120,15 +112,9 @@ func (s *state) freeze(pin *container.Pin) state {
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	view.audit = s.audit.Freeze()
-	view.commandOutcomes = s.commandOutcomes.Freeze(
-		pin,
-	)
-	view.requestOutcomes = s.requestOutcomes.Freeze(
-		pin,
-	)
-	view.endedHolds = s.endedHolds.Freeze(
-		pin,
-	)
+	view.commandOutcomes = s.commandOutcomes.Freeze(pin)
+	view.requestOutcomes = s.requestOutcomes.Freeze(pin)
+	view.endedHolds = s.endedHolds.Freeze(pin)
 	return view
 }
 

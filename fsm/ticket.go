@@ -144,10 +144,12 @@ func (m *Machine) reseatTickets(order uint32, tickets ticketSet, from, to []hold
 	for index, slot := 0, m.state.orders.At(order).Tickets; slot != 0; index++ {
 		t := m.state.tickets.Edit(slot)
 		if i := slices.Index(from, t.Seat); tickets.has(index) && to[i] != t.Seat {
-			m.addHistory(
-				order,
-				historyRecord{Kind: holdfast.HistoryReseated, Tickets: 1 << index, From: t.Seat, To: to[i]},
-			)
+			m.addHistory(order, historyRecord{
+				Kind:    holdfast.HistoryReseated,
+				Tickets: 1 << index,
+				From:    t.Seat,
+				To:      to[i],
+			})
 			t.Seat = to[i]
 			t.Version = t.Version + 1
 			moved = moved | 1<<index

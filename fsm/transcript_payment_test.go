@@ -33,11 +33,8 @@ import (
 //	refund h1 organizer return 1, dispute pi_1 lost 2000
 //	incarnation 2 reconciled                                    sets the restore epoch
 //	wait 10s, restart
-var rewriteMoney = flag.Bool(
-	"rewrite-payments",
-	false,
-	"write the machine's output to testdata/payments/*.txt; review the diff",
-)
+var rewriteMoney = flag.Bool("rewrite-payments", false,
+	"write the machine's output to testdata/payments/*.txt; review the diff")
 
 func TestPaymentScenarios(t *testing.T) {
 	files, err := filepath.Glob("testdata/payments/*.txt")
@@ -288,15 +285,9 @@ func (s *paymentTranscript) command(verb string, words []string) command.Command
 			c.Payment = at(3)
 		} else if at(1) != "free" {
 			c.SaleKind = holdfast.SoldByPayment
-			c.Attempt = attempt(
-				1,
-			)
-			c.Amount = s.amount(
-				at(2),
-			)
-			c.Payment = at(
-				3,
-			)
+			c.Attempt = attempt(1)
+			c.Amount = s.amount(at(2))
+			c.Payment = at(3)
 			c.Mode = s.mode
 			c.Account = "acct"
 		}
@@ -391,10 +382,8 @@ func (s *paymentTranscript) showState() (lines []string) {
 		for _, r := range o.ManualRefunds {
 			line += fmt.Sprintf(", %d returned by %s", r.AmountMinor, r.Reference)
 		}
-		lines = append(
-			lines,
-			line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)],
-		)
+		lines = append(lines,
+			line+map[bool]string{true: ", valid"}[slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid)])
 	}
 	for p := range c.Payments(theEvent) {
 		line := fmt.Sprintf("  payment #%d %q is %s", p.Attempt, p.Ref, p.State)

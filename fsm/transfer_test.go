@@ -68,12 +68,8 @@ func TestATicketIsPassedOnTwiceAndComesBack(t *testing.T) {
 	ann := s.passOn(7, order, 1)
 	equal(t, "mails", s.mailed(), "[transfer_offered:7 ticket_received:7 passed_on:0]")
 	got := s.ticketNow(order, 1)
-	equal(
-		t,
-		"ticket",
-		fmt.Sprint(got.Holder, got.Version, got.PassedOnVersion, got.Status),
-		fmt.Sprint(ann, 1, 1, holdfast.TicketValid),
-	)
+	equal(t, "ticket", fmt.Sprint(got.Holder, got.Version, got.PassedOnVersion, got.Status),
+		fmt.Sprint(ann, 1, 1, holdfast.TicketValid))
 	equal(t, "version of the other ticket", s.ticketNow(order, 2).Version, 0)
 	s.must(holdfast.TicketChanged, stale)
 	s.must(holdfast.OK, &command.AcceptTicket{Order: order, Transfer: ann})
@@ -230,11 +226,9 @@ func TestAReturnedSeatGoesToTheWaitlist(t *testing.T) {
 	}
 	s.must(holdfast.OK, &command.Block{Seats: slices.Delete(others, 10, 11)})
 	offer := holdfast.NewOfferID(theEvent, time.Unix(1, 0), [6]byte{1})
-	s.must(
-		holdfast.OK,
+	s.must(holdfast.OK,
 		&command.JoinWaitlist{Proof: command.Proof{Key: holdfast.QueueKey{5}}, WithoutEntry: true, Count: 1,
-			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: offer, Person: []byte{1}},
-	)
+			Section: holdfast.AnySection, Tier: holdfast.AnyTier, Offer: offer, Person: []byte{1}})
 	s.must(holdfast.OK, &command.ReturnTicket{Order: order, Ticket: 1})
 	held, _ := s.m.Hold(offer)
 	equalAll(t, "seats offered", held.Seats, 10)

@@ -74,10 +74,7 @@ func (m *Machine) findUnmatched(c *command.ReportUnmatchedPayment) uint32 {
 	if slot := m.findPaymentByRef([]byte(c.Payment)); slot != 0 {
 		return slot
 	}
-	slot := m.findAttempt(
-		c.Hold,
-		c.Attempt,
-	)
+	slot := m.findAttempt(c.Hold, c.Attempt)
 	if slot != 0 && m.state.payments.At(slot).RefBytes == 0 &&
 		!m.state.payments.At(slot).costsNothing() {
 		return slot
@@ -127,9 +124,7 @@ func (m *Machine) sellFromLatePayment(payment uint32) bool {
 	if o := m.checkMayHold(e, p.Buyer, buyerSlot, 0); o != holdfast.OK && o != holdfast.BuyerCoolingDown {
 		return false
 	}
-	promo := e.paymentRules.Promo(
-		p.Promo,
-	)
+	promo := e.paymentRules.Promo(p.Promo)
 	if p.Promo != (holdfast.PromoCode{}) &&
 		(promo == nil || !m.canUsePromo(e, promo, false)) {
 		return false

@@ -58,10 +58,9 @@ func (m *Machine) HasTimers() bool {
 	return m.holdTimers.Len() > 0 || m.sessionTimers.Len() > 0 || m.delayedEffects.Len() > 0 ||
 		m.state.commandOutcomes.Len() > 0 ||
 		m.coolDownsEndAt > m.state.clock ||
-		slices.ContainsFunc(
-			m.state.events,
-			func(e *event) bool { return m.hasOpenTurns(e) || e.orderSweepMayContinue() },
-		)
+		slices.ContainsFunc(m.state.events, func(e *event) bool {
+			return m.hasOpenTurns(e) || e.orderSweepMayContinue()
+		})
 }
 
 // Stats counts the machine's records.
@@ -143,17 +142,15 @@ func (m *Machine) Hold(id holdfast.HoldID) (holdfast.Hold, bool) {
 	e := m.state.events[h.Event]
 	tickets, orderFee, _ := m.state.billView(h, m.currentQuote(e, h))
 	return holdfast.Hold{
-		Tickets:  tickets,
-		OrderFee: orderFee,
-		ID:       h.ID,
-		Event:    e.ref(),
-		Buyer:    m.state.buyers.At(h.Buyer).ID,
-		State:    h.State,
-		Seats:    e.unitsOf(h, nil),
-		Prices:   e.seatPrices(h),
-		Amount: e.money(
-			m.state.amountOf(h, m.currentPayment(h)),
-		),
+		Tickets:   tickets,
+		OrderFee:  orderFee,
+		ID:        h.ID,
+		Event:     e.ref(),
+		Buyer:     m.state.buyers.At(h.Buyer).ID,
+		State:     h.State,
+		Seats:     e.unitsOf(h, nil),
+		Prices:    e.seatPrices(h),
+		Amount:    e.money(m.state.amountOf(h, m.currentPayment(h))),
 		Deadline:  h.Deadline,
 		Attempt:   h.Attempt,
 		Extended:  h.Extended,
@@ -182,13 +179,11 @@ func (s *state) orderView(slot uint32) holdfast.Order {
 	e := s.events[h.Event]
 	details := s.detailsOf(o)
 	v := holdfast.Order{
-		ID:    h.ID.Order(),
-		Event: e.ref(),
-		Buyer: s.buyers.At(h.Buyer).ID,
-		Seats: e.unitsOf(h, nil),
-		Amount: e.money(
-			details.Quote.TotalMinor,
-		),
+		ID:             h.ID.Order(),
+		Event:          e.ref(),
+		Buyer:          s.buyers.At(h.Buyer).ID,
+		Seats:          e.unitsOf(h, nil),
+		Amount:         e.money(details.Quote.TotalMinor),
 		SaleKind:       o.Kind,
 		Cashier:        e.cashier(details.Cashier),
 		InvoiceOpen:    details.InvoiceOpen,
@@ -273,19 +268,13 @@ type QueuedEvent struct {
 func (m *Machine) EventsWithQueue() (all []QueuedEvent) {
 	for _, e := range m.state.events {
 		if e.queueSpec.Enabled && e.spec.Status != eventspec.StatusDraft {
-			all = append(
-				all,
-				QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
-					Rules: e.queueRules(), Queue: e.queueView(m.state.clock)},
-			)
+			all = append(all, QueuedEvent{ID: e.id, Sale: e.saleState, Suspended: m.state.pausedAfterRestore,
+				Rules: e.queueRules(), Queue: e.queueView(m.state.clock)})
 			q := e.queue
 			last := &all[len(all)-1]
 			if q != nil {
 				last.Totals = q.admission.totals
-				last.CalledRecently = q.recentlyCalled(
-					m.state.clock,
-					last.Rules.CallMs,
-				)
+				last.CalledRecently = q.recentlyCalled(m.state.clock, last.Rules.CallMs)
 			}
 		}
 	}
@@ -333,10 +322,7 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	v.Tail = q.tail
 	v.Sessions = q.entriesByState[holdfast.EntryAdmitted]
 	v.Browsing = q.idleSessions
-	v.Called = q.expectedArrivals(
-		clock,
-		rules.CallMs,
-	)
+	v.Called = q.expectedArrivals(clock, rules.CallMs)
 	v.Counts = q.countEntries(v.Called)
 	v.Ceiling, v.Rate = q.activeLimits(&rules)
 	v.Waitlisted = uint32(len(e.waitlist))
@@ -346,15 +332,9 @@ func (e *event) queueView(clock holdfast.Clock) holdfast.Queue {
 	v.ProviderPerMinute = admission.providerPerMinute
 	v.LimitedBy = admission.limitedBy
 	v.Admitted = admission.totals.Arrived
-	v.ShowUpPermille = admission.showUpRate.scale(
-		1000,
-	)
-	v.UnitsPerHoldMilli = admission.ticketsPerOrder.scale(
-		1000,
-	)
-	v.ConversionPermille = admission.conversionRate.scale(
-		1000,
-	)
+	v.ShowUpPermille = admission.showUpRate.scale(1000)
+	v.UnitsPerHoldMilli = admission.ticketsPerOrder.scale(1000)
+	v.ConversionPermille = admission.conversionRate.scale(1000)
 	v.SessionMean = holdfast.Clock(0).Until(clockFromMs(admission.sessionMeanMs))
 	return v
 }

@@ -146,10 +146,9 @@ func (m *Machine) offer(e *event, w looserWish) (found bool) {
 	for m.planWish(e, s.selection[:], priceMax) == holdfast.OK {
 		found = true
 		choice.Section = e.units.Section(p.units[0])
-		if slices.ContainsFunc(
-			p.units,
-			func(u holdfast.SeatIndex) bool { return e.units.Section(u) != choice.Section },
-		) {
+		if slices.ContainsFunc(p.units, func(u holdfast.SeatIndex) bool {
+			return e.units.Section(u) != choice.Section
+		}) {
 			choice.Section = holdfast.AnySection
 		}
 		_, choice.PriceMinor = p.dearestTicket(e)

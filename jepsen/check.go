@@ -26,11 +26,8 @@ type checkResult struct {
 func checkCommand(_ context.Context, args []string, stdout, stderr io.Writer) error {
 	set := flag.NewFlagSet("jepsen check FILE…", flag.ContinueOnError)
 	edn := set.Bool("edn", false, "print the operations as a Jepsen history in EDN, without checking them")
-	page := set.String(
-		"draw",
-		"",
-		"draw the smallest part of the history that is impossible, as an HTML page in this `file`; for one history only",
-	)
+	page := set.String("draw", "",
+		"draw the smallest part of the history that is impossible, as an HTML page in this `file`; for one history only")
 	format := set.String("o", "text", "text or json")
 	files, err := parseFlags(set, args, stderr)
 	if err != nil {
@@ -80,14 +77,8 @@ func (c checkResult) print(to io.Writer, format string) error {
 		}
 		return json.NewEncoder(to).Encode(c)
 	}
-	_, err := fmt.Fprintf(
-		to,
-		"%s: %s, %d operations, %d violations\n",
-		c.File,
-		c.Workload,
-		c.Operations,
-		len(c.Violations),
-	)
+	_, err := fmt.Fprintf(to, "%s: %s, %d operations, %d violations\n",
+		c.File, c.Workload, c.Operations, len(c.Violations))
 	for _, v := range c.Violations {
 		fmt.Fprintf(to, "  %s\n", v)
 	}

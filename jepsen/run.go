@@ -42,47 +42,23 @@ type runOptions struct {
 func runCommand(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	var o runOptions
 	set := flag.NewFlagSet("jepsen run", flag.ContinueOnError)
-	set.DurationVar(
-		&o.duration,
-		"duration",
-		time.Minute,
-		"how long clients and faults are active; checking takes longer",
-	)
+	set.DurationVar(&o.duration, "duration", time.Minute,
+		"how long clients and faults are active; checking takes longer")
 	set.DurationVar(&o.timeLimit, "time-limit", 0,
 		"start no round after this much real time, even if --duration is not reached; 0: no limit")
-	set.DurationVar(
-		&o.roundLength,
-		"round",
-		30*time.Second,
-		"length of one history; after each round all faults are healed and the result is checked",
-	)
-	set.StringVar(
-		&o.nemeses,
-		"nemesis",
-		"all",
-		"all, none, or a comma-separated list of: "+strings.Join(nemesisNames(), " "),
-	)
-	set.StringVar(
-		&o.workloads,
-		"workload",
-		"all",
-		"all, or a comma-separated list of: "+strings.Join(workloadNames(), " "),
-	)
+	set.DurationVar(&o.roundLength, "round", 30*time.Second,
+		"length of one history; after each round all faults are healed and the result is checked")
+	set.StringVar(&o.nemeses, "nemesis", "all",
+		"all, none, or a comma-separated list of: "+strings.Join(nemesisNames(), " "))
+	set.StringVar(&o.workloads, "workload", "all",
+		"all, or a comma-separated list of: "+strings.Join(workloadNames(), " "))
 	set.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "determines the faults and what clients do")
 	set.IntVar(&o.members, "members", 3, "cluster members: 3 or 5")
 	set.IntVar(&o.shards, "shards", 2, "shards that store events, 1 to 8; the workload \"shards\" adds the last one")
-	set.StringVar(
-		&o.network,
-		"network",
-		"auto",
-		"loopback: proxies only; namespaces: a network namespace and a file system for each member; auto: namespaces if permitted",
-	)
-	set.StringVar(
-		&o.disk,
-		"disk",
-		"auto",
-		"auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect",
-	)
+	set.StringVar(&o.network, "network", "auto",
+		"loopback: proxies only; namespaces: a network namespace and a file system for each member; auto: namespaces if permitted")
+	set.StringVar(&o.disk, "disk", "auto",
+		"auto: chosen with the network; crashfs: file systems that simulate power failures; crashfs-nosync: the same, but syncs of logs are confirmed and not done, which checks must detect")
 	set.StringVar(&o.dir, "dir", "", "folder for histories, logs and the report; default: a new temporary folder")
 	set.BoolVar(&o.keep, "keep", false, "keep histories without violations, and the members' disks")
 	set.IntVar(&o.snapshotEntries, "snapshot-entries", 2000, "entries between two snapshots of a member")
@@ -211,46 +187,21 @@ type skipped struct {
 }
 
 func (r *runResult) print(to io.Writer) error {
-	fmt.Fprintf(
-		to,
-		"seed %d, %d members with %d shards on %s, %.0f s: %d operations in %d histories, %d faults\n",
-		r.Seed,
-		r.Members,
-		r.Shards,
-		r.Network,
-		r.Seconds,
-		r.Operations,
-		r.Histories,
-		r.Faults,
-	)
+	fmt.Fprintf(to, "seed %d, %d members with %d shards on %s, %.0f s: %d operations in %d histories, %d faults\n",
+		r.Seed, r.Members, r.Shards, r.Network, r.Seconds, r.Operations, r.Histories, r.Faults)
 	for _, n := range r.Nemeses {
-		fmt.Fprintf(
-			to,
-			"  %-18s injected %d times, longest write gap when alone %d ms: %s\n",
-			n.Name,
-			n.Times,
-			n.GapMs,
-			n.description,
-		)
+		fmt.Fprintf(to, "  %-18s injected %d times, longest write gap when alone %d ms: %s\n",
+			n.Name, n.Times, n.GapMs, n.description)
 	}
 	for _, n := range r.NotRun {
 		fmt.Fprintf(to, "  %-18s not run: %s\n", n.Name, n.Why)
 	}
 	r.printCommands(to)
-	fmt.Fprintf(
-		to,
+	fmt.Fprintf(to,
 		"longest write gap: %d ms after a fault of one member, %d ms after any fault; the harness itself was stalled for up to %d ms\n",
-		r.LongestGapMs,
-		r.LongestAnyGapMs,
-		r.LongestStallMs,
-	)
-	fmt.Fprintf(
-		to,
-		"%d violations, %d of them undecided checks\nrepeat with: %s\n",
-		r.Violations,
-		r.UndecidedChecks,
-		r.Command,
-	)
+		r.LongestGapMs, r.LongestAnyGapMs, r.LongestStallMs)
+	fmt.Fprintf(to, "%d violations, %d of them undecided checks\nrepeat with: %s\n",
+		r.Violations, r.UndecidedChecks, r.Command)
 	for _, f := range r.FirstViolations {
 		fmt.Fprintf(to, "  %s\n", f)
 	}

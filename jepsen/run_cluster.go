@@ -59,19 +59,17 @@ func (r *runner) runCluster(ctx context.Context, loadTime time.Duration) (_ time
 	if len(r.firstWorkloads) > 0 {
 		shards-- // they add one
 	}
-	c.cluster, err = cluster.Start(
-		cluster.Config{
-			Dir:             filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)),
-			Members:         r.options.members,
-			Shards:          shards,
-			Namespaces:      r.result.Network == "namespaces",
-			CrashFS:         r.crashfs,
-			SnapshotEntries: r.options.snapshotEntries,
-			LogStore:        r.options.logStore,
-			Binary:          r.binary,
-			Logger:          r.log,
-		},
-	)
+	c.cluster, err = cluster.Start(cluster.Config{
+		Dir:             filepath.Join(r.options.dir, fmt.Sprintf("cluster-%d", r.clusters)),
+		Members:         r.options.members,
+		Shards:          shards,
+		Namespaces:      r.result.Network == "namespaces",
+		CrashFS:         r.crashfs,
+		SnapshotEntries: r.options.snapshotEntries,
+		LogStore:        r.options.logStore,
+		Binary:          r.binary,
+		Logger:          r.log,
+	})
 	if err != nil {
 		return loadTime, err
 	}
@@ -137,10 +135,7 @@ func (c *clusterRun) shutDown(ctx context.Context, healthy bool) error {
 // runRound records one history for every workload. It returns the length of the round, and whether the cluster
 // recovered from every fault. If it did not, the round ends early.
 func (c *clusterRun) runRound(
-	ctx context.Context,
-	length time.Duration,
-	workloads []workload.Workload,
-	schedule *nemesis.Schedule,
+	ctx context.Context, length time.Duration, workloads []workload.Workload, schedule *nemesis.Schedule,
 ) (_ time.Duration, healthy bool, err error) {
 	stopClients := make(chan struct{})
 	env := &workload.Env{
@@ -361,11 +356,9 @@ func (c *clusterRun) verifyArchives() {
 // reportExits records a violation for each process that exited unexpectedly.
 func (c *clusterRun) reportExits() {
 	for _, e := range c.cluster.Exits() {
-		c.addViolation(
-			"",
+		c.addViolation("",
 			check.Violation{Check: "exit", Message: fmt.Sprintf("%s ended by itself (%s): %s", e.Name, e.Error, e.Log)},
-			"",
-		)
+			"")
 	}
 }
 

@@ -46,10 +46,7 @@ func TestMissingSyncsAreDetected(t *testing.T) {
 		t.Skipf("not available here: %+v", result.NotRun)
 	}
 	if !r.failedChecks["durable"] {
-		t.Errorf(
-			"%d violations, none of them for a lost acknowledged sale: %v",
-			result.Violations,
-			result.FirstViolations,
-		)
+		t.Errorf("%d violations, none of them for a lost acknowledged sale: %v",
+			result.Violations, result.FirstViolations)
 	}
 }

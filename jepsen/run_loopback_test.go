@@ -24,24 +24,9 @@ func TestRunOnLoopback(t *testing.T) {
 	code := run(
 		context.Background(),
 		[]string{
-			"run",
-			"--duration",
-			"9s",
-			"--nemesis",
-			"kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",
-			"--workload",
-			"seats,expiry,limits,watch",
-			"--network",
-			"loopback",
-			"--seed",
-			"1",
-			"--intensity",
-			"0.3",
-			"--keep",
-			"--dir",
-			dir,
-			"-o",
-			"json",
+			"run", "--duration", "9s", "--nemesis", "kill-leader,kill-all,pause-leader,isolate-leader,reset-clients",
+			"--workload", "seats,expiry,limits,watch", "--network", "loopback", "--seed", "1", "--intensity", "0.3",
+			"--keep", "--dir", dir, "-o", "json",
 		},
 		&out,
 		testLog{t},
@@ -69,12 +54,7 @@ func TestRunOnLoopback(t *testing.T) {
 func checkAgain(t *testing.T, dir string) {
 	files, _ := filepath.Glob(filepath.Join(dir, "*"+history.Suffix))
 	var out bytes.Buffer
-	code := run(
-		t.Context(),
-		append([]string{"check", "-o", "json"}, files...),
-		&out,
-		testLog{t},
-	)
+	code := run(t.Context(), append([]string{"check", "-o", "json"}, files...), &out, testLog{t})
 	if len(files) != 4 ||
 		code != exitOK {
 		t.Fatalf("check of %d histories: exit %d: %s", len(files), code, out.String())

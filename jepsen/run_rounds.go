@@ -87,12 +87,9 @@ func newRunner(o runOptions, log *slog.Logger) (*runner, error) {
 	if r.crashfs, err = crashfsConfig(o.disk); err != nil {
 		return nil, err
 	}
-	selected, err := selectByName(
-		"workload",
-		o.workloads,
-		workload.All(),
-		func(w workload.Workload) string { return w.Name },
-	)
+	selected, err := selectByName("workload", o.workloads, workload.All(), func(w workload.Workload) string {
+		return w.Name
+	})
 	if err != nil {
 		return nil, err
 	}

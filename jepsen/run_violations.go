@@ -40,19 +40,8 @@ func (j *backgroundJob) wait() error {
 func (r *runner) checkHistory(env *workload.Env, h *history.History) {
 	began := time.Now()
 	found := check.Check(h)
-	r.log.Info(
-		"checked",
-		"workload",
-		h.Workload,
-		"round",
-		env.Round,
-		"operations",
-		h.Count(),
-		"violations",
-		len(found),
-		"took",
-		time.Since(began).Round(time.Millisecond),
-	)
+	r.log.Info("checked", "workload", h.Workload, "round", env.Round, "operations", h.Count(), "violations", len(found),
+		"took", time.Since(began).Round(time.Millisecond))
 	r.mu.Lock()
 	r.result.Histories++
 	r.result.Operations += h.Count()

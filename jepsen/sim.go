@@ -41,12 +41,8 @@ func simCommand(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	set.DurationVar(&o.duration, "duration", time.Minute, "start new plans for this long, in real time")
 	set.Uint64Var(&o.seeds, "seeds", 0, "number of plans; 0: as many as the time allows")
 	set.Uint64Var(&o.seed, "seed", 1, "the first seed")
-	set.DurationVar(
-		&o.length,
-		"length",
-		5*time.Minute,
-		"how long clients and faults are active in each plan, in virtual time",
-	)
+	set.DurationVar(&o.length, "length", 5*time.Minute,
+		"how long clients and faults are active in each plan, in virtual time")
 	set.StringVar(&o.plan, "plan", "", "kind of plan; default: each seed decides")
 	set.StringVar(&o.replay, "replay", "", "play the saved plan in this file; --seeds says how often")
 	set.IntVar(&o.workers, "workers", runtime.NumCPU(), "number of processes that play plans")
@@ -287,10 +283,7 @@ func (s *simulation) record(summary *sim.Summary) *simFailure {
 		Violations: len(summary.Violations),
 		Violation:  summary.Violations[0].String(),
 		History:    summary.History,
-		Command: fmt.Sprintf(
-			"go run ./jepsen sim --seeds 100 --replay %s",
-			sim.PlanFile(s.options.dir, summary.Seed),
-		),
+		Command:    fmt.Sprintf("go run ./jepsen sim --seeds 100 --replay %s", sim.PlanFile(s.options.dir, summary.Seed)),
 	}
 	reported := map[string]bool{}
 	for _, v := range summary.Violations {
@@ -318,9 +311,7 @@ func (r *simResult) finish(took time.Duration) *simResult {
 	r.Seconds = took.Seconds()
 	r.VirtualHours = r.loadTime.Hours()
 	if r.loadTime > 0 {
-		r.CommitsPerVirtualSecond = float64(
-			r.Commits,
-		) / r.loadTime.Seconds()
+		r.CommitsPerVirtualSecond = float64(r.Commits) / r.loadTime.Seconds()
 		r.Speed = r.loadTime.Seconds() / took.Seconds()
 	}
 	slices.SortFunc(r.Failing, func(a, b simFailure) int { return int(a.Seed) - int(b.Seed) })
@@ -328,25 +319,11 @@ func (r *simResult) finish(took time.Duration) *simResult {
 }
 
 func (r *simResult) print(to io.Writer) error {
-	fmt.Fprintf(
-		to,
+	fmt.Fprintf(to,
 		"%d plans from seed %d in %.0f s: %.1f virtual hours (%.0f virtual seconds a second), %d faults, %d leader changes\n",
-		r.Seeds,
-		r.FirstSeed,
-		r.Seconds,
-		r.VirtualHours,
-		r.Speed,
-		r.Faults,
-		r.LeaderChanges,
-	)
-	fmt.Fprintf(
-		to,
-		"%d operations in %d commits (%.1f a virtual second) of %d entries\n",
-		r.Operations,
-		r.Commits,
-		r.CommitsPerVirtualSecond,
-		r.Entries,
-	)
+		r.Seeds, r.FirstSeed, r.Seconds, r.VirtualHours, r.Speed, r.Faults, r.LeaderChanges)
+	fmt.Fprintf(to, "%d operations in %d commits (%.1f a virtual second) of %d entries\n",
+		r.Operations, r.Commits, r.CommitsPerVirtualSecond, r.Entries)
 	for _, kind := range slices.Sorted(maps.Keys(r.Plans)) {
 		fmt.Fprintf(to, "  plans %-12s %d\n", kind, r.Plans[kind])
 	}
@@ -360,24 +337,11 @@ func (r *simResult) print(to io.Writer) error {
 	for _, name := range slices.Sorted(maps.Keys(r.Counters)) {
 		fmt.Fprintf(to, "  count  %-14s %d\n", name, r.Counters[name])
 	}
-	fmt.Fprintf(
-		to,
-		"longest write gap after a fault of one member alone: %d ms\n%d violations\n",
-		r.LongestGapMs,
-		r.Violations,
-	)
+	fmt.Fprintf(to, "longest write gap after a fault of one member alone: %d ms\n%d violations\n",
+		r.LongestGapMs, r.Violations)
 	for _, f := range r.Failing {
-		fmt.Fprintf(
-			to,
-			"  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n",
-			f.Seed,
-			f.Violation,
-			f.Violations,
-			f.FailedAgain,
-			f.Replays,
-			f.History,
-			f.Command,
-		)
+		fmt.Fprintf(to, "  seed %d: %s (%d violations); failed again %d times of %d; %s\n    %s\n",
+			f.Seed, f.Violation, f.Violations, f.FailedAgain, f.Replays, f.History, f.Command)
 	}
 	return nil
 }

@@ -138,9 +138,7 @@ func (a *applier) applyToMachine(l *raft.Log) (position holdfast.LogPosition, ha
 		panic(fmt.Sprintf("%d results for %d commands", got, want))
 	}
 	a.term = l.Term
-	a.proposer.clusterVersion.Raise(
-		command.ClusterVersionOf(l.Data),
-	) // adopt the cluster version that the entry's leader used
+	a.proposer.clusterVersion.Raise(command.ClusterVersionOf(l.Data)) // adopt the cluster version that the entry's leader used
 	a.feed.add(a.machine.changes())
 	if sales, ok := a.machine.(salesMachine); ok {
 		a.coldChanges = sales.ColdChanges()

@@ -29,10 +29,7 @@ func (n *Node) Backup(ctx context.Context, shard holdfast.ShardID, since, index 
 // of kind holdfast.NotFound if the node no longer has some of them, or if its restore epoch is not the given one: a
 // restored cluster uses the indexes of lost entries again.
 func (n *Node) CopyLog(
-	shard holdfast.ShardID,
-	epoch holdfast.RestoreEpoch,
-	after uint64,
-	visit func(archive.Record) error,
+	shard holdfast.ShardID, epoch holdfast.RestoreEpoch, after uint64, visit func(archive.Record) error,
 ) error {
 	g, err := n.group(shard)
 	if err != nil {

@@ -95,9 +95,7 @@ func nextBootstrapStep(all []transport.Peer, timing Timing) bootstrapStep {
 		case peer.BootstrapExpect != self.BootstrapExpect || peer.Shards != self.Shards || !slices.Equal(peer.ConfiguredPeers, self.ConfiguredPeers):
 			return bootstrapStep{
 				WaitReason: fmt.Sprintf(
-					"for %s to be started with the same peers, shards and bootstrap-expect as this node",
-					peer.Address,
-				),
+					"for %s to be started with the same peers, shards and bootstrap-expect as this node", peer.Address),
 			}
 		}
 	}
@@ -140,11 +138,8 @@ func findCluster(self transport.PeerInfo, others []transport.Peer) (step bootstr
 			}, true
 		case step.Cluster != "" && step.Cluster != peer.Cluster:
 			return bootstrapStep{
-				WaitReason: fmt.Sprintf(
-					"for the peers to be of one cluster: they name %s and %s",
-					step.Cluster,
-					peer.Cluster,
-				),
+				WaitReason: fmt.Sprintf("for the peers to be of one cluster: they name %s and %s",
+					step.Cluster, peer.Cluster),
 			}, true
 		}
 		if peer.RestoreEpoch > step.RestoreEpoch {
@@ -236,15 +231,12 @@ func (n *Node) bootstrapGroup(ctx context.Context, s *shard, members []command.S
 	}
 	var configuration raft.Configuration
 	for _, m := range members {
-		configuration.Servers = append(
-			configuration.Servers,
-			raft.Server{ID: raft.ServerID(m.ID), Address: raft.ServerAddress(m.Address)},
-		)
+		configuration.Servers = append(configuration.Servers, raft.Server{
+			ID:      raft.ServerID(m.ID),
+			Address: raft.ServerAddress(m.Address),
+		})
 	}
-	err := g.awaitFuture(
-		ctx,
-		g.raft.BootstrapCluster(configuration),
-	)
+	err := g.awaitFuture(ctx, g.raft.BootstrapCluster(configuration))
 	if err != nil &&
 		!errors.Is(err, raft.ErrCantBootstrap) {
 		n.log.Error("could not write the first configuration of the group", "shard", uint32(s.id), "error", err)

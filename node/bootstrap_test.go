@@ -23,10 +23,7 @@ func peerInfos(n int) []transport.Peer {
 	}
 	for i, address := range addresses {
 		all = append(all, transport.Peer{HasAnswered: true, PeerInfo: transport.PeerInfo{
-			ID: address[:1] + fmt.Sprintf(
-				"-%08x",
-				100-i,
-			),
+			ID:              address[:1] + fmt.Sprintf("-%08x", 100-i),
 			Address:         address,
 			ConfiguredPeers: addresses,
 			BootstrapExpect: n,
@@ -87,10 +84,7 @@ func TestAMemberWithoutClusterWaits(t *testing.T) {
 	} {
 		all := peerInfos(3)
 		c.change(all)
-		d := node.NextBootstrapStep(
-			all,
-			node.DefaultTiming(),
-		)
+		d := node.NextBootstrapStep(all, node.DefaultTiming())
 		if d.Cluster != "" || d.Founders != nil ||
 			!strings.Contains(d.WaitReason, c.want) {
 			t.Errorf("%s: %+v, want to wait %s", name, d, c.want)

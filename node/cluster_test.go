@@ -240,10 +240,7 @@ func (c *cluster) create(spec eventspec.Spec) (holdfast.EventID, holdfast.ShardI
 }
 
 func (c *cluster) hold(
-	shard holdfast.ShardID,
-	event holdfast.EventID,
-	buyer byte,
-	seats ...holdfast.SeatIndex,
+	shard holdfast.ShardID, event holdfast.EventID, buyer byte, seats ...holdfast.SeatIndex,
 ) *command.Hold {
 	h := &command.Hold{
 		Selections: []command.SeatSelection{{Kind: command.SelectSeats, Count: uint8(len(seats)), Seats: seats}},

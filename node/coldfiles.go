@@ -104,15 +104,8 @@ func (g *group) keepColdFiles(ctx context.Context) {
 		if missing, err := g.addMissingColdFiles(ctx); missing > 0 && ctx.Err() == nil {
 			retry = time.After(pause)
 			if pause > g.timing.PeerPoll {
-				g.log.Error(
-					"files of offloaded events are missing",
-					"shard",
-					uint32(g.shard),
-					"files",
-					missing,
-					"error",
-					err,
-				)
+				g.log.Error("files of offloaded events are missing", "shard", uint32(g.shard), "files", missing,
+					"error", err)
 			}
 		}
 	}

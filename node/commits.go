@@ -156,11 +156,8 @@ func (p *proposer) classifyRaftError(err error) error {
 		return p.notLeaderError()
 	case errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		p.backOff(true)
-		return p.newError(
-			holdfast.Unavailable,
-			"leadership of the shard is being transferred; nothing was attempted",
-			retryAfterElection,
-		)
+		return p.newError(holdfast.Unavailable, "leadership of the shard is being transferred; nothing was attempted",
+			retryAfterElection)
 	default:
 		// Leadership was lost, Raft stopped, or the disk failed. The entry may still be committed by another member.
 		return &holdfast.Error{

@@ -129,12 +129,8 @@ func (c Config) check() error {
 		return refuse("peers", "%d members, at most %d", len(c.Peers), holdfast.MembersMax)
 	case c.BootstrapExpect < 0 || c.BootstrapExpect != 0 && c.BootstrapExpect != len(c.Peers):
 		// Require every peer to take part, so that two disjoint groups of members can never each create a cluster.
-		return refuse(
-			"bootstrap-expect",
-			"%d, but %d peers are given: a new cluster needs all of its members as peers",
-			c.BootstrapExpect,
-			len(c.Peers),
-		)
+		return refuse("bootstrap-expect", "%d, but %d peers are given: a new cluster needs all of its members as peers",
+			c.BootstrapExpect, len(c.Peers))
 	case c.LogStore != "" && c.LogStore != disk.WAL && c.LogStore != disk.Bolt:
 		return refuse("log-store", "%q is neither wal nor bolt", c.LogStore)
 	case c.SnapshotEntries < 2:

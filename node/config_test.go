@@ -42,8 +42,7 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 		c := good()
 		change(&c)
 		var refused *holdfast.Error
-		if err := c.withDefaults().
-			check(); !errors.As(err, &refused) || refused.Field != field ||
+		if err := c.withDefaults().check(); !errors.As(err, &refused) || refused.Field != field ||
 			refused.Kind != holdfast.Invalid {
 			t.Errorf("%s: %v", field, err)
 		}
@@ -60,8 +59,7 @@ func TestInvalidConfigNamesTheField(t *testing.T) {
 	for i := range holdfast.MembersMax {
 		many.Peers = append(many.Peers, fmt.Sprintf("127.0.1.%d:7000", i+1))
 	}
-	if err := many.withDefaults().
-		check(); !errors.Is(err, holdfast.Invalid) ||
+	if err := many.withDefaults().check(); !errors.Is(err, holdfast.Invalid) ||
 		!strings.Contains(err.Error(), "peers") {
 		t.Errorf("too many peers: %v", err)
 	}

@@ -89,9 +89,13 @@ func acknowledge(t *testing.T, dir, fault string) {
 	if fault == "nosync" {
 		disk = noSync{disk, dir}
 	}
-	s, err := storage.Open(
-		storage.Config{Disk: disk, Name: "n1", Shards: 1, HeadroomBytes: 1 << 16, Log: slog.New(slog.DiscardHandler)},
-	)
+	s, err := storage.Open(storage.Config{
+		Disk:          disk,
+		Name:          "n1",
+		Shards:        1,
+		HeadroomBytes: 1 << 16,
+		Log:           slog.New(slog.DiscardHandler),
+	})
 	must(t, err)
 	fmt.Println("ack id", s.Identity().ID)
 	one := openShard(t, s, 1)
@@ -186,13 +190,8 @@ func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error)
 			fmt.Sscan(lines.Text()[len("syncs "):], &counted)
 			// The node must not report more syncs than the system-call tracer saw. The tracer may see additional syncs,
 			// such as those made while the files were created.
-			real := tr.synced(
-				"shard-1/raft.db",
-			) + tr.synced(
-				"shard-1/votes.db",
-			) + tr.synced(
-				"shard-1/wal/00000000000000000001-0000000000000000.wal",
-			)
+			real := tr.synced("shard-1/raft.db") + tr.synced(
+				"shard-1/votes.db") + tr.synced("shard-1/wal/00000000000000000001-0000000000000000.wal")
 			if counted > real {
 				fault = fmt.Errorf("%d syncs of the log are counted, the kernel has seen %d", counted, real)
 			}
@@ -214,16 +213,14 @@ func listen(out io.Reader, acks int, tr *tracer) (said ackedWrites, fault error)
 func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
-	s, err := storage.Open(
-		storage.Config{
-			Disk:          disk,
-			Name:          "n1",
-			Shards:        1,
-			HeadroomBytes: 1 << 16,
-			Log:           slog.New(slog.DiscardHandler),
-			Fatal:         func(error) {},
-		},
-	)
+	s, err := storage.Open(storage.Config{
+		Disk:          disk,
+		Name:          "n1",
+		Shards:        1,
+		HeadroomBytes: 1 << 16,
+		Log:           slog.New(slog.DiscardHandler),
+		Fatal:         func(error) {},
+	})
 	if err != nil {
 		return errors.Join(err, disk.Close())
 	}
@@ -262,12 +259,8 @@ func checkAckedWrites(t *testing.T, dir string, said ackedWrites) error {
 	candidate, err := one.Stable.Get([]byte("LastVoteCand"))
 	must(t, err)
 	if term < number("vote") || string(candidate) != fmt.Sprint("peer", term) {
-		return fmt.Errorf(
-			"store of shard 1: the vote is for %s in term %d, and %d was acknowledged",
-			candidate,
-			term,
-			number("vote"),
-		)
+		return fmt.Errorf("store of shard 1: the vote is for %s in term %d, and %d was acknowledged",
+			candidate, term, number("vote"))
 	}
 	if one.Archive.Last() < number("archive") {
 		return fmt.Errorf("archive: it ends at %d, and %d was acknowledged", one.Archive.Last(), number("archive"))

@@ -24,9 +24,7 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 	if g.shard == holdfast.Directory || dir == nil {
 		return
 	}
-	_, err := dir.applier.withMachine(
-		func(m machine) { assigned = m.(directoryMachine).Assignments() },
-	)
+	_, err := dir.applier.withMachine(func(m machine) { assigned = m.(directoryMachine).Assignments() })
 	if err != nil {
 		return
 	}
@@ -46,15 +44,8 @@ func (g *group) createAssignedEvents(ctx context.Context) {
 			continue
 		}
 		if err := g.createEvent(ctx, a); err != nil {
-			g.log.Warn(
-				"could not create an assigned event yet",
-				"shard",
-				uint32(g.shard),
-				"event",
-				a.Event.String(),
-				"error",
-				err,
-			)
+			g.log.Warn("could not create an assigned event yet", "shard", uint32(g.shard), "event", a.Event.String(),
+				"error", err)
 			return
 		}
 	}
@@ -112,12 +103,10 @@ func (g *group) applyTimeZoneChanges(now time.Duration) {
 	g.tasks.nextTimeZoneCheck = now + time.Minute
 	var events []view.Event
 	var clock holdfast.Clock
-	_, err := g.applier.withMachine(
-		func(m machine) {
-			events = m.(salesMachine).Specs()
-			clock = m.Clock()
-		},
-	)
+	_, err := g.applier.withMachine(func(m machine) {
+		events = m.(salesMachine).Specs()
+		clock = m.Clock()
+	})
 	if err != nil {
 		return
 	}

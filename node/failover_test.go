@@ -138,17 +138,10 @@ func TestStaleReadsReportTheirAge(t *testing.T) {
 			t.Errorf("strict on the leader: %d held at %+v, %v", held, strict, err)
 		}
 		var failure *holdfast.Error
-		if _, err := c.Nodes[follower].Read(
-			t.Context(),
-			shard,
-			false,
-			count,
-		); !errors.As(err, &failure) ||
+		if _, err := c.Nodes[follower].Read(t.Context(), shard, false, count); !errors.As(err, &failure) ||
 			failure.Kind != holdfast.NotLeader {
 			t.Errorf("strict on a follower: %v", err)
-		} else if want := testcluster.Name(
-			leader,
-		) + ":8000"; failure.Leader != want {
+		} else if want := testcluster.Name(leader) + ":8000"; failure.Leader != want {
 			t.Errorf("redirected to %q, want %q", failure.Leader, want)
 		}
 		c.await("the follower has applied the hold", func() bool {
@@ -179,11 +172,10 @@ func TestDisconnectedLeaderRefusesStrictReads(t *testing.T) {
 func TestFailoversNeverExpireAHoldEarly(t *testing.T) {
 	const ttl = 20 * time.Second
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event(
-			"one",
-			1000,
-			eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), SkipCoolDown: true},
-		)
+		event, shard := c.event("one", 1000, eventspec.HoldRules{
+			HoldTTLMs:    uint32(ttl.Milliseconds()),
+			SkipCoolDown: true,
+		})
 		r, _ := c.do(shard, c.hold(shard, event, 1, 5))
 		began := time.Now() // slightly later than the real start of the hold
 		lives := func() bool {
@@ -225,11 +217,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 		var cuts int
 		watch := func(i int, until func() bool) {
 			enough := errors.New("enough")
-			err := c.Nodes[i].Watch(
-				t.Context(),
-				shard,
-				event,
-				revision+min(revision, 1),
+			err := c.Nodes[i].Watch(t.Context(), shard, event, revision+min(revision, 1),
 				func(ch holdfast.Changes) error {
 					if ch.Full {
 						cuts++
@@ -247,8 +235,7 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 						return enough
 					}
 					return nil
-				},
-			)
+				})
 			if !errors.Is(err, enough) {
 				t.Errorf("watch: %v", err)
 			}
@@ -283,11 +270,11 @@ func TestWatchContinuesAfterFailover(t *testing.T) {
 
 func TestSlowWatcherGetsFullState(t *testing.T) {
 	inCluster(t, 1, node.Config{}, func(t *testing.T, c *cluster) {
-		event, shard := c.event(
-			"one",
-			40_000,
-			eventspec.HoldRules{ManyOpenHolds: true, SeatsPerHold: 64, SeatsPerBuyer: 60_000},
-		)
+		event, shard := c.event("one", 40_000, eventspec.HoldRules{
+			ManyOpenHolds: true,
+			SeatsPerHold:  64,
+			SeatsPerBuyer: 60_000,
+		})
 		enough := errors.New("enough")
 		messages := 0
 		states := make([]holdfast.SeatState, 40_000)
@@ -395,14 +382,8 @@ func TestLeaderWithStalledDiskIsReplaced(t *testing.T) {
 		if kind := holdfast.KindOf(lost.Err); kind != holdfast.Unknown {
 			t.Errorf("the command that was being written got %v", lost.Err)
 		}
-		refused := submit(
-			c.Nodes[old],
-			shard,
-			c.hold(shard, event, 2, 6),
-		)
-		if holdfast.KindOf(
-			refused.Err,
-		) != holdfast.Unavailable {
+		refused := submit(c.Nodes[old], shard, c.hold(shard, event, 2, 6))
+		if holdfast.KindOf(refused.Err) != holdfast.Unavailable {
 			t.Errorf("the command after it got %v", refused.Err)
 		}
 		r, _ := c.do(shard, c.hold(shard, event, 3, 7))
@@ -446,10 +427,7 @@ func TestLeaderStaysWhenAllDisksAreSlow(t *testing.T) {
 
 func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 	for _, slow := range []time.Duration{350 * time.Millisecond, 700 * time.Millisecond} {
-		inCluster(
-			t,
-			3,
-			node.Config{Timing: node.Timing{RebalanceInterval: time.Second}},
+		inCluster(t, 3, node.Config{Timing: node.Timing{RebalanceInterval: time.Second}},
 			func(t *testing.T, c *cluster) {
 				hold, shard := c.holder()
 				old := c.awaitLeader(shard)
@@ -466,16 +444,10 @@ func TestLeaderWithSlowDiskTransfersLeadership(t *testing.T) {
 					time.Sleep(100 * time.Millisecond)
 				}
 				if c.Leader(shard) == old || time.Since(began) > 11*time.Second {
-					t.Errorf(
-						"with syncs of %v, member %d leads after member %d; 100 claims took %v",
-						slow,
-						c.Leader(shard)+1,
-						old+1,
-						time.Since(began),
-					)
+					t.Errorf("with syncs of %v, member %d leads after member %d; 100 claims took %v",
+						slow, c.Leader(shard)+1, old+1, time.Since(began))
 				}
-			},
-		)
+			})
 	}
 }
 

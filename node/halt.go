@@ -31,12 +31,8 @@ func (c *haltCause) toError(shard holdfast.ShardID) *holdfast.Error {
 	return &holdfast.Error{
 		Kind:  holdfast.Halted,
 		Shard: shard,
-		Message: fmt.Sprintf(
-			"shard %d stopped on this node at entry %d: %v; other nodes may serve it",
-			shard,
-			c.index,
-			c.reason,
-		),
+		Message: fmt.Sprintf("shard %d stopped on this node at entry %d: %v; other nodes may serve it",
+			shard, c.index, c.reason),
 	}
 }
 
@@ -47,17 +43,8 @@ const haltReportDir = "halted"
 // halt runs on the goroutine that applies entries, and Raft's shutdown waits for that goroutine.
 func (g *group) halt(cause *haltCause) {
 	err := g.applier.haltErr.Load()
-	g.log.Error(
-		"SHARD HALTED: an assertion failed",
-		"shard",
-		uint32(g.shard),
-		"index",
-		cause.index,
-		"term",
-		cause.term,
-		"cause",
-		fmt.Sprint(cause.reason),
-	)
+	g.log.Error("SHARD HALTED: an assertion failed", "shard", uint32(g.shard), "index", cause.index, "term", cause.term,
+		"cause", fmt.Sprint(cause.reason))
 	if err := g.saveHaltReport(cause); err != nil {
 		g.log.Error("could not save the halt report", "error", err, "stack", string(cause.stack))
 	}
@@ -105,8 +92,6 @@ func (g *group) saveHaltReport(cause *haltCause) error {
 		return err
 	}
 	name := fmt.Sprintf("shard-%d-%020d", g.shard, cause.index)
-	return errors.Join(
-		disk.ReplaceFile(dir, name+".json", append(report, '\n')),
-		disk.ReplaceFile(dir, name+".entry", cause.entry),
-	)
+	return errors.Join(disk.ReplaceFile(dir, name+".json", append(report, '\n')),
+		disk.ReplaceFile(dir, name+".entry", cause.entry))
 }

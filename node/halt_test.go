@@ -28,10 +28,7 @@ func (c *cluster) assignment(shard holdfast.ShardID) *command.AssignEvent {
 }
 
 func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
-	inCluster(
-		t,
-		3,
-		node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}},
+	inCluster(t, 3, node.Config{Shards: 2, Timing: node.Timing{RebalanceInterval: time.Hour}},
 		func(t *testing.T, c *cluster) {
 			one, faulty := c.event("one", 100, eventspec.HoldRules{})
 			two, well := c.event("two", 100, eventspec.HoldRules{})
@@ -54,29 +51,12 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 				if !errors.Is(r.Err, holdfast.Halted) || !strings.Contains(r.Err.Error(), "shard "+faulty.String()) {
 					t.Errorf("a claim on the halted shard got %v", r.Err)
 				}
-				_, err := n.Read(
-					t.Context(),
-					faulty,
-					true,
-					func(*fsm.Machine) {},
-				)
-				if !errors.Is(
-					err,
-					holdfast.Halted,
-				) {
+				_, err := n.Read(t.Context(), faulty, true, func(*fsm.Machine) {})
+				if !errors.Is(err, holdfast.Halted) {
 					t.Errorf("a read on the halted shard got %v", err)
 				}
-				err = n.Watch(
-					t.Context(),
-					faulty,
-					one,
-					0,
-					func(holdfast.Changes) error { return nil },
-				)
-				if !errors.Is(
-					err,
-					holdfast.Halted,
-				) {
+				err = n.Watch(t.Context(), faulty, one, 0, func(holdfast.Changes) error { return nil })
+				if !errors.Is(err, holdfast.Halted) {
 					t.Errorf("a watcher of the halted shard got %v", err)
 				}
 				if n.Ready() {
@@ -97,8 +77,7 @@ func TestFailedAssertionHaltsOnlyItsShard(t *testing.T) {
 			c.open(leader)
 			c.awaitLeader(well)
 			c.expect(holdfast.OK, well, c.hold(well, two, 2, 6))
-		},
-	)
+		})
 }
 
 func checkEvidence(t *testing.T, c *cluster, i int, shard holdfast.ShardID) {

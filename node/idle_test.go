@@ -15,25 +15,19 @@ import (
 func TestIdleSaleWritesNothing(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		const ttl = 10 * time.Second
-		event, shard := c.event(
-			"quiet",
-			100,
-			eventspec.HoldRules{HoldTTLMs: uint32(ttl.Milliseconds()), CoolDownMs: 40_000},
-		)
+		event, shard := c.event("quiet", 100, eventspec.HoldRules{
+			HoldTTLMs:  uint32(ttl.Milliseconds()),
+			CoolDownMs: 40_000,
+		})
 		index := func() uint64 { return c.read(c.awaitLeader(shard), shard, true, func(*fsm.Machine) {}).Index }
 		for seat := range holdfast.SeatIndex(2) {
 			held := c.expect(holdfast.OK, shard, c.hold(shard, event, byte(seat), seat))
 			began := time.Now()
 			c.await("the hold has expired", func() (gone bool) {
-				_, err := c.Nodes[c.awaitLeader(shard)].Read(
-					t.Context(),
-					shard,
-					true,
-					func(m *fsm.Machine) {
-						_, found := m.Hold(held.Hold)
-						gone = !found
-					},
-				)
+				_, err := c.Nodes[c.awaitLeader(shard)].Read(t.Context(), shard, true, func(m *fsm.Machine) {
+					_, found := m.Hold(held.Hold)
+					gone = !found
+				})
 				return err == nil && gone
 			})
 			if lived := time.Since(began); lived < ttl-50*time.Millisecond || lived > ttl+500*time.Millisecond {

@@ -86,14 +86,12 @@ func (n *Node) openStorage() (err error) {
 	n.log = n.log.With("id", id)
 	// Include the shards that were added to the cluster before this restart.
 	n.addShards(len(n.storage.Identity().ShardsWithLog) - 1)
-	keys, err := personkeys.Open(
-		personkeys.Config{
-			Disk:      n.storage.Disk(),
-			FailStop:  n.storage.FailStop(),
-			IsDiskLow: n.storage.DiskLow,
-			Log:       n.log,
-		},
-	)
+	keys, err := personkeys.Open(personkeys.Config{
+		Disk:      n.storage.Disk(),
+		FailStop:  n.storage.FailStop(),
+		IsDiskLow: n.storage.DiskLow,
+		Log:       n.log,
+	})
 	if err != nil {
 		return err
 	}

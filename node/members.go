@@ -78,9 +78,7 @@ func (g *group) changeMember(ctx context.Context, c changeRequest) error {
 	if string(c.id) == g.nodeID {
 		if err := g.transferLeadership(ctx, g.healthyVoters()...); err != nil {
 			return g.unavailableError(
-				"the leader cannot be changed while no other member can lead; nothing was changed",
-				err,
-			)
+				"the leader cannot be changed while no other member can lead; nothing was changed", err)
 		}
 		return g.proposer.notLeaderError()
 	}
@@ -168,13 +166,8 @@ func (g *group) checkChange(servers []raft.Server, member raft.Server, change Me
 		if answering < needed && settled {
 			kind = holdfast.Invalid
 		}
-		return refuse(
-			"shard %d would have %d voters, of which %d answer and have caught up, but %d are needed",
-			g.shard,
-			voters,
-			healthy,
-			needed,
-		)
+		return refuse("shard %d would have %d voters, of which %d answer and have caught up, but %d are needed",
+			g.shard, voters, healthy, needed)
 	}
 	return nil
 }
@@ -205,15 +198,8 @@ func (g *group) replaceWipedVoters(ctx context.Context) {
 		if old < 0 || string(servers[old].ID) == g.nodeID {
 			continue
 		}
-		g.log.Warn(
-			"a member has lost its data and caught up: it votes again",
-			"shard",
-			uint32(g.shard),
-			"peer",
-			string(learner.ID),
-			"before",
-			string(servers[old].ID),
-		)
+		g.log.Warn("a member has lost its data and caught up: it votes again", "shard", uint32(g.shard), "peer",
+			string(learner.ID), "before", string(servers[old].ID))
 		for _, c := range []changeRequest{{ctx: ctx, change: Promote, id: learner.ID}, {ctx: ctx, change: Remove, id: servers[old].ID}} {
 			if err := g.changeMember(ctx, c); err != nil {
 				g.log.Warn("the member could not be replaced yet", "shard", uint32(g.shard), "error", err)

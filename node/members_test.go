@@ -45,10 +45,9 @@ func TestTransferLosesNoRequest(t *testing.T) {
 			if took := time.Since(began); took > time.Second {
 				t.Errorf("round %d: the transfer took %v", round, took)
 			}
-			c.await(
-				"all claims are answered",
-				func() bool { return yes.Load()+elsewhere.Load()+other.Load() == claims },
-			)
+			c.await("all claims are answered", func() bool {
+				return yes.Load()+elsewhere.Load()+other.Load() == claims
+			})
 			if other.Load() > 0 {
 				t.Errorf("round %d: %d claims have an unknown outcome", round, other.Load())
 			}
@@ -77,14 +76,8 @@ func TestTransferToUnknownMemberIsRefused(t *testing.T) {
 			}
 			return c.Leader(shard) == leader
 		})
-		err := c.Nodes[leader].TransferLeadership(
-			t.Context(),
-			shard,
-			testcluster.Name(away),
-		)
-		if holdfast.KindOf(
-			err,
-		) != holdfast.Unavailable {
+		err := c.Nodes[leader].TransferLeadership(t.Context(), shard, testcluster.Name(away))
+		if holdfast.KindOf(err) != holdfast.Unavailable {
 			t.Errorf("the transfer returned %v", err)
 		}
 	})
@@ -167,15 +160,8 @@ func TestLearnerCannotLead(t *testing.T) {
 		c.await("the new member has joined as a learner", func() bool {
 			return len(c.Nodes[c.awaitLeader(shard)].Status().Shards[shard].Learners) == 1
 		})
-		err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(
-			t.Context(),
-			shard,
-			testcluster.Name(gone),
-		)
-		if !errors.Is(
-			err,
-			holdfast.Invalid,
-		) {
+		err := c.Nodes[c.awaitLeader(shard)].TransferLeadership(t.Context(), shard, testcluster.Name(gone))
+		if !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("to a learner: %v", err)
 		}
 	})

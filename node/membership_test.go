@@ -149,10 +149,9 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 			c.await("the new node is ready", func() bool { return c.Nodes[i].Ready() })
 			c.change(node.Promote, c.Nodes[i].Status().ID)
 		}
-		c.await(
-			"the new nodes know each other",
-			func() bool { return len(c.Nodes[3].Status().Members) == 5 && len(c.Nodes[4].Status().Members) == 5 },
-		)
+		c.await("the new nodes know each other", func() bool {
+			return len(c.Nodes[3].Status().Members) == 5 && len(c.Nodes[4].Status().Members) == 5
+		})
 		c.Kill(0)
 		c.Kill(1)
 		c.expect(holdfast.OK, shard, c.hold(shard, event, 1, 5))
@@ -188,27 +187,14 @@ func TestChangesThatWouldStopSalesAreRefused(t *testing.T) {
 		c.Kill(away)
 		time.Sleep(6 * time.Second) // until then it might only be slow, and the refusal says to try again
 		for _, change := range []node.MemberChange{node.Demote, node.Remove} {
-			err := c.Nodes[leader].ChangeMember(
-				t.Context(),
-				shard,
-				change,
-				follower,
-			)
+			err := c.Nodes[leader].ChangeMember(t.Context(), shard, change, follower)
 			if !errors.Is(err, holdfast.Invalid) ||
 				!strings.Contains(err.Error(), "2 voters, of which 1") {
 				t.Errorf("change %d: %v", change, err)
 			}
 		}
-		err := c.Nodes[leader].ChangeMember(
-			t.Context(),
-			shard,
-			node.Promote,
-			"n9-00000000",
-		)
-		if !errors.Is(
-			err,
-			holdfast.NotFound,
-		) {
+		err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Promote, "n9-00000000")
+		if !errors.Is(err, holdfast.NotFound) {
 			t.Errorf("an unknown node: %v", err)
 		}
 		if err := c.Nodes[leader].ChangeMember(t.Context(), shard, node.Remove, gone); err != nil {
@@ -336,10 +322,9 @@ func TestShardIsAddedToARunningCluster(t *testing.T) {
 		}
 		old := c.Nodes[1].Status().ID
 		c.wipe(1)
-		c.await(
-			"the new node is ready and has the shard",
-			func() bool { return c.Nodes[1].Ready() && len(c.Nodes[1].Routes().Shards) == 3 },
-		)
+		c.await("the new node is ready and has the shard", func() bool {
+			return c.Nodes[1].Ready() && len(c.Nodes[1].Routes().Shards) == 3
+		})
 		c.change(node.Promote, c.Nodes[1].Status().ID)
 		c.change(node.Remove, old)
 		c.Kill(2)
@@ -424,10 +409,9 @@ func TestDrainedNodeDoesNotLead(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		leader := c.awaitLeader(1)
 		c.Nodes[leader].Drain(true)
-		c.await(
-			"the node leads nothing",
-			func() bool { return !c.Nodes[leader].IsLeader(0) && !c.Nodes[leader].IsLeader(1) },
-		)
+		c.await("the node leads nothing", func() bool {
+			return !c.Nodes[leader].IsLeader(0) && !c.Nodes[leader].IsLeader(1)
+		})
 		for range 60 {
 			time.Sleep(time.Second)
 			if c.Nodes[leader].IsLeader(1) {
@@ -446,9 +430,7 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 			return node.Recover(t.Context(), c.NodeConfig(2), accept)
 		}
 		c.Kill(2)
-		if _, err := recover(
-			true,
-		); !errors.Is(err, holdfast.Invalid) ||
+		if _, err := recover(true); !errors.Is(err, holdfast.Invalid) ||
 			!strings.Contains(err.Error(), "belongs to the same cluster") {
 			t.Errorf("while others run: %v", err)
 		}
@@ -471,21 +453,14 @@ func TestClusterContinuesWithTheLastMember(t *testing.T) {
 		c.awaitLeader(shard)
 		reconciled := &command.SetRestoreEpoch{Reconciled: true}
 		suspended := false
-		_, _ = c.Nodes[2].Read(
-			t.Context(),
-			shard,
-			false,
-			func(m *fsm.Machine) { reconciled.RestoreEpoch, suspended = m.RestoreEpoch() },
-		)
+		_, _ = c.Nodes[2].Read(t.Context(), shard, false, func(m *fsm.Machine) {
+			reconciled.RestoreEpoch, suspended = m.RestoreEpoch()
+		})
 		if !suspended {
 			t.Error("payments may begin before they are reconciled")
 		}
 		reconciled.ID = c.id(shard)
-		r, _ := c.do(
-			shard,
-			reconciled,
-			c.hold(shard, event, 2, 5),
-		)
+		r, _ := c.do(shard, reconciled, c.hold(shard, event, 2, 5))
 		if r[0].Outcome != holdfast.OK ||
 			r[1].Outcome != holdfast.SeatHeld {
 			t.Errorf("the seat that was held before: %s, %s", r[0].Outcome, r[1].Outcome)

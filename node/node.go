@@ -95,12 +95,9 @@ func New(cfg Config) (*Node, error) {
 		limits:            defaultLimits,
 		coldCache:         coldstore.NewCache(coldCacheBytes),
 		clusterVersionMax: upgrade.Latest,
-		snapshotSemaphore: make(
-			chan struct{},
-			1,
-		),
-		failed:           make(chan error, 1),
-		directoryChanged: make(chan struct{}, 1),
+		snapshotSemaphore: make(chan struct{}, 1),
+		failed:            make(chan error, 1),
+		directoryChanged:  make(chan struct{}, 1),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.addShards(cfg.Shards)
@@ -195,14 +192,12 @@ func (n *Node) diskFailed(err error) {
 	}
 	for _, s := range n.shards() {
 		if g := s.currentGroup(); g != nil {
-			g.proposer.refuseAll(
-				&holdfast.Error{
-					Kind:    holdfast.Unavailable,
-					Shard:   s.id,
-					Message: "the node cannot write its data; nothing was attempted",
-					Err:     err,
-				},
-			)
+			g.proposer.refuseAll(&holdfast.Error{
+				Kind:    holdfast.Unavailable,
+				Shard:   s.id,
+				Message: "the node cannot write its data; nothing was attempted",
+				Err:     err,
+			})
 			go g.stop(g.timing.Lease)
 		}
 	}

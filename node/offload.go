@@ -45,15 +45,8 @@ func (g *group) runOffloads(ctx context.Context) {
 			return
 		case event := <-g.cold.wanted:
 			if err := g.reload(ctx, event); err != nil && ctx.Err() == nil {
-				g.log.Warn(
-					"could not reload an event yet",
-					"shard",
-					uint32(g.shard),
-					"event",
-					event.String(),
-					"error",
-					err,
-				)
+				g.log.Warn("could not reload an event yet", "shard", uint32(g.shard), "event", event.String(),
+					"error", err)
 				timing.Sleep(ctx, g.timing.Tick) // the client asks again
 			}
 			continue
@@ -107,15 +100,8 @@ func (g *group) finishOffloads(ctx context.Context) (done bool) {
 			&command.FinishOffload{Hash: cold.Hash}) != nil:
 			done = false
 		default:
-			g.log.Info(
-				"offloaded an event",
-				"shard",
-				uint32(g.shard),
-				"event",
-				cold.Event.String(),
-				"bytes",
-				cold.Bytes,
-			)
+			g.log.Info("offloaded an event", "shard", uint32(g.shard), "event", cold.Event.String(),
+				"bytes", cold.Bytes)
 		}
 	}
 	return done

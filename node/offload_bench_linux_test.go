@@ -119,18 +119,18 @@ func sellOut(c *cluster, number int) *finished {
 		Sections:     []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0)}},
 		PaymentRules: eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: "acct"}}
 	for row := range 2 * ordersPerEvent / 50 {
-		spec.Sections[0].Rows = append(
-			spec.Sections[0].Rows,
-			eventspec.Row{Label: fmt.Sprint(row), First: 1, Seats: 50},
-		)
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{
+			Label: fmt.Sprint(row),
+			First: 1,
+			Seats: 50,
+		})
 	}
 	assigned := c.expect(holdfast.OK, 0, &command.AssignEvent{Header: c.header(0, 0), Spec: spec})
 	f := &finished{cluster: c, event: assigned.Event, shard: assigned.Shard}
-	c.do(
-		f.shard,
-		&command.PutEvent{Header: f.head(), Spec: spec},
-		&command.SetSale{Header: f.head(), State: holdfast.SaleOpen},
-	)
+	c.do(f.shard, &command.PutEvent{Header: f.head(), Spec: spec}, &command.SetSale{
+		Header: f.head(),
+		State:  holdfast.SaleOpen,
+	})
 
 	validUntil := c.read(0, f.shard, false, func(*fsm.Machine) {}).Clock.Add(5 * time.Second)
 	head := func(keyed bool) command.Header {

@@ -45,9 +45,7 @@ const leaseRetryInterval = 20 * time.Millisecond
 // also ends the worker's leases on effects that it has finished. If no effect is due, it waits for one, or returns an
 // empty list when ctx ends. Leases are not stored in the log; see outbox.Leases.
 func (n *Node) LeaseEffects(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	request query.LeaseRequest,
+	ctx context.Context, shard holdfast.ShardID, request query.LeaseRequest,
 ) (query.Lease, error) {
 	g, err := n.group(shard)
 	if err != nil {
@@ -120,10 +118,9 @@ func (n *Node) PaymentAccounts(shard holdfast.ShardID) (accounts []holdfast.Paym
 // provider's rate limit: see outbox.Budgets. This node must lead the directory (shard 0), which keeps
 // these budgets.
 func (n *Node) GrantPermits(request outbox.PermitRequest) (grant outbox.PermitGrant, err error) {
-	err = n.withLeaderState(
-		holdfast.Directory,
-		func(state *leaderState, now time.Duration) { grant = state.budgets.Grant(now, request) },
-	)
+	err = n.withLeaderState(holdfast.Directory, func(state *leaderState, now time.Duration) {
+		grant = state.budgets.Grant(now, request)
+	})
 	return grant, err
 }
 

@@ -58,8 +58,7 @@ func (n *Node) checkMayCampaign() error {
 		if peer.Cluster == own.Cluster && peer.RestoreEpoch > own.RestoreEpoch {
 			return fmt.Errorf(
 				"the cluster was recovered on %s without this node: delete the data folder of this node and start it again",
-				peer.Name,
-			)
+				peer.Name)
 		}
 	}
 	return p.ClockSkewError()
@@ -81,8 +80,7 @@ func (n *Node) learnPeer(info transport.PeerInfo) {
 // configuredPeers returns this node and the peers that its configuration names. Only these take part in the creation
 // of a cluster.
 func (n *Node) configuredPeers() []transport.Peer {
-	return slices.DeleteFunc(
-		n.peers.All(),
-		func(p transport.Peer) bool { return !slices.Contains(n.cfg.Peers, p.Address) },
-	)
+	return slices.DeleteFunc(n.peers.All(), func(p transport.Peer) bool {
+		return !slices.Contains(n.cfg.Peers, p.Address)
+	})
 }

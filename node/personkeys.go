@@ -43,13 +43,10 @@ func (n *Node) keySyncMembers() (members []personkeys.Member) {
 	for _, peer := range n.peers.All() {
 		if peer.Reachable(n.cfg.Timing.PeerPoll) && peer.ID != self.ID && peer.Cluster != "" &&
 			peer.Cluster == self.Cluster {
-			members = append(
-				members,
-				personkeys.Member{
-					ID:   peer.ID,
-					Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) },
-				},
-			)
+			members = append(members, personkeys.Member{
+				ID:   peer.ID,
+				Dial: func() (net.Conn, error) { return n.mux.DialKeySync(peer.ID, peer.Address) },
+			})
 		}
 	}
 	return members

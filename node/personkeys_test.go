@@ -180,8 +180,7 @@ func TestKeysAndErasuresSurviveCrashes(t *testing.T) {
 		for round := range 40 {
 			c.open(0)
 			for n := range kept {
-				if k, err := c.Nodes[0].PersonKeys().
-					Get(personKey(n).Hold, personKey(n).Salt); err != nil ||
+				if k, err := c.Nodes[0].PersonKeys().Get(personKey(n).Hold, personKey(n).Salt); err != nil ||
 					k != personKey(n) {
 					t.Fatalf("round %d: key %d is %v, %v", round, n, k, err)
 				}
@@ -260,11 +259,8 @@ func TestPutRefusesInvalidKeys(t *testing.T) {
 		if err := n.PersonKeys().Put(ctx, holdfast.PersonKey{}); !errors.Is(err, holdfast.Invalid) {
 			t.Errorf("a key without a hold gave %v", err)
 		}
-		if err := n.PersonKeys().
-			Erase(ctx, make([]holdfast.HoldID, personkeys.EraseMax+1)); !errors.Is(
-			err,
-			holdfast.Invalid,
-		) {
+		if err := n.PersonKeys().Erase(ctx, make([]holdfast.HoldID, personkeys.EraseMax+1)); !errors.Is(err,
+			holdfast.Invalid) {
 			t.Errorf("too many keys at once gave %v", err)
 		}
 		if _, err := n.PersonKeys().Get(personKey(2).Hold, personKey(2).Salt); !errors.Is(err, holdfast.NotFound) {
@@ -272,8 +268,7 @@ func TestPutRefusesInvalidKeys(t *testing.T) {
 		}
 		gone, cancel := context.WithCancel(ctx)
 		cancel()
-		if err := n.PersonKeys().
-			Put(gone, personKey(3)); err != nil && !errors.Is(err, holdfast.Unavailable) &&
+		if err := n.PersonKeys().Put(gone, personKey(3)); err != nil && !errors.Is(err, holdfast.Unavailable) &&
 			!errors.Is(err, holdfast.Overloaded) {
 			t.Errorf("a cancelled call returned %v", err)
 		}

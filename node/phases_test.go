@@ -38,10 +38,11 @@ func theatre(tuesday time.Time) eventspec.Spec {
 	}
 	for i, rows := range []int{20, 12, 8} {
 		for r := range rows {
-			s.Sections[i].Rows = append(
-				s.Sections[i].Rows,
-				eventspec.Row{Label: fmt.Sprint(r + 1), First: 1, Seats: 30},
-			)
+			s.Sections[i].Rows = append(s.Sections[i].Rows, eventspec.Row{
+				Label: fmt.Sprint(r + 1),
+				First: 1,
+				Seats: 30,
+			})
 		}
 	}
 	s.Allocations = []eventspec.Allocation{
@@ -87,9 +88,7 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		for i := range 21 {
 			codes = append(codes, eventspec.AccessCodeOf(fmt.Sprint("member ", i)))
 		}
-		r := cr.one(
-			&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}},
-		)
+		r := cr.one(&command.PutCodes{Codes: codes, CodeTerms: holdfast.CodeTerms{UsesMax: 1, Phase: 1}})
 		if r.Outcome != holdfast.OK {
 			t.Fatal(r.Outcome)
 		}
@@ -97,16 +96,8 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 			t.Helper()
 			v, _ := cr.queueView()
 			if v.State != queue || cr.sale() != sale || v.Units.Free != free {
-				t.Errorf(
-					"%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d",
-					when,
-					v.State,
-					cr.sale(),
-					v.Units.Free,
-					queue,
-					sale,
-					free,
-				)
+				t.Errorf("%s: the queue is %s, the sale %s, and %d seats are free; want %s, %s and %d",
+					when, v.State, cr.sale(), v.Units.Free, queue, sale, free)
 			}
 			return v
 		}
@@ -127,23 +118,18 @@ func TestPhasesOpenByThemselves(t *testing.T) {
 		}
 		v := state("after the members have bought", holdfast.QueueDrawn, holdfast.SaleOpen, 1140)
 		if v.Units.Sold != 40 || cr.people[20].step != 1 {
-			t.Errorf(
-				"%d seats are sold to 20 members; the visitor without a code is at step %d",
-				v.Units.Sold,
-				cr.people[20].step,
-			)
+			t.Errorf("%d seats are sold to 20 members; the visitor without a code is at step %d",
+				v.Units.Sold, cr.people[20].step)
 		}
 
 		until(2, 22, 0)
-		free := state(
-			"after the presale",
-			holdfast.QueueUnopened,
-			holdfast.SaleDraft,
-			1180-30-40+sold(c, cr, 1),
-		).Units.Free
-		if r := cr.one(
-			&command.Hold{Buyer: cr.people[0].buyer(), Code: codes[0], Selections: best(2)},
-		); r.Outcome != holdfast.EventNotOpen {
+		free := state("after the presale", holdfast.QueueUnopened, holdfast.SaleDraft,
+			1180-30-40+sold(c, cr, 1)).Units.Free
+		if r := cr.one(&command.Hold{
+			Buyer:      cr.people[0].buyer(),
+			Code:       codes[0],
+			Selections: best(2),
+		}); r.Outcome != holdfast.EventNotOpen {
 			t.Errorf("a member after the presale: %s", r.Outcome)
 		}
 		until(3, 9, 30)
@@ -188,13 +174,8 @@ func TestNewerZoneDataMovesTheOpening(t *testing.T) {
 			before := cr.sale()
 			time.Sleep(2 * time.Second)
 			if before != holdfast.SaleDraft || cr.sale() != want {
-				t.Errorf(
-					"converted with %s: the sale is %s before 17:00 UTC and %s after, want %s",
-					release,
-					before,
-					cr.sale(),
-					want,
-				)
+				t.Errorf("converted with %s: the sale is %s before 17:00 UTC and %s after, want %s",
+					release, before, cr.sale(), want)
 			}
 		})
 	}

@@ -38,11 +38,8 @@ import (
 // For a long run, use: go test ./node -run PowerCut -power-cuts 1000 -timeout 1h
 var (
 	powerCuts  = flag.Int("power-cuts", soak.Pick(6, 100), "number of power failures under a node's stores")
-	powerFirst = flag.Uint64(
-		"power-seed",
-		1,
-		"seed for the moments of the power failures and for the data that survives",
-	)
+	powerFirst = flag.Uint64("power-seed", 1,
+		"seed for the moments of the power failures and for the data that survives")
 )
 
 const (
@@ -187,9 +184,7 @@ func copyUnsynced(to, from string) error {
 		_, err = f.Write(data)
 		segments, _ := filepath.Glob(filepath.Join(filepath.Dir(path), "*.seg"))
 		inWriting := len(segments) > 0 && path == segments[len(segments)-1]
-		ext := filepath.Ext(
-			name,
-		)
+		ext := filepath.Ext(name)
 		if err == nil &&
 			(ext == ".snap" || ext == ".base" || ext == ".json" || ext == ".seg" && !inWriting) {
 			err = f.Sync()
@@ -201,14 +196,12 @@ func copyUnsynced(to, from string) error {
 // powerDisk returns a file system whose power can be cut, or skips the test.
 func powerDisk(t *testing.T, loseSyncs string) *crashfs.Disk {
 	t.Helper()
-	d, err := crashfs.Start(
-		crashfs.Config{
-			Dir:       t.TempDir(),
-			Command:   []string{os.Args[0], "-test.run=^TestPowerCuts$"},
-			Env:       []string{powerRole + "=serve"},
-			LoseSyncs: loseSyncs,
-		},
-	)
+	d, err := crashfs.Start(crashfs.Config{
+		Dir:       t.TempDir(),
+		Command:   []string{os.Args[0], "-test.run=^TestPowerCuts$"},
+		Env:       []string{powerRole + "=serve"},
+		LoseSyncs: loseSyncs,
+	})
 	if errors.Is(err, crashfs.ErrUnsupported) {
 		t.Skipf("skipped: %v", err)
 	}
@@ -265,25 +258,14 @@ func underPowerCuts(t *testing.T, loseSyncs string, cuts int, seed uint64) error
 
 // workUntil starts a worker process and kills it at its nth disk operation. If cut is true, it also cuts the power.
 func workUntil(
-	t *testing.T,
-	d *crashfs.Disk,
-	dir string,
-	nth int,
-	r *rand.Rand,
-	told confirmedWrites,
-	id *string,
-	cut bool,
+	t *testing.T, d *crashfs.Disk, dir string, nth int, r *rand.Rand, told confirmedWrites, id *string, cut bool,
 ) (counts crashfs.Counts, err error) {
 	t.Helper()
 	frozen := make(chan error, 1)
 	go func() { frozen <- d.FreezeAt(nth, 15*time.Second) }()
 	cmd := exec.Command(os.Args[0], "-test.run=^TestPowerCuts$")
-	cmd.Env = append(
-		os.Environ(),
-		powerRole+"="+dir,
-		fmt.Sprintf("%s=%d", powerSeed, r.Uint64()),
-		powerConfirmed+"="+told.String(),
-	)
+	cmd.Env = append(os.Environ(), powerRole+"="+dir, fmt.Sprintf("%s=%d", powerSeed, r.Uint64()),
+		powerConfirmed+"="+told.String())
 	out, w, err := os.Pipe()
 	must(t, err)
 	cmd.Stdout = w
@@ -450,11 +432,8 @@ func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrit
 		powerSnapshot(t, p, r, ack)
 	case 7:
 		n := told["cluster"] + 1
-		ack(
-			"cluster",
-			n,
-			p.storage.UpdateIdentity(func(id *storage.Identity) { id.Cluster = fmt.Sprintf("hf-%09d", n) }),
-		)
+		ack("cluster", n,
+			p.storage.UpdateIdentity(func(id *storage.Identity) { id.Cluster = fmt.Sprintf("hf-%09d", n) }))
 	default:
 		var keys []holdfast.PersonKey
 		first := told["key"] + 1
@@ -464,11 +443,8 @@ func (p *powerStores) doSomething(t *testing.T, r *rand.Rand, told confirmedWrit
 		ack("key", first+uint64(len(keys))-1, p.persons.Merge(context.Background(), keys, nil))
 		gone := told["forgotten"] + 1
 		if r.IntN(2) == 0 {
-			ack(
-				"forgotten",
-				gone,
-				p.persons.Merge(context.Background(), nil, []holdfast.HoldID{personKey(int(gone)).Hold}),
-			)
+			ack("forgotten", gone,
+				p.persons.Merge(context.Background(), nil, []holdfast.HoldID{personKey(int(gone)).Hold}))
 		}
 	}
 }
@@ -554,18 +530,10 @@ func (p *powerStores) check(told confirmedWrites, id string) error {
 		return nil
 	}
 	candidate, also := p.one.Stable.Get([]byte("LastVoteCand"))
-	if err := errors.Join(
-		err,
-		also,
-	); err != nil || term < told["vote"] ||
+	if err := errors.Join(err, also); err != nil || term < told["vote"] ||
 		string(candidate) != fmt.Sprint("peer", term) {
-		return fmt.Errorf(
-			"store of shard 1: the vote is for %s in term %d, and %d was confirmed: %w",
-			candidate,
-			term,
-			told["vote"],
-			err,
-		)
+		return fmt.Errorf("store of shard 1: the vote is for %s in term %d, and %d was confirmed: %w",
+			candidate, term, told["vote"], err)
 	}
 	return nil
 }

@@ -27,15 +27,8 @@ func (p *proposer) packEntries() {
 	for {
 		e, expired := p.nextEntry()
 		if len(expired) > 0 {
-			answerWithError(
-				expired,
-				nil,
-				p.newError(
-					holdfast.Unavailable,
-					"the caller's deadline passed before the shard processed the request; nothing was attempted",
-					0,
-				),
-			)
+			answerWithError(expired, nil, p.newError(holdfast.Unavailable,
+				"the caller's deadline passed before the shard processed the request; nothing was attempted", 0))
 		}
 		if e != nil {
 			p.propose(e)

@@ -401,15 +401,10 @@ func TestEntryAppendedInALaterTermHasNoClockDelta(t *testing.T) {
 		b.clock.now += 100 * time.Millisecond
 		b.offer(1)
 		e, _ := b.nextEntry()
-		e.data = command.FinishEntry(
-			append(command.BeginEntry(nil), make([]byte, 32)...),
-			e.clockDelta,
-			e.wallMs,
-			e.commandCount,
-		)
+		e.data = command.FinishEntry(append(command.BeginEntry(nil), make([]byte, 32)...), e.clockDelta, e.wallMs,
+			e.commandCount)
 		if err := store.StoreLogs(
-			[]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}},
-		); err != nil {
+			[]*raft.Log{{Index: term, Term: term, Type: raft.LogCommand, Data: e.data}}); err != nil {
 			t.Fatal(err)
 		}
 		got, err := command.OpenEntry(e.data)

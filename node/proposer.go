@@ -128,11 +128,7 @@ type entry struct {
 }
 
 func newProposer(
-	shard holdfast.ShardID,
-	limits entryLimits,
-	tickInterval time.Duration,
-	clock Clock,
-	leaderAddress func() string,
+	shard holdfast.ShardID, limits entryLimits, tickInterval time.Duration, clock Clock, leaderAddress func() string,
 ) *proposer {
 	return &proposer{
 		shard:          shard,
@@ -141,13 +137,10 @@ func newProposer(
 		clock:          clock,
 		leaderAddress:  leaderAddress,
 		clusterVersion: new(upgrade.Version),
-		wake: make(
-			chan struct{},
-			1,
-		),
-		proposed:    make(chan *entry, limits.inFlightMax),
-		stop:        make(chan struct{}),
-		commitsDone: make(chan struct{}),
+		wake:           make(chan struct{}, 1),
+		proposed:       make(chan *entry, limits.inFlightMax),
+		stop:           make(chan struct{}),
+		commitsDone:    make(chan struct{}),
 	}
 }
 
@@ -159,22 +152,16 @@ func (p *proposer) submit(b Batch) error {
 		return err
 	}
 	if !p.queue.hasRoom(&b) {
-		return p.newError(
-			holdfast.Overloaded,
-			"too many commands wait for the shard's leader; nothing was attempted",
-			retryAfterOverload,
-		)
+		return p.newError(holdfast.Overloaded, "too many commands wait for the shard's leader; nothing was attempted",
+			retryAfterOverload)
 	}
 	if limit := p.dedupUsage.capacity; limit > 0 { // the directory reports no capacity
 		if !b.Priority {
 			limit -= limit / dedupReserveDivisor
 		}
 		if p.dedupUsage.used+p.queue.commandCount+p.commandsInFlight()+b.Count > limit {
-			return p.newError(
-				holdfast.Overloaded,
-				"the shard's deduplication table is full; nothing was attempted",
-				retryAfterDedupFull,
-			)
+			return p.newError(holdfast.Overloaded, "the shard's deduplication table is full; nothing was attempted",
+				retryAfterDedupFull)
 		}
 	}
 	if p.queue.len() == 0 {
@@ -195,11 +182,8 @@ func (p *proposer) enqueueRead(c chan error) error {
 		return err
 	}
 	if len(p.pendingReads) >= pendingReadsMax {
-		return p.newError(
-			holdfast.Overloaded,
-			"too many linearizable reads wait; accept stale data, or try again",
-			retryAfterOverload,
-		)
+		return p.newError(holdfast.Overloaded, "too many linearizable reads wait; accept stale data, or try again",
+			retryAfterOverload)
 	}
 	p.pendingReads = append(p.pendingReads, c)
 	p.notify()
@@ -327,11 +311,8 @@ func (p *proposer) servingEpoch() (uint64, error) {
 		return 0, err
 	}
 	if !p.serving {
-		return 0, p.newError(
-			holdfast.Unavailable,
-			"the shard's leader has just been elected; nothing was attempted",
-			retryAfterElection,
-		)
+		return 0, p.newError(holdfast.Unavailable, "the shard's leader has just been elected; nothing was attempted",
+			retryAfterElection)
 	}
 	return p.leaderEpoch, nil
 }

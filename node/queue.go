@@ -32,12 +32,10 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 	}
 	var events []fsm.QueuedEvent
 	var clock holdfast.Clock
-	_, err := g.applier.withMachine(
-		func(m machine) {
-			events = m.(salesMachine).EventsWithQueue()
-			clock = m.Clock()
-		},
-	)
+	_, err := g.applier.withMachine(func(m machine) {
+		events = m.(salesMachine).EventsWithQueue()
+		clock = m.Clock()
+	})
 	if err != nil ||
 		len(events) == 0 {
 		return
@@ -74,11 +72,7 @@ func (g *group) manageWaitingRooms(now time.Duration) {
 
 // nextQueueCommand returns the next command for an event's waiting room, or nil if there is nothing to do.
 // admittingEvents is the number of the shard's events that are admitting visitors.
-func (g *group) nextQueueCommand(
-	e *fsm.QueuedEvent,
-	elapsed time.Duration,
-	admittingEvents int,
-) command.Command {
+func (g *group) nextQueueCommand(e *fsm.QueuedEvent, elapsed time.Duration, admittingEvents int) command.Command {
 	wallMs := g.clock.Now().UnixMilli()
 	queue := &e.Queue
 	switch {
@@ -119,11 +113,7 @@ func isAdmitting(e *fsm.QueuedEvent) bool {
 
 // advanceQueue asks the admission controller how many visitors to let into the shop, and returns the command that does
 // so. It returns nil if nobody is waiting or the waiting room is paused.
-func (g *group) advanceQueue(
-	e *fsm.QueuedEvent,
-	elapsed time.Duration,
-	admittingEvents int,
-) command.Command {
+func (g *group) advanceQueue(e *fsm.QueuedEvent, elapsed time.Duration, admittingEvents int) command.Command {
 	rooms := &g.tasks.waitingRooms
 	queue := &e.Queue
 	inputs := admission.Inputs{
@@ -170,18 +160,14 @@ func (g *group) advanceQueue(
 // ReportLatency passes a frontend's latency measurements to the admission controller. This node must lead the event's
 // shard. Reports stay in its memory for a few seconds.
 func (n *Node) ReportLatency(
-	shard holdfast.ShardID,
-	event holdfast.EventID,
-	frontend string,
-	r admission.Report,
+	shard holdfast.ShardID, event holdfast.EventID, frontend string, r admission.Report,
 ) error {
 	if frontend == "" || len(frontend) > frontendNameMax {
 		return invalid("frontend", "the name must have 1 to 256 bytes")
 	}
-	return n.withLeaderState(
-		shard,
-		func(o *leaderState, now time.Duration) { o.latencyReports.Add(now, event, frontend, r) },
-	)
+	return n.withLeaderState(shard, func(o *leaderState, now time.Duration) {
+		o.latencyReports.Add(now, event, frontend, r)
+	})
 }
 
 // Latency returns the frontends' recent reports for an event, merged as the admission controller sees them. This node

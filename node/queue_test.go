@@ -48,11 +48,7 @@ const browseTime = 5 * time.Second
 // newCrowd creates an event with a queue and returns an empty crowd for it. The durations say when, counted from now,
 // the queue opens, its order is drawn, and the sale starts.
 func newCrowd(
-	t *testing.T,
-	c *cluster,
-	places uint32,
-	rules eventspec.QueueRules,
-	opens, draws, sale time.Duration,
+	t *testing.T, c *cluster, places uint32, rules eventspec.QueueRules, opens, draws, sale time.Duration,
 ) *crowd {
 	t.Helper()
 	at := func(d time.Duration) int64 { return time.Now().Add(d).UnixMilli() }
@@ -83,15 +79,10 @@ func (c *crowd) queueView() (v holdfast.Queue, ok bool) {
 
 func (c *crowd) sale() (s holdfast.SaleState) {
 	if i := c.Leader(c.shard); i >= 0 {
-		_, _ = c.Nodes[i].Read(
-			c.t.Context(),
-			c.shard,
-			true,
-			func(m *fsm.Machine) {
-				e, _ := m.Event(c.event)
-				s = e.Sale
-			},
-		)
+		_, _ = c.Nodes[i].Read(c.t.Context(), c.shard, true, func(m *fsm.Machine) {
+			e, _ := m.Event(c.event)
+			s = e.Sale
+		})
 	}
 	return s
 }
@@ -153,12 +144,7 @@ func (c *crowd) live(seconds int) (v holdfast.Queue) {
 		}
 		for i := range c.people {
 			p := &c.people[i]
-			p.at = draw.Position(
-				v.Seed,
-				v.DrawnEntries,
-				p.number,
-				p.key,
-			)
+			p.at = draw.Position(v.Seed, v.DrawnEntries, p.number, p.key)
 			if p.shows && p.at < v.CalledUpTo &&
 				!time.Now().Before(p.next) {
 				c.act(p)
@@ -192,9 +178,7 @@ func (c *crowd) act(p *person) {
 		case holdfast.OK:
 			// Sell by invoice, which skips the payment steps that this test does not cover.
 			p.step = 2
-			r = c.one(
-				&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount},
-			)
+			r = c.one(&command.Sell{Hold: r.Hold, SaleKind: holdfast.SoldByInvoice, Amount: r.Amount})
 			if r.Outcome != holdfast.OK {
 				c.t.Fatal(r.Outcome)
 			}
@@ -234,16 +218,8 @@ func TestQueueAndSaleFollowTheirSchedule(t *testing.T) {
 			t.Helper()
 			v, _ := cr.queueView()
 			if v.State != want || (v.Commitment != [32]byte{}) != committed || cr.sale() != sale {
-				t.Errorf(
-					"%s: the queue is %s, committed %x, the sale %s; want %s, %v, %s",
-					what,
-					v.State,
-					v.Commitment[:4],
-					cr.sale(),
-					want,
-					committed,
-					sale,
-				)
+				t.Errorf("%s: the queue is %s, committed %x, the sale %s; want %s, %v, %s",
+					what, v.State, v.Commitment[:4], cr.sale(), want, committed, sale)
 			}
 		}
 		until(50 * time.Second)
@@ -290,11 +266,7 @@ func TestFailoverKeepsAdmissionSteady(t *testing.T) {
 		if nextMost > most*1.5 || nextMean > mean*1.25 || nextMean < mean*0.6 {
 			t.Errorf(
 				"before the failover %.1f visitors were called per second, at most %.1f; after it %.1f, at most %.1f",
-				mean,
-				most,
-				nextMean,
-				nextMost,
-			)
+				mean, most, nextMean, nextMost)
 		}
 		if v = cr.live(400); v.Units.Sold != 3000 {
 			t.Errorf("the sale did not end: %v", v.Units)
@@ -358,12 +330,9 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		}
 		place := func(p *person) (view holdfast.QueueEntry) {
 			i := c.awaitLeader(cr.shard)
-			_, _ = c.Nodes[i].Read(
-				t.Context(),
-				cr.shard,
-				false,
-				func(m *fsm.Machine) { view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path) },
-			)
+			_, _ = c.Nodes[i].Read(t.Context(), cr.shard, false, func(m *fsm.Machine) {
+				view, _ = m.QueueEntry(cr.event, p.number, p.key, p.path)
+			})
 			return view
 		}
 		session := place(inside)
@@ -378,22 +347,18 @@ func TestQueueSurvivesRestartOfAllNodes(t *testing.T) {
 		if now := place(waiting); now.Position != place1.Position || now.Number != place1.Number {
 			t.Errorf("the queue entry was %+v and is %+v", place1, now)
 		}
-		r := cr.one(
-			&command.Hold{
-				Buyer:      inside.buyer(),
-				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
-			},
-		)
+		r := cr.one(&command.Hold{
+			Buyer:      inside.buyer(),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
+		})
 		if r.Outcome != holdfast.OK {
 			t.Errorf("a hold with a session: %s", r.Outcome)
 		}
 		inside.step = 2
-		if r := cr.one(
-			&command.Hold{
-				Buyer:      waiting.buyer(),
-				Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
-			},
-		); r.Outcome != holdfast.SessionRequired {
+		if r := cr.one(&command.Hold{
+			Buyer:      waiting.buyer(),
+			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 2}},
+		}); r.Outcome != holdfast.SessionRequired {
 			t.Errorf("a hold without a session: %s", r.Outcome)
 		}
 		from := len(cr.called)
@@ -413,15 +378,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 			GenesisMs: time.Now().UnixMilli(),
 			PeriodMs:  10_000,
 		}
-		cr := newCrowd(
-			t,
-			c,
-			100,
-			eventspec.QueueRules{Beacon: beacon, FallbackMs: 20_000},
-			time.Second,
-			5*time.Second,
-			6*time.Second,
-		)
+		cr := newCrowd(t, c, 100, eventspec.QueueRules{Beacon: beacon, FallbackMs: 20_000}, time.Second, 5*time.Second,
+			6*time.Second)
 		time.Sleep(2 * time.Second)
 		cr.join(10)
 		// Wait until the draw is due. The draw needs a value from a public source of randomness (the beacon), but no
@@ -433,12 +391,8 @@ func TestLeaderDrawsWithoutALateBeacon(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		if v, _ := cr.queueView(); v.State != holdfast.QueueDrawn || !v.DrawnWithoutBeacon ||
 			v.DrawnAt.Before(v.FallbackAt) {
-			t.Errorf(
-				"after the fallback was due: %s at %v, and the fallback was due at %v",
-				v.State,
-				v.DrawnAt,
-				v.FallbackAt,
-			)
+			t.Errorf("after the fallback was due: %s at %v, and the fallback was due at %v",
+				v.State, v.DrawnAt, v.FallbackAt)
 		}
 	})
 }

@@ -21,10 +21,7 @@ import (
 // the shard, and must not keep the machine. If allowStale is false, the read is linearizable: only the leader answers,
 // and the state includes everything that was acknowledged before the call. Otherwise any member answers at once.
 func (n *Node) Read(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	allowStale bool,
-	read func(*fsm.Machine),
+	ctx context.Context, shard holdfast.ShardID, allowStale bool, read func(*fsm.Machine),
 ) (holdfast.LogPosition, error) {
 	return n.read(ctx, shard, allowStale, (*applier).withMachine, func(m machine) bool {
 		sales, ok := m.(salesMachine)
@@ -38,9 +35,7 @@ func (n *Node) Read(
 // ReadDirectory calls read with the state machine of shard 0, which assigns events to shards. The callback must be
 // quick and must not keep the machine. Unless allowStale is set, the read is linearizable.
 func (n *Node) ReadDirectory(
-	ctx context.Context,
-	allowStale bool,
-	read func(*directory.Machine),
+	ctx context.Context, allowStale bool, read func(*directory.Machine),
 ) (holdfast.LogPosition, error) {
 	return n.read(ctx, holdfast.Directory, allowStale, (*applier).withMachine, func(m machine) bool {
 		read(m.(directoryMachine).Machine)
@@ -50,9 +45,7 @@ func (n *Node) ReadDirectory(
 
 // StateView returns a frozen, read-only view of a shard's state. The caller must release it.
 func (n *Node) StateView(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	allowStale bool,
+	ctx context.Context, shard holdfast.ShardID, allowStale bool,
 ) (*fsm.StateView, holdfast.LogPosition, error) {
 	return n.ReadWithView(ctx, shard, allowStale, func(*fsm.Machine) {})
 }
@@ -76,11 +69,8 @@ func (n *Node) ReadWithView(ctx context.Context, shard holdfast.ShardID, allowSt
 // read calls visit with the shard's state machine. The withMachine argument selects the lock: pass applier.withMachine
 // or applier.withMachineExclusive. If visit needs events but gets shard 0, which has none, it must return false.
 func (n *Node) read(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	allowStale bool,
-	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error),
-	visit func(machine) bool,
+	ctx context.Context, shard holdfast.ShardID, allowStale bool,
+	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine) bool,
 ) (holdfast.LogPosition, error) {
 	g, err := n.group(shard)
 	if err != nil {
@@ -115,10 +105,8 @@ func (n *Node) read(
 // withEvent calls visit with the machine that has the event: the shard's, or one that is loaded from the event's cold
 // file. It fails if the event has moved to another shard. withMachine selects the lock, as for Node.read.
 func (g *group) withEvent(
-	ctx context.Context,
-	event holdfast.EventID,
-	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error),
-	visit func(machine),
+	ctx context.Context, event holdfast.EventID,
+	withMachine func(*applier, func(machine)) (holdfast.LogPosition, error), visit func(machine),
 ) (holdfast.LogPosition, error) {
 	var moved error
 	var cold *fsm.ColdEvent

@@ -57,12 +57,10 @@ func Recover(ctx context.Context, cfg Config, acceptLoss bool) (shards []Recover
 			return shards, fmt.Errorf("shard %d: %w", s.id, err)
 		}
 	}
-	return shards, n.storage.UpdateIdentity(
-		func(id *storage.Identity) {
-			id.RestoreEpoch = n.restoreEpoch
-			id.Founders = nil
-		},
-	)
+	return shards, n.storage.UpdateIdentity(func(id *storage.Identity) {
+		id.RestoreEpoch = n.restoreEpoch
+		id.Founders = nil
+	})
 }
 
 // openOffline opens a node's storage and transport without starting Raft. It fails if another member of the cluster is
@@ -149,15 +147,8 @@ func (n *Node) recoverShard(s *shard, write bool) (recovered RecoveredShard, err
 	g.stores = stores
 	g.createComponents(n.limits, n.machineKind(s.id), n.snapshotDelayPercent(), n.cfg.SnapshotEntries)
 	_, unused := raft.NewInmemTransport(raft.ServerAddress(n.cfg.RaftAddress))
-	err = raft.RecoverCluster(
-		g.raftConfig(),
-		g.applier,
-		stores.Log,
-		stores.RaftStableStore(&g.applier.raftStarted),
-		stores.Snapshots,
-		unused,
-		n.singleMemberConfiguration(),
-	)
+	err = raft.RecoverCluster(g.raftConfig(), g.applier, stores.Log, stores.RaftStableStore(&g.applier.raftStarted),
+		stores.Snapshots, unused, n.singleMemberConfiguration())
 	if err != nil {
 		return recovered, err
 	}

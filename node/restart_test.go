@@ -225,10 +225,9 @@ func TestLeaderWithWrongClockTransfersLeadership(t *testing.T) {
 		event, shard := c.event("one", 100, eventspec.HoldRules{})
 		wrong := c.awaitLeader(shard)
 		skews[wrong].Store(int64(time.Minute))
-		c.await(
-			"the node with the wrong clock leads no shard",
-			func() bool { return !c.Nodes[wrong].IsLeader(holdfast.Directory) && !c.Nodes[wrong].IsLeader(shard) },
-		)
+		c.await("the node with the wrong clock leads no shard", func() bool {
+			return !c.Nodes[wrong].IsLeader(holdfast.Directory) && !c.Nodes[wrong].IsLeader(shard)
+		})
 		for range 30 {
 			time.Sleep(time.Second)
 			if c.Nodes[wrong].IsLeader(shard) {
@@ -253,10 +252,9 @@ func TestBootstrapWaitsForACorrectClock(t *testing.T) {
 		c.Node.Clock = nil
 		c.open(1)
 		c.open(2)
-		c.await(
-			"the node waits for its clock",
-			func() bool { return strings.Contains(c.Nodes[0].Status().BootstrapWaitReason, "clock") },
-		)
+		c.await("the node waits for its clock", func() bool {
+			return strings.Contains(c.Nodes[0].Status().BootstrapWaitReason, "clock")
+		})
 		skew.Store(0)
 		c.awaitReady()
 	})

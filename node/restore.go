@@ -68,10 +68,8 @@ func Restore(ctx context.Context, cfg Config, backup BackupContent) (err error) 
 	if err := n.restoreKeys(ctx, backup); err != nil {
 		return err
 	}
-	m, err := directory.Restore(
-		directory.Config{Shards: cfg.Shards},
-		bytes.NewReader(backup.Shards[holdfast.Directory].Snapshot),
-	)
+	m, err := directory.Restore(directory.Config{Shards: cfg.Shards},
+		bytes.NewReader(backup.Shards[holdfast.Directory].Snapshot))
 	if err != nil {
 		return err
 	}
@@ -137,14 +135,8 @@ func (n *Node) writeState(s *shard, stores *storage.Shard, state archive.State) 
 	if err := stores.Stable.SetUint64([]byte("CurrentTerm"), term); err != nil {
 		return err
 	}
-	sink, err := stores.Snapshots.Create(
-		raft.SnapshotVersionMax,
-		state.Index,
-		term,
-		n.singleMemberConfiguration(),
-		1,
-		nil,
-	)
+	sink, err := stores.Snapshots.Create(raft.SnapshotVersionMax, state.Index, term, n.singleMemberConfiguration(),
+		1, nil)
 	if err != nil {
 		return err
 	}
@@ -171,10 +163,8 @@ func (n *Node) appendRestoreEpoch(shard holdfast.ShardID, stores *storage.Shard,
 	}
 	c := command.SetRestoreEpoch{RestoreEpoch: n.restoreEpoch}
 	c.ID = newCommandID(clock)
-	entry := command.AppendAuthors(
-		command.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get()), &c),
-		[]command.AuthorRange{{Author: "restore"}},
-	)
+	entry := command.AppendAuthors(command.Append(command.BeginEntryAtVersion(nil, n.clusterVersion.Get()), &c),
+		[]command.AuthorRange{{Author: "restore"}})
 	return stores.Log.StoreLog(&raft.Log{
 		Type: raft.LogCommand, Index: snapshots[0].Index + 1, Term: snapshots[0].Term,
 		Data: command.FinishEntry(entry, 0, n.cfg.Clock.Now().UnixMilli(), 1),

@@ -81,16 +81,13 @@ func (n *Node) newGroup(s *shard) *group {
 		requestRestart:    func(reason string) { trySend(s.restartRequests, reason) },
 		onApplied:         func() { n.entriesApplied(s.id) },
 
-		leadershipChanges: make(
-			chan bool,
-			4,
-		),
-		wakeLeaderTasks:  make(chan struct{}, 1),
-		steppedDown:      make(chan struct{}, 1),
-		transferRequests: make(chan transferRequest),
-		changeRequests:   make(chan changeRequest),
-		startReturned:    make(chan struct{}),
-		stopped:          make(chan struct{}),
+		leadershipChanges: make(chan bool, 4),
+		wakeLeaderTasks:   make(chan struct{}, 1),
+		steppedDown:       make(chan struct{}, 1),
+		transferRequests:  make(chan transferRequest),
+		changeRequests:    make(chan changeRequest),
+		startReturned:     make(chan struct{}),
+		stopped:           make(chan struct{}),
 	}
 }
 
@@ -102,10 +99,8 @@ func (n *Node) openGroup(s *shard) (*group, error) {
 		return nil, err
 	}
 	g.stores = stores
-	stores.SetWatchdog(
-		storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.onDiskStall, OnDone: g.onAppendDone},
-		g.shouldThrottle,
-	)
+	stores.SetWatchdog(storage.AppendWatchdog{Timeout: g.appendTimeout, OnStall: g.onDiskStall, OnDone: g.onAppendDone},
+		g.shouldThrottle)
 	if removed, err := stores.RepairLog(); err != nil {
 		stores.Close()
 		return nil, fmt.Errorf("shard %d: repair the log: %w", s.id, err)
@@ -162,14 +157,8 @@ func (g *group) start() (err error) {
 			err = fmt.Errorf("open: %v", cause)
 		}
 	}()
-	r, err := raft.NewRaft(
-		g.raftConfig(),
-		g.applier,
-		termCheckedLogStore{g.stores.Log, g.proposer},
-		g.stores.RaftStableStore(&g.applier.raftStarted),
-		g.stores.Snapshots,
-		g.transport,
-	)
+	r, err := raft.NewRaft(g.raftConfig(), g.applier, termCheckedLogStore{g.stores.Log, g.proposer},
+		g.stores.RaftStableStore(&g.applier.raftStarted), g.stores.Snapshots, g.transport)
 	if err != nil {
 		return err
 	}
@@ -270,13 +259,8 @@ func (g *group) triggerElectionCheck() {
 			c.ElectionTimeout = g.timing.ElectionTimeout + extra
 		})
 		if err != nil {
-			g.log.Error(
-				"could not reset the election timer of Raft: a failover takes longer",
-				"shard",
-				uint32(g.shard),
-				"error",
-				err,
-			)
+			g.log.Error("could not reset the election timer of Raft: a failover takes longer", "shard", uint32(g.shard),
+				"error", err)
 		}
 	}
 }

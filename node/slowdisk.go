@@ -96,6 +96,5 @@ func (g *group) canLead(peer transport.Peer) bool {
 // restarts, the Raft library may wait up to ten seconds before replicating to it again.
 func (g *group) isFollowing(id raft.ServerID) bool {
 	return time.Since(
-		g.transport.Acks.Of(id).LastAckAt,
-	) < g.timing.ElectionTimeout+g.timing.idleAppend()+2*g.timing.Commit
+		g.transport.Acks.Of(id).LastAckAt) < g.timing.ElectionTimeout+g.timing.idleAppend()+2*g.timing.Commit
 }

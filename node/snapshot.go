@@ -160,9 +160,9 @@ func (g *group) takeSnapshots(ctx context.Context) {
 func (g *group) takeSnapshot() error {
 	g.snapshotting.Store(true)
 	defer g.snapshotting.Store(false)
-	err := g.reloadRaftConfig(
-		func(c *raft.ReloadableConfig) { c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries() },
-	)
+	err := g.reloadRaftConfig(func(c *raft.ReloadableConfig) {
+		c.TrailingLogs = g.applier.snapshotSchedule.trailingEntries()
+	})
 	if err != nil {
 		return err
 	}

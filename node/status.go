@@ -173,10 +173,9 @@ func (n *Node) Status() Status {
 func (n *Node) members() (all []MemberStatus) {
 	var voters []raft.Server
 	if g := n.shards()[holdfast.Directory].currentGroup(); g != nil {
-		voters = slices.DeleteFunc(
-			slices.Clone(g.servers()),
-			func(s raft.Server) bool { return s.Suffrage != raft.Voter },
-		)
+		voters = slices.DeleteFunc(slices.Clone(g.servers()), func(s raft.Server) bool {
+			return s.Suffrage != raft.Voter
+		})
 	}
 	for _, p := range n.peers.All() {
 		if p.LeftCluster {
@@ -187,13 +186,11 @@ func (n *Node) members() (all []MemberStatus) {
 			Name:          p.Name,
 			RaftAddress:   p.Address,
 			ClientAddress: p.ClientAddress,
-			Reachable: p.Reachable(
-				n.cfg.Timing.PeerPoll,
-			),
-			WallOffset: p.ClockOffset,
-			Draining:   p.Draining,
-			Zone:       p.Zone,
-			OnlyVoter:  len(voters) == 1 && string(voters[0].ID) == p.ID,
+			Reachable:     p.Reachable(n.cfg.Timing.PeerPoll),
+			WallOffset:    p.ClockOffset,
+			Draining:      p.Draining,
+			Zone:          p.Zone,
+			OnlyVoter:     len(voters) == 1 && string(voters[0].ID) == p.ID,
 		})
 	}
 	slices.SortFunc(all, func(a, b MemberStatus) int { return strings.Compare(a.RaftAddress, b.RaftAddress) })

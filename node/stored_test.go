@@ -118,10 +118,13 @@ func checkStoredSale(t *testing.T, n *node.Node) {
 	defer view.Release()
 	var orders []holdfast.Order
 	for o := range view.Orders(1) {
-		orders = append(
-			orders,
-			holdfast.Order{Event: o.Event, Buyer: o.Buyer, Seats: o.Seats, SaleKind: o.SaleKind, Payment: o.Payment},
-		)
+		orders = append(orders, holdfast.Order{
+			Event:    o.Event,
+			Buyer:    o.Buyer,
+			Seats:    o.Seats,
+			SaleKind: o.SaleKind,
+			Payment:  o.Payment,
+		})
 	}
 	if !reflect.DeepEqual(orders, storedOrders) {
 		t.Errorf("the orders are %+v", orders)
@@ -179,16 +182,14 @@ func writeMember(t *testing.T, file string) {
 	ok(paid)
 	id := holdfast.HoldID(paid.ID)
 	ok(&command.BeginPayment{Header: header(), Buyer: paid.Buyer, Hold: id, Attempt: 1, Amount: price})
-	ok(
-		&command.Sell{
-			Header:   header(),
-			Hold:     id,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   price,
-			Payment:  "pi_stored",
-		},
-	)
+	ok(&command.Sell{
+		Header:   header(),
+		Hold:     id,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   price,
+		Payment:  "pi_stored",
+	})
 	for _, s := range []holdfast.ShardID{holdfast.Directory, shard} {
 		must(t, c.Nodes[0].TakeSnapshot(s))
 	}

@@ -61,12 +61,8 @@ func (g *group) checkBatch(b *Batch) error {
 	case count == 0 || count != b.Count:
 		return invalid("commands", "the batch has %d commands, but its count is %d", count, b.Count)
 	case count > holdfast.BatchCommandsMax || len(b.Commands) > holdfast.BatchBytesMax:
-		return invalid(
-			"commands",
-			"a batch has at most %d commands and %d bytes",
-			holdfast.BatchCommandsMax,
-			holdfast.BatchBytesMax,
-		)
+		return invalid("commands", "a batch has at most %d commands and %d bytes",
+			holdfast.BatchCommandsMax, holdfast.BatchBytesMax)
 	case !b.Priority && g.storage.DiskLow():
 		refused := &holdfast.Error{Kind: holdfast.Overloaded, Shard: g.shard, RetryAfter: retryAfterLowDisk,
 			Message: "the leader is short of disk space: only payments and releases are taken; nothing was attempted"}
@@ -100,10 +96,7 @@ func (g *group) withholdNewCommands(b *Batch) error {
 			// The answer UpgradePending promises that a command was not executed. That is no longer certain if the
 			// upgrade has been finalized in the meantime: the command could be a retry of one that a previous leader
 			// has executed. In that case, report an unknown outcome.
-			r.Results, err = upgrade.MarkUpgradePending(
-				r.Results,
-				withheld,
-			)
+			r.Results, err = upgrade.MarkUpgradePending(r.Results, withheld)
 			if err != nil ||
 				g.clusterVersion.Get() == upgrade.Latest {
 				r = Reply{Err: &holdfast.Error{Kind: holdfast.Unknown, Shard: g.shard, Err: err,

@@ -85,10 +85,8 @@ func (tr *tracer) run(cmd *exec.Cmd, out io.Closer) error {
 	if _, err := syscall.Wait4(tr.pid, &status, 0, nil); err != nil {
 		return err
 	}
-	if err := syscall.PtraceSetOptions(
-		tr.pid,
-		syscall.PTRACE_O_TRACECLONE|syscall.PTRACE_O_TRACESYSGOOD|optExitKill,
-	); err != nil {
+	if err := syscall.PtraceSetOptions(tr.pid,
+		syscall.PTRACE_O_TRACECLONE|syscall.PTRACE_O_TRACESYSGOOD|optExitKill); err != nil {
 		return err
 	}
 	if err := syscall.PtraceSyscall(tr.pid, 0); err != nil {

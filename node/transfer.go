@@ -45,16 +45,12 @@ func (n *Node) TransferLeadership(ctx context.Context, shard holdfast.ShardID, n
 	select {
 	case err := <-request.done:
 		if err != nil {
-			return g.unavailableError(
-				fmt.Sprintf("leadership was not transferred: %s did not accept it in time", name),
-				err,
-			)
+			return g.unavailableError(fmt.Sprintf("leadership was not transferred: %s did not accept it in time", name),
+				err)
 		}
 	case <-ctx.Done():
 		return g.unavailableError(
-			fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", name),
-			ctx.Err(),
-		)
+			fmt.Sprintf("it is unknown whether %s has accepted the leadership: see cluster status", name), ctx.Err())
 	case <-g.stopped:
 		return g.proposer.notLeaderError()
 	}
@@ -166,10 +162,7 @@ func (g *group) transferLeadership(ctx context.Context, candidates ...raft.Serve
 		return err
 	}
 	for _, server := range candidates {
-		err = g.awaitFuture(
-			ctx,
-			g.raft.LeadershipTransferToServer(server.ID, server.Address),
-		)
+		err = g.awaitFuture(ctx, g.raft.LeadershipTransferToServer(server.ID, server.Address))
 		if err == nil ||
 			g.raft.State() != raft.Leader {
 			return nil
@@ -233,13 +226,8 @@ func (g *group) balanceLeaders(ctx context.Context, now time.Duration) {
 		g.log.Warn("transferring leadership away", "shard", uint32(g.shard), "reason", skew)
 		err = g.transferLeadership(ctx, g.otherVoters()...)
 	} else {
-		g.log.Info(
-			"transferring leadership to the preferred member",
-			"shard",
-			uint32(g.shard),
-			"to",
-			string(preferred.ID),
-		)
+		g.log.Info("transferring leadership to the preferred member", "shard", uint32(g.shard), "to",
+			string(preferred.ID))
 		err = g.transferLeadership(ctx, preferred)
 	}
 	if err != nil {

@@ -35,14 +35,8 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 				var applied uint8
 				_, err := n.Read(t.Context(), shard, true, func(m *fsm.Machine) { applied = m.ClusterVersion() })
 				if s := n.Status(); err != nil || applied != version || s.ClusterVersion != version {
-					t.Fatalf(
-						"%s applies version %d and has version %d, want %d: %v",
-						s.Name,
-						applied,
-						s.ClusterVersion,
-						version,
-						err,
-					)
+					t.Fatalf("%s applies version %d and has version %d, want %d: %v",
+						s.Name, applied, s.ClusterVersion, version, err)
 				}
 			}
 		}
@@ -68,9 +62,7 @@ func TestClusterVersionRisesOnlyWhenAllMembersKnowIt(t *testing.T) {
 			Disk: c.Disks[2].Mount()})
 		must(t, err)
 		old.SetVersionMax(upgrade.Previous)
-		if err := old.Open(
-			t.Context(),
-		); err == nil ||
+		if err := old.Open(t.Context()); err == nil ||
 			!strings.Contains(err.Error(), "the data folder has cluster version") {
 			t.Errorf("an earlier build opens the folder: %v", err)
 		}

@@ -58,9 +58,7 @@ func (n *Node) saveVersion(v uint8) error {
 	if v <= max(n.storage.Identity().ClusterVersion, upgrade.Previous) {
 		return nil
 	}
-	err := n.storage.UpdateIdentity(
-		func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) },
-	)
+	err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.ClusterVersion = max(id.ClusterVersion, v) })
 	if err != nil {
 		return err
 	}
@@ -91,12 +89,8 @@ func (n *Node) FinalizeUpgrade() error {
 				return invalid("members", "%s does not answer; nothing was changed: start it or remove it", server.ID)
 			}
 			if peer.ClusterVersionMax < n.clusterVersionMax {
-				return invalid(
-					"members",
-					"%s does not know cluster version %d; nothing was changed: upgrade it",
-					server.ID,
-					n.clusterVersionMax,
-				)
+				return invalid("members", "%s does not know cluster version %d; nothing was changed: upgrade it",
+					server.ID, n.clusterVersionMax)
 			}
 		}
 	}

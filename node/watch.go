@@ -17,10 +17,7 @@ import (
 //
 // Watch also works on followers. The log position in each message shows how old its data is.
 func (n *Node) Watch(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	event holdfast.EventID,
-	fromRevision holdfast.Revision,
+	ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, fromRevision holdfast.Revision,
 	send func(holdfast.Changes) error,
 ) error {
 	g, err := n.group(shard)
@@ -160,16 +157,14 @@ func (w *watcher) sendFullState(ctx context.Context) error {
 			states, revision, _ := state.Seats(w.event)
 			state.Release()
 			w.revision = revision
-			return w.send(
-				holdfast.Changes{
-					LogPosition: w.group.withStaleness(at),
-					Revision:    revision,
-					Full:        true,
-					States:      states,
-					Sale:        w.sale,
-					Queue:       w.queue,
-				},
-			)
+			return w.send(holdfast.Changes{
+				LogPosition: w.group.withStaleness(at),
+				Revision:    revision,
+				Full:        true,
+				States:      states,
+				Sale:        w.sale,
+				Queue:       w.queue,
+			})
 		case w.revision == 0:
 			return w.unknownEventError()
 		}

@@ -42,11 +42,11 @@ func (c *cluster) watchedEvent(seats int) *watchedEvent {
 		states:  [][]holdfast.SeatState{make([]holdfast.SeatState, seats)},
 		holds:   map[holdfast.SeatIndex]*command.Hold{},
 	}
-	e.event, e.shard = c.event(
-		"one",
-		seats,
-		eventspec.HoldRules{ManyOpenHolds: true, SeatsPerBuyer: uint16(seats), SkipCoolDown: true},
-	)
+	e.event, e.shard = c.event("one", seats, eventspec.HoldRules{
+		ManyOpenHolds: true,
+		SeatsPerBuyer: uint16(seats),
+		SkipCoolDown:  true,
+	})
 	e.first = e.revisionAt(c.awaitLeader(e.shard))
 	for i := range c.Nodes { // or a watcher could begin before the first revision
 		c.await("every member has the event", func() bool { return e.revisionAt(i) == e.first })
@@ -110,15 +110,13 @@ func (c *cluster) clientOf(i int) (cl *client.Client, stop func()) {
 	server, err := rpc.New(rpc.Config{Node: c.Nodes[i], Listener: pipe})
 	must(c.t, err)
 	go func() { _ = server.Serve() }()
-	cl, err = client.New(
-		[]string{address},
+	cl, err = client.New([]string{address},
 		client.WithDialOptions(grpc.WithContextDialer(func(ctx context.Context, to string) (net.Conn, error) {
 			if to != address {
 				return nil, net.ErrClosed
 			}
 			return pipe.DialContext(ctx)
-		})),
-	)
+		})))
 	must(c.t, err)
 	return cl, func() {
 		_ = cl.Close()
@@ -248,14 +246,8 @@ func TestAResumedWatchStartsOverAfterASnapshot(t *testing.T) {
 			t.Helper()
 			changes := first(from)
 			if changes.Full != startOver {
-				t.Errorf(
-					"from revision %d of %d, snapshot at %d: start over is %v, want %v",
-					from,
-					e.last(),
-					installed,
-					changes.Full,
-					startOver,
-				)
+				t.Errorf("from revision %d of %d, snapshot at %d: start over is %v, want %v",
+					from, e.last(), installed, changes.Full, startOver)
 			}
 			m := &seatMap{event: e, states: slices.Clone(e.at(from - 1))}
 			m.take(changes)

@@ -46,9 +46,11 @@ type guarded struct {
 func guard(t *testing.T, s *served) *guarded {
 	g := &guarded{t: t, pipe: bufconn.Listen(1 << 20), dir: t.TempDir(), operator: s.client()}
 	g.authority = newAuthority(t, g.dir)
-	server, err := rpc.New(
-		rpc.Config{Node: s.Nodes[0], Listener: g.pipe, Identity: g.identity(g.authority, identity.Member)},
-	)
+	server, err := rpc.New(rpc.Config{
+		Node:     s.Nodes[0],
+		Listener: g.pipe,
+		Identity: g.identity(g.authority, identity.Member),
+	})
 	must(t, err)
 	go server.Serve()
 	t.Cleanup(func() { server.Close() })
@@ -75,9 +77,9 @@ func (g *guarded) identity(a *authority.Authority, role identity.Role) *identity
 func (g *guarded) options(creds credentials.TransportCredentials) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(creds),
-		grpc.WithContextDialer(
-			func(ctx context.Context, _ string) (net.Conn, error) { return g.pipe.DialContext(ctx) },
-		),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return g.pipe.DialContext(ctx)
+		}),
 	}
 }
 
@@ -147,15 +149,8 @@ func TestEveryRoleCallsEveryRPC(t *testing.T) {
 				if !known {
 					t.Errorf("%s has no row in package permission", method)
 				}
-				got := call(
-					t.Context(),
-					conn,
-					method,
-				)
-				if (got != codes.PermissionDenied) != slices.Contains(
-					roles,
-					string(role),
-				) {
+				got := call(t.Context(), conn, method)
+				if (got != codes.PermissionDenied) != slices.Contains(roles, string(role)) {
 					t.Errorf("%s calls %s: %s", role, method, got)
 				}
 			}
@@ -186,11 +181,8 @@ func TestEdgeFrontendCannotActAsOperator(t *testing.T) {
 		ctx := t.Context()
 		as := func(role identity.Role) *client.Client {
 			creds := g.identity(g.authority, role).ClientCredentials()
-			c, err := client.New(
-				[]string{"n1"},
-				client.WithCredentials(creds),
-				client.WithDialOptions(g.options(creds)...),
-			)
+			c, err := client.New([]string{"n1"}, client.WithCredentials(creds),
+				client.WithDialOptions(g.options(creds)...))
 			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
@@ -274,11 +266,8 @@ func TestUserTokens(t *testing.T) {
 				token, _, err := signer.SignUser(u)
 				return token, err
 			}
-			c, err := client.New(
-				[]string{"n1"},
-				client.WithDialOptions(g.options(frontend.ClientCredentials())...),
-				client.WithUserToken(token),
-			)
+			c, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
+				client.WithUserToken(token))
 			must(t, err)
 			t.Cleanup(func() { c.Close() })
 			return c
@@ -319,10 +308,11 @@ func TestUserTokens(t *testing.T) {
 			}
 		}
 		stranger := newAuthority(t, t.TempDir())
-		forged := as(
-			g.identity(stranger, identity.Settlement),
-			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
-		)
+		forged := as(g.identity(stranger, identity.Settlement), holdfast.User{
+			Organization: "acme",
+			Mail:         "anna@example.org",
+			Role:         holdfast.RoleOwner,
+		})
 		unsigned, err := client.New([]string{"n1"}, client.WithDialOptions(g.options(frontend.ClientCredentials())...),
 			client.WithUserToken(func(context.Context) (string, error) {
 				return identity.UnsignedUserToken(holdfast.User{Organization: "acme", Mail: "anna@example.org"}), nil
@@ -369,9 +359,11 @@ func TestUserTokens(t *testing.T) {
 			}
 		}
 		edge := g.identity(g.authority, identity.Edge)
-		if _, _, err := edge.SignUser(
-			holdfast.User{Organization: "acme", Mail: "anna@example.org", Role: holdfast.RoleOwner},
-		); err == nil {
+		if _, _, err := edge.SignUser(holdfast.User{
+			Organization: "acme",
+			Mail:         "anna@example.org",
+			Role:         holdfast.RoleOwner,
+		}); err == nil {
 			t.Error("an edge frontend signs user tokens")
 		}
 	})

@@ -192,11 +192,7 @@ func (r *reading) watch(c *query.Call, q query.WatchRequest, send func(holdfast.
 
 func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.AuditPage) error) (err error) {
 	var records []*auditlog.Record
-	r.at, err = r.node.ReadDirectory(
-		r.ctx,
-		c.Stale,
-		func(m *directory.Machine) { records = m.Audit() },
-	)
+	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) { records = m.Audit() })
 	if err != nil {
 		return err
 	}
@@ -205,8 +201,7 @@ func (r *reading) directoryAudit(c *query.Call, _ query.None, send func(query.Au
 }
 
 func (r *reading) organizations(
-	c *query.Call,
-	q query.OrganizationsRequest,
+	c *query.Call, q query.OrganizationsRequest,
 ) (all []holdfast.OrganizationUsage, err error) {
 	names := []string{q.Name}
 	r.at, err = r.node.ReadDirectory(r.ctx, c.Stale, func(m *directory.Machine) {

@@ -70,11 +70,8 @@ func (s *Server) currentUser(ctx context.Context) (holdfast.User, error) {
 	}
 	token, err := read(text)
 	if err != nil {
-		return fail(
-			holdfast.Denied,
-			errTokenInvalid,
-			"the user token is not valid ("+err.Error()+"); nothing was changed",
-		)
+		return fail(holdfast.Denied, errTokenInvalid,
+			"the user token is not valid ("+err.Error()+"); nothing was changed")
 	}
 	user := holdfast.User{Organization: token.Organization, Mail: token.Mail}
 	at, err := s.node.ReadDirectory(ctx, true, func(m *directory.Machine) {
@@ -85,11 +82,8 @@ func (s *Server) currentUser(ctx context.Context) (holdfast.User, error) {
 		return holdfast.User{}, err
 	case at.Stale < 0 || at.Stale > directoryAgeMax,
 		user.Role == holdfast.NoRole && !s.node.IsLeader(holdfast.Directory) && time.Since(token.IssuedAt) < newUserDelay:
-		return fail(
-			holdfast.Unavailable,
-			nil,
-			"this node may not know your current role; nothing was changed: try again",
-		)
+		return fail(holdfast.Unavailable, nil,
+			"this node may not know your current role; nothing was changed: try again")
 	case user.Role == holdfast.NoRole:
 		return fail(holdfast.Denied, nil, user.Mail+" has no role in "+user.Organization+"; nothing was changed")
 	}
@@ -125,11 +119,7 @@ func (s *Server) organizationOf(ctx context.Context, event holdfast.EventID) (st
 	var assignment directory.Assignment
 	found := false
 	for _, stale := range []bool{true, false} {
-		_, err := s.node.ReadDirectory(
-			ctx,
-			stale,
-			func(m *directory.Machine) { assignment, found = m.ByID(event) },
-		)
+		_, err := s.node.ReadDirectory(ctx, stale, func(m *directory.Machine) { assignment, found = m.ByID(event) })
 		if err != nil {
 			return "", err
 		}

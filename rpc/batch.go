@@ -45,9 +45,7 @@ func checkBatch(d *command.Decoder, b *api.Batch) (summary batchSummary, err err
 			c, err := command.DecodeAs[command.MailOrder](d, cmd)
 			summary.AnyNewAddress = summary.AnyNewAddress || err == nil && c.MailHash != holdfast.MailHash{}
 		}
-		if toDirectory := holdfast.ShardID(
-			b.GetShard(),
-		) == holdfast.Directory; kind.ForDirectory() != toDirectory &&
+		if toDirectory := holdfast.ShardID(b.GetShard()) == holdfast.Directory; kind.ForDirectory() != toDirectory &&
 			kind != command.KindFor[command.HashState]() {
 			return summary, &holdfast.Error{
 				Kind:    holdfast.Invalid,

@@ -36,11 +36,9 @@ func routesMessage(r node.Routes) *api.RoutesResponse {
 		Members:      memberList(r.Members),
 	}
 	for _, route := range r.Shards {
-		answer.Shards = append(
-			answer.Shards,
+		answer.Shards = append(answer.Shards,
 			&api.Route{Shard: uint32(route.Shard), Leader: route.Leader, LeaderAddress: route.LeaderAddress,
-				Term: route.Term, ClockUs: uint64(route.Clock)},
-		)
+				Term: route.Term, ClockUs: uint64(route.Clock)})
 	}
 	return answer
 }
@@ -51,61 +49,52 @@ func (s *clusterService) Status(context.Context, *api.StatusRequest) (*api.Statu
 
 func statusMessage(status node.Status) *api.StatusResponse {
 	answer := &api.StatusResponse{
-		Cluster:       status.Cluster,
-		Waiting:       status.BootstrapWaitReason,
-		Id:            status.ID,
-		Name:          status.Name,
-		Version:       status.Version,
-		UptimeMs:      status.Uptime.Milliseconds(),
-		Ready:         status.Ready,
-		WallMs:        status.WallTime.UnixMilli(),
-		Members:       memberList(status.Members),
-		DiskFreeBytes: status.DiskFreeBytes,
-		DiskLow:       status.DiskLow,
-		Standalone:    status.Standalone,
-		LastAppendUs:  status.LastAppend.Microseconds(),
-		ZoneData:      timezone.Release(),
-		ClusterVersion: uint32(
-			status.ClusterVersion,
-		),
+		Cluster:           status.Cluster,
+		Waiting:           status.BootstrapWaitReason,
+		Id:                status.ID,
+		Name:              status.Name,
+		Version:           status.Version,
+		UptimeMs:          status.Uptime.Milliseconds(),
+		Ready:             status.Ready,
+		WallMs:            status.WallTime.UnixMilli(),
+		Members:           memberList(status.Members),
+		DiskFreeBytes:     status.DiskFreeBytes,
+		DiskLow:           status.DiskLow,
+		Standalone:        status.Standalone,
+		LastAppendUs:      status.LastAppend.Microseconds(),
+		ZoneData:          timezone.Release(),
+		ClusterVersion:    uint32(status.ClusterVersion),
 		ClusterVersionMax: uint32(status.ClusterVersionMax),
 		AdminAddress:      status.AdminAddress,
 	}
 	for _, shard := range status.Shards {
-		answer.Shards = append(
-			answer.Shards,
-			&api.ShardStatus{
-				Shard:         uint32(shard.Shard),
-				Role:          shard.Role,
-				Leader:        shard.Leader,
-				Term:          shard.Term,
-				LastIndex:     shard.LastIndex,
-				CommitIndex:   shard.CommitIndex,
-				AppliedIndex:  shard.AppliedIndex,
-				SnapshotIndex: shard.SnapshotIndex,
-				Snapshotting:  shard.Snapshotting,
-				HealthyVoters: shard.HealthyVoters,
-				Suspended:     shard.Suspended,
-				LastContactMs: contactMs(
-					shard.LastContact,
-				),
-				ClockUs:  uint64(shard.Clock),
-				Voters:   shard.Voters,
-				Learners: shard.Learners,
-				Holds: uint64(
-					shard.Holds,
-				),
-				Remembered:     uint64(shard.DedupEntries),
-				Halted:         shard.HaltReason,
-				QueuedCommands: uint64(shard.QueuedCommands),
-				Syncs:          shard.Syncs,
-				Entries:        shard.Entries,
-				Commands:       shard.Commands,
-				Answered:       shard.Answered,
-				Refused:        shard.Refused,
-				CommitTimeUs:   shard.CommitTime.Microseconds(),
-			},
-		)
+		answer.Shards = append(answer.Shards, &api.ShardStatus{
+			Shard:          uint32(shard.Shard),
+			Role:           shard.Role,
+			Leader:         shard.Leader,
+			Term:           shard.Term,
+			LastIndex:      shard.LastIndex,
+			CommitIndex:    shard.CommitIndex,
+			AppliedIndex:   shard.AppliedIndex,
+			SnapshotIndex:  shard.SnapshotIndex,
+			Snapshotting:   shard.Snapshotting,
+			HealthyVoters:  shard.HealthyVoters,
+			Suspended:      shard.Suspended,
+			LastContactMs:  contactMs(shard.LastContact),
+			ClockUs:        uint64(shard.Clock),
+			Voters:         shard.Voters,
+			Learners:       shard.Learners,
+			Holds:          uint64(shard.Holds),
+			Remembered:     uint64(shard.DedupEntries),
+			Halted:         shard.HaltReason,
+			QueuedCommands: uint64(shard.QueuedCommands),
+			Syncs:          shard.Syncs,
+			Entries:        shard.Entries,
+			Commands:       shard.Commands,
+			Answered:       shard.Answered,
+			Refused:        shard.Refused,
+			CommitTimeUs:   shard.CommitTime.Microseconds(),
+		})
 	}
 	return answer
 }
@@ -120,8 +109,7 @@ func (s *clusterService) Digest(ctx context.Context, req *api.DigestRequest) (*a
 }
 
 func (s *clusterService) ChangeMember(
-	ctx context.Context,
-	req *api.ChangeMemberRequest,
+	ctx context.Context, req *api.ChangeMemberRequest,
 ) (*api.ChangeMemberResponse, error) {
 	change := node.MemberChange(req.GetChange())
 	if req.GetId() == "" || change < node.Promote || change > node.Remove {
@@ -141,8 +129,7 @@ func (s *clusterService) Drain(_ context.Context, req *api.DrainRequest) (*api.D
 }
 
 func (s *clusterService) FinalizeUpgrade(
-	context.Context,
-	*api.FinalizeUpgradeRequest,
+	context.Context, *api.FinalizeUpgradeRequest,
 ) (*api.FinalizeUpgradeResponse, error) {
 	return &api.FinalizeUpgradeResponse{}, s.node.FinalizeUpgrade()
 }
@@ -221,20 +208,17 @@ func (w partWriter) Write(b []byte) (int, error) {
 func memberList(members []node.MemberStatus) []*api.Member {
 	var all []*api.Member
 	for _, m := range members {
-		all = append(
-			all,
-			&api.Member{
-				Id:            m.ID,
-				Name:          m.Name,
-				RaftAddress:   m.RaftAddress,
-				ClientAddress: m.ClientAddress,
-				Reachable:     m.Reachable,
-				WallOffsetMs:  m.WallOffset.Milliseconds(),
-				Draining:      m.Draining,
-				Zone:          m.Zone,
-				OnlyVoter:     m.OnlyVoter,
-			},
-		)
+		all = append(all, &api.Member{
+			Id:            m.ID,
+			Name:          m.Name,
+			RaftAddress:   m.RaftAddress,
+			ClientAddress: m.ClientAddress,
+			Reachable:     m.Reachable,
+			WallOffsetMs:  m.WallOffset.Milliseconds(),
+			Draining:      m.Draining,
+			Zone:          m.Zone,
+			OnlyVoter:     m.OnlyVoter,
+		})
 	}
 	return all
 }

@@ -50,10 +50,7 @@ func (c *claims) Submit(ctx context.Context, b *api.Batch) (*api.BatchResult, er
 // submitToNode checks a batch and passes it to the node. If it returns nil, the node later calls done once, with the
 // reply. done must not block.
 func (c *claims) submitToNode(
-	ctx context.Context,
-	decoder *command.Decoder,
-	batch *api.Batch,
-	done func(node.Reply),
+	ctx context.Context, decoder *command.Decoder, batch *api.Batch, done func(node.Reply),
 ) error {
 	summary, err := checkBatch(decoder, batch)
 	if err != nil {
@@ -107,30 +104,25 @@ func (c *claims) submitToNode(
 		reply := done
 		received := time.Now()
 		done = func(r node.Reply) {
-			c.tracer.Committed(
-				batch.GetTraces(),
-				tracing.Commit{
-					Received:  received,
-					Replicate: r.ReplicateTime,
-					Apply:     r.ApplyTime,
-					At:        r.LogPosition,
-					Err:       r.Err,
-				},
-			)
+			c.tracer.Committed(batch.GetTraces(), tracing.Commit{
+				Received:  received,
+				Replicate: r.ReplicateTime,
+				Apply:     r.ApplyTime,
+				At:        r.LogPosition,
+				Err:       r.Err,
+			})
 			reply(r)
 		}
 	}
-	c.node.Submit(
-		node.Batch{
-			Shard:    holdfast.ShardID(batch.GetShard()),
-			Commands: batch.GetCommands(),
-			Count:    summary.Count,
-			Priority: summary.AllPriority,
-			Author:   author,
-			Deadline: time.Now().Add(wait),
-			Done:     done,
-		},
-	)
+	c.node.Submit(node.Batch{
+		Shard:    holdfast.ShardID(batch.GetShard()),
+		Commands: batch.GetCommands(),
+		Count:    summary.Count,
+		Priority: summary.AllPriority,
+		Author:   author,
+		Deadline: time.Now().Add(wait),
+		Done:     done,
+	})
 	return nil
 }
 
@@ -197,12 +189,9 @@ func (s *batchStream) receive() error {
 		if s.closing.Err() != nil {
 			err = errClosing
 		} else {
-			err = s.submitToNode(
-				s.stream.Context(),
-				&d,
-				b,
-				func(r node.Reply) { s.results <- BatchResult(b, r.LogPosition, r.Results, r.Err) },
-			)
+			err = s.submitToNode(s.stream.Context(), &d, b, func(r node.Reply) {
+				s.results <- BatchResult(b, r.LogPosition, r.Results, r.Err)
+			})
 		}
 		if err != nil {
 			s.results <- BatchResult(b, holdfast.LogPosition{}, nil, err)

@@ -64,8 +64,8 @@ func Status(err error) error {
 	if !ok {
 		code = codes.Internal
 	}
-	s, detailsErr := status.New(code, errorText(e)).
-		WithDetails(info, &errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
+	s, detailsErr := status.New(code, errorText(e)).WithDetails(info,
+		&errdetails.RetryInfo{RetryDelay: durationpb.New(e.RetryAfter)})
 	if detailsErr != nil {
 		return status.Error(codes.Internal, detailsErr.Error())
 	}

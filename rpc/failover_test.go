@@ -28,10 +28,11 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 				return err
 			},
 			"claim": func() error {
-				h, err := c.Hold(
-					t.Context(),
-					client.HoldRequest{Event: event, Buyer: [16]byte{1}, Selections: wantSeats(1)},
-				)
+				h, err := c.Hold(t.Context(), client.HoldRequest{
+					Event:      event,
+					Buyer:      [16]byte{1},
+					Selections: wantSeats(1),
+				})
 				if err == nil {
 					err = c.Release(t.Context(), client.HoldRef{Event: event, Buyer: [16]byte{1}, Hold: h.ID})
 				}
@@ -39,10 +40,9 @@ func TestCallsAreQuickWhileTheLeaderIsSilent(t *testing.T) {
 			},
 		}
 		for range soak.Pick(2, 8) {
-			s.await(
-				"all members serve",
-				func() bool { return s.Nodes[0].Ready() && s.Nodes[1].Ready() && s.Nodes[2].Ready() },
-			)
+			s.await("all members serve", func() bool {
+				return s.Nodes[0].Ready() && s.Nodes[1].Ready() && s.Nodes[2].Ready()
+			})
 			old := s.leader(1)
 			stop := make(chan struct{})
 			var running sync.WaitGroup

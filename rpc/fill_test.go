@@ -56,11 +56,8 @@ func init() {
 		// case must declare its deadlines before the current time, which puts them in the future.
 		reflect.TypeFor[holdfast.Clock]():   func(f *filler) any { return holdfast.Clock(1e12 - 1_234_567*f.next()) },
 		reflect.TypeFor[holdfast.ShardID](): func(f *filler) any { return holdfast.ShardID(1 + f.next()%shardsMax) },
-		reflect.TypeFor[holdfast.SaleKind](): oneOf(
-			holdfast.SoldByPayment,
-			holdfast.SoldWithoutCharge,
-			holdfast.SoldByInvoice,
-		),
+		reflect.TypeFor[holdfast.SaleKind](): oneOf(holdfast.SoldByPayment, holdfast.SoldWithoutCharge,
+			holdfast.SoldByInvoice),
 		reflect.TypeFor[holdfast.QueueChange](): oneOf(holdfast.QueueCeiling, holdfast.QueueRate),
 		reflect.TypeFor[time.Duration](): func(f *filler) any {
 			return time.Duration(f.next()) * time.Millisecond

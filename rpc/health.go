@@ -43,8 +43,7 @@ func (h *health) Check(_ context.Context, req *healthpb.HealthCheckRequest) (*he
 
 // Watch sends the current status, and every change.
 func (h *health) Watch(
-	req *healthpb.HealthCheckRequest,
-	stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse],
+	req *healthpb.HealthCheckRequest, stream grpc.ServerStreamingServer[healthpb.HealthCheckResponse],
 ) error {
 	tick := time.NewTicker(healthInterval)
 	defer tick.Stop()

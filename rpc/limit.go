@@ -55,12 +55,15 @@ func limitOptions() []grpc.ServerOption {
 		grpc.InitialConnWindowSize(connWindowBytes),
 		grpc.ReadBufferSize(bufferBytes),
 		grpc.WriteBufferSize(bufferBytes),
-		grpc.KeepaliveParams(
-			keepalive.ServerParameters{MaxConnectionIdle: idleTimeout, Time: keepaliveTime, Timeout: keepaliveTimeout},
-		),
-		grpc.KeepaliveEnforcementPolicy(
-			keepalive.EnforcementPolicy{MinTime: keepaliveMinTime, PermitWithoutStream: true},
-		),
+		grpc.KeepaliveParams(keepalive.ServerParameters{
+			MaxConnectionIdle: idleTimeout,
+			Time:              keepaliveTime,
+			Timeout:           keepaliveTimeout,
+		}),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
+			MinTime:             keepaliveMinTime,
+			PermitWithoutStream: true,
+		}),
 		grpc.WaitForHandlers(true),
 	}
 }
@@ -68,10 +71,7 @@ func limitOptions() []grpc.ServerOption {
 // interceptUnary is the interceptor for unary calls. It authorizes the caller, limits the duration, recovers panics and
 // converts errors to gRPC statuses.
 func (s *Server) interceptUnary(
-	ctx context.Context,
-	req any,
-	info *grpc.UnaryServerInfo,
-	handle grpc.UnaryHandler,
+	ctx context.Context, req any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler,
 ) (answer any, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callDurationMax)
 	defer cancel()
@@ -90,10 +90,7 @@ func (s *Server) interceptUnary(
 // interceptStream wraps every streaming call: it authorizes the caller, counts the call, and turns a panic into an
 // error. Unlike interceptUnary, it sets no time limit.
 func (s *Server) interceptStream(
-	srv any,
-	stream grpc.ServerStream,
-	info *grpc.StreamServerInfo,
-	handle grpc.StreamHandler,
+	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler,
 ) (err error) {
 	name := info.FullMethod
 	defer s.countCall(&name, &err)
@@ -120,9 +117,11 @@ func (s *Server) interceptStream(
 func (s *Server) recoverPanic(name *string, err *error) {
 	if reason := recover(); reason != nil {
 		s.log.Error("panic in an RPC handler", "method", *name, "reason", reason, "stack", string(debug.Stack()))
-		*err = Status(
-			&holdfast.Error{Kind: holdfast.Internal, Op: *name, Message: fmt.Sprint("bug in the server: ", reason)},
-		)
+		*err = Status(&holdfast.Error{
+			Kind:    holdfast.Internal,
+			Op:      *name,
+			Message: fmt.Sprint("bug in the server: ", reason),
+		})
 	}
 }
 

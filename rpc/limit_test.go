@@ -14,21 +14,14 @@ import (
 
 func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
 	s := bareServer()
-	_, err := s.interceptUnary(
-		t.Context(),
-		nil,
-		&grpc.UnaryServerInfo{FullMethod: "/x"},
-		func(context.Context, any) (any, error) { panic("requested by the test") },
-	)
+	_, err := s.interceptUnary(t.Context(), nil, &grpc.UnaryServerInfo{FullMethod: "/x"},
+		func(context.Context, any) (any, error) { panic("requested by the test") })
 	if status.Code(err) != codes.Internal {
 		t.Errorf("a panic returned %v", err)
 	}
-	err = s.interceptStream(
-		nil,
-		nil,
-		&grpc.StreamServerInfo{FullMethod: "/x"},
-		func(any, grpc.ServerStream) error { panic("requested by the test") },
-	)
+	err = s.interceptStream(nil, nil, &grpc.StreamServerInfo{FullMethod: "/x"}, func(any, grpc.ServerStream) error {
+		panic("requested by the test")
+	})
 	if status.Code(err) != codes.Internal {
 		t.Errorf("a panic in a stream returned %v", err)
 	}
@@ -36,17 +29,13 @@ func TestPanicInHandlerFailsOnlyItsCall(t *testing.T) {
 
 func TestEveryCallHasADeadline(t *testing.T) {
 	s := bareServer()
-	_, err := s.interceptUnary(
-		context.Background(),
-		nil,
-		&grpc.UnaryServerInfo{},
+	_, err := s.interceptUnary(context.Background(), nil, &grpc.UnaryServerInfo{},
 		func(ctx context.Context, _ any) (any, error) {
 			if _, ok := ctx.Deadline(); !ok {
 				t.Error("a handler runs without a deadline")
 			}
 			return nil, nil
-		},
-	)
+		})
 	if err != nil {
 		t.Error(err)
 	}

@@ -41,10 +41,7 @@ func (s *Server) checkNames(ctx context.Context, shard holdfast.ShardID, batch [
 
 // checkCreation lets a shard create an event only as the directory has assigned it.
 func (s *Server) checkCreation(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	id holdfast.EventID,
-	spec *eventspec.Spec,
+	ctx context.Context, shard holdfast.ShardID, id holdfast.EventID, spec *eventspec.Spec,
 ) error {
 	var known bool
 	if _, err := s.node.Read(ctx, shard, true, func(m *fsm.Machine) {

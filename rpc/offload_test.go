@@ -18,10 +18,7 @@ import (
 
 // soldAndClosed returns an event with a closed sale, and its two orders.
 func soldAndClosed(
-	t *testing.T,
-	s *served,
-	c *client.Client,
-	organization string,
+	t *testing.T, s *served, c *client.Client, organization string,
 ) (holdfast.EventRef, []holdfast.Order) {
 	event := s.onSale(c, hallOf(organization))
 	ctx := t.Context()

@@ -119,15 +119,12 @@ func (s *persons) Export(req *api.ExportPersonsRequest, stream grpc.ServerStream
 		for i := range keys {
 			k := &keys[i]
 			if req.GetKeys() {
-				part.Keys = append(
-					part.Keys,
-					&api.PutPersonKeyRequest{
-						Hold:    k.Hold[:],
-						Salt:    k.Salt[:],
-						Wrapped: k.Wrapped[:],
-						Event:   uint32(k.Event),
-					},
-				)
+				part.Keys = append(part.Keys, &api.PutPersonKeyRequest{
+					Hold:    k.Hold[:],
+					Salt:    k.Salt[:],
+					Wrapped: k.Wrapped[:],
+					Event:   uint32(k.Event),
+				})
 			}
 		}
 		return stream.Send(part)

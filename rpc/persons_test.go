@@ -81,10 +81,8 @@ func TestPersonKeyNeedsMajority(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		if err := person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(
-			err,
-			holdfast.Unavailable,
-		) {
+		if err := person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Hold: holdfast.HoldID{7}}); !errors.Is(err,
+			holdfast.Unavailable) {
 			t.Errorf("one member of three returned %v", err)
 		}
 		if err := person.StoreOf(c).PutPersonKey(t.Context(), holdfast.PersonKey{}); err == nil {
@@ -140,10 +138,8 @@ func TestPersonIsStoredAndItsHoldListed(t *testing.T) {
 			t.Errorf("reading the data returned %q, %v", blob, err)
 		}
 		for i, id := range []holdfast.EventID{event.ID, event.ID, event.ID + 1} {
-			must(
-				t,
-				person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}),
-			)
+			must(t,
+				person.StoreOf(c).PutPersonKey(ctx, holdfast.PersonKey{Event: id, Hold: holdfast.HoldID{byte(1 + i/2*i)}, Salt: [8]byte{byte(i)}}))
 		}
 		holds, all, err := person.StoreOf(c).PersonHolds(ctx, event.ID)
 		if err != nil || !all || len(holds) != 1 || holds[0] != (holdfast.HoldID{1}) {

@@ -68,10 +68,8 @@ func TestQueueFromOpeningToSession(t *testing.T) {
 			if err != nil || draw.Verify(record) != nil || record.Participants != 2 {
 				t.Errorf("reading the draw's record returned %+v, %v", record, err)
 			}
-			if _, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer(), opts...); !errors.Is(
-				err,
-				holdfast.NotFound,
-			) {
+			if _, err := queue.ReadVisitor(ctx, c, event, entry.Key.Buyer(), opts...); !errors.Is(err,
+				holdfast.NotFound) {
 				t.Errorf("a buyer without a session returned %v", err)
 			}
 		}
@@ -141,11 +139,8 @@ func TestAdmissionFollowsTheReportsOfFrontends(t *testing.T) {
 			Hold:            5 * time.Millisecond,
 			OrdersPerMinute: 60,
 		}
-		err = errors.Join(
-			queue.Open(ctx, c, report.Event),
-			conn.Of(c).Send(ctx, report.Event, &command.Draw{}),
-			conn.Of(c).Send(ctx, report.Event, &command.SetSale{State: holdfast.SaleOpen}),
-		)
+		err = errors.Join(queue.Open(ctx, c, report.Event), conn.Of(c).Send(ctx, report.Event, &command.Draw{}),
+			conn.Of(c).Send(ctx, report.Event, &command.SetSale{State: holdfast.SaleOpen}))
 		if _, failed := conn.Of(c).Submit(ctx, report.Event, &command.JoinBatch{Count: 4000, Root: [32]byte{1}}); err != nil ||
 			failed != nil {
 			t.Fatal(err, failed)

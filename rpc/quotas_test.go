@@ -72,9 +72,7 @@ func TestEveryQuota(t *testing.T) {
 			must(t, admin.Of(g.operator).PutOrganization(ctx, o))
 			time.Sleep(4 * time.Minute) // the commands so far drain at the new rate
 			must(t, acme(1))            // it needs nothing more, or the one command of this minute
-			if err := acme(
-				2,
-			); err == nil ||
+			if err := acme(2); err == nil ||
 				!strings.Contains(err.Error(), fmt.Sprintf("quota %q of acme", quota.Name)) {
 				t.Errorf("%s: beyond the quota: %v", quota.Name, err)
 			}
@@ -92,16 +90,12 @@ func TestQuotaOfSeatsCannotBeBypassed(t *testing.T) {
 		g := guard(t, s)
 		ctx := t.Context()
 		c := g.staff(owner)
-		if _, err := eventplan.Put(ctx, c, fieldOf("acme", "huge", holdfast.UnitsPerEventMax)); !errors.Is(
-			err,
-			holdfast.Denied,
-		) {
+		if _, err := eventplan.Put(ctx, c, fieldOf("acme", "huge", holdfast.UnitsPerEventMax)); !errors.Is(err,
+			holdfast.Denied) {
 			t.Errorf("the largest event, with the default quota: %v", err)
 		}
-		must(
-			t,
-			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}),
-		)
+		must(t,
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", Quotas: holdfast.Quotas{Seats: 100}}))
 
 		// The shard keeps the places of a section that is replaced during the sale.
 		spec := fieldOf("acme", "gala", 40)
@@ -129,14 +123,10 @@ func TestUsersNameOnlyTheirOwnPaymentAccounts(t *testing.T) {
 		g := guard(t, s)
 		ctx := t.Context()
 		c := g.staff(owner)
-		must(
-			t,
-			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}),
-		)
-		must(
-			t,
-			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "other", PaymentAccounts: []string{"acct_other"}}),
-		)
+		must(t,
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}))
+		must(t,
+			admin.Of(g.operator).PutOrganization(ctx, holdfast.Organization{Name: "other", PaymentAccounts: []string{"acct_other"}}))
 		apply := func(c *client.Client, name, account string) error {
 			spec := fieldOf("acme", name, 9)
 			spec.PaymentRules = eventspec.PaymentRules{Mode: holdfast.ModeTest, Account: account}

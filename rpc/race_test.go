@@ -87,13 +87,10 @@ type submitter struct {
 func (p *submitter) holdAndRelease(rounds int) {
 	buyer := holdfast.BuyerID{byte(p.seat) + 1}
 	for round := range rounds {
-		held := p.decide(
-			round,
-			&command.Hold{
-				Buyer:      buyer,
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{p.seat}}},
-			},
-		)
+		held := p.decide(round, &command.Hold{
+			Buyer:      buyer,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{p.seat}}},
+		})
 		if held.Outcome != holdfast.OK {
 			p.t.Errorf("seat %d, round %d: the hold gave %v", p.seat, round, held.Outcome)
 			return
@@ -110,10 +107,8 @@ func (p *submitter) decide(cancelAt int, cmd command.Command) (result command.Re
 	p.made++
 	head := cmd.Head()
 	head.Event = p.event.ID
-	head.ID = holdfast.NewCommandID(
-		p.Nodes[0].Routes().Shards[p.event.Shard].Clock.Add(30*time.Second),
-		[10]byte{byte(p.seat), p.made, 1},
-	)
+	head.ID = holdfast.NewCommandID(p.Nodes[0].Routes().Shards[p.event.Shard].Clock.Add(30*time.Second),
+		[10]byte{byte(p.seat), p.made, 1})
 	b := &api.Batch{Shard: uint32(p.event.Shard), Commands: command.Append(nil, cmd)}
 	p.submitAndCancel(b, cancelAt)
 	for range 1000 {

@@ -142,10 +142,12 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		own := s.onSale(c, hallOf("other"))
 		h, err := c.Hold(ctx, client.HoldRequest{Event: theirs, Buyer: anna, Selections: wantSeats(3)})
 		must(t, err)
-		_, err = c.Sell(
-			ctx,
-			client.SellRequest{Event: theirs, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-		)
+		_, err = c.Sell(ctx, client.SellRequest{
+			Event:    theirs,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByInvoice,
+			Amount:   h.Amount,
+		})
 		must(t, err)
 		sold := h.ID
 		must(t, person.StoreOf(c).PutPerson(ctx, theirs, sold, []byte("sealed")))
@@ -153,11 +155,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		frontend := g.identity(g.authority, identity.Settlement)
 		conn := g.conn(
 			g.options(frontend.ClientCredentials())...)
-		user := g.asUser(
-			frontend,
-			"other",
-			holdfast.RoleOwner,
-		)
+		user := g.asUser(frontend, "other", holdfast.RoleOwner)
 		for read, request := range map[*query.Row]any{query.Hold.Row: query.HoldRequest{Hold: sold},
 			query.Order.Row: query.OrderRequest{Order: sold.Order()}} {
 			if _, err := rawRead(ctx, conn, read, 1, theirs.ID, request); err != nil {
@@ -170,12 +168,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 		if blob, err := person.StoreOf(c).Person(ctx, own, sold); err != nil || blob != nil {
 			t.Errorf("the person of another event reads %q, %v", blob, err)
 		}
-		if q, err := c.Quote(
-			ctx,
-			own,
-			sold,
-			holdfast.PromoCode{},
-		); !errors.Is(err, holdfast.HoldUnknown) ||
+		if q, err := c.Quote(ctx, own, sold, holdfast.PromoCode{}); !errors.Is(err, holdfast.HoldUnknown) ||
 			q.Total.AmountMinor != 0 {
 			t.Errorf("the quote of another event reads %+v, %v", q, err)
 		}
@@ -192,9 +185,7 @@ func TestAnswersAreAboutTheAuthorizedEvent(t *testing.T) {
 func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
 	inCluster(t, 3, 1, func(t *testing.T, s *served) {
 		var calls atomic.Int32
-		c, err := client.New(
-			[]string{"n1"},
-			client.WithBatchDelay(32*time.Millisecond),
+		c, err := client.New([]string{"n1"}, client.WithBatchDelay(32*time.Millisecond),
 			client.WithDialOptions(s.dialer(),
 				grpc.WithUnaryInterceptor(func(ctx context.Context, method string, q, a any, cc *grpc.ClientConn,
 					call grpc.UnaryInvoker, opts ...grpc.CallOption) error {
@@ -202,8 +193,7 @@ func TestConcurrentReadsGetTheirOwnAnswers(t *testing.T) {
 						calls.Add(1)
 					}
 					return call(ctx, method, q, a, cc, opts...)
-				})),
-		)
+				})))
 		must(t, err)
 		defer c.Close()
 		const buyers = 40

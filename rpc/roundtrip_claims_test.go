@@ -22,11 +22,7 @@ func head(id holdfast.CommandID, event holdfast.EventRef) command.Header {
 
 // keyed returns the command header that the client should send for a buyer's request with the given idempotency key.
 func keyed(
-	id holdfast.CommandID,
-	event holdfast.EventRef,
-	key string,
-	kind command.Kind,
-	buyer holdfast.BuyerID,
+	id holdfast.CommandID, event holdfast.EventRef, key string, kind command.Kind, buyer holdfast.BuyerID,
 	hold holdfast.HoldID,
 ) command.Header {
 	return command.Header{ID: id, Event: event.ID, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
@@ -387,13 +383,9 @@ func testOrganizers(t *testing.T, w *wire) {
 	claims(t, w, plain(via(admin.Of, (*admin.Client).PutKey)), func(q holdfast.FrontendKey) command.Command {
 		return &command.PutKey{Key: q}
 	}, nothing)
-	claims(
-		t,
-		w,
-		viaResult(admin.Of, (*admin.Client).HashState),
+	claims(t, w, viaResult(admin.Of, (*admin.Client).HashState),
 		func(holdfast.ShardID) command.Command { return &command.HashState{} },
-		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition },
-	)
+		func(_ holdfast.ShardID, d decided) holdfast.LogPosition { return d.LogPosition })
 }
 
 // testQueues covers the commands about queues.
@@ -449,14 +441,8 @@ func testQueues(t *testing.T, w *wire) {
 	}, func(_ queue.EntryRef, d decided) holdfast.EntryStatus { return entryStatusOf(d) })
 	claims(t, w, plain(leave), func(q queue.EntryRef) command.Command {
 		return &command.LeaveQueue{
-			Header: keyed(
-				q.CommandID,
-				q.Event,
-				q.IdempotencyKey,
-				command.KindFor[command.LeaveQueue](),
-				q.Key.Buyer(),
-				holdfast.HoldID{},
-			),
+			Header: keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindFor[command.LeaveQueue](), q.Key.Buyer(),
+				holdfast.HoldID{}),
 			Proof: proof(q),
 		}
 	}, nothing)
@@ -487,8 +473,7 @@ func testQueues(t *testing.T, w *wire) {
 
 // via turns a method of the admin client into a function of the public client.
 func via[C, Q any](
-	of func(*client.Client) C,
-	method func(C, context.Context, Q) error,
+	of func(*client.Client) C, method func(C, context.Context, Q) error,
 ) func(*client.Client, context.Context, Q) error {
 	return func(c *client.Client, ctx context.Context, q Q) error { return method(of(c), ctx, q) }
 }

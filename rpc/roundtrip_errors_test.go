@@ -39,45 +39,34 @@ func testRefusals(t *testing.T, w *wire) {
 		in.Decided.LogPosition.Shard = q.Event.Shard
 		in.Decided.LogPosition.Stale = 0
 		r.Shard = q.Event.Shard // keeps the client on the same shard if the outcome is EventMoved
-		w.decide(
-			t,
-			in.Decided,
-			&command.Hold{
-				Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}),
-				Buyer:      q.Buyer,
-				Selections: byIndex(q.Selections),
-				Code:       q.Code,
-			},
-		)
+		w.decide(t, in.Decided, &command.Hold{
+			Header:     keyed(q.CommandID, q.Event, q.IdempotencyKey, command.KindHold, q.Buyer, holdfast.HoldID{}),
+			Buyer:      q.Buyer,
+			Selections: byIndex(q.Selections),
+			Code:       q.Code,
+		})
 		_, err := w.client.Hold(t.Context(), q)
 		var got *holdfast.Refusal
 		if !errors.As(err, &got) || !errors.Is(err, outcome) {
 			t.Errorf("%s reached the caller as %v", outcome.String(), err)
 			continue
 		}
-		w.checked(
-			t,
-			f,
-			*got,
-			holdfast.Refusal{
-				Op:             "hold",
-				Outcome:        outcome,
-				Command:        q.CommandID,
-				LogPosition:    in.Decided.LogPosition,
-				Hold:           r.Hold,
-				Unavailable:    r.Unavailable,
-				Alternatives:   r.Alternatives,
-				Choices:        r.Choices,
-				RemainingLimit: int(r.RemainingLimit),
-				RetryAfter: time.Duration(
-					r.RetryAfterMs,
-				) * time.Millisecond,
-				Version: r.Version,
-				Entry:   entryStatusOf(in.Decided),
-				Field:   r.Field,
-				Reason:  r.Reason,
-			},
-		)
+		w.checked(t, f, *got, holdfast.Refusal{
+			Op:             "hold",
+			Outcome:        outcome,
+			Command:        q.CommandID,
+			LogPosition:    in.Decided.LogPosition,
+			Hold:           r.Hold,
+			Unavailable:    r.Unavailable,
+			Alternatives:   r.Alternatives,
+			Choices:        r.Choices,
+			RemainingLimit: int(r.RemainingLimit),
+			RetryAfter:     time.Duration(r.RetryAfterMs) * time.Millisecond,
+			Version:        r.Version,
+			Entry:          entryStatusOf(in.Decided),
+			Field:          r.Field,
+			Reason:         r.Reason,
+		})
 	}
 }
 
@@ -115,13 +104,9 @@ func testFailures(t *testing.T, w *wire) {
 		want.Op = "hold"
 		if e.Kind == holdfast.Unknown {
 			last := got.Err
-			w.checked(
-				t,
-				f,
-				*got,
+			w.checked(t, f, *got,
 				holdfast.Error{Kind: e.Kind, Op: "hold", Shard: in.Q.Event.Shard, Command: in.Q.CommandID,
-					Message: got.Message, Err: last},
-			)
+					Message: got.Message, Err: last})
 			got = last.(*holdfast.Error)
 			want.Op = ""
 		}
@@ -196,14 +181,8 @@ func testBatches(t *testing.T, w *wire) {
 		cmds := []command.Command{&in.First, &in.Second}
 		w.answers(func(q proto.Message) ([]proto.Message, error) {
 			b := q.(*api.Batch)
-			want := command.Append(
-				command.Append(nil, &in.First),
-				&in.Second,
-			)
-			if !slices.Equal(
-				want,
-				b.GetCommands(),
-			) ||
+			want := command.Append(command.Append(nil, &in.First), &in.Second)
+			if !slices.Equal(want, b.GetCommands()) ||
 				in.First.Event != in.Event.ID {
 				t.Errorf("the client sent %x, want %x", b.GetCommands(), want)
 			}

@@ -51,19 +51,15 @@ func statusOf(m *api.StatusResponse) node.Status {
 		Version:             m.GetVersion(),
 		Uptime:              time.Duration(m.GetUptimeMs()) * time.Millisecond,
 		Ready:               m.GetReady(),
-		WallTime: time.UnixMilli(
-			m.GetWallMs(),
-		),
-		Members:       membersOf(m.GetMembers()),
-		DiskFreeBytes: m.GetDiskFreeBytes(),
-		DiskLow:       m.GetDiskLow(),
-		LastAppend:    time.Duration(m.GetLastAppendUs()) * time.Microsecond,
-		ClusterVersion: uint8(
-			m.GetClusterVersion(),
-		),
-		ClusterVersionMax: uint8(m.GetClusterVersionMax()),
-		AdminAddress:      m.GetAdminAddress(),
-		Standalone:        m.GetStandalone(),
+		WallTime:            time.UnixMilli(m.GetWallMs()),
+		Members:             membersOf(m.GetMembers()),
+		DiskFreeBytes:       m.GetDiskFreeBytes(),
+		DiskLow:             m.GetDiskLow(),
+		LastAppend:          time.Duration(m.GetLastAppendUs()) * time.Microsecond,
+		ClusterVersion:      uint8(m.GetClusterVersion()),
+		ClusterVersionMax:   uint8(m.GetClusterVersionMax()),
+		AdminAddress:        m.GetAdminAddress(),
+		Standalone:          m.GetStandalone(),
 	}
 	for _, s := range m.GetShards() {
 		n.Shards = append(n.Shards, node.ShardStatus{

@@ -156,11 +156,9 @@ func (p *shop) sale() {
 		_, err = c.BeginPayment(ctx, client.PaymentRequest{Event: p.event, Buyer: anna, Hold: h.ID, Attempt: 1,
 			Amount: quote.Total, Promo: promo, MailHash: to})
 		must(p, err)
-		_, err = c.Sell(
-			ctx,
+		_, err = c.Sell(ctx,
 			client.SellRequest{Event: p.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
-				Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"},
-		)
+				Amount: quote.Total, Payment: []string{"pi_1", "pi_2"}[i], Mode: holdfast.ModeTest, Account: "acct_1"})
 		must(p, err)
 		sold = append(sold, h)
 	}
@@ -420,8 +418,7 @@ func (p *shop) persons() {
 		if slices.Contains(export.Keys, k) == erased || slices.Contains(export.Erased, k.Hold) != erased {
 			p.Errorf("erased: %t, but the export is %v", erased, export)
 		}
-		if later, err := admin.Of(c).
-			ExportNewPersonKeys(ctx, export, true); err != nil ||
+		if later, err := admin.Of(c).ExportNewPersonKeys(ctx, export, true); err != nil ||
 			len(later.Keys)+len(later.Erased) > 0 {
 			p.Errorf("nothing has changed, but the next export is %v, %v", later, err)
 		}

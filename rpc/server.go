@@ -83,11 +83,8 @@ func New(cfg Config) (*Server, error) {
 	}
 	s.log = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	s.closing, s.cancel = context.WithCancel(context.Background())
-	options := append(
-		limitOptions(),
-		grpc.ChainUnaryInterceptor(s.interceptUnary),
-		grpc.ChainStreamInterceptor(s.interceptStream),
-	)
+	options := append(limitOptions(), grpc.ChainUnaryInterceptor(s.interceptUnary),
+		grpc.ChainStreamInterceptor(s.interceptStream))
 	if cfg.Identity != nil {
 		options = append(options, grpc.Creds(cfg.Identity.ServerCredentials()))
 	}

@@ -50,24 +50,24 @@ func TestHoldThroughServerAndLog(t *testing.T) {
 		if !errors.Is(err, holdfast.SeatHeld) {
 			t.Errorf("holding a taken seat returned %v", err)
 		}
-		h, err = c.BeginPayment(
-			ctx,
-			client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-		)
+		h, err = c.BeginPayment(ctx, client.PaymentRequest{
+			Event:   event,
+			Buyer:   anna,
+			Hold:    h.ID,
+			Attempt: 1,
+			Amount:  h.Amount,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Sell(
-			ctx,
-			client.SellRequest{
-				Event:    event,
-				Hold:     h.ID,
-				SaleKind: holdfast.SoldByPayment,
-				Attempt:  1,
-				Amount:   h.Amount,
-				Payment:  "pi_1",
-			},
-		); err != nil {
+		if _, err := c.Sell(ctx, client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByPayment,
+			Attempt:  1,
+			Amount:   h.Amount,
+			Payment:  "pi_1",
+		}); err != nil {
 			t.Fatal(err)
 		}
 		for _, opts := range [][]client.ReadOption{nil, {client.AllowStale()}} {
@@ -164,11 +164,9 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		conn := s.conn("n1")
 		s.onSale(c, concert(10))
 		extend := command.Append(nil, &command.Extend{Header: command.Header{Event: 1}})
-		assign := command.Append(
-			nil,
+		assign := command.Append(nil,
 			&command.AssignEvent{Spec: eventspec.Spec{Name: "x", Currency: "eur", Tiers: []eventspec.Tier{{Name: "t"}},
-				Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}},
-		)
+				Sections: []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}}}})
 		stream, err := api.NewClaimsClient(conn).Stream(t.Context())
 		must(t, err)
 		for name, b := range map[string]*api.Batch{
@@ -196,8 +194,10 @@ func TestServerRejectsInvalidBatches(t *testing.T) {
 		}
 		// As a control, a batch with only a valid command is accepted.
 		mark := command.Append(nil, &command.HashState{})
-		if answer, err := api.NewClaimsClient(conn).
-			Submit(t.Context(), &api.Batch{Shard: 1, Commands: mark}); err != nil ||
+		if answer, err := api.NewClaimsClient(conn).Submit(t.Context(), &api.Batch{
+			Shard:    1,
+			Commands: mark,
+		}); err != nil ||
 			answer.GetIndex() == 0 {
 			t.Errorf("HashState returned %v, %v", answer, err)
 		}
@@ -214,10 +214,11 @@ func TestWatchDeliversChanges(t *testing.T) {
 		if err != nil || !first.Full || len(first.States) != 10 || first.Sale != holdfast.SaleOpen {
 			t.Fatalf("the first changes are %+v, %v", first, err)
 		}
-		if _, err := c.Hold(
-			t.Context(),
-			client.HoldRequest{Event: event, Buyer: anna, Selections: wantSeats(3)},
-		); err != nil {
+		if _, err := c.Hold(t.Context(), client.HoldRequest{
+			Event:      event,
+			Buyer:      anna,
+			Selections: wantSeats(3),
+		}); err != nil {
 			t.Fatal(err)
 		}
 		for {
@@ -259,16 +260,14 @@ func TestStatusOfNode(t *testing.T) {
 			"": healthpb.HealthCheckResponse_SERVING, "holdfast.ready": healthpb.HealthCheckResponse_SERVING,
 			"holdfast.leader.1": healthpb.HealthCheckResponse_SERVING, "holdfast.leader.9": healthpb.HealthCheckResponse_NOT_SERVING,
 		} {
-			if answer, err := healthpb.NewHealthClient(conn).
-				Check(ctx, &healthpb.HealthCheckRequest{Service: service}); err != nil ||
+			if answer, err := healthpb.NewHealthClient(conn).Check(ctx,
+				&healthpb.HealthCheckRequest{Service: service}); err != nil ||
 				answer.GetStatus() != want {
 				t.Errorf("the health of %q is %v, %v", service, answer, err)
 			}
 		}
-		if _, err := healthpb.NewHealthClient(conn).
-			Check(ctx, &healthpb.HealthCheckRequest{Service: "else"}); status.Code(
-			err,
-		) != codes.NotFound {
+		if _, err := healthpb.NewHealthClient(conn).Check(ctx,
+			&healthpb.HealthCheckRequest{Service: "else"}); status.Code(err) != codes.NotFound {
 			t.Errorf("the health of an unknown service returned %v", err)
 		}
 		watch, err := healthpb.NewHealthClient(conn).Watch(ctx, &healthpb.HealthCheckRequest{Service: "holdfast.ready"})
@@ -317,10 +316,11 @@ func TestClientSurvivesMemberFailure(t *testing.T) {
 			if seat == 4 {
 				go s.stop(s.leader(event.Shard))
 			}
-			_, err := c.Hold(
-				t.Context(),
-				client.HoldRequest{Event: event, Buyer: holdfast.BuyerID{byte(seat), 1}, Selections: wantSeats(seat)},
-			)
+			_, err := c.Hold(t.Context(), client.HoldRequest{
+				Event:      event,
+				Buyer:      holdfast.BuyerID{byte(seat), 1},
+				Selections: wantSeats(seat),
+			})
 			if err != nil {
 				t.Fatalf("seat %d: %v", seat, err)
 			}

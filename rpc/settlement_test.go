@@ -19,30 +19,31 @@ import (
 func (s *served) sell(c *client.Client, event holdfast.EventRef, payment string) holdfast.HoldID {
 	s.t.Helper()
 	ctx := s.t.Context()
-	h, err := c.Hold(
-		ctx,
-		client.HoldRequest{Event: event, Buyer: anna, Selections: []client.Selection{client.General{Count: 1}}},
-	)
+	h, err := c.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      anna,
+		Selections: []client.Selection{client.General{Count: 1}},
+	})
 	must(s.t, err)
-	if _, err := c.BeginPayment(
-		ctx,
-		client.PaymentRequest{Event: event, Buyer: anna, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	); err != nil {
+	if _, err := c.BeginPayment(ctx, client.PaymentRequest{
+		Event:   event,
+		Buyer:   anna,
+		Hold:    h.ID,
+		Attempt: 1,
+		Amount:  h.Amount,
+	}); err != nil {
 		s.t.Fatal(err)
 	}
-	if _, err := c.Sell(
-		ctx,
-		client.SellRequest{
-			Event:    event,
-			Hold:     h.ID,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   h.Amount,
-			Payment:  payment,
-			Mode:     holdfast.ModeTest,
-			Account:  "acct_1",
-		},
-	); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   h.Amount,
+		Payment:  payment,
+		Mode:     holdfast.ModeTest,
+		Account:  "acct_1",
+	}); err != nil {
 		s.t.Fatal(err)
 	}
 	return h.ID
@@ -77,9 +78,7 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		began := time.Now()
 		hold := s.sell(c, event, "pi_1")
 		given := <-waiting
-		took := time.Since(
-			began,
-		)
+		took := time.Since(began)
 		if took > time.Second || len(given.Effects) != 1 || given.Effects[0].Hold != hold || given.Effects[0].Payment != "pi_1" ||
 			given.Effects[0].Amount.AmountMinor != 1000 || given.Effects[0].StartedAt.IsZero() ||
 			given.Cluster == "" {
@@ -115,35 +114,23 @@ func TestNewLeaderLeasesEffectsAgain(t *testing.T) {
 		}
 
 		// A task leaves the outbox once it is reported as done, so a second report for the same task is refused.
-		must(
-			t,
-			c.ReportEffect(
-				t.Context(),
-				client.EffectReport{
-					Effect: id,
-					Event:  event,
-					Result: holdfast.EffectDone,
-					Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
-				},
-			),
-		)
-		err := c.ReportEffect(
-			t.Context(),
-			client.EffectReport{
-				Effect: id,
-				Event:  event,
-				Result: holdfast.EffectDone,
-				Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
-			},
-		)
+		must(t, c.ReportEffect(t.Context(), client.EffectReport{
+			Effect: id,
+			Event:  event,
+			Result: holdfast.EffectDone,
+			Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
+		}))
+		err := c.ReportEffect(t.Context(), client.EffectReport{
+			Effect: id,
+			Event:  event,
+			Result: holdfast.EffectDone,
+			Amount: holdfast.Money{AmountMinor: 1000, Currency: "eur"},
+		})
 		if !errors.Is(err, holdfast.EffectNotFound) {
 			t.Errorf("acknowledged twice: %v", err)
 		}
-		if o, err := c.GetOrder(
-			t.Context(),
-			event,
-			hold.Order(),
-		); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 ||
+		if o, err := c.GetOrder(t.Context(), event,
+			hold.Order()); err != nil || o.State != holdfast.OrderPaid || o.Ledger.Captured != 1000 ||
 			o.Amounts != (holdfast.Amounts{PriceMinor: 1000}) {
 			t.Errorf("the order is %+v, %v", o, err)
 		}

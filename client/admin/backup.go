@@ -19,11 +19,7 @@ import (
 // that entry. If `since` is 0, the archive begins at the newest snapshot. The member waits until it has applied the log
 // up to `index`, which should come from HashState.
 func (c *Client) BackupShard(
-	ctx context.Context,
-	address string,
-	shard holdfast.ShardID,
-	since, index uint64,
-	w io.Writer,
+	ctx context.Context, address string, shard holdfast.ShardID, since, index uint64, w io.Writer,
 ) error {
 	const op = "backup"
 	cc, err := c.conn().Member(address)
@@ -57,11 +53,7 @@ type LogEntry struct {
 // after bytesMax bytes. It does not retry. The error is of kind holdfast.NotFound if the member no longer has the
 // entries, or if the cluster's restore epoch (see Routes) is not the given one.
 func (c *Client) CopyLog(
-	ctx context.Context,
-	address string,
-	shard holdfast.ShardID,
-	epoch holdfast.RestoreEpoch,
-	after uint64,
+	ctx context.Context, address string, shard holdfast.ShardID, epoch holdfast.RestoreEpoch, after uint64,
 	bytesMax int,
 ) (entries []LogEntry, err error) {
 	const op = "copy log"
@@ -102,14 +94,8 @@ func (c *Client) NoteBackup(ctx context.Context, members []*api.Member, backup, 
 	var asking sync.WaitGroup
 	for _, m := range members {
 		asking.Go(func() {
-			_, _ = conn.CallMember(
-				ctx,
-				c.conn(),
-				"note backup",
-				m.GetClientAddress(),
-				api.ClusterClient.NoteBackup,
-				request,
-			)
+			_, _ = conn.CallMember(ctx, c.conn(), "note backup", m.GetClientAddress(),
+				api.ClusterClient.NoteBackup, request)
 		})
 	}
 	asking.Wait()

@@ -20,10 +20,7 @@ func (c *Client) HashState(ctx context.Context, shard holdfast.ShardID) (holdfas
 // be a HashState command. Digest does not retry. It returns an error of kind holdfast.Unavailable if the member has not
 // applied the entry yet, and holdfast.NotFound if the member no longer has the hash.
 func (c *Client) Digest(
-	ctx context.Context,
-	address string,
-	shard holdfast.ShardID,
-	index uint64,
+	ctx context.Context, address string, shard holdfast.ShardID, index uint64,
 ) (hash [32]byte, err error) {
 	const op = "digest"
 	request := &api.DigestRequest{Shard: uint32(shard), Index: index}

@@ -48,8 +48,11 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 		}
 		_, err = conn.Read(ctx, c.conn(), op, shard, nil,
 			func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.ChangeMemberResponse, error) {
-				return api.NewClusterClient(cc).
-					ChangeMember(ctx, &api.ChangeMemberRequest{Shard: uint32(shard), Change: uint32(change), Id: id})
+				return api.NewClusterClient(cc).ChangeMember(ctx, &api.ChangeMemberRequest{
+					Shard:  uint32(shard),
+					Change: uint32(change),
+					Id:     id,
+				})
 			})
 		if err != nil {
 			return err

@@ -17,9 +17,7 @@ import (
 // If MoveEvent fails halfway, no data is lost, but the event is unavailable until MoveEvent is called again. Any client
 // may make that call, and concurrent calls are safe.
 func (c *Client) MoveEvent(
-	ctx context.Context,
-	event holdfast.EventRef,
-	to holdfast.ShardID,
+	ctx context.Context, event holdfast.EventRef, to holdfast.ShardID,
 ) (holdfast.EventRef, error) {
 	event, err := c.conn().Resolve(ctx, event)
 	for done := false; err == nil && !done; {
@@ -36,9 +34,7 @@ const opMove = "move event"
 // continueMove performs the next step of MoveEvent. It completes a move that is already in progress, or else starts
 // moving the event to the given shard.
 func (c *Client) continueMove(
-	ctx context.Context,
-	event *holdfast.EventRef,
-	to holdfast.ShardID,
+	ctx context.Context, event *holdfast.EventRef, to holdfast.ShardID,
 ) (done bool, err error) {
 	all, err := c.conn().Events(ctx)
 	if err != nil {
@@ -129,10 +125,7 @@ func (c *Client) completeMove(ctx context.Context, source holdfast.EventRef, mov
 }
 
 func (c *Client) readMove(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	event holdfast.EventID,
-	offset uint32,
+	ctx context.Context, shard holdfast.ShardID, event holdfast.EventID, offset uint32,
 ) (query.MoveState, error) {
 	q := query.MoveRequest{Event: event, Offset: offset}
 	return conn.AskShard(ctx, c, shard, query.Move, q)

@@ -31,13 +31,10 @@ func (c *Client) PersonsSummaries(ctx context.Context) ([]PersonsSummary, error)
 	for i, m := range members {
 		all[i] = PersonsSummary{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress()}
 	}
-	asked := conn.AskAll(
-		c.conn(),
-		members,
+	asked := conn.AskAll(c.conn(), members,
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonsSummary, error) {
 			return api.NewPersonsClient(cc).Summary(ctx, &api.PersonsSummaryRequest{})
-		},
-	)
+		})
 	for range members {
 		a := <-asked
 		one := &all[a.Member]
@@ -116,10 +113,7 @@ func (c *Client) exportPersonKeys(ctx context.Context, keys bool, after map[stri
 // downloadPersonKeys downloads from one member the encryption keys for personal data, and the ids of the holds whose
 // personal data was erased. It adds both to *all.
 func downloadPersonKeys(
-	ctx context.Context,
-	cc *grpc.ClientConn,
-	request *api.ExportPersonsRequest,
-	all *PersonKeys,
+	ctx context.Context, cc *grpc.ClientConn, request *api.ExportPersonsRequest, all *PersonKeys,
 	erased map[holdfast.HoldID]bool,
 ) (position uint64, err error) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -12,10 +12,7 @@ import (
 // with reconciled=false, which blocks new payments. Once the shard's payments have been reconciled with the provider,
 // call it with reconciled=true to allow them again.
 func (c *Client) SetRestoreEpoch(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	restoreEpoch holdfast.RestoreEpoch,
-	reconciled bool,
+	ctx context.Context, shard holdfast.ShardID, restoreEpoch holdfast.RestoreEpoch, reconciled bool,
 ) error {
 	_, err := c.conn().SubmitToShard(ctx, shard, &command.SetRestoreEpoch{RestoreEpoch: restoreEpoch, Reconciled: reconciled})
 	return err

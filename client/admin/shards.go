@@ -19,16 +19,10 @@ import (
 // in flight are briefly delayed but not lost.
 func (c *Client) TransferLeadership(ctx context.Context, shard holdfast.ShardID, to string) error {
 	slow := conn.Blocking(3 * time.Second) // the old leader replies only after the handover
-	_, err := conn.Read(
-		ctx,
-		c.conn(),
-		"transfer",
-		shard,
-		[]conn.ReadOption{slow},
+	_, err := conn.Read(ctx, c.conn(), "transfer", shard, []conn.ReadOption{slow},
 		func(ctx context.Context, cc *grpc.ClientConn, _ api.Consistency) (*api.TransferResponse, error) {
 			return api.NewClusterClient(cc).Transfer(ctx, &api.TransferRequest{Shard: uint32(shard), To: to})
-		},
-	)
+		})
 	return err
 }
 
@@ -64,11 +58,8 @@ func (c *Client) nextShard(ctx context.Context) (*command.AddShard, error) {
 	}
 	add := &command.AddShard{Shard: holdfast.ShardID(len(routes.GetShards()))}
 	if add.Shard > holdfast.ShardsMax {
-		return nil, conn.Invalid(
-			"shards",
-			"the cluster has %d, which is the maximum; nothing was changed",
-			holdfast.ShardsMax,
-		)
+		return nil, conn.Invalid("shards", "the cluster has %d, which is the maximum; nothing was changed",
+			holdfast.ShardsMax)
 	}
 	dir := status.GetShards()[holdfast.Directory]
 	for _, id := range dir.GetVoters() {

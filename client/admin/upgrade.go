@@ -24,15 +24,9 @@ func (c *Client) FinalizeUpgrade(ctx context.Context) error {
 		if status, err := c.Status(ctx, m.GetClientAddress()); err != nil {
 			return err
 		} else if status.GetClusterVersionMax() < command.ClusterVersion {
-			return conn.WithOp(
-				op,
-				conn.Invalid(
-					"members",
-					"%s runs the earlier build %s; nothing was changed: upgrade it",
-					m.GetName(),
-					status.GetVersion(),
-				),
-			)
+			return conn.WithOp(op,
+				conn.Invalid("members", "%s runs the earlier build %s; nothing was changed: upgrade it",
+					m.GetName(), status.GetVersion()))
 		}
 	}
 	// Send the request to every member, so that all switch to the new version at once. If only one were told, the

@@ -124,8 +124,7 @@ type allocationSeats struct {
 
 // spansIn returns the allocated seats of one section.
 func (sel *allocationSeats) spansIn(
-	sec *eventspec.Section,
-	index holdfast.SectionIndex,
+	sec *eventspec.Section, index holdfast.SectionIndex,
 ) (spans []eventspec.Span, err error) {
 	if sec.General() {
 		return sel.unitsIn(sec, index)
@@ -165,8 +164,7 @@ func (sel *allocationSeats) spansIn(
 // unitsIn returns the ranges of places that sel selects in a general admission section. The event file numbers these
 // places from 1.
 func (sel *allocationSeats) unitsIn(
-	sec *eventspec.Section,
-	index holdfast.SectionIndex,
+	sec *eventspec.Section, index holdfast.SectionIndex,
 ) (spans []eventspec.Span, err error) {
 	if sel.rows != "" || sel.seats != nil {
 		return nil, fmt.Errorf("it is general admission: give units instead of rows and seats")
@@ -228,10 +226,10 @@ func formatSpans(s *eventspec.Spec, spans []eventspec.Span) (out []AllocationSea
 		first := spans[from]
 		sec := &s.Sections[spans[from].Section]
 		if sec.General() {
-			out = append(
-				out,
-				AllocationSeats{Section: sec.Name, Units: numberRange{first.First + 1, first.Last + 1}.String()},
-			)
+			out = append(out, AllocationSeats{
+				Section: sec.Name,
+				Units:   numberRange{first.First + 1, first.Last + 1}.String(),
+			})
 			from++
 			continue
 		}

@@ -20,11 +20,7 @@ func TestEveryLinkedFieldIsConvertedBothWays(t *testing.T) {
 		spec := reflect.New(reflect.TypeOf(c.spec).Elem()).Interface()
 		f.readLinked(c.file, spec, "")
 		again := reflect.New(reflect.TypeOf(c.file).Elem())
-		formatLinked(
-			again.Interface(),
-			spec,
-			"eur",
-		)
+		formatLinked(again.Interface(), spec, "eur")
 		if again.Elem().IsZero() ||
 			!reflect.DeepEqual(again.Interface(), c.file) {
 			t.Errorf("got  %+v\nwant %+v", again, c.file)

@@ -181,10 +181,10 @@ func (f *File) Describe() Event {
 		date := Date{Name: d.Name, Venue: DateVenue(d.Venue), Doors: formatTime(d.Doors), Starts: formatTime(d.Starts),
 			Ends: formatTime(d.Ends)}
 		for _, a := range d.Allocations {
-			date.Allocations = append(
-				date.Allocations,
-				DateAllocation{Name: a.Name, Seats: formatSpans(&shared, a.Spans)},
-			)
+			date.Allocations = append(date.Allocations, DateAllocation{
+				Name:  a.Name,
+				Seats: formatSpans(&shared, a.Spans),
+			})
 		}
 		out.Dates = append(out.Dates, date)
 	}

@@ -28,10 +28,8 @@ func TestAShowsFileHasAnEventForEachDate(t *testing.T) {
 	dates := f.Events()
 	var got []string
 	for _, s := range dates {
-		got = append(
-			got,
-			s.Name+" "+s.ShowName()+" "+s.Details.Venue.Name+" "+strings.Repeat("+", len(s.Allocations[0].Spans)),
-		)
+		got = append(got,
+			s.Name+" "+s.ShowName()+" "+s.Details.Venue.Name+" "+strings.Repeat("+", len(s.Allocations[0].Spans)))
 	}
 	want := "premiere hamlet Hall ++, hamlet-2027-03-13-1930 hamlet Hall +, hamlet-2027-03-14-1500 hamlet Park +"
 	if strings.Join(got, ", ") != want {

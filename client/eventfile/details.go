@@ -128,13 +128,8 @@ func (f *reader) readPicture(in *Picture) (p eventspec.Picture, err error) {
 		return p, fmt.Errorf("%s is not a JPEG, PNG or WebP picture, or it is damaged: %w", in.File, err)
 	}
 	if size.Width > pictureSideMax || size.Height > pictureSideMax {
-		return p, fmt.Errorf(
-			"%s has %d × %d pixels, at most %d on each side",
-			in.File,
-			size.Width,
-			size.Height,
-			pictureSideMax,
-		)
+		return p, fmt.Errorf("%s has %d × %d pixels, at most %d on each side",
+			in.File, size.Width, size.Height, pictureSideMax)
 	}
 	f.picture = data
 	return eventspec.Picture{Hash: sha256.Sum256(data), Width: uint16(size.Width), Height: uint16(size.Height)}, nil
@@ -148,10 +143,8 @@ func (f *reader) readReferencedFile(name string, bytesMax int64) ([]byte, error)
 	}
 	info, err := fs.Stat(f.folder, name)
 	if err != nil {
-		return nil, fmt.Errorf(
-			"%w; the name is relative to the event file, without .. and without a / at the start",
-			err,
-		)
+		return nil, fmt.Errorf("%w; the name is relative to the event file, without .. and without a / at the start",
+			err)
 	}
 	if info.Size() > bytesMax {
 		return nil, fmt.Errorf("%s has %d KiB, at most %d", name, info.Size()>>10, bytesMax>>10)

@@ -42,15 +42,8 @@ func expandLabels(text string) ([]string, error) {
 func expandLabelRange(from, to string) ([]string, error) {
 	to, word, _ := strings.Cut(to, " ")
 	if word == "" && maybeRoman(from, to) {
-		return nil, fmt.Errorf(
-			"%s-%s can be read in two ways: write %s-%s roman, or %s-%s letters",
-			from,
-			to,
-			from,
-			to,
-			from,
-			to,
-		)
+		return nil, fmt.Errorf("%s-%s can be read in two ways: write %s-%s roman, or %s-%s letters",
+			from, to, from, to, from, to)
 	}
 	for _, s := range labelSequences {
 		first, ok1 := s.number(from)
@@ -162,9 +155,7 @@ func leadingLabelRange(labels []string) (n int, text string) {
 			continue
 		}
 		for n = 1; n < min(len(labels), labelsMax); n++ {
-			number, ok := s.number(
-				labels[n],
-			)
+			number, ok := s.number(labels[n])
 			if !ok || number != first+n ||
 				labels[n] != s.label(number, len(labels[0])) {
 				break

@@ -81,12 +81,8 @@ func (f *reader) positions(in []Point, seats int, field string) []eventspec.Poin
 		return pointsOnLine(in[0].inTenths(), in[1].inTenths(), seats)
 	}
 	if len(in) != 0 && len(in) != seats {
-		f.addError(
-			field,
-			"%d positions for %d seats: give one for each seat, or those of the first and the last seat",
-			len(in),
-			seats,
-		)
+		f.addError(field, "%d positions for %d seats: give one for each seat, or those of the first and the last seat",
+			len(in), seats)
 		return nil
 	}
 	return pointsInTenths(in)
@@ -177,10 +173,12 @@ func accessibleSpans(s *eventspec.Spec) (spans []eventspec.Span) {
 				} else if n > 0 && int(spans[n-1].Section) == i && int(spans[n-1].Row) == j && spans[n-1].Last+1 == first {
 					spans[n-1].Last = end - 1
 				} else {
-					spans = append(
-						spans,
-						eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(j), First: first, Last: end - 1},
-					)
+					spans = append(spans, eventspec.Span{
+						Section: holdfast.SectionIndex(i),
+						Row:     uint16(j),
+						First:   first,
+						Last:    end - 1,
+					})
 				}
 				first = end
 			}

@@ -133,9 +133,7 @@ func TestTheatreOfTheDocs(t *testing.T) {
 	must(t, err)
 	last := &plan.Spec.Sections[0].Rows[20]
 	if n := plan.Spec.Units(); n != 1200 ||
-		labels(
-			last,
-		) != strings.Join(
+		labels(last) != strings.Join(
 			[]string{
 				"35 33 31 29 27 25 23 21 19 17 15 13 11 9 7 5 3 1",
 				"2 4 6 8 10 12 14 16 18 20 22 24 26 28 30 32 34 36",
@@ -153,15 +151,13 @@ func TestManyEventsShareAPlan(t *testing.T) {
 	folder := fstest.MapFS{
 		"hall.yaml": {
 			Data: []byte(
-				"sections:\n- {name: Hall, tier: side, rows: A-B x 5}\nshapes: [{text: Stage, points: [[0, 0], [9, 9]]}]\ntiers: [side]\n",
-			),
+				"sections:\n- {name: Hall, tier: side, rows: A-B x 5}\nshapes: [{text: Stage, points: [[0, 0], [9, 9]]}]\ntiers: [side]\n"),
 		},
 		"wrong.yaml": {Data: []byte("sections:\n- {name: Hall, tier: sied, rows: A-B x 5}\ntiers: [sied]\n")},
 	}
 	event := func(plan, more string) []byte {
 		return []byte(
-			"name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more,
-		)
+			"name: hall\ncurrency: eur\nvenue: {plan: " + plan + "}\ntiers: [{name: one, price: 10}, {name: side, price: 8}]\n" + more)
 	}
 	got, err := ParseIn(folder, "x.yaml", event("hall.yaml", "sections: [{name: Floor, tier: one, capacity: 7}]\n"))
 	must(t, err)

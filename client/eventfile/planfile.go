@@ -195,10 +195,9 @@ func (p *Plan) Arrange() {
 		}
 	}
 	for i := range p.Spec.Sections {
-		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(
-			rows,
-			func(r eventspec.Row) bool { return len(r.Points) == 0 },
-		) {
+		if rows := p.Spec.Sections[i].Rows; slices.ContainsFunc(rows, func(r eventspec.Row) bool {
+			return len(r.Points) == 0
+		}) {
 			floorplan.Block{Y: float64(bottom) / 10}.Place(rows)
 			bottom += int32(len(rows)+1) * rowPitch
 		}

@@ -183,10 +183,9 @@ func invalidFile(err error) error {
 
 // errors returns up to errorsMax of the recorded errors, sorted by line number.
 func (f *reader) errors() error {
-	slices.SortStableFunc(
-		f.errs,
-		func(a, b *FieldError) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field)) },
-	)
+	slices.SortStableFunc(f.errs, func(a, b *FieldError) int {
+		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Field, b.Field))
+	})
 	var errs []error
 	for _, err := range f.errs[:min(len(f.errs), errorsMax)] {
 		errs = append(errs, err)
@@ -216,15 +215,12 @@ func (f *reader) addError(field, format string, args ...any) {
 		return
 	}
 	_, line, found := f.find(strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) }))
-	f.errs = append(
-		f.errs,
-		&FieldError{
-			File:    f.name,
-			Line:    line,
-			Field:   cmp.Or(found, field, "event"),
-			Message: fmt.Sprintf(format, args...),
-		},
-	)
+	f.errs = append(f.errs, &FieldError{
+		File:    f.name,
+		Line:    line,
+		Field:   cmp.Or(found, field, "event"),
+		Message: fmt.Sprintf(format, args...),
+	})
 }
 
 // find walks a path of field names and list indexes through the YAML document. It returns the deepest node that exists,

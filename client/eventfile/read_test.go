@@ -240,42 +240,17 @@ func TestAllErrorsAreReportedAtOnce(t *testing.T) {
 }
 
 func TestAFewLinesCannotTakeMuchMemory(t *testing.T) {
-	file := strings.Replace(
-		smallest,
-		"{name: Floor, tier: one, capacity: 10}",
-		`{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`,
-		1,
-	)
+	file := strings.Replace(smallest, "{name: Floor, tier: one, capacity: 10}",
+		`{names: 1-4096, tier: one, rows: "1-60000 x 4000"}`, 1)
 	refused(t, file, "rows in total")
 }
 
 // TestFormatAndReadAreInverse writes and reads random events with unusual labels.
 func TestFormatAndReadAreInverse(t *testing.T) {
-	label := rapid.SampledFrom(
-		[]string{
-			"A",
-			"B",
-			"C",
-			"D",
-			"Z",
-			"AA",
-			"AB",
-			"1",
-			"2",
-			"3",
-			"01",
-			"02",
-			"A-C",
-			"1-2",
-			"x, y",
-			"true",
-			"~",
-			"Ä",
-			"a",
-			"b",
-			" s",
-		},
-	)
+	label := rapid.SampledFrom([]string{
+		"A", "B", "C", "D", "Z", "AA", "AB", "1", "2", "3", "01", "02", "A-C", "1-2", "x, y", "true", "~", "Ä", "a",
+		"b", " s",
+	})
 	rapid.Check(t, func(t *rapid.T) {
 		s := eventspec.Spec{
 			Name:     "e",
@@ -291,10 +266,10 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 			s.Queue = randomQueue(t)
 		}
 		for _, name := range rapid.SliceOfNDistinct(label, 1, 3, rapid.ID).Draw(t, "tiers") {
-			s.Tiers = append(
-				s.Tiers,
-				eventspec.Tier{Name: name, PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price")},
-			)
+			s.Tiers = append(s.Tiers, eventspec.Tier{
+				Name:       name,
+				PriceMinor: rapid.Int64Range(0, 100_000).Draw(t, "price"),
+			})
 		}
 		s.Prices = randomPrices(t, len(s.Tiers))
 		tier := rapid.IntRange(0, len(s.Tiers)-1)
@@ -325,10 +300,11 @@ func TestFormatAndReadAreInverse(t *testing.T) {
 			}
 			for r, row := range sec.Rows {
 				if rapid.Bool().Draw(t, "apart") {
-					a.Spans = append(
-						a.Spans,
-						eventspec.Span{Section: holdfast.SectionIndex(i), Row: uint16(r), Last: uint32(row.Seats) - 1},
-					)
+					a.Spans = append(a.Spans, eventspec.Span{
+						Section: holdfast.SectionIndex(i),
+						Row:     uint16(r),
+						Last:    uint32(row.Seats) - 1,
+					})
 				}
 			}
 		}
@@ -363,18 +339,15 @@ func randomPrices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	}
 	for tier := range tiers {
 		for range rapid.IntRange(0, 2).Draw(t, "steps") {
-			p.Steps = append(
-				p.Steps,
-				eventspec.PriceStep{
-					Name:  "early",
-					Tier:  eventspec.TierOf(holdfast.TierIndex(tier)),
-					Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
-					Until: eventspec.LocalTime{
-						UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until"),
-					},
-					TypeMinor: amounts(max(1, len(p.Types))),
+			p.Steps = append(p.Steps, eventspec.PriceStep{
+				Name:  "early",
+				Tier:  eventspec.TierOf(holdfast.TierIndex(tier)),
+				Seats: rapid.Uint32Range(0, 5).Draw(t, "seats"),
+				Until: eventspec.LocalTime{
+					UnixMs: rapid.Int64Range(1, 1_900_000_000_000).Draw(t, "until"),
 				},
-			)
+				TypeMinor: amounts(max(1, len(p.Types))),
+			})
 		}
 	}
 	return p
@@ -392,24 +365,18 @@ func randomQueue(t *rapid.T) eventspec.QueueRules {
 	}
 	span := rapid.Uint32Range(0, eventspec.DurationMsMax)
 	l := eventspec.QueueRules{
-		Enabled: true,
-		OpensMs: instant("opens"),
-		DrawMs:  instant("draw"),
-		SaleMs:  instant("sale"),
-		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).
-			Draw(t, "ceiling"),
+		Enabled:       true,
+		OpensMs:       instant("opens"),
+		DrawMs:        instant("draw"),
+		SaleMs:        instant("sale"),
+		Ceiling:       rapid.Uint32Max(eventspec.CeilingMax).Draw(t, "ceiling"),
 		RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
-		SessionMs: span.Draw(
-			t,
-			"session",
-		),
-		IdleMs:  span.Draw(t, "idle"),
-		CallMs:  span.Draw(t, "call"),
-		OfferMs: span.Draw(t, "offer"),
-		Identity: eventspec.Identity(
-			rapid.Uint8Max(3).Draw(t, "who"),
-		),
-		Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
+		SessionMs:     span.Draw(t, "session"),
+		IdleMs:        span.Draw(t, "idle"),
+		CallMs:        span.Draw(t, "call"),
+		OfferMs:       span.Draw(t, "offer"),
+		Identity:      eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")),
+		Challenge:     eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
 	}
 	if l.Challenge == eventspec.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "bits")
@@ -469,9 +436,7 @@ func TestFilesAreLoadedWithThoseBesideThem(t *testing.T) {
 		if got, err := load("events/a.yaml"); err != nil || got.Spec.Details.Description != "Hello" {
 			t.Errorf("the description is %q: %v", got.Spec.Details.Description, err)
 		}
-		_, err := load(
-			"events/b.yaml",
-		)
+		_, err := load("events/b.yaml")
 		if holdfast.KindOf(err) != holdfast.Invalid ||
 			!errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("a missing file: %v", err)

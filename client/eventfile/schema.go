@@ -158,13 +158,8 @@ func (f *reader) addSchemaError(e *jsonschema.ValidationError) {
 		for _, w := range k.Want {
 			words = append(words, fmt.Sprint(w))
 		}
-		add(
-			at,
-			"%q is not one of %s%s",
-			fmt.Sprint(k.Got),
-			wordList(words),
-			suggest.DidYouMean(fmt.Sprint(k.Got), words),
-		)
+		add(at, "%q is not one of %s%s",
+			fmt.Sprint(k.Got), wordList(words), suggest.DidYouMean(fmt.Sprint(k.Got), words))
 	case *kind.Type:
 		add(at, "%s", typeMessage(k.Want, n.Value))
 	case *kind.Format:

@@ -99,11 +99,7 @@ func splitSides(text string) (sides [][]string, err error) {
 		if n := strings.TrimSpace(side); len(parts) > 1 && n != "" && strings.Trim(n, "0123456789") == "" {
 			return nil, fmt.Errorf(
 				"%q can be read in two ways: write %s-%s for the seat with this number, or 1-%s for as many seats",
-				text,
-				n,
-				n,
-				n,
-			)
+				text, n, n, n)
 		}
 		var labels []string
 		for part := range strings.SplitSeq(side, ",") {
@@ -136,10 +132,8 @@ func expandSeats(text string) ([]string, error) {
 	last, err2 := strconv.Atoi(digitsTo)
 	step := map[string]int{"": 1, "odd": 2, "even": 2}[order]
 	if err1 != nil || err2 != nil || prefix != prefixTo || step == 0 {
-		return nil, fmt.Errorf(
-			"%q is not a range like 1-12 or 1-19 odd; write labels that contain a dash as a list",
-			text,
-		)
+		return nil, fmt.Errorf("%q is not a range like 1-12 or 1-19 odd; write labels that contain a dash as a list",
+			text)
 	}
 	if order != "" && ((first%2 == 1) != (order == "odd") || (last-first)%2 != 0) {
 		return nil, fmt.Errorf("%q: the first and the last number must be %s", text, order)

@@ -223,13 +223,8 @@ func (f *reader) rowSeats(text, field string) (row eventspec.Row) {
 		r.From = 1
 	}
 	if r.To < r.From || r.To-r.From >= eventspec.RowSeatsMax || r.To >= math.MaxUint16 {
-		f.addError(
-			field,
-			"%q: a row has 1 to %d seats with numbers below %d",
-			text,
-			eventspec.RowSeatsMax,
-			math.MaxUint16,
-		)
+		f.addError(field, "%q: a row has 1 to %d seats with numbers below %d",
+			text, eventspec.RowSeatsMax, math.MaxUint16)
 		return row
 	}
 	return eventspec.Row{First: uint16(r.From), Seats: uint16(r.To - r.From + 1)}
@@ -259,15 +254,12 @@ func formatSections(s *eventspec.Spec) (out []Section) {
 		if s.Tiers[sec.Tier.Index()].Extra {
 			continue
 		}
-		out = append(
-			out,
-			Section{
-				Name:     sec.Name,
-				Tier:     s.Tiers[sec.Tier.Index()].Name,
-				Rows:     formatRows(s, sec),
-				Capacity: sec.Capacity,
-			},
-		)
+		out = append(out, Section{
+			Name:     sec.Name,
+			Tier:     s.Tiers[sec.Tier.Index()].Name,
+			Rows:     formatRows(s, sec),
+			Capacity: sec.Capacity,
+		})
 	}
 	return out
 }

@@ -20,9 +20,7 @@ func TestRangesAreLimitedBeforeTheyAreExpanded(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_, err := Parse("a.yaml", []byte(head+c.text))
 		runtime.ReadMemStats(&after)
-		all := Errors(
-			err,
-		)
+		all := Errors(err)
 		if len(all) != 1 || all[0].Field != c.field ||
 			!strings.Contains(all[0].Message, c.message) {
 			t.Errorf("%.40s: %v", c.text, err)

@@ -106,11 +106,7 @@ func (s *surprises) checkRow(section string, row *eventspec.Row) {
 		if a, b := seats[i-1].Label, seats[i].Label; !seats[i].Aisle && SeatsBetween(a, b, 2) {
 			s.add(
 				"row %s of section %q: seats %s and %s are sold as neighbours; if they are not, put an aisle (|) between them",
-				row.Label,
-				section,
-				a,
-				b,
-			)
+				row.Label, section, a, b)
 			return
 		}
 	}

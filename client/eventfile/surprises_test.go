@@ -20,10 +20,8 @@ func TestSurprises(t *testing.T) {
 		`{name: S, tier: a, rows: "A x 2, a x 2"}`:                             `"A" and "a" look alike, but are two rows of section "S"`,
 		`{name: Box, tier: a, capacity: 2}, {name: BOX, tier: a, capacity: 2}`: "are two sections",
 	} {
-		f, err := Parse(
-			"e.yaml",
-			[]byte("{name: e, currency: eur, tiers: [{name: a, price: 1}], sections: ["+sections+"]}"),
-		)
+		f, err := Parse("e.yaml",
+			[]byte("{name: e, currency: eur, tiers: [{name: a, price: 1}], sections: ["+sections+"]}"))
 		if err != nil {
 			t.Fatal(err)
 		}

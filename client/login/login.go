@@ -75,12 +75,8 @@ func (s Site) call(ctx context.Context, path string, in fields, out any) error {
 	if err != nil {
 		return err
 	}
-	q, err := http.NewRequestWithContext(
-		ctx,
-		http.MethodPost,
-		strings.TrimSuffix(s.URL, "/")+"/api/v1/login"+path,
-		bytes.NewReader(body),
-	)
+	q, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(s.URL, "/")+"/api/v1/login"+path,
+		bytes.NewReader(body))
 	if err != nil {
 		return err
 	}

@@ -103,9 +103,7 @@ func (c *Client) newRequest(ctx context.Context, row *Row, in any) (*http.Reques
 	invalid := func(field, message string) (*http.Request, error) {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: row.Command, Field: field, Message: message}
 	}
-	if u, err := url.Parse(
-		c.URL,
-	); err != nil ||
+	if u, err := url.Parse(c.URL); err != nil ||
 		u.Scheme != "https" && (u.Scheme != "http" || !loopback.Is(u.Hostname())) {
 		return invalid("url", "it must be like https://tickets.example.org; without TLS it must be on this machine")
 	}

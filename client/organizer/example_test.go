@@ -93,10 +93,12 @@ func Example_cancelEvent() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	order, err := c.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldByInvoice, Amount: hold.Amount},
-	)
+	order, err := c.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     hold.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   hold.Amount,
+	})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -169,9 +169,7 @@ func FuzzVerify(f *testing.F) {
 	f.Add(s.Code(ticketcode.Ticket(example)))
 	f.Add("HF")
 	f.Fuzz(func(t *testing.T, code string) {
-		got, err := d.Verify(
-			code,
-		)
+		got, err := d.Verify(code)
 		if err == nil &&
 			s.Code(ticketcode.Ticket(got)) != strings.ToUpper(strings.TrimSpace(code)) {
 			t.Errorf("%q is another valid code of %v", code, got)

@@ -31,11 +31,8 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
 )
 
-var cancelledOrders = flag.Int(
-	"cancelled-orders",
-	soak.Pick(200, 1000),
-	"orders in TestCancellationSurvivesAKilledFrontend",
-)
+var cancelledOrders = flag.Int("cancelled-orders", soak.Pick(200, 1000),
+	"orders in TestCancellationSurvivesAKilledFrontend")
 
 // mailingShop is a test fixture that sells the event "gig". It runs one node and two frontends as separate processes,
 // plus a payment sandbox and a mail server.
@@ -82,14 +79,12 @@ sections: [{name: Floor, tier: all, capacity: %d}]`, dated, localcluster.ShopAcc
 func (s *mailingShop) buy(n int, card string) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
 	defer cancel()
-	v := visitor.New(
-		visitor.Config{
-			Frontends: s.Addresses[n%2:],
-			Event:     "gig",
-			HTTP:      s.http,
-			Address:   fmt.Sprintf("11.%d.%d.1", n%256, n/256),
-		},
-	)
+	v := visitor.New(visitor.Config{
+		Frontends: s.Addresses[n%2:],
+		Event:     "gig",
+		HTTP:      s.http,
+		Address:   fmt.Sprintf("11.%d.%d.1", n%256, n/256),
+	})
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{General: &visitor.General{Count: 1}},
 		Buyer:    visitor.Buyer{Mail: fmt.Sprintf("zorblax%d@example.org", n), Name: "Zoë Zorblax"},
@@ -163,13 +158,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		t.Fatal("the frontend was killed too late")
 	}
 	out := s.must("event", "cancel", "gig", "--wait") // cancelling again is safe, and waits for the remaining refunds
-	t.Logf(
-		"killed after %d refunds; done after %s; the provider limited %d calls\n%s",
-		p.Refunded,
-		time.Since(began),
-		s.Sandbox.Counts().Limited-limited,
-		out,
-	)
+	t.Logf("killed after %d refunds; done after %s; the provider limited %d calls\n%s",
+		p.Refunded, time.Since(began), s.Sandbox.Counts().Limited-limited, out)
 
 	for _, payment := range s.Sandbox.Payments() {
 		if payment.Refunds != 1 || payment.RefundedMinor != 20_00 || payment.CapturedMinor != 20_00 {
@@ -186,13 +176,8 @@ func TestCancellationSurvivesAKilledFrontend(t *testing.T) {
 		}
 	}
 	if len(s.Sandbox.Payments()) != orders || len(informed) != orders || len(ids) != orders {
-		t.Errorf(
-			"%d payments, %d informed buyers, %d messages; want %d",
-			len(s.Sandbox.Payments()),
-			len(informed),
-			len(ids),
-			orders,
-		)
+		t.Errorf("%d payments, %d informed buyers, %d messages; want %d",
+			len(s.Sandbox.Payments()), len(informed), len(ids), orders)
 	}
 	newSurferAt(t, s.Addresses[0]).awaitText("/e/gig", "This event is cancelled")
 	s.checkBooksAndPrivacy()
@@ -205,9 +190,7 @@ func awaitMail(t *testing.T, server *mailtest.Server, to, subject string) (text,
 	await(t, "the mail "+subject, patience, func() bool {
 		for _, mail := range server.Mails() {
 			m := mail.Message(t)
-			if got, _ := new(
-				mime.WordDecoder,
-			).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to &&
+			if got, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject")); mail.To[0] == to &&
 				strings.Contains(got, subject) {
 				// Decoding may fail at an attachment, but the text before it is all that the test needs.
 				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
@@ -240,12 +223,7 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	s.must("event", "postpone", "gig", "--starts", "2098-09-18 20:00", "--yes", "--wait")
 	text, order := awaitMail(t, s.mails, "zorblax0@example.org", "New date")
 	mustContain(t, text, "18 September 2098, 20:00 instead of", "17 September 2098") // the new date and the deadline
-	code, _, errs := s.run(
-		"event",
-		"apply",
-		"-f",
-		filepath.Join(s.dir, "gig.yaml"),
-	)
+	code, _, errs := s.run("event", "apply", "-f", filepath.Join(s.dir, "gig.yaml"))
 	if code == exitOK ||
 		!strings.Contains(errs, "postponed") {
 		t.Errorf("the file with the old date: exit %d, %s", code, errs)
@@ -262,8 +240,8 @@ func TestReturnedTicketReachesTheWaitlistByMail(t *testing.T) {
 	phone.awaitText("/e/gig/checkout", "€20.00")
 
 	buyer.awaitText(order, "Your bank did not accept the refund")
-	effect := regexp.MustCompile(`eff_\d+`).
-		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
+	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed",
+		"-o", "json"))
 	keys := s.local.SecretFile()
 	mustContain(t, s.must("order", "find", "gig", effect, "--master-keys-file", keys), "refund failed", "Zoë")
 	s.exits(exitUnhealthy, "event", "progress", "gig", "--wait") // reports the failed refund
@@ -367,12 +345,8 @@ sections: [{name: Floor, tier: all, capacity: 2}, {name: Gallery, tier: all, cap
 	run("sam", "", "event cancel hall --yes", "your role does not allow")
 	run("sam", "ann miller", "order search", `hall .*~Ann Müller`)
 	run("sam", "", "order history hall "+order, `Moved from Floor to Gallery .*acme/sam@example.org`)
-	run(
-		"operator",
-		"",
-		"audit list hall",
-		`(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`,
-	)
+	run("operator", "", "audit list hall",
+		`(?s)sam@example.org +mail_order.*sam@example.org +reseat_order[^\n]*to: \[Gallery]`)
 }
 
 // Running frontends must keep selling and refunding after the event moves to a shard that was added after they started.

@@ -100,10 +100,9 @@ func (s *liveSale) startPrometheus(config string) (query func(string) []string) 
 	s.write("prometheus.yaml", config)
 	s.start("prometheus", *prometheusProgram, "--config.file=prometheus.yaml",
 		"--storage.tsdb.path=tsdb", "--web.listen-address="+address)
-	s.await(
-		"Prometheus runs",
-		func() bool { return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready") },
-	)
+	s.await("Prometheus runs", func() bool {
+		return localcluster.RespondsOK(s.Context(), "http://"+address+"/-/ready")
+	})
 	return func(query string) (results []string) {
 		res, err := http.PostForm("http://"+address+"/api/v1/query", url.Values{"query": {query}})
 		must(s, err)
@@ -136,17 +135,8 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 	}
 	s := newLiveFolder(t)
 	files, _ := filepath.Glob("../../deploy/grafana/dashboards/*.json")
-	variables := strings.NewReplacer(
-		"$job",
-		"holdfast",
-		"$event",
-		".*",
-		"$__rate_interval",
-		"10s",
-	)
-	empty := []string(
-		nil,
-	)
+	variables := strings.NewReplacer("$job", "holdfast", "$event", ".*", "$__rate_interval", "10s")
+	empty := []string(nil)
 	for _, file := range files {
 		var dashboard struct {
 			Panels     []struct{ Targets []struct{ Expr string } }
@@ -176,14 +166,12 @@ func TestDashboardsHaveDataDuringTheDemo(t *testing.T) {
 		}
 	}()
 	query := s.startPrometheus(
-		`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`,
-	)
+		`{global: {scrape_interval: 1s}, scrape_configs: [{job_name: holdfast, file_sd_configs: [{files: [targets.json]}]}]}`)
 	demo := s.start(
 		"demo",
 		s.self,
 		strings.Fields(
-			"demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json",
-		)...)
+			"demo --exit --buyers 1000 --seats 1500 --arrival-window 40s --data-dir data --targets targets.json")...)
 	s.await("every query has had data", func() bool {
 		time.Sleep(time.Second)
 		empty = slices.DeleteFunc(empty, func(q string) bool { return len(query(q)) > 0 })
@@ -318,8 +306,7 @@ func (d *alertDrill) normalSale() {
 		time.Sleep(12 * time.Second) // long enough for any pending alert to start firing
 		d.awaitPurchases(10)
 		fired := d.query(
-			fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()),
-		)
+			fmt.Sprintf(`max_over_time(ALERTS{alertstate="firing"}[%dms])`, time.Since(began).Milliseconds()))
 		if len(fired) == 0 {
 			break
 		}
@@ -388,10 +375,7 @@ func (d *alertDrill) outages() {
 		d.restart(d.frontends[1], d.self, "--settings", "tiny.yaml")
 		go func() {
 			for ; d.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
-				localcluster.RespondsOK(
-					d.Context(),
-					d.frontends[1].URL()+"/api/v1/events/queued/queue/entry",
-				)
+				localcluster.RespondsOK(d.Context(), d.frontends[1].URL()+"/api/v1/events/queued/queue/entry")
 			}
 		}()
 	})

@@ -69,11 +69,9 @@ func BenchmarkHoldsBesideABacklog(b *testing.B) {
 	// reported in the last 30 seconds, so a run at 80 calls per second would throttle a following run at 1000.
 	for _, rate := range []uint32{1000, 80} {
 		ctx, cancel := context.WithCancel(b.Context())
-		w, err := settlement.New(
-			ctx,
+		w, err := settlement.New(ctx,
 			settlement.Config{Client: c, Provider: fakeProvider{}, Name: fmt.Sprint("w", rate), ReconcileEvery: -1,
-				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}},
-		)
+				RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 		must(b, err)
 		var running sync.WaitGroup
 		running.Go(func() { _ = w.Run(ctx) })
@@ -99,18 +97,9 @@ func createPendingCaptures(b *testing.B, c *client.Client, event holdfast.EventR
 		return results
 	}
 	total := holdfast.Money{AmountMinor: 4900, Currency: "eur"}
-	cmds := make(
-		[]command.Command,
-		count,
-	)
-	begins := make(
-		[]command.Command,
-		count,
-	)
-	sells := make(
-		[]command.Command,
-		count,
-	)
+	cmds := make([]command.Command, count)
+	begins := make([]command.Command, count)
+	sells := make([]command.Command, count)
 	for i := range cmds {
 		cmds[i] = &command.Hold{
 			Buyer:      backlogBuyer(from + i),
@@ -158,22 +147,20 @@ func measureHolds(b *testing.B, c *client.Client, event holdfast.EventRef, what 
 				for tick := time.Now(); tick.Before(end); tick = tick.Add(every) {
 					timing.Sleep(b.Context(), time.Until(tick))
 					began := time.Now()
-					h, err := c.Hold(
-						b.Context(),
-						client.HoldRequest{
-							Event:      event,
-							Buyer:      backlogBuyer(1<<30 + n),
-							Selections: []client.Selection{client.General{Count: 1}},
-						},
-					)
+					h, err := c.Hold(b.Context(), client.HoldRequest{
+						Event:      event,
+						Buyer:      backlogBuyer(1<<30 + n),
+						Selections: []client.Selection{client.General{Count: 1}},
+					})
 					mu.Lock()
 					took = append(took, time.Since(began))
 					mu.Unlock()
 					if err == nil {
-						err = c.Release(
-							b.Context(),
-							client.HoldRef{Event: event, Hold: h.ID, Buyer: backlogBuyer(1<<30 + n)},
-						)
+						err = c.Release(b.Context(), client.HoldRef{
+							Event: event,
+							Hold:  h.ID,
+							Buyer: backlogBuyer(1<<30 + n),
+						})
 					}
 					if err != nil {
 						b.Error(err)

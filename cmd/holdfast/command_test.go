@@ -93,23 +93,8 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 	compareGolden(t, "apply", s.must("event", "apply", "-f", clubFile, "-o", "json"))
 	compareGolden(t, "apply-again", s.must("event", "apply", "-f", clubFile))
 	compareGolden(t, "open", s.must("event", "open", "club", "-o", "json"))
-	hold := s.must(
-		"hold",
-		"create",
-		"club",
-		"--buyer",
-		"ada",
-		"--seat",
-		"Stalls/A/2",
-		"--seat",
-		"Stalls/A/3",
-		"--general",
-		"1",
-		"--section",
-		"Floor",
-		"-o",
-		"json",
-	)
+	hold := s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2", "--seat", "Stalls/A/3",
+		"--general", "1", "--section", "Floor", "-o", "json")
 	compareGolden(t, "hold", hold)
 	id := field(t, hold, "hold")
 	compareGolden(t, "hold-show", s.must("hold", "show", "club", id))
@@ -127,10 +112,13 @@ func TestEventHoldAndOrderCommands(t *testing.T) {
 	c := s.cluster.Client()
 	held, err := c.GetHold(t.Context(), client.Named("club"), holdID)
 	must(t, err)
-	if _, err := c.Sell(
-		t.Context(),
-		client.SellRequest{Event: held.Event, Hold: holdID, SaleKind: 3, Amount: held.Amount, Payment: "invoice 7"},
-	); err != nil {
+	if _, err := c.Sell(t.Context(), client.SellRequest{
+		Event:    held.Event,
+		Hold:     holdID,
+		SaleKind: 3,
+		Amount:   held.Amount,
+		Payment:  "invoice 7",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	compareGolden(t, "order", s.must("order", "show", "club", holdID.Order().String(), "-o", "json"))
@@ -194,11 +182,7 @@ func TestClusterTransfer(t *testing.T) {
 	s := newShellOn(t, 3)
 	for i, address := range s.cluster.Endpoints() {
 		to := fmt.Sprint("n", i+1)
-		got := field(
-			t,
-			s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"),
-			"leader",
-		)
+		got := field(t, s.must("cluster", "transfer", "--shard", "1", "--to", to, "-o", "json"), "leader")
 		if got != to ||
 			s.cluster.Leader() != address {
 			t.Errorf("%s should lead; the command printed %q, and %s leads", to, got, s.cluster.Leader())

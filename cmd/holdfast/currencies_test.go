@@ -41,16 +41,14 @@ func newBrowserShell(t *testing.T) *browserShell {
 	must(t, err)
 	s.site = "http://" + listener.Addr().String()
 	public := checkout.ProviderInfo{Name: "stripe", PublishableKey: publishable.Reveal(), TestMode: true}
-	f, err := frontend.New(
-		frontend.Config{
-			Name:     "f1",
-			Client:   s.cluster.Client(),
-			Listener: listener,
-			Secret:   clustersecret.New(secretfile.Secret{1}),
-			Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
-			Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public),
-		},
-	)
+	f, err := frontend.New(frontend.Config{
+		Name:     "f1",
+		Client:   s.cluster.Client(),
+		Listener: listener,
+		Secret:   clustersecret.New(secretfile.Secret{1}),
+		Limits:   frontend.Limits{AddressPerSecond: 1e6, AddressBurst: 1e6},
+		Payments: checkout.NewDirectPayments(s.cluster.Client(), s.pay, s.worker, public),
+	})
 	must(t, err)
 	must(t, f.Open(t.Context()))
 	t.Cleanup(func() { _ = f.Close() })
@@ -98,10 +96,9 @@ func (s *browserShell) settled() {
 			s.t.Fatal("captures or refunds are still pending")
 		}
 		s.cluster.Machine(s.event.Shard, func(m *fsm.Machine) {
-			owed = slices.ContainsFunc(
-				m.Effects(1, 1000),
-				func(e holdfast.Effect) bool { return e.Kind <= holdfast.EffectRefund },
-			)
+			owed = slices.ContainsFunc(m.Effects(1, 1000), func(e holdfast.Effect) bool {
+				return e.Kind <= holdfast.EffectRefund
+			})
 		})
 	}
 }
@@ -122,13 +119,8 @@ func allCurrencies() (all []currencyCase) {
 	for i := range 26 * 26 * 26 {
 		code := string([]byte{'a' + byte(i/676), 'a' + byte(i/26%26), 'a' + byte(i%26)})
 		if rule, known := holdfast.Currency(code).Rule(); known && !rule.Unsupported && rule.Successor == "" {
-			zeros := strings.TrimSuffix(
-				"."+strings.Repeat("0", int(rule.Decimals)),
-				".",
-			)
-			name := " " + strings.ToUpper(
-				code,
-			)
+			zeros := strings.TrimSuffix("."+strings.Repeat("0", int(rule.Decimals)), ".")
+			name := " " + strings.ToUpper(code)
 			unit := int64(math.Pow10(int(rule.Decimals))) * rule.ProviderUnitsPerMinor
 			all = append(all, currencyCase{code, "400" + zeros, "7" + zeros, "407" + zeros + "<", "814" + zeros + "<",
 				"814" + zeros + name, "407" + zeros + name, 814 * unit, 407 * unit})
@@ -174,11 +166,10 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			page := s.ask("GET", "/e/"+name+"/checkout", nil)
 			// data-amount must equal the payment's amount in Stripe's units, or Stripe rejects the payment form.
 			mustContain(t, page, c.pageTotal, fmt.Sprintf(`data-amount="%d"`, c.bank))
-			s.ask(
-				"POST",
-				"/api/v1/holds/"+hold+"/checkout",
-				map[string]string{"mail": "ann@example.org", "name": "Ann"},
-			)
+			s.ask("POST", "/api/v1/holds/"+hold+"/checkout", map[string]string{
+				"mail": "ann@example.org",
+				"name": "Ann",
+			})
 			entries := s.bank.Payments()
 			entry := entries[len(entries)-1]
 			if entry.AmountMinor != c.bank || entry.Currency != c.currency {
@@ -192,13 +183,8 @@ func TestAmountsInEveryCurrencyFromEventFileToRefund(t *testing.T) {
 			s.settled()
 			for _, e := range s.bank.Payments() {
 				if e.Payment == entry.Payment && (e.CapturedMinor != c.bank || e.RefundedMinor != c.back) {
-					t.Errorf(
-						"the provider captured %d and refunded %d, want %d and %d",
-						e.CapturedMinor,
-						e.RefundedMinor,
-						c.bank,
-						c.back,
-					)
+					t.Errorf("the provider captured %d and refunded %d, want %d and %d",
+						e.CapturedMinor, e.RefundedMinor, c.bank, c.back)
 				}
 			}
 			mustContain(t, s.must("order", "show", name, order, "-o", "table"), c.reportTotal, c.reportOne)

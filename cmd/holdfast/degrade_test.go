@@ -82,12 +82,8 @@ type entryStatus struct {
 // ask asks a frontend for the status of the queue entry with the given token.
 func (s *sale) ask(frontend, event, token string) entryStatus {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(
-		s.t.Context(),
-		http.MethodGet,
-		frontend+"/api/v1/events/"+event+"/queue/entry",
-		nil,
-	)
+	r, err := http.NewRequestWithContext(s.t.Context(), http.MethodGet,
+		frontend+"/api/v1/events/"+event+"/queue/entry", nil)
 	must(s.t, err)
 	r.Header.Set("Authorization", "Queue "+token)
 	a, err := http.DefaultClient.Do(r)
@@ -192,12 +188,9 @@ func TestWaitingRoomShowsProblemsWithinTwoSeconds(t *testing.T) {
 	s.must("queue", "resume", "evening")
 	s.awaitAtAllFrontends("a resumed queue", "evening", token, func(p entryStatus) bool { return !p.Paused })
 	s.must("event", "pause", "evening")
-	s.awaitAtAllFrontends(
-		"a paused sale",
-		"evening",
-		token,
-		func(p entryStatus) bool { return p.Sale == holdfast.SalePaused.String() },
-	)
+	s.awaitAtAllFrontends("a paused sale", "evening", token, func(p entryStatus) bool {
+		return p.Sale == holdfast.SalePaused.String()
+	})
 	s.must("event", "open", "evening")
 
 	s.loseLeader("evening", token, 7)
@@ -223,12 +216,9 @@ func (s *sale) loseLeader(event, token string, number uint32) {
 	other := s.cluster.Members[(slices.Index(s.cluster.Members, leader)+1)%3]
 	must(s.t, other.Kill())
 	must(s.t, leader.Kill())
-	s.awaitAtAllFrontends(
-		"a lost leader",
-		event,
-		token,
-		func(p entryStatus) bool { return p.Leaderless && p.Number == number },
-	)
+	s.awaitAtAllFrontends("a lost leader", event, token, func(p entryStatus) bool {
+		return p.Leaderless && p.Number == number
+	})
 	late := visitor.New(visitor.Config{Frontends: s.frontends[:1], Event: event})
 	ctx, cancel := context.WithTimeout(s.t.Context(), soak.Pick(2*time.Second, 12*time.Second))
 	defer cancel()

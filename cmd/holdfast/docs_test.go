@@ -71,10 +71,9 @@ func documentedCommands(page string) (lines [][]string) {
 	add := func(code string) {
 		for _, part := range separator.Split(code, -1) {
 			words := word.FindAllString(part, -1)
-			at := slices.IndexFunc(
-				words,
-				func(w string) bool { return w == "holdfast" || w == "./holdfast" || w == "./cmd/holdfast" },
-			)
+			at := slices.IndexFunc(words, func(w string) bool {
+				return w == "holdfast" || w == "./holdfast" || w == "./cmd/holdfast"
+			})
 			// Skip commands that do not run holdfast, including "go build" and "go test" on its package.
 			if at < 0 ||
 				at > 0 && slices.ContainsFunc(words[:at], func(w string) bool { return w == "build" || w == "test" }) {
@@ -114,10 +113,9 @@ var commandStart = regexp.MustCompile(`^(\S+=\S+ )*(go run |(\./)?holdfast |.*[|
 // checkCommandLine finds the command and parses its flags and arguments.
 func checkCommandLine(line []string) error {
 	root := (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil)
-	line = slices.DeleteFunc(
-		slices.Clone(line),
-		func(w string) bool { return strings.HasPrefix(w, "[") || strings.HasSuffix(w, "]") || w == "…" },
-	)
+	line = slices.DeleteFunc(slices.Clone(line), func(w string) bool {
+		return strings.HasPrefix(w, "[") || strings.HasSuffix(w, "]") || w == "…"
+	})
 	for i := range line {
 		if line[i] == "N" { // the docs use N as a placeholder for a number
 			line[i] = "1"

@@ -73,13 +73,8 @@ func TestDocumentedEnumsAreComplete(t *testing.T) {
 	}
 	for field, sets := range program {
 		if found[field] < len(sets) {
-			t.Errorf(
-				"openapi.yaml lists %d of %d sets of values for %s, which are %v",
-				found[field],
-				len(sets),
-				field,
-				sets,
-			)
+			t.Errorf("openapi.yaml lists %d of %d sets of values for %s, which are %v",
+				found[field], len(sets), field, sets)
 		}
 	}
 }
@@ -291,10 +286,9 @@ func TestEveryAlarmHasAnAction(t *testing.T) {
 			if source.code && rows["`"+alarm[1]+"`"] {
 				continue
 			}
-			longest := slices.MaxFunc(
-				regexp.MustCompile(`%\w`).Split(alarm[1], -1),
-				func(a, b string) int { return len(a) - len(b) },
-			)
+			longest := slices.MaxFunc(regexp.MustCompile(`%\w`).Split(alarm[1], -1), func(a, b string) int {
+				return len(a) - len(b)
+			})
 			named := func(cell string) bool { return strings.Contains(cell, strings.TrimSpace(longest)) }
 			if source.code || !slices.ContainsFunc(slices.Collect(maps.Keys(rows)), named) {
 				t.Errorf("docs/reference/actions.md has no row for %q of %s", alarm[1], source.path)

@@ -30,16 +30,14 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 	free := freeAddresses(t, 2)
 	settlement := free[0]
 	edge := free[1]
-	bank, err := sandbox.New(
-		sandbox.Config{
-			Account:        localcluster.ShopAccount,
-			SecretKey:      payment.NewSecret(secret),
-			PublishableKey: payment.NewSecret(publishable),
-			Endpoints: []sandbox.Endpoint{
-				{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)},
-			},
+	bank, err := sandbox.New(sandbox.Config{
+		Account:        localcluster.ShopAccount,
+		SecretKey:      payment.NewSecret(secret),
+		PublishableKey: payment.NewSecret(publishable),
+		Endpoints: []sandbox.Endpoint{
+			{URL: "http://" + edge + "/webhooks/stripe", Secret: payment.NewSecret(webhook)},
 		},
-	)
+	})
 	must(t, err)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -64,10 +62,8 @@ func TestBuyersPayThroughAnEdgeFrontend(t *testing.T) {
 		"--payments-key-file", s.file("key"), "--payments-webhook-file", s.file("webhook"))
 	start("edge", edge, identity.Edge, "--settlement", "http://"+settlement)
 
-	s.write(
-		"event.yaml",
-		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n",
-	)
+	s.write("event.yaml",
+		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 20}]\nsections: [{name: floor, tier: seat, capacity: 9}]\ncheckout: {mode: test, account: "+localcluster.ShopAccount+"}\n")
 	s.prints("operator", "event apply -f "+s.file("event.yaml"), exitOK, "")
 	s.prints("operator", "event open hall", exitOK, "")
 	await(t, "the frontends start", localcluster.StartTimeout, func() bool {

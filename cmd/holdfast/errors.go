@@ -217,10 +217,7 @@ func (a *app) reportError(cmd *cobra.Command, err error) {
 func (a *app) printError(err error) {
 	e := a.describeError(err)
 	if a.Format == console.FormatJSON {
-		_ = console.PrintJSON(
-			a.Err,
-			map[string]errorOutput{"error": e},
-		) // nothing can be done when stderr cannot be written
+		_ = console.PrintJSON(a.Err, map[string]errorOutput{"error": e}) // nothing can be done when stderr cannot be written
 		return
 	}
 	fmt.Fprintf(a.Err, "holdfast: %s\n", e.Message)

@@ -90,13 +90,8 @@ func (p *schemaPage) fields(at string, object *yaml.Node) {
 		if _, ok := p.object(value); ok {
 			name = fmt.Sprintf("[%s](#%s)", name, strings.ReplaceAll(at+properties[i].Value, ".", ""))
 		}
-		fmt.Fprintf(
-			p,
-			"| %s | %s | %s |\n",
-			name,
-			strings.ReplaceAll(about, "|", `\|`),
-			strings.ReplaceAll(example, "|", `\|`),
-		)
+		fmt.Fprintf(p, "| %s | %s | %s |\n",
+			name, strings.ReplaceAll(about, "|", `\|`), strings.ReplaceAll(example, "|", `\|`))
 	}
 	for i := 0; i < len(properties); i += 2 {
 		if sub, ok := p.object(properties[i+1]); ok {

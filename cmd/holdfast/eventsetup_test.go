@@ -138,13 +138,8 @@ func TestFolderIsPlannedAppliedAndPublished(t *testing.T) {
 	// If one file in the folder is refused, the other files must not be applied either.
 	write("2.yaml", "name: hamlet-2\n"+season)
 	write("1.yaml", "name: hamlet-1\n"+strings.Replace(season, "eur", "gbp", 1))
-	plan(
-		exitUnhealthy,
-		"hamlet-1  refuse",
-		"hamlet-2  create",
-		"currency  eur  gbp",
-		"hamlet-1: currency cannot change",
-	)
+	plan(exitUnhealthy, "hamlet-1  refuse", "hamlet-2  create", "currency  eur  gbp",
+		"hamlet-1: currency cannot change")
 	s.prints(exitConflict, "hamlet-1", "event", "apply", "-f", folder)
 	if events, err := s.cluster.Client().Events(t.Context()); err != nil || len(events) != 1 {
 		t.Errorf("events after a refusal: %+v, %v", events, err)
@@ -235,10 +230,8 @@ sections: [{name: Hall, tier: a, rows: [{row: A, seats: "2-4, 4A, 5-8"}]}]
 		Hold:  id,
 		Seats: []command.SeatPriceType{{Seat: h.Seats[0], Type: 1}},
 	}
-	if _, err := conn.Of(s.cluster.Client()).Submit(t.Context(), h.Event, removed); !errors.Is(
-		err,
-		holdfast.PriceTypeLimit,
-	) {
+	if _, err := conn.Of(s.cluster.Client()).Submit(t.Context(), h.Event, removed); !errors.Is(err,
+		holdfast.PriceTypeLimit) {
 		t.Errorf("the index of a removed price type: %v", err)
 	}
 
@@ -257,11 +250,8 @@ func TestBlockedSeatsAndCodesFollowTheChangesOfADraft(t *testing.T) {
 	s.must("code", "create", "gala", "--seat", "Hall/E/40")
 	s.must("event", "block", "gala", "Hall/C/2", "Hall/C/44")
 	file = strings.NewReplacer("eur", "gbp", "x 44", "x 40", "Hall", "Stalls").Replace(file)
-	s.applies(
-		file,
-		exitOK,
-		"blocked seats are no longer in the plan, and are blocked again if they return: Hall, row C, seat 44\n",
-	)
+	s.applies(file, exitOK,
+		"blocked seats are no longer in the plan, and are blocked again if they return: Hall, row C, seat 44\n")
 	file = strings.Replace(file, "{name: band}, ", "", 1)
 	s.applies(file, exitOK, "price type or seat is gone: 3")
 	s.prints(exitOK, "Stalls, row E, seat 40", "code", "export", "gala")
@@ -392,13 +382,7 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 		"1.23457E+11\n":          "format its column as text",
 		"XYZ123\nxyz\u2013123\n": "the same code is in line 1",
 	} {
-		code, _, said := s.run(
-			"code",
-			"import",
-			"gala",
-			"-f",
-			tempFile(t, text),
-		)
+		code, _, said := s.run("code", "import", "gala", "-f", tempFile(t, text))
 		if code == exitOK ||
 			!strings.Contains(said, want) {
 			t.Errorf("%q: exit code %d, %s", text, code, said)
@@ -408,13 +392,7 @@ func TestCodesFromASpreadsheet(t *testing.T) {
 
 	list := tempFile(t, "ABC123\nDEF456\nGHI789\n")
 	s.must("code", "revoke", "gala", "abc123")
-	code, _, warning := s.run(
-		"code",
-		"import",
-		"gala",
-		"-f",
-		list,
-	)
+	code, _, warning := s.run("code", "import", "gala", "-f", list)
 	if code != exitOK ||
 		!strings.Contains(warning, "stay revoked: 1") {
 		t.Errorf("importing a revoked code: exit code %d, %s", code, warning)
@@ -437,19 +415,8 @@ sections:
 `, exitOK, "")
 	s.must("event", "open", "family")
 	hold := field(t, s.must("hold", "create", "family", "--buyer", "ada", "--best", "3", "-o", "json"), "hold")
-	out := s.must(
-		"hold",
-		"price",
-		"family",
-		hold,
-		"child",
-		"--buyer",
-		"ada",
-		"--seat",
-		"Stalls/A/5",
-		"--seat",
-		"Stalls/A/6",
-	)
+	out := s.must("hold", "price", "family", hold, "child", "--buyer", "ada", "--seat", "Stalls/A/5", "--seat",
+		"Stalls/A/6")
 	mustContain(t, out, "44.00 EUR", "Stalls, row A, seat 4 (adult)", "Stalls, row A, seat 5 (child)",
 		"Stalls, row A, seat 6 (child)")
 	s.prints(exitConflict, "more tickets at this price", "hold", "price", "family", hold, "child", "--buyer", "ada")

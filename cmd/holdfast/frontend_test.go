@@ -144,18 +144,8 @@ func TestFrontendFinishesPaymentWorkAfterProviderOutage(t *testing.T) {
 	t.Setenv(payments.StripeWebhookEnv, "whsec_0123456789abcdef")
 	admin := freeAddresses(t, 1)[0]
 	monitoring := &runningFrontend{t: t, address: "http://" + admin}
-	f := startFrontend(
-		t,
-		s.endpoints,
-		"--payments",
-		"sandbox",
-		"--sandbox",
-		web.URL,
-		"--publishable-key",
-		"pk_test_x",
-		"--listen-admin",
-		admin,
-	)
+	f := startFrontend(t, s.endpoints, "--payments", "sandbox", "--sandbox", web.URL, "--publishable-key", "pk_test_x",
+		"--listen-admin", admin)
 	if f.get("/readyz") != http.StatusOK || f.get("/api/v1/events/paid") != http.StatusOK ||
 		f.get("/metrics") != http.StatusNotFound {
 		t.Error("the frontend does not serve without the payment provider")

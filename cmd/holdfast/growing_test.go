@@ -44,14 +44,8 @@ func newGuideMachine(t *testing.T) guideMachine {
 	return guideMachine{
 		home,
 		servedir.Dir(filepath.Join(home, string(servedir.Default))),
-		append(
-			os.Environ(),
-			"HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"),
-			"HOLDFAST_LISTEN="+free[0],
-			"HOLDFAST_LISTEN_RAFT="+free[1],
-			"HOLDFAST_LISTEN_CLIENT="+free[2],
-			"HOLDFAST_LISTEN_JOIN="+free[3],
-		),
+		append(os.Environ(), "HOLDFAST_SESSION_FILE="+filepath.Join(home, "no-session"), "HOLDFAST_LISTEN="+free[0],
+			"HOLDFAST_LISTEN_RAFT="+free[1], "HOLDFAST_LISTEN_CLIENT="+free[2], "HOLDFAST_LISTEN_JOIN="+free[3]),
 	}
 }
 
@@ -77,9 +71,11 @@ func (m guideMachine) output(t *testing.T, line string) string {
 func purchase(ctx context.Context, shop, bank string, n int64) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	v := visitor.New(
-		visitor.Config{Frontends: []string{shop}, Event: "big", Address: fmt.Sprintf("10.%d.%d.1", n%256, n/256)},
-	)
+	v := visitor.New(visitor.Config{
+		Frontends: []string{shop},
+		Event:     "big",
+		Address:   fmt.Sprintf("10.%d.%d.1", n%256, n/256),
+	})
 	_, err := v.Buy(ctx, visitor.Purchase{
 		Seats:    visitor.SeatSelection{Best: &visitor.Best{Count: 1}},
 		Buyer:    visitor.Buyer{Mail: fmt.Sprint("b", n, "@example.org"), Name: "Ada"},
@@ -122,8 +118,8 @@ func ageCertificate(t testing.TB, ca, dir string) {
 // each machine ports on loopback. A sandbox outside of the machines stands for Stripe.
 func TestGrowingGuide(t *testing.T) {
 	startsProcesses(t)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").
-		FindAllStringSubmatch(readFile(t, "../../docs/operating/growing.md"), -1)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(readFile(t,
+		"../../docs/operating/growing.md"), -1)
 	next := func(begins string) (line string) {
 		t.Helper()
 		if len(blocks) == 0 || !strings.HasPrefix(blocks[0][1], begins) {
@@ -144,13 +140,9 @@ func TestGrowingGuide(t *testing.T) {
 	m3 := newGuideMachine(t)
 	must(t, os.Mkdir(string(m1.dir), 0o700))
 	writeFile(t, string(m1.dir), "key", key.Reveal())
-	writeFile(
-		t,
-		string(m1.dir),
-		servedir.Settings,
+	writeFile(t, string(m1.dir), servedir.Settings,
 		fmt.Sprintf("theme: {name: City Theatre}\ntrusted_proxies: [127.0.0.0/8]\n"+
-			"sandbox: %s\npublishable_key: %s\npayments_key_file: key\n", stripe.URL, publishable.Reveal()),
-	)
+			"sandbox: %s\npublishable_key: %s\npayments_key_file: key\n", stripe.URL, publishable.Reveal()))
 	m1.env = append(m1.env, "HOLDFAST_STRIPE_WEBHOOK_SECRET=whsec_0123456789abcdef")
 
 	s1 := watchServe(t, m1.command(t, next("holdfast serve"), ""))
@@ -230,11 +222,8 @@ func TestGrowingGuide(t *testing.T) {
 	ageCertificate(t, m2.dir.Path(servedir.Authority), m3.dir.Identity(identity.Member))
 	s2.kill()
 	s3.kill()
-	restarted := m3.command(
-		t,
-		"holdfast serve --authority "+find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " ")),
-		"",
-	)
+	restarted := m3.command(t,
+		"holdfast serve --authority "+find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " ")), "")
 	must(t, restarted.Start())
 	defer func() {
 		_ = restarted.Process.Kill()
@@ -266,14 +255,7 @@ func TestSecondMachineSharesTheSandboxAndMayFail(t *testing.T) {
 	m2.env = append(m2.env, "HOLDFAST_JOIN_TOKEN="+token)
 	s2 := watchServe(t, m2.command(t, "holdfast serve", ""))
 	s2.buy(http.DefaultClient, "big", "ada@example.org")
-	code, _, errs := execute(
-		t,
-		"serve",
-		"--data-dir",
-		t.TempDir(),
-		"--join-token-file",
-		tempFile(t, token),
-	)
+	code, _, errs := execute(t, "serve", "--data-dir", t.TempDir(), "--join-token-file", tempFile(t, token))
 	if code != exitDenied {
 		t.Errorf("a used token: exit code %d, %s", code, errs)
 	}
@@ -314,15 +296,8 @@ func TestAWrongCertificateDoesNotLookLikeADeadCluster(t *testing.T) {
 			await(t, line+" says "+c.says, 20*time.Second, func() bool { // on a busy machine, a try can just time out
 				_, _, errs := execute(
 					t,
-					append(
-						strings.Fields(line),
-						"--timeout",
-						"300ms",
-						"--endpoints",
-						c.endpoint,
-						"--identity",
-						c.identity,
-					)...)
+					append(strings.Fields(line), "--timeout", "300ms", "--endpoints", c.endpoint,
+						"--identity", c.identity)...)
 				t.Log(errs)
 				return strings.Contains(errs, "TLS") && strings.Contains(errs, c.says)
 			})

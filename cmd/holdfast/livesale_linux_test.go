@@ -264,10 +264,8 @@ func (s *liveSale) startBuyers(timeout time.Duration) (stop func() error) {
 				// Give each buyer a different timeout, so that failed requests are spread evenly over time during a
 				// fault. If they came in bursts, the alerts would reset in between and never fire.
 				ctx, cancel := context.WithTimeout(s.Context(), timeout+time.Duration(i)*370*time.Millisecond)
-				failures[i] = errors.Join(
-					failures[i],
-					s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil),
-				)
+				failures[i] = errors.Join(failures[i],
+					s.buy(ctx, []string{"direct", "queued"}[i%2], int(visits.Add(1)), nil))
 				cancel()
 			}
 		})

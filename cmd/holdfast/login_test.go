@@ -119,11 +119,7 @@ func (s *site) command(user string, args ...string) *exec.Cmd {
 		args = append(args, "--identity", s.file("ca/operator"), "--endpoints", s.cluster.Endpoints()[0])
 	}
 	cmd := exec.Command(e2e.Binary(s.t), args...)
-	cmd.Env = append(
-		os.Environ(),
-		"SSL_CERT_FILE="+s.file("public.crt"),
-		cli.SessionFileEnv+"="+s.file(user+".json"),
-	)
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+s.file("public.crt"), cli.SessionFileEnv+"="+s.file(user+".json"))
 	return cmd
 }
 
@@ -189,10 +185,8 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 		t.Error("an address without a role signed in")
 	}
 
-	s.write(
-		"event.yaml",
-		dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n",
-	)
+	s.write("event.yaml",
+		dated+"name: hall\ntitle: Hall\norganization: acme\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n")
 	s.prints("eve", "event apply -f "+s.file("event.yaml"), exitUsage, "organization: it must be other")
 	s.prints("anna", "event apply -f "+s.file("event.yaml"), exitOK, "hall")
 	s.prints("anna", "event open hall", exitOK, "")
@@ -209,17 +203,13 @@ func TestPeopleWorkThroughTheSite(t *testing.T) {
 	s.prints("anna", "payments retry hall --all", exitOK, "nothing is dead-lettered")
 	s.prints("anna", "report sales hall", exitOK, `(?m)^total `)
 	sold, err := s.command("anna", "order", "sell", "hall", "--by", "complimentary", "--general", "2", "--section", "floor",
-		"--pdf", s.file("sold.pdf"), "-o", "json").
-		Output()
+		"--pdf", s.file("sold.pdf"), "-o", "json").Output()
 	must(t, err)
 	tickets := "order tickets hall " + field(t, string(sold), "order") + " --pdf " + s.file("tickets.pdf")
 	s.prints("vic", tickets, exitDenied, "")
 	s.prints("eve", tickets, exitNotFound, "")
 	s.prints("anna", tickets, exitOK, `(?s)/o/ord_.*-1 floor.* HF.*-2 floor.* HF`)
-	if file := readFile(
-		t,
-		s.file("tickets.pdf"),
-	); !strings.HasPrefix(file, "%PDF-") ||
+	if file := readFile(t, s.file("tickets.pdf")); !strings.HasPrefix(file, "%PDF-") ||
 		!strings.Contains(file, "/Count 2") ||
 		file != readFile(t, s.file("sold.pdf")) {
 		t.Errorf("the PDF has %d bytes: %.20q", len(file), file)

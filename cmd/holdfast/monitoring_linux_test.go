@@ -89,10 +89,9 @@ func TestMonitoredSale(t *testing.T) {
 	must(t, stop())
 	for _, path := range []string{`POST /api/v1/events/{event}/holds > client hold > leader commit > replicate`,
 		`.*/checkout > holdfast.v1.\S+ > holdfast.v1`} {
-		s.await(
-			"a trace has "+path,
-			func() bool { return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths()) },
-		)
+		s.await("a trace has "+path, func() bool {
+			return regexp.MustCompile(browserTrace + " > " + path).MatchString(spans.paths())
+		})
 	}
 	if paths := spans.paths(); strings.Count(paths, browserTrace) != strings.Count(paths, "\n") {
 		t.Errorf("other requests were traced:\n%s", paths)

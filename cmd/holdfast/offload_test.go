@@ -52,8 +52,8 @@ func TestOrdersOfAnOffloadedEventStillWork(t *testing.T) {
 	act(sandbox.ActFailRefunds)
 	buyer.awaitText(link, "Your bank did not accept the refund")
 	s.exits(exitConflict, "event", "offload", "gig")
-	effect := regexp.MustCompile(`eff_\d+`).
-		FindString(s.must("order", "list", "gig", "--state", "refund_failed", "-o", "json"))
+	effect := regexp.MustCompile(`eff_\d+`).FindString(s.must("order", "list", "gig", "--state", "refund_failed",
+		"-o", "json"))
 	s.must("payments", "mark-refunded", "gig", effect, "--reference", "transfer 7")
 
 	offload()

@@ -26,23 +26,8 @@ func TestOrderInvoice(t *testing.T) {
 		!strings.Contains(first, `"amount_minor": 10545`) {
 		t.Errorf("%s", first) // want 105.45: 98.00 for the seats, plus fees of 3.00 + 2.00 + 2.45
 	}
-	again := s.must(
-		"order",
-		"invoice",
-		"paid",
-		hold,
-		"-o",
-		"json",
-	)
-	if field(
-		t,
-		again,
-		"order",
-	) != field(
-		t,
-		first,
-		"order",
-	) {
+	again := s.must("order", "invoice", "paid", hold, "-o", "json")
+	if field(t, again, "order") != field(t, first, "order") {
 		t.Errorf("again: %s", again)
 	}
 	strict := strings.NewReplacer("name: paid", "name: strict", "invoices: true", "invoices: false")
@@ -59,11 +44,8 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	keys := secretFile(t, 0o600)
 	hold := field(t, s.must("hold", "create", "paid", "--buyer", "acme", "--best", "2", "-o", "json"), "hold")
 	withStdin(t, "ann@example.org\nAnn\n")
-	order := field(
-		t,
-		s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"),
-		"order",
-	)
+	order := field(t,
+		s.must("order", "invoice", "paid", hold, "--mail", "--master-keys-file", keys, "-o", "json"), "order")
 
 	out := s.must("order", "tickets", "paid", order, "--secret-file", keys, "--public-url", "https://shop.example")
 	if !strings.Contains(out, "https://shop.example/o/"+order+"?") || strings.Count(out, "HF") < 2 ||
@@ -84,8 +66,8 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	id, _ := holdfast.ParseHoldID(hold)
-	if p, found, err := person.NewVault(masters, person.StoreOf(s.client)).
-		Lookup(t.Context(), person.StoreOf(s.client), s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
+	if p, found, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
+		s.event, id); err != nil || !found || p.Mail != "ann@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the stored buyer: found %t, %v", found, err)
 	}
@@ -93,21 +75,14 @@ func TestCounterCustomerGetsTickets(t *testing.T) {
 	// Correct the buyer's email address. The stored name must stay the same.
 	withStdin(t, "anna@example.org\n")
 	s.must("order", "mail", "paid", order, "--mail", "--master-keys-file", keys)
-	if p, _, err := person.NewVault(masters, person.StoreOf(s.client)).
-		Lookup(t.Context(), person.StoreOf(s.client), s.event, id); err != nil || p.Mail != "anna@example.org" ||
+	if p, _, err := person.NewVault(masters, person.StoreOf(s.client)).Lookup(t.Context(), person.StoreOf(s.client),
+		s.event, id); err != nil || p.Mail != "anna@example.org" ||
 		p.Name != "Ann" {
 		t.Errorf("the corrected address was not stored: %v", err)
 	}
 
 	s.must("order", "refund", "paid", order)
-	if code, out, _ := s.run(
-		"order",
-		"tickets",
-		"paid",
-		order,
-		"--secret-file",
-		keys,
-	); code == exitOK ||
+	if code, out, _ := s.run("order", "tickets", "paid", order, "--secret-file", keys); code == exitOK ||
 		strings.Contains(out, "HF") {
 		t.Errorf("a refunded order still has tickets: exit %d, %s", code, out)
 	}
@@ -132,16 +107,13 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	hold, err := holdfast.ParseHoldID(
-		field(t, s.must("hold", "create", "paid", "--buyer", "ann", "--seat", "Stalls/A/1", "-o", "json"), "hold"),
-	)
+		field(t, s.must("hold", "create", "paid", "--buyer", "ann", "--seat", "Stalls/A/1", "-o", "json"), "hold"))
 	must(t, err)
 	q, err := s.client.Quote(t.Context(), s.event, hold, holdfast.PromoCode{})
 	must(t, err)
-	_, err = s.client.BeginPayment(
-		t.Context(),
+	_, err = s.client.BeginPayment(t.Context(),
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash(s.event.ID, "ann@example.org")},
-	)
+			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash(s.event.ID, "ann@example.org")})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})
@@ -156,9 +128,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 		}
 		return code, out
 	}
-	code, out := find(
-		"Ann@Example.org\n",
-	)
+	code, out := find("Ann@Example.org\n")
 	if code != exitOK || strings.Count(out, `"order":"`+hold.Order().String()) != 1 ||
 		strings.Count(out, "\n") != 1 {
 		t.Errorf("exit %d: %s", code, out)
@@ -219,13 +189,8 @@ func TestTicketsAndAmountsAreRefundedByOrderCode(t *testing.T) {
 	if exit, _, _ := s.run(refund("--amount", "105.46")...); exit == exitOK {
 		t.Error("more than was paid was refunded")
 	}
-	mustContain(
-		t,
-		s.must(refund("--ticket", code+"-2")...),
-		"51.73 EUR, valid",
-		"51.72 EUR, refunded",
-		"refund -49.00 EUR "+code+"-2",
-	)
+	mustContain(t, s.must(refund("--ticket", code+"-2")...), "51.73 EUR, valid", "51.72 EUR, refunded",
+		"refund -49.00 EUR "+code+"-2")
 	s.prints(exitUsage, "already refunded", refund("--ticket", "2")...)
 	mustContain(t, s.must(refund("--amount", "6.45")...), "51.73 EUR, valid", "refund -6.45 EUR")
 	mustContain(t, s.must(refund("--all", "--amount", "50")...), "51.73 EUR, refunded", "refund -50.00 EUR "+code+"-1")

@@ -39,14 +39,8 @@ func TestOrderSell(t *testing.T) {
 	soldAt, err := time.Parse(time.RFC3339, field(t, s.must("order", "show", "paid", cash, "-o", "json"), "sold_at"))
 	must(t, err)
 	today := timezone.In(soldAt.UnixMilli(), e.Spec.TimeZone.Name).Format(time.DateOnly)
-	out := s.must(
-		"order",
-		"takings",
-		"--day",
-		today,
-	)
-	if !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).
-		MatchString(out) {
+	out := s.must("order", "takings", "--day", today)
+	if !regexp.MustCompile(`cash +1 +2 +105.45 EUR`).MatchString(out) {
 		t.Errorf("the takings:\n%s", out)
 	}
 

@@ -37,8 +37,7 @@ func TestGeneratedClients(t *testing.T) {
 	r := newGuideReader(t, "curl", "npm", "go")
 	must(t, os.CopyFS(r.home, os.DirFS("testdata/clients")))
 	key := strings.TrimSpace(
-		r.run(sandboxOrganization + " >/dev/null; holdfast api-key create city-theatre generated owner"),
-	)
+		r.run(sandboxOrganization + " >/dev/null; holdfast api-key create city-theatre generated owner"))
 	r.env = append(r.env, "HOLDFAST_API_KEY="+key, "HOLDFAST_SITE="+r.shop, "REDOCLY_TELEMETRY=off",
 		"REDOCLY_SUPPRESS_UPDATE_NOTICE=true")
 	r.run(`npm ci --ignore-scripts --no-audit --no-fund --silent

@@ -85,28 +85,23 @@ func (s *paidShell) buy(buyer string, seats ...string) holdfast.OrderID {
 	ctx := s.t.Context()
 	q, err := s.client.Quote(ctx, s.event, hold, eventspec.PromoOf("early"))
 	must(s.t, err)
-	if _, err := s.client.BeginPayment(
-		ctx,
+	if _, err := s.client.BeginPayment(ctx,
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer(buyer), Hold: hold, Attempt: 1, Amount: q.Total,
-			Promo: eventspec.PromoOf("early"), MailHash: holdfast.MailHash{1}},
-	); err != nil {
+			Promo: eventspec.PromoOf("early"), MailHash: holdfast.MailHash{1}}); err != nil {
 		s.t.Fatal(err)
 	}
-	p, err := s.pay.Create(
-		ctx,
-		payment.CreateRequest{
-			Key: payment.Key{
-				Cluster:      q.Cluster,
-				RestoreEpoch: q.RestoreEpoch,
-				Event:        s.event.ID,
-				Hold:         hold,
-				Attempt:      1,
-			},
-			Amount:        q.Total,
-			CaptureMethod: holdfast.CaptureManual,
-			FirstSentAt:   time.Now(),
+	p, err := s.pay.Create(ctx, payment.CreateRequest{
+		Key: payment.Key{
+			Cluster:      q.Cluster,
+			RestoreEpoch: q.RestoreEpoch,
+			Event:        s.event.ID,
+			Hold:         hold,
+			Attempt:      1,
 		},
-	)
+		Amount:        q.Total,
+		CaptureMethod: holdfast.CaptureManual,
+		FirstSentAt:   time.Now(),
+	})
 	must(s.t, err)
 	must(s.t, s.bank.Act(p.Ref, sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 	if v, err := s.worker.CheckStatus(ctx, p.Ref, q.ClusterIdentity); err != nil || v.Order == nil {
@@ -145,11 +140,8 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	compareGolden(t, "payments-effects", stable(s.must("payments", "effects", "paid", "-o", "json")))
 	s.settle()
 	compareGolden(t, "order-paid", stable(s.must("order", "show", "paid", order.String())))
-	compareGolden(
-		t,
-		"order-refund",
-		stable(s.must("order", "refund", "paid", order.String(), "--seat", "Stalls/A/3", "-o", "json")),
-	)
+	compareGolden(t, "order-refund",
+		stable(s.must("order", "refund", "paid", order.String(), "--seat", "Stalls/A/3", "-o", "json")))
 	s.settle()
 	compareGolden(t, "order-refunded", stable(s.must("order", "show", "paid", order.String())))
 	compareGolden(t, "order-list", stable(s.must("order", "list", "paid", "--state", "paid")))
@@ -191,11 +183,8 @@ func TestOrderIsPaidRefundedAndReconciled(t *testing.T) {
 	if err != nil || len(o.FailedRefunds) != 1 {
 		t.Fatalf("the order is %+v, %v", o, err)
 	}
-	compareGolden(
-		t,
-		"payments-mark-refunded",
-		s.must("payments", "mark-refunded", "paid", o.FailedRefunds[0].Effect.String(), "--reference", "SEPA 7"),
-	)
+	compareGolden(t, "payments-mark-refunded",
+		s.must("payments", "mark-refunded", "paid", o.FailedRefunds[0].Effect.String(), "--reference", "SEPA 7"))
 	compareGolden(t, "order-refunded-manually", stable(s.must("order", "show", "paid", order.String(), "-o", "json")))
 	s.must(reconcile...)
 	s.must("payments", "status", "paid")
@@ -233,16 +222,13 @@ func deadLetterCapture(t testing.TB, c *client.Client, shard holdfast.ShardID) {
 		if capture.DeadLettered() {
 			return
 		}
-		must(t, c.ReportEffect(
-			t.Context(),
-			client.EffectReport{
-				Event:  capture.Event,
-				Effect: capture.ID,
-				Result: holdfast.EffectRetry,
-				Amount: capture.Amount,
-				Code:   "unknown",
-			},
-		))
+		must(t, c.ReportEffect(t.Context(), client.EffectReport{
+			Event:  capture.Event,
+			Effect: capture.ID,
+			Result: holdfast.EffectRetry,
+			Amount: capture.Amount,
+			Code:   "unknown",
+		}))
 	}
 }
 
@@ -321,13 +307,7 @@ func TestPaymentsUsageErrors(t *testing.T) {
 	}
 	// A live Stripe API key, which can move real money, must never be sent to the sandbox.
 	t.Setenv(payments.StripeKeyEnv, "sk_live_abcdefghijkl")
-	code, _, errs := s.run(
-		"payments",
-		"reconcile",
-		"paid",
-		"--payments",
-		"sandbox",
-	)
+	code, _, errs := s.run("payments", "reconcile", "paid", "--payments", "sandbox")
 	if code != exitUsage ||
 		strings.Contains(errs, "abcdefghijkl") {
 		t.Errorf("a live key for the sandbox: exit code %d: %s", code, errs)
@@ -347,9 +327,10 @@ func TestPaymentsSandboxServes(t *testing.T) {
 	if _, _, err := net.SplitHostPort(address); err != nil {
 		t.Fatalf("the message is %q", line)
 	}
-	p, err := stripe.New(
-		stripe.Config{APIKey: payment.NewSecret(os.Getenv(payments.StripeKeyEnv)), BaseURL: "http://" + address},
-	)
+	p, err := stripe.New(stripe.Config{
+		APIKey:  payment.NewSecret(os.Getenv(payments.StripeKeyEnv)),
+		BaseURL: "http://" + address,
+	})
 	must(t, err)
 	if account, err := p.Account(t.Context()); err != nil || account != "acct_sandbox" {
 		t.Errorf("the account is %q, %v", account, err)

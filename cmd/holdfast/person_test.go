@@ -15,35 +15,29 @@ import (
 // createPerson holds a seat and stores the buyer's email address with the hold. Then it either buys or releases the
 // seat.
 func createPerson(
-	t *testing.T,
-	s *shell,
-	v *person.Vault,
-	seat holdfast.SeatIndex,
-	mail string,
-	buys bool,
+	t *testing.T, s *shell, v *person.Vault, seat holdfast.SeatIndex, mail string, buys bool,
 ) holdfast.HoldID {
 	t.Helper()
 	c := s.cluster.Client()
 	ctx := t.Context()
 	event, err := c.Locate(ctx, client.Named("club"))
 	must(t, err)
-	h, err := c.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      event,
-			Buyer:      holdfast.BuyerID{byte(seat) + 1},
-			Selections: []client.Selection{client.SeatIndexes{seat}},
-		},
-	)
+	h, err := c.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      holdfast.BuyerID{byte(seat) + 1},
+		Selections: []client.Selection{client.SeatIndexes{seat}},
+	})
 	must(t, err)
 	blob, err := v.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: mail})
 	must(t, err)
 	must(t, person.StoreOf(c).PutPerson(ctx, event, h.ID, blob))
 	if buys {
-		_, err = c.Sell(
-			ctx,
-			client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-		)
+		_, err = c.Sell(ctx, client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByInvoice,
+			Amount:   h.Amount,
+		})
 	} else {
 		err = c.Release(ctx, client.HoldRef{Event: event, Hold: h.ID, Buyer: h.Buyer})
 	}
@@ -59,30 +53,9 @@ func TestPersonErase(t *testing.T) {
 	masters, err := person.ReadMasterKeys(keys)
 	must(t, err)
 	v := person.NewVault(masters, person.StoreOf(s.cluster.Client()))
-	anna := createPerson(
-		t,
-		s,
-		v,
-		0,
-		"anna@example.org",
-		true,
-	)
-	ben := createPerson(
-		t,
-		s,
-		v,
-		1,
-		"ben@example.org",
-		true,
-	)
-	anna2 := createPerson(
-		t,
-		s,
-		v,
-		2,
-		"Anna@example.org",
-		true,
-	)
+	anna := createPerson(t, s, v, 0, "anna@example.org", true)
+	ben := createPerson(t, s, v, 1, "ben@example.org", true)
+	anna2 := createPerson(t, s, v, 2, "Anna@example.org", true)
 	gone := createPerson(t, s, v, 3, "dora@example.org", false)
 
 	known := func(hold holdfast.HoldID) bool {
@@ -107,9 +80,7 @@ func TestPersonErase(t *testing.T) {
 	// As long as one node does not answer, "person erase" must report that the erasure is incomplete.
 	s.cluster.SetKeyStoreDown(1, true)
 	code, text, errs := s.run("person", "erase", "club", ben.Order().String(), "-o", "json")
-	out := decode(
-		text,
-	)
+	out := decode(text)
 	if code != exitUnhealthy || out.Complete || len(out.Members) != 3 || out.Members[1].Confirmed ||
 		!out.Members[2].Confirmed {
 		t.Errorf("with a member away: exit %d, %s %s", code, text, errs)
@@ -127,9 +98,7 @@ func TestPersonErase(t *testing.T) {
 	// Erase by email address. The address is read from standard input, and must not appear in the output.
 	withStdin(t, " ANNA@example.org\n")
 	code, text, errs = s.run("person", "erase", "club", "--mail", "--master-keys-file", keys, "-o", "json")
-	if out := decode(
-		text,
-	); code != exitOK || !out.Complete || out.Holds != 2 ||
+	if out := decode(text); code != exitOK || !out.Complete || out.Holds != 2 ||
 		strings.Contains(strings.ToLower(text+errs), "anna") {
 		t.Errorf("by address: exit %d, %s %s", code, text, errs)
 	}
@@ -151,29 +120,16 @@ func TestPersonErase(t *testing.T) {
 
 	// First erase the personal data of visitors who bought nothing. Then erase everyone's.
 	erna := createPerson(t, s, v, 4, "erna@example.org", true)
-	if code, text, errs := s.run(
-		"person",
-		"erase",
-		"club",
-		"--abandoned",
-		"-o",
-		"json",
-	); code != exitOK || decode(text).Holds != 1 || known(gone) ||
+	if code, text, errs := s.run("person", "erase", "club", "--abandoned",
+		"-o", "json"); code != exitOK || decode(text).Holds != 1 || known(gone) ||
 		!known(erna) {
 		t.Errorf("holds without an order: exit %d, %s %s", code, text, errs)
 	}
 	if code, _, errs := s.run("person", "erase", "club", "--all"); code != exitUsage || !known(erna) {
 		t.Errorf("all holds of an event that is not over: exit %d, %s", code, errs)
 	}
-	if code, text, errs := s.run(
-		"person",
-		"erase",
-		"club",
-		"--all",
-		"--yes",
-		"-o",
-		"json",
-	); code != exitOK || decode(text).Holds != 1 ||
+	if code, text, errs := s.run("person", "erase", "club", "--all", "--yes",
+		"-o", "json"); code != exitOK || decode(text).Holds != 1 ||
 		known(erna) {
 		t.Errorf("all holds: exit %d, %s %s", code, text, errs)
 	}

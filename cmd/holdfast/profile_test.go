@@ -5,19 +5,8 @@ import "testing"
 func TestAnOrganizationIsSetUpOnTheCommandLine(t *testing.T) {
 	s := newShellOn(t, 1)
 	const picture = "../../internal/office/eventexample/lighthouse.jpg"
-	s.prints(
-		exitOK,
-		"/static/logos/acme/",
-		"profile",
-		"set",
-		"acme",
-		"--name",
-		"Acme",
-		"--colour",
-		"teal",
-		"--logo",
-		picture,
-	)
+	s.prints(exitOK, "/static/logos/acme/", "profile", "set", "acme", "--name", "Acme", "--colour", "teal",
+		"--logo", picture)
 	s.prints(exitOK, "#008080", "profile", "set", "acme", "--footer", "Market Street", "--logo", "")
 	s.prints(exitOK, `"logo_url": ""`, "profile", "show", "acme", "-o", "json")
 	s.prints(exitOK, `"name": ""`, "profile", "show", "rival", "-o", "json")

@@ -183,12 +183,7 @@ func (s *proxiedSite) checkPolls() {
 			time.Sleep(5 * time.Millisecond)
 		}
 		reached := s.reached("GET " + route)
-		s.t.Logf(
-			"%s: %d of %d polls reached a frontend",
-			route,
-			reached,
-			polls,
-		)
+		s.t.Logf("%s: %d of %d polls reached a frontend", route, reached, polls)
 		if reached == 0 ||
 			reached > polls/10 {
 			s.t.Error("want at most one in ten")

@@ -42,11 +42,7 @@ func (s *shell) queueNow(args ...string) (o organizer.Queue) {
 func TestQueueCommands(t *testing.T) {
 	s := newShell(t)
 	s.withQueue()
-	o := s.queueNow(
-		"queue",
-		"show",
-		"club",
-	)
+	o := s.queueNow("queue", "show", "club")
 	if o.State != "closed" || o.Commitment != "" || o.Ceiling != 50 ||
 		o.Units.Free != 46 {
 		t.Errorf("before the queue opens: %+v", o)
@@ -101,10 +97,7 @@ func TestVerifyDrawWithAndWithoutCluster(t *testing.T) {
 		DrawnEntries int `json:"drawn_entries"`
 		Batches      int `json:"headers"`
 	}
-	err := json.Unmarshal(
-		[]byte(s.must("queue", "verify-draw", "club", "-o", "json")),
-		&verified,
-	)
+	err := json.Unmarshal([]byte(s.must("queue", "verify-draw", "club", "-o", "json")), &verified)
 	if err != nil || !verified.Valid || verified.DrawnEntries != 4 ||
 		verified.Batches != 2 {
 		t.Errorf("%+v, %v", verified, err)

@@ -23,8 +23,7 @@ import (
 func TestCommandReferenceIsCurrent(t *testing.T) {
 	var page bytes.Buffer
 	page.WriteString(
-		"# Command line\n\nGenerated from the commands by `go test ./cmd/holdfast -run Reference -rewrite`.\n",
-	)
+		"# Command line\n\nGenerated from the commands by `go test ./cmd/holdfast -run Reference -rewrite`.\n")
 	root := (&app{&cli.App{Console: &console.Console{}}}).rootCommand(nil)
 	fmt.Fprintf(&page, "\nEvery command takes:\n\n```\n%s```\n", root.PersistentFlags().FlagUsages())
 	describe(&page, root)

@@ -45,23 +45,16 @@ func newFestival(tb testing.TB, c *client.Client, keys string, capacity int) *fe
 
 func (f *festival) hold(ctx context.Context) (holdfast.Hold, error) {
 	n := f.buyers.Add(1)
-	return f.client.Hold(
-		ctx,
+	return f.client.Hold(ctx,
 		client.HoldRequest{Event: f.event, Buyer: holdfast.BuyerID{byte(n), byte(n >> 8), byte(n >> 16), 1},
-			Selections: []client.Selection{client.General{Count: 1}}},
-	)
+			Selections: []client.Selection{client.General{Count: 1}}})
 }
 
 func (f *festival) sell(ctx context.Context) error {
 	h, err := f.hold(ctx)
 	if err == nil {
 		var blob []byte
-		blob, err = f.vault.Encrypt(
-			ctx,
-			f.event.ID,
-			h.ID,
-			person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"},
-		)
+		blob, err = f.vault.Encrypt(ctx, f.event.ID, h.ID, person.Person{Name: "Zoë Müller", Mail: "zoe@example.org"})
 		if err == nil {
 			err = person.StoreOf(f.client).PutPerson(ctx, f.event, h.ID, blob)
 		}

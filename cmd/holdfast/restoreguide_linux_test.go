@@ -264,11 +264,8 @@ func (s *restoreSite) buy(name string) visitor.Confirmation {
 	}
 	for slices.ContainsFunc(s.bank.Payments(), func(p sandbox.PaymentSummary) bool { return p.CapturedMinor == 0 }) {
 		if !timing.Sleep(ctx, 20*time.Millisecond) {
-			s.t.Fatalf(
-				"not captured: %+v\n%s",
-				s.bank.Payments(),
-				s.once(append([]string{"payments", "effects"}, s.operator...)...),
-			)
+			s.t.Fatalf("not captured: %+v\n%s",
+				s.bank.Payments(), s.once(append([]string{"payments", "effects"}, s.operator...)...))
 		}
 	}
 	return bought

@@ -63,8 +63,7 @@ Exit codes:         holdfast help exit-codes`,
 	a.AddFlags(root)
 	dataDir := root.PersistentFlags().String("data-dir", os.Getenv(settings.Variable("data-dir")),
 		"folder of the holdfast serve to work on; also from HOLDFAST_DATA_DIR; default: "+string(
-			servedir.Default,
-		)+", if it exists")
+			servedir.Default)+", if it exists")
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		a.ConnectDirectly = cmd.Flags().Changed("endpoints") || os.Getenv(console.EndpointsEnv) != "" ||
 			a.IdentityDir != ""
@@ -135,10 +134,6 @@ func helpOrUsageError(cmd *cobra.Command, args []string) error {
 	for _, c := range cmd.Commands() {
 		verbs = append(verbs, c.Name())
 	}
-	return console.Usage(
-		cmd,
-		"there is no command %q%s",
-		cmd.CommandPath()+" "+args[0],
-		suggest.DidYouMean(args[0], verbs),
-	)
+	return console.Usage(cmd, "there is no command %q%s",
+		cmd.CommandPath()+" "+args[0], suggest.DidYouMean(args[0], verbs))
 }

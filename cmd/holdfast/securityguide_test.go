@@ -162,24 +162,10 @@ func (g *guidedSite) on(machine, role string, args []string) []string {
 	line := " " + strings.Join(args, " ")
 	number := machine[1:]
 	return strings.Fields(
-		strings.NewReplacer(
-			"--name n1",
-			"--name "+machine,
-			"--name f1",
-			"--name "+machine,
-			"--listen-raft 10.0.0.1:",
-			"--listen-raft 10.0.0."+number+":",
-			"--listen-client 10.0.0.1:",
-			"--listen-client 10.0.0."+number+":",
-			"--listen 10.0.0.11:",
-			"--listen 10.0.0.1"+number+":",
-			"/etc/holdfast/identity",
-			"ca/"+role+"-"+machine,
-			"/var/lib/holdfast",
-			"data-"+machine,
-			"/etc/holdfast/",
-			"",
-		).Replace(line),
+		strings.NewReplacer("--name n1", "--name "+machine, "--name f1", "--name "+machine, "--listen-raft 10.0.0.1:",
+			"--listen-raft 10.0.0."+number+":", "--listen-client 10.0.0.1:", "--listen-client 10.0.0."+number+":",
+			"--listen 10.0.0.11:", "--listen 10.0.0.1"+number+":", "/etc/holdfast/identity", "ca/"+role+"-"+machine,
+			"/var/lib/holdfast", "data-"+machine, "/etc/holdfast/", "").Replace(line),
 	)
 }
 
@@ -203,11 +189,9 @@ func (g *guidedSite) runGuide(file, section string) {
 
 func newGuidedSite(t *testing.T) *guidedSite {
 	g := &guidedSite{
-		machines: newMachines(
-			t,
+		machines: newMachines(t,
 			map[string]string{"n1": "10.0.0.1", "n2": "10.0.0.2", "n3": "10.0.0.3", "n4": "10.0.0.4", "n5": "10.0.0.5",
-				"f1": "10.0.0.11", "f2": "10.0.0.12", "office": "10.0.0.100"},
-		),
+				"f1": "10.0.0.11", "f2": "10.0.0.12", "office": "10.0.0.100"}),
 	}
 	browserCertificate(t, g.dir)
 	g.write("secret", strings.Repeat("ab", 32)+"\n")
@@ -234,10 +218,8 @@ func newGuidedSite(t *testing.T) *guidedSite {
 	if g.operator == nil || g.node == nil {
 		t.Fatal("the guide does not say how to start nodes, or how operators connect")
 	}
-	g.write(
-		"event.yaml",
-		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 100000}]\n",
-	)
+	g.write("event.yaml",
+		dated+"name: hall\ntitle: Hall\ncurrency: eur\ntiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 100000}]\n")
 	g.as("cluster", "health")
 	g.as("event", "apply", "-f", "event.yaml")
 	g.as("event", "open", "hall")

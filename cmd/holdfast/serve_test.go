@@ -90,12 +90,8 @@ func (s *served) setUp(owner *surfer) {
 	s.t.Helper()
 	events := owner.open(http.StatusOK, s.setup, "organization", "Théâtre d'Été", "mail", "Olga@example.org")
 	mustContain(s.t, events, "olga@example.org", "Publish the example event")
-	events = owner.open(
-		http.StatusOK,
-		s.shop+"/dashboard/example",
-		"csrf",
-		find(s.t, `name="csrf" value="(.*?)"`, events),
-	)
+	events = owner.open(http.StatusOK, s.shop+"/dashboard/example", "csrf",
+		find(s.t, `name="csrf" value="(.*?)"`, events))
 	mustContain(s.t, events, "The Lighthouse Keeper", "On sale")
 }
 
@@ -145,11 +141,8 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	owner := newSurfer(t)
 	stranger := newSurfer(t)
 	stranger.open(http.StatusForbidden, s.setup+"x", "organization", "thief", "mail", "thief@example.org")
-	mustContain(
-		t,
-		owner.open(http.StatusBadRequest, s.setup, "organization", "?", "mail", "olga@example.org"),
-		"letters",
-	)
+	mustContain(t,
+		owner.open(http.StatusBadRequest, s.setup, "organization", "?", "mail", "olga@example.org"), "letters")
 	s.setUp(owner)
 	stranger.open(http.StatusForbidden, s.setup, "organization", "thief", "mail", "thief@example.org")
 	order := s.buy(&stranger.Client, exampleEvent, "ada@example.org")
@@ -242,12 +235,7 @@ func TestServeSellsATicketAndSurvivesAKill(t *testing.T) {
 	restored.stop()
 
 	must(t, os.Remove(filepath.Join(dir, servedir.MasterKeys)))
-	if code, _, errs := execute(
-		t,
-		"serve",
-		"--data-dir",
-		dir,
-	); code != exitUsage ||
+	if code, _, errs := execute(t, "serve", "--data-dir", dir); code != exitUsage ||
 		!strings.Contains(errs, "put back") {
 		t.Errorf("without its master keys: exit code %d, %s", code, errs)
 	}

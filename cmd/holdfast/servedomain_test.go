@@ -140,11 +140,7 @@ func TestServeGetsAndRenewsCertificates(t *testing.T) {
 			}
 			s.setUp(owner)
 			s.buy(&owner.Client, exampleEvent, "ada@example.org")
-			mustContain(
-				t,
-				owner.open(http.StatusOK, "http://"+plain+"/dashboard/"),
-				"Sign out",
-			) // the cookie needs HTTPS
+			mustContain(t, owner.open(http.StatusOK, "http://"+plain+"/dashboard/"), "Sign out") // the cookie needs HTTPS
 			if renews {
 				await(t, "a new certificate", time.Minute, func() bool {
 					now := serial(domain)

@@ -39,11 +39,10 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 	key := strings.TrimSpace(onFolder(t, dir, "api-key create theatre-d-ete shop owner"))
 	site := &organizer.Client{URL: s.shop, Token: key}
 
-	hook, err := organizer.CreateWebhook.Call(
-		ctx,
-		site,
-		organizer.WebhookSettings{URL: receiver.URL, PersonalData: true},
-	)
+	hook, err := organizer.CreateWebhook.Call(ctx, site, organizer.WebhookSettings{
+		URL:          receiver.URL,
+		PersonalData: true,
+	})
 	must(t, err)
 	file, err := organizer.ExportEvent.Call(ctx, site, organizer.EventRef{Event: exampleEvent})
 	must(t, err)

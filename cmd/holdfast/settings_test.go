@@ -66,18 +66,8 @@ theme: {name: Town Hall} # hunter2
 		t.Errorf("a secret was printed:\n%s", printed)
 	}
 	// What is printed is a settings file with the same meaning.
-	before := showSettings(
-		t,
-		"frontend",
-		"--drain",
-		"3s",
-	)
-	after := showSettings(
-		t,
-		"frontend",
-		"--settings",
-		tempFile(t, printed),
-	)
+	before := showSettings(t, "frontend", "--drain", "3s")
+	after := showSettings(t, "frontend", "--settings", tempFile(t, printed))
 	if !reflect.DeepEqual(before, after) {
 		t.Errorf("%v\nbecame\n%v", before, after)
 	}
@@ -137,10 +127,8 @@ shards: 2
 }
 
 func TestSettingsCheckListsMalformedAddresses(t *testing.T) {
-	file := tempFile(
-		t,
-		"listen: 8080\nbackup_to: s3:/x\nshards: many\nsmtp: {host: a, from: nobody}\nlisten_raft: a:99999\n",
-	)
+	file := tempFile(t,
+		"listen: 8080\nbackup_to: s3:/x\nshards: many\nsmtp: {host: a, from: nobody}\nlisten_raft: a:99999\n")
 	code, _, errs := execute(t, "settings", "check", "--settings", file)
 	mustContain(t, errs, ":1: listen: must be an address", ":2: backup_to: must be a folder", ":3: shards: must be",
 		":4: smtp.from: must be an address", ":5: listen_raft: must be an address")

@@ -48,11 +48,8 @@ func TestAShowIsAppliedPublishedAndExportedAsOne(t *testing.T) {
 	s.applies(showFile+"  - {starts: 2041-03-20 19:30}\n", exitOK, "")
 	s.applies(showFile, exitOK, "hamlet-2041-03-20-1930: the draft is deleted")
 	mustContain(t, s.must("event", "publish", "hamlet"), "first", "second", "published")
-	s.applies(
-		strings.Replace(showFile, "  - {starts: 2041-03-13 19:30, name: second}\n", "", 1),
-		exitConflict,
-		"cancel it",
-	)
+	s.applies(strings.Replace(showFile, "  - {starts: 2041-03-13 19:30, name: second}\n", "", 1),
+		exitConflict, "cancel it")
 	s.applies(strings.Replace(showFile, ", name: second", "", 1), exitOK, "") // it is recognized by its start
 	s.prints(exitConflict, "dates of a show", "event", "move", "first", "--shard", s.otherShardThan("first"))
 
@@ -77,11 +74,8 @@ func (s *shell) otherShardThan(event string) string {
 func TestDatesShareCodesAndLimitsWithinOneOrganization(t *testing.T) {
 	s := newShell(t)
 	s.applies(showFile, exitOK, "")
-	s.applies(
-		strings.NewReplacer("north", "south", "first", "south-1", "second", "south-2").Replace(showFile),
-		exitOK,
-		"",
-	)
+	s.applies(strings.NewReplacer("north", "south", "first", "south-1", "second", "south-2").Replace(showFile),
+		exitOK, "")
 	for _, date := range []string{"first", "south-1"} {
 		s.must("code", "import", date, "-f", tempFile(t, "MEMBER-1\nMEMBER-2\n"), "--uses", "2")
 	}
@@ -123,18 +117,7 @@ func TestOneOfTwoTicketsMovesAndIsRefunded(t *testing.T) {
 		"Adult,Child", "--extra", "Parking=1", "--by", "cash", "-o", "json"), "order")
 	s.must("event", "block", "second", "Hall/A/2")
 	move := []string{
-		"order",
-		"change-date",
-		"first",
-		order,
-		"--date",
-		"second",
-		"--ticket",
-		"3",
-		"--ticket",
-		"2",
-		"-o",
-		"json",
+		"order", "change-date", "first", order, "--date", "second", "--ticket", "3", "--ticket", "2", "-o", "json",
 	}
 	s.prints(exitUsage, "choose another seat", move...)
 	moved := s.must(append(move, "--to", "Hall/B/4")...)

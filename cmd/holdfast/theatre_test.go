@@ -64,8 +64,8 @@ func TestTheatreSellsByItself(t *testing.T) {
 		member.submit("/hold", two).sees("Stalls, row A, seat 1", "Total €120.00")
 		child := member.find(`name="type-(\d+)"`)
 		member.submit("/checkout", url.Values{"type-" + child: {"1"}, "extra-2": {"1"}}).sees("Total €98.00")
-		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).
-			sees("Little Ben", "Parking", "19:30", "Stadttheater")
+		member.pay(url.Values{"answers.guest." + child: {"Little Ben"}}).sees("Little Ben", "Parking", "19:30",
+			"Stadttheater")
 		wheelchair.open("/queue").submit("/queue", nil)
 		wheelchair.submit("/hold", url.Values{"count": {"4"}, "accessible": {"1"}, "tier": {"2"}})
 		wheelchair.sees("Balcony, row XII, seat 41", "Balcony, row XII, seat 35").pay(url.Values{})
@@ -145,32 +145,26 @@ func openTheatre(t *testing.T) *theatreWorld {
 	secret, publishable := w.bank.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://bank", Transport: w.bank.Transport()})
 	must(t, err)
-	worker, err := settlement.New(
-		ctx,
-		settlement.Config{Client: c, Provider: provider, Name: "shop", ReconcileEvery: -1},
-	)
+	worker, err := settlement.New(ctx, settlement.Config{
+		Client:         c,
+		Provider:       provider,
+		Name:           "shop",
+		ReconcileEvery: -1,
+	})
 	must(t, err)
 	running.Go(func() { _ = worker.Run(ctx) })
-	shop, err := frontend.New(
-		frontend.Config{
-			Name:      "shop",
-			Client:    c,
-			Listener:  listener,
-			Now:       w.Now,
-			PublicURL: "http://shop",
-			Secret: clustersecret.New(
-				secretfile.Secret{1},
-			),
-			Persons: person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
-			Payments: checkout.NewDirectPayments(
-				c,
-				provider,
-				worker,
-				checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
-					PublishableKey: publishable.Reveal(), TestMode: true},
-			),
-		},
-	)
+	shop, err := frontend.New(frontend.Config{
+		Name:      "shop",
+		Client:    c,
+		Listener:  listener,
+		Now:       w.Now,
+		PublicURL: "http://shop",
+		Secret:    clustersecret.New(secretfile.Secret{1}),
+		Persons:   person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)),
+		Payments: checkout.NewDirectPayments(c, provider, worker,
+			checkout.ProviderInfo{Name: "sandbox", SandboxURL: "http://bank",
+				PublishableKey: publishable.Reveal(), TestMode: true}),
+	})
 	must(t, err)
 	must(t, shop.Open(ctx))
 	t.Cleanup(func() {
@@ -242,9 +236,7 @@ func (p *patron) find(pattern string) string {
 
 func (p *patron) text() string {
 	return strings.Join(
-		strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.browser.page, " "))),
-		" ",
-	)
+		strings.Fields(html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(p.browser.page, " "))), " ")
 }
 
 func (p *patron) sees(texts ...string) *patron {
@@ -260,13 +252,8 @@ func (p *patron) sees(texts ...string) *patron {
 // isRefused checks that the page shows a warning with this text.
 func (p *patron) isRefused(text string) {
 	p.t.Helper()
-	warning := html.UnescapeString(
-		p.find(`(?s)class="notice (?:bad|warn)" role="\w+">(.*?)</div>`),
-	)
-	if !strings.Contains(
-		warning,
-		text,
-	) {
+	warning := html.UnescapeString(p.find(`(?s)class="notice (?:bad|warn)" role="\w+">(.*?)</div>`))
+	if !strings.Contains(warning, text) {
 		p.t.Errorf("at %v the warning lacks %q: %s", p.Now(), text, warning)
 	}
 }

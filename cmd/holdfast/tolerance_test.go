@@ -178,9 +178,7 @@ func (c *virtualCluster) checkTolerance(step string, tolerance int) {
 		c.t.Errorf("%s: without %v: %v", step, voters[:tolerance], err)
 	}
 	c.kill(voters[tolerance])
-	if err := c.sell(
-		5 * time.Second,
-	); holdfast.KindOf(err) != holdfast.Unavailable &&
+	if err := c.sell(5 * time.Second); holdfast.KindOf(err) != holdfast.Unavailable &&
 		holdfast.KindOf(err) != holdfast.Unknown {
 		c.t.Errorf("%s: without %v: %v; the tolerance was %d", step, voters[:tolerance+1], err, tolerance)
 	}

@@ -48,14 +48,8 @@ func (r *guideReader) run(script string) string {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(
-		ctx,
-		"bash",
-		"-euo",
-		"pipefail",
-		"-c",
-		`trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script,
-	)
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c",
+		`trap 'echo "failed: $BASH_COMMAND"' ERR`+"\n"+script)
 	cmd.Dir = r.home
 	cmd.Env = r.env
 	cmd.WaitDelay = time.Second

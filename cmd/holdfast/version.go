@@ -49,16 +49,14 @@ func (a *app) versionCommand() *cobra.Command {
 		Example: `  holdfast version -o json`,
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return a.Print(
-				versionOutput{
-					Version:         buildVersion(),
-					Go:              runtime.Version(),
-					Platform:        runtime.GOOS + "/" + runtime.GOARCH,
-					ZoneData:        timezone.Release(),
-					TestTags:        testTags(),
-					ClusterVersions: [2]int{upgrade.Previous, upgrade.Latest},
-				},
-			)
+			return a.Print(versionOutput{
+				Version:         buildVersion(),
+				Go:              runtime.Version(),
+				Platform:        runtime.GOOS + "/" + runtime.GOARCH,
+				ZoneData:        timezone.Release(),
+				TestTags:        testTags(),
+				ClusterVersions: [2]int{upgrade.Previous, upgrade.Latest},
+			})
 		},
 	}
 }

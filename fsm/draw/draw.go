@@ -185,10 +185,7 @@ func lotteryNumber(seed Hash, key holdfast.QueueKey) uint64 {
 // they get random positions. For those who joined later, the position equals their queue number. Visitors may share a
 // position, and then get their turn together.
 func Position(
-	seed Hash,
-	participants uint32,
-	number holdfast.QueueNumber,
-	key holdfast.QueueKey,
+	seed Hash, participants uint32, number holdfast.QueueNumber, key holdfast.QueueKey,
 ) holdfast.QueuePosition {
 	if uint32(number) >= participants {
 		return holdfast.QueuePosition(number)

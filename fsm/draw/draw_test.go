@@ -21,11 +21,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
-var rewrite = flag.Bool(
-	"rewrite",
-	false,
-	"write testdata/record.json again; pages written for the old format cannot read the new one",
-)
+var rewrite = flag.Bool("rewrite", false,
+	"write testdata/record.json again; pages written for the old format cannot read the new one")
 
 const event holdfast.EventID = 7
 

@@ -67,8 +67,7 @@ func TestForgedRoundsOfQuicknetAreRefused(t *testing.T) {
 // possible results.
 func TestPointsHaveOneEncoding(t *testing.T) {
 	order, _ := new(
-		big.Int,
-	).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
+		big.Int).SetString("1a0111ea397fe69a4b1ba7b6434bacd764774b84f38512bf6730d2a0f6b0f6241eabfffeb153ffffb9feffffffffaaab", 16)
 	for p := bls12381.G1Generator(); ; p.Add(p, bls12381.G1Generator()) {
 		text := p.BytesCompressed()
 		flags := text[0] & 0xe0
@@ -110,9 +109,7 @@ func TestDrawWithQuicknetCanBeVerified(t *testing.T) {
 	text, err := r.MarshalJSON()
 	must(t, err)
 	var again draw.Record
-	if err := again.UnmarshalJSON(
-		text,
-	); err != nil || draw.Verify(&again) != nil || *again.Round != *round ||
+	if err := again.UnmarshalJSON(text); err != nil || draw.Verify(&again) != nil || *again.Round != *round ||
 		again.Beacon != r.Beacon {
 		t.Errorf("read again as %+v, %v", again, err)
 	}

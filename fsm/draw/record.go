@@ -102,14 +102,8 @@ func verifyParticipants(r *Record) error {
 	for i := range r.Batches {
 		batch := &r.Batches[i]
 		if uint64(batch.Base) != next || batch.Count == 0 || batch.Count > holdfast.JoinBatchEntriesMax {
-			return recordError(
-				"headers",
-				"batch %d has %d places from %d, expected from %d",
-				i,
-				batch.Count,
-				batch.Base,
-				next,
-			)
+			return recordError("headers", "batch %d has %d places from %d, expected from %d",
+				i, batch.Count, batch.Base, next)
 		}
 		next += uint64(batch.Count)
 		chain = ExtendChain(chain, batch)
@@ -160,10 +154,7 @@ func verifyRound(r *Record) error {
 // VerifyEntry checks that the queue entry with this number and key took part in the draw, and returns its position. It
 // does not check the record itself: call Verify for that.
 func VerifyEntry(
-	r *Record,
-	number holdfast.QueueNumber,
-	key holdfast.QueueKey,
-	path []Hash,
+	r *Record, number holdfast.QueueNumber, key holdfast.QueueKey, path []Hash,
 ) (holdfast.QueuePosition, error) {
 	// Find the batch that contains the queue entry: the one before the first batch with higher queue numbers.
 	after := sort.Search(len(r.Batches), func(i int) bool { return r.Batches[i].Base > number })
@@ -172,11 +163,8 @@ func VerifyEntry(
 	}
 	batch := &r.Batches[after-1]
 	if !VerifyPath(batch.Root, batch.Count, uint32(number-batch.Base), Leaf(r.Event, key), path) {
-		return 0, recordError(
-			"place",
-			"the path does not lead from this key, as number %d, to the root of its batch",
-			number,
-		)
+		return 0, recordError("place",
+			"the path does not lead from this key, as number %d, to the root of its batch", number)
 	}
 	if !r.Drawn {
 		return 0, recordError("drawn", "the queue is not drawn yet")
@@ -260,12 +248,8 @@ func (r *Record) MarshalJSON() ([]byte, error) {
 	}
 	if r.Drawn {
 		j.DrawnMs = r.DrawnMs
-		j.Secret = hex.EncodeToString(
-			r.Secret[:],
-		)
-		j.Seed = hex.EncodeToString(
-			r.Seed[:],
-		)
+		j.Secret = hex.EncodeToString(r.Secret[:])
+		j.Seed = hex.EncodeToString(r.Seed[:])
 		j.Fallback = r.Fallback
 		if r.Round != nil {
 			j.Round = &roundJSON{

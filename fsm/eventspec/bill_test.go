@@ -89,13 +89,8 @@ func TestLinesAddUpToTheirOrder(t *testing.T) {
 		for i, l := range append(lines, q.OrderFee()) {
 			a := q.AmountsOf(l)
 			sum = sum.Plus(a)
-			negative := min(
-				l.DiscountMinor,
-				l.PriceMinor-l.DiscountMinor,
-				l.FeeMinor,
-				l.FeeTaxMinor,
-				l.TaxMinor-l.FeeTaxMinor,
-			) < 0
+			negative := min(l.DiscountMinor, l.PriceMinor-l.DiscountMinor, l.FeeMinor, l.FeeTaxMinor,
+				l.TaxMinor-l.FeeTaxMinor) < 0
 			price, fees := holdfast.LedgerPart{
 				Kind:        holdfast.PartTicket,
 				Amounts:     a,

@@ -22,10 +22,11 @@ const ExtrasPerOrderMax = holdfast.UnitsPerHoldMax - 1
 // stock is the total quantity available, and perOrderMax is the limit per order. Call AddExtra after adding all other
 // tiers and price types.
 func (s *Spec) AddExtra(name string, priceMinor int64, stock uint32, perOrderMax uint8) {
-	s.Sections = append(
-		s.Sections,
-		Section{Name: name, Tier: TierOf(holdfast.TierIndex(len(s.Tiers))), Capacity: stock},
-	)
+	s.Sections = append(s.Sections, Section{
+		Name:     name,
+		Tier:     TierOf(holdfast.TierIndex(len(s.Tiers))),
+		Capacity: stock,
+	})
 	s.Tiers = append(s.Tiers, Tier{Name: name, PriceMinor: priceMinor, Extra: true, PerOrderMax: perOrderMax})
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].TierMinor = append(s.Prices.Types[i].TierMinor, priceMinor)
@@ -165,10 +166,7 @@ func (s *Spec) validateQuestions() error {
 			clear(names) // a spec that was read and edited may ask a removed question again
 		}
 		field := fmt.Sprintf("questions[%d]", i)
-		err := cmp.Or(
-			validName(field+".name", q.Name, true),
-			validUnique(field+".name", q.Name, names),
-		)
+		err := cmp.Or(validName(field+".name", q.Name, true), validUnique(field+".name", q.Name, names))
 		if err != nil {
 			return err
 		}

@@ -51,19 +51,23 @@ func NewLayout(spec *Spec, grown []Growth) (*Layout, error) {
 		}
 		numbered[g.Section] += g.Count
 		if sec.General() {
-			l.ranges = append(
-				l.ranges,
-				indexRange{first: holdfast.SeatIndex(unit), count: g.Count, section: g.Section, place: from},
-			)
+			l.ranges = append(l.ranges, indexRange{
+				first:   holdfast.SeatIndex(unit),
+				count:   g.Count,
+				section: g.Section,
+				place:   from,
+			})
 			unit += g.Count
 			continue
 		}
 		for row := from; row < numbered[g.Section]; row++ {
 			count := uint32(sec.Rows[row].Seats)
-			l.ranges = append(
-				l.ranges,
-				indexRange{first: holdfast.SeatIndex(unit), count: count, section: g.Section, row: int(row)},
-			)
+			l.ranges = append(l.ranges, indexRange{
+				first:   holdfast.SeatIndex(unit),
+				count:   count,
+				section: g.Section,
+				row:     int(row),
+			})
 			unit += count
 		}
 	}
@@ -85,11 +89,9 @@ type SeatLocation struct {
 
 // SeatLocation returns the section, row and position for a seat index, or false if there is no such seat.
 func (l *Layout) SeatLocation(seat holdfast.SeatIndex) (SeatLocation, bool) {
-	i, found := slices.BinarySearchFunc(
-		l.ranges,
-		seat,
-		func(r indexRange, u holdfast.SeatIndex) int { return int(r.first) - int(u) },
-	)
+	i, found := slices.BinarySearchFunc(l.ranges, seat, func(r indexRange, u holdfast.SeatIndex) int {
+		return int(r.first) - int(u)
+	})
 	if !found {
 		i--
 	}

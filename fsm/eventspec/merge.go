@@ -94,13 +94,8 @@ func (s *Spec) mergeRows(section holdfast.SectionIndex, old, written []Row) ([]R
 	for j := range old {
 		if row := &rows[j]; parts[row.Label] != nil {
 			row.Runs = edited(row.Runs, func(run *SeatRun) { run.Access = OrdinarySeat })
-			row.Placements = edited(
-				row.Placements,
-				func(p *Placement) { *p = Placement{Removed: true} },
-			)
-			if len(
-				row.Placements,
-			) == 0 {
+			row.Placements = edited(row.Placements, func(p *Placement) { *p = Placement{Removed: true} })
+			if len(row.Placements) == 0 {
 				s.Removed = append(s.Removed, Removal{Section: section, Row: uint16(j), Units: uint32(row.Seats)})
 			}
 		}
@@ -150,13 +145,10 @@ func updateRowParts(rows []Row, parts []int, written *Row) ([]Row, []int) {
 	if len(unassigned) == 0 {
 		return rows, parts
 	}
-	added := slices.DeleteFunc(
-		slices.Clone(seats),
-		func(s Seat) bool {
-			_, isNew := unassigned[s.Label]
-			return !isNew
-		},
-	)
+	added := slices.DeleteFunc(slices.Clone(seats), func(s Seat) bool {
+		_, isNew := unassigned[s.Label]
+		return !isNew
+	})
 	return append(rows, part(added)), append(parts, len(rows))
 }
 

@@ -43,12 +43,9 @@ func (s *Spec) FindGeneral(name string) (holdfast.SectionIndex, error) {
 	if name == "" && len(general) == 1 {
 		return holdfast.SectionIndex(general[0]), nil
 	}
-	i, err := find(
-		"general-admission section",
-		name,
-		s.Sections,
-		func(i int) bool { return slices.Contains(general, i) },
-	)
+	i, err := find("general-admission section", name, s.Sections, func(i int) bool {
+		return slices.Contains(general, i)
+	})
 	return holdfast.SectionIndex(i), err
 }
 

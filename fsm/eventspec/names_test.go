@@ -58,10 +58,11 @@ func TestFindByName(t *testing.T) {
 	}
 
 	for i := range 30 {
-		s.Sections = append(
-			s.Sections,
-			eventspec.Section{Name: strconv.Itoa(i), Tier: eventspec.TierOf(1), Capacity: 1},
-		)
+		s.Sections = append(s.Sections, eventspec.Section{
+			Name:     strconv.Itoa(i),
+			Tier:     eventspec.TierOf(1),
+			Capacity: 1,
+		})
 	}
 	if _, err := s.FindGeneral(""); err == nil || !strings.Contains(err.Error(), `"18", and 11 more)`) {
 		t.Errorf("no name, with 31 sections to choose from: %v", err)

@@ -95,12 +95,8 @@ func (c *PaymentRules) validate() error {
 		return err
 	}
 	if len(c.FeeName) > holdfast.NameBytesMax || !printable(c.FeeName) {
-		return invalid(
-			"checkout.fees.name",
-			"%q: at most %d bytes without control characters",
-			c.FeeName,
-			holdfast.NameBytesMax,
-		)
+		return invalid("checkout.fees.name", "%q: at most %d bytes without control characters",
+			c.FeeName, holdfast.NameBytesMax)
 	}
 	for _, a := range []struct {
 		field  string
@@ -184,23 +180,13 @@ func (s *Spec) validateChargeLimits() error {
 		one := Basket{PriceMinor: minor, PricedTickets: 1}
 		largest := Basket{PriceMinor: minor + (seats-1)*highestMinor, PricedTickets: int(seats)}
 		if total := s.PaymentRules.Quote(one, nil).TotalMinor; total > rule.ChargeMax {
-			return invalid(
-				field,
-				"one seat costs %s %s with fees and tax; the payment provider charges at most %s",
-				text(total),
-				s.Currency,
-				text(rule.ChargeMax),
-			)
+			return invalid(field, "one seat costs %s %s with fees and tax; the payment provider charges at most %s",
+				text(total), s.Currency, text(rule.ChargeMax))
 		}
 		if total := s.PaymentRules.Quote(largest, nil).TotalMinor; total < rule.ChargeMin {
-			return invalid(
-				field,
+			return invalid(field,
 				"the largest order, %d seats, costs %s %s with fees and tax; the payment provider charges at least %s",
-				seats,
-				text(total),
-				s.Currency,
-				text(rule.ChargeMin),
-			)
+				seats, text(total), s.Currency, text(rule.ChargeMin))
 		}
 		return nil
 	})
@@ -217,13 +203,8 @@ func (s *Spec) validateChargeStep() error {
 	}
 	amount := func(field string, minor int64) error {
 		if minor%step != 0 {
-			return invalid(
-				field,
-				"%d minor units of %s: card networks charge multiples of %d only",
-				minor,
-				s.Currency,
-				step,
-			)
+			return invalid(field, "%d minor units of %s: card networks charge multiples of %d only",
+				minor, s.Currency, step)
 		}
 		return nil
 	}
@@ -233,12 +214,9 @@ func (s *Spec) validateChargeStep() error {
 	for i := range c.Promos {
 		field := fmt.Sprintf("checkout.promos[%d]", i)
 		if c.Promos[i].Bps != 0 {
-			return invalid(
-				field,
+			return invalid(field,
 				"a part of a price in %s is often no multiple of %d minor units, which card networks ask for: take an amount off",
-				s.Currency,
-				step,
-			)
+				s.Currency, step)
 		}
 		if err := amount(field, c.Promos[i].AmountMinor); err != nil {
 			return err
@@ -252,8 +230,6 @@ func (s *Spec) validateChargeStep() error {
 			step,
 		)
 	}
-	return cmp.Or(
-		amount("checkout.fee_per_unit", c.FeePerUnitMinor),
-		amount("checkout.fee_per_order", c.FeePerOrderMinor),
-	)
+	return cmp.Or(amount("checkout.fee_per_unit", c.FeePerUnitMinor),
+		amount("checkout.fee_per_order", c.FeePerOrderMinor))
 }

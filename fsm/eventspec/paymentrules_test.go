@@ -86,20 +86,12 @@ func TestQuotesRoundEachLineItemHalfUp(t *testing.T) {
 			}
 		}
 		if sum != got.TotalMinor {
-			t.Errorf(
-				"%s: the line items %v add up to %d, the total is %d",
-				c.name,
-				got.Amounts().LineItems(),
-				sum,
-				got.TotalMinor,
-			)
+			t.Errorf("%s: the line items %v add up to %d, the total is %d",
+				c.name, got.Amounts().LineItems(), sum, got.TotalMinor)
 		}
 	}
-	d := fmt.Sprint(
-		holdfast.CurrencyDecimals("jpy"),
-		holdfast.CurrencyDecimals("eur"),
-		holdfast.CurrencyDecimals("kwd"),
-	)
+	d := fmt.Sprint(holdfast.CurrencyDecimals("jpy"), holdfast.CurrencyDecimals("eur"),
+		holdfast.CurrencyDecimals("kwd"))
 	if d != "0 2 3" {
 		t.Errorf("decimals of yen, euro and dinar: %s", d)
 	}

@@ -215,12 +215,8 @@ func (s *Spec) validatePhases() error {
 		addresses += len(s.Phases[i].Addresses)
 	}
 	if addresses > PhaseAddressesMax {
-		return invalid(
-			"phases",
-			"%d mail addresses in all, at most %d: give access codes to longer lists",
-			addresses,
-			PhaseAddressesMax,
-		)
+		return invalid("phases", "%d mail addresses in all, at most %d: give access codes to longer lists",
+			addresses, PhaseAddressesMax)
 	}
 	if a := s.Accessible.Allocation; a != holdfast.Public && int(a) <= len(s.Allocations) &&
 		s.Allocations[a-1].Release.IsSet() {
@@ -228,11 +224,8 @@ func (s *Spec) validatePhases() error {
 	}
 	for i := range s.Allocations {
 		if owner := s.Allocations[i].Owner; len(owner) > holdfast.NameBytesMax || !printable(owner) {
-			return invalid(
-				fmt.Sprintf("allocations[%d].owner", i),
-				"at most %d bytes of UTF-8 without control characters",
-				holdfast.NameBytesMax,
-			)
+			return invalid(fmt.Sprintf("allocations[%d].owner", i),
+				"at most %d bytes of UTF-8 without control characters", holdfast.NameBytesMax)
 		}
 	}
 	return nil
@@ -254,12 +247,9 @@ func (s *Spec) validatePhase(field string, i int) error {
 		if p.WaitingRoom {
 			what = "its waiting room"
 		}
-		return invalid(
-			field+".opens",
+		return invalid(field+".opens",
 			"%s would open before phase %q has closed; phases must be in order and must not overlap",
-			what,
-			s.Phases[i-1].Name,
-		)
+			what, s.Phases[i-1].Name)
 	case p.SeatsPerOrder > holdfast.UnitsPerHoldMax:
 		return invalid(field+".seats_per_order", "%d, at most %d", p.SeatsPerOrder, holdfast.UnitsPerHoldMax)
 	case p.WaitingRoom && !s.Queue.Enabled:
@@ -276,10 +266,8 @@ func (s *Spec) validatePhase(field string, i int) error {
 			return invalid(field+".allocations", "allocation %d is unknown or named twice", a)
 		}
 		if a != holdfast.Public && a == s.Accessible.Allocation {
-			return invalid(
-				field+".allocations",
-				"buyers who need accessible seats may buy them in every phase: do not name them",
-			)
+			return invalid(field+".allocations",
+				"buyers who need accessible seats may buy them in every phase: do not name them")
 		}
 	}
 	for j := range p.Addresses {

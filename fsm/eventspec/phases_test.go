@@ -75,15 +75,9 @@ func TestPhasesFollowTheClock(t *testing.T) {
 		{27_000, 30_000, 1, nil},
 		{40_000, 0, 1, []holdfast.AllocationIndex{0, 1, 0}},
 	} {
-		phase := s.PhaseAt(
-			c.ms,
-		)
-		next := s.NextChangeMs(
-			c.ms,
-		)
-		soldAs := s.AllocationsAt(
-			c.ms,
-		)
+		phase := s.PhaseAt(c.ms)
+		next := s.NextChangeMs(c.ms)
+		soldAs := s.AllocationsAt(c.ms)
 		if phase != c.phase || next != c.next ||
 			!slices.Equal(soldAs, c.soldAs) {
 			t.Errorf("at %d: phase %d, next change %d, allocations %v; want %+v", c.ms, phase, next, soldAs, c)

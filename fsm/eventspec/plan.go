@@ -220,11 +220,9 @@ func (row *Row) keepsSeats(next *Row) bool {
 	if len(row.Runs) == 0 && len(next.Runs) == 0 {
 		return row.First == next.First
 	}
-	return slices.EqualFunc(
-		row.SeatList(),
-		next.SeatList(),
-		func(a, b Seat) bool { return a.Label == b.Label && a.Tier == b.Tier },
-	)
+	return slices.EqualFunc(row.SeatList(), next.SeatList(), func(a, b Seat) bool {
+		return a.Label == b.Label && a.Tier == b.Tier
+	})
 }
 
 func (row *Row) validate(field string, tiers int) error {
@@ -232,13 +230,8 @@ func (row *Row) validate(field string, tiers int) error {
 		return invalid(field+".tier", "tier %d of %d", row.Tier.Index(), tiers)
 	}
 	if row.Seats == 0 || row.Seats > RowSeatsMax || int(row.First)+int(row.Seats)-1 > math.MaxUint16 {
-		return invalid(
-			field+".seats",
-			"%d seats from number %d; 1 to %d seats, numbers below 65536",
-			row.Seats,
-			row.First,
-			RowSeatsMax,
-		)
+		return invalid(field+".seats", "%d seats from number %d; 1 to %d seats, numbers below 65536",
+			row.Seats, row.First, RowSeatsMax)
 	}
 	if len(row.Points) != 0 && len(row.Points) != int(row.Seats) {
 		return invalid(field+".points", "%d positions for %d seats", len(row.Points), row.Seats)
@@ -308,12 +301,8 @@ func (s *Spec) validatePlan() error {
 			return invalid(field+".points", "%d points, 1 to %d", len(shape.Points), ShapePointsMax)
 		}
 		if len(shape.Text) > holdfast.NameBytesMax || !printable(shape.Text) {
-			return invalid(
-				field+".text",
-				"%q is longer than %d bytes, or is not UTF-8 without control characters",
-				shape.Text,
-				holdfast.NameBytesMax,
-			)
+			return invalid(field+".text", "%q is longer than %d bytes, or is not UTF-8 without control characters",
+				shape.Text, holdfast.NameBytesMax)
 		}
 		for _, p := range shape.Points {
 			if err := p.validate(field + ".points"); err != nil {
@@ -348,10 +337,9 @@ func (s *Spec) validateAccessible() error {
 			for k := range row.Runs {
 				r := &row.Runs[k]
 				for n := uint32(0); n < uint32(r.Seats) && r.Access != OrdinarySeat; n++ {
-					if !slices.ContainsFunc(
-						inside[[2]int{i, j}],
-						func(span Span) bool { return span.First <= position+n && position+n <= span.Last },
-					) {
+					if !slices.ContainsFunc(inside[[2]int{i, j}], func(span Span) bool {
+						return span.First <= position+n && position+n <= span.Last
+					}) {
 						return invalid(
 							fmt.Sprintf("sections[%d].rows[%d]", i, j),
 							"seat %s of row %s is for wheelchair users and the people with them, but it is not in the allocation of these seats",

@@ -130,14 +130,8 @@ func (s *Spec) eachPrice(visit func(field string, minor int64) error) error {
 func (s *Spec) validatePrices() error {
 	p := &s.Prices
 	if len(p.Types) > PriceTypesMax || len(p.Steps) > PriceStepsMax {
-		return invalid(
-			"price_types",
-			"%d price types and %d price steps, at most %d and %d",
-			len(p.Types),
-			len(p.Steps),
-			PriceTypesMax,
-			PriceStepsMax,
-		)
+		return invalid("price_types", "%d price types and %d price steps, at most %d and %d",
+			len(p.Types), len(p.Steps), PriceTypesMax, PriceStepsMax)
 	}
 	names := map[string]bool{}
 	for i, t := range p.Types {
@@ -156,10 +150,8 @@ func (s *Spec) validatePrices() error {
 	}
 	for i, step := range p.Steps {
 		field := fmt.Sprintf("price_steps[%d]", i)
-		err := cmp.Or(
-			validName(field+".name", step.Name, false),
-			step.Tier.validateRequired(field+".tier", len(s.Tiers)),
-		)
+		err := cmp.Or(validName(field+".name", step.Name, false),
+			step.Tier.validateRequired(field+".tier", len(s.Tiers)))
 		if err != nil {
 			return err
 		}

@@ -189,10 +189,7 @@ func (s *Spec) validateRemoved() error {
 			valid = int(r.Row) < len(sec.Rows) && r.Units == uint32(sec.Rows[r.Row].Seats) &&
 				len(sec.Rows[r.Row].Placements) == 0
 		}
-		last := max(
-			i-1,
-			0,
-		)
+		last := max(i-1, 0)
 		if !valid ||
 			i > 0 &&
 				(r.Section < s.Removed[last].Section || r.Section == s.Removed[last].Section && r.Row <= s.Removed[last].Row) {

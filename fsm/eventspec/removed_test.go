@@ -68,10 +68,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 		{Section: 1, Row: 0, Units: 10},
 		{Section: 1, Row: 1, Units: 10},
 		{Section: 2, Units: 30},
-	}; !reflect.DeepEqual(
-		merged.Removed,
-		want,
-	) {
+	}; !reflect.DeepEqual(merged.Removed, want) {
 		t.Errorf("removed %+v\nwant    %+v", merged.Removed, want)
 	}
 	if want := (eventspec.Span{Section: 0, Row: 2, Last: 3}); merged.Allocations[0].Spans[0] != want {
@@ -95,10 +92,7 @@ func TestSmallerEventsKeepTheirUnits(t *testing.T) {
 	if want := []eventspec.Removal{
 		{Section: 0, Row: 3, Units: 10},
 		{Section: 3, Units: 4},
-	}; !reflect.DeepEqual(
-		back.Removed,
-		want,
-	) {
+	}; !reflect.DeepEqual(back.Removed, want) {
 		t.Errorf("back to the old file: removed %+v, want %+v", back.Removed, want)
 	}
 }
@@ -132,25 +126,20 @@ func anyHouse(t *rapid.T) eventspec.Spec {
 			var points []eventspec.Point
 			for n, label := range some(1, "1", "2", "3", "4", "4A") {
 				seats = append(seats, eventspec.Seat{
-					Label: label,
-					Aisle: number(3) == 1,
-					Access: eventspec.SeatAccess(
-						number(2),
-					),
-					Tier: eventspec.TierOf(holdfast.TierIndex(number(len(s.Tiers)))),
+					Label:  label,
+					Aisle:  number(3) == 1,
+					Access: eventspec.SeatAccess(number(2)),
+					Tier:   eventspec.TierOf(holdfast.TierIndex(number(len(s.Tiers)))),
 				})
 				points = append(points, eventspec.Point{X: int32(number(99))})
 				a := &s.Allocations[0]
 				if seats[n].Access != eventspec.OrdinarySeat {
-					a.Spans = append(
-						a.Spans,
-						eventspec.Span{
-							Section: holdfast.SectionIndex(i),
-							Row:     uint16(j),
-							First:   uint32(n),
-							Last:    uint32(n),
-						},
-					)
+					a.Spans = append(a.Spans, eventspec.Span{
+						Section: holdfast.SectionIndex(i),
+						Row:     uint16(j),
+						First:   uint32(n),
+						Last:    uint32(n),
+					})
 				}
 			}
 			sec.Rows = append(sec.Rows, eventspec.NewRow(label, eventspec.TierRef{}, seats))
@@ -178,16 +167,8 @@ func facts(s eventspec.Spec) map[string]bool {
 	for _, sec := range s.Sections {
 		for _, row := range sec.Rows {
 			for n, seat := range row.SeatList() {
-				add(
-					sec.Name,
-					row.Label,
-					n,
-					seat.Label,
-					seat.Aisle,
-					seat.Access,
-					s.Tiers[seat.Tier.Index()].Name,
-					row.Points,
-				)
+				add(sec.Name, row.Label, n, seat.Label, seat.Aisle, seat.Access,
+					s.Tiers[seat.Tier.Index()].Name, row.Points)
 			}
 		}
 	}

@@ -92,9 +92,9 @@ func TestEveryPrintedSeatIsReadBack(t *testing.T) {
 		[]string{"A", "a", "1", "1", "/", "/", ",", ", ", "; ", " ", "-", "–", ", row ", ", seat ",
 			", Reihe ", " (child)", "2 × ", `"`, "é", "e\u0301", "ß", "İ", "Σ", "ς", "क", "座", "\u00a0"},
 	)
-	label := rapid.Custom(
-		func(t *rapid.T) string { return strings.Join(rapid.SliceOfN(pieces, 1, 3).Draw(t, "pieces"), "") },
-	)
+	label := rapid.Custom(func(t *rapid.T) string {
+		return strings.Join(rapid.SliceOfN(pieces, 1, 3).Draw(t, "pieces"), "")
+	})
 	labels := rapid.SliceOfNDistinct(label, 1, 3, rapid.ID)
 	rapid.Check(t, func(t *rapid.T) {
 		var sections []Section

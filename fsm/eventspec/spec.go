@@ -202,12 +202,9 @@ func (s *Spec) Validate() error {
 
 func validSize(bytes int) error {
 	if bytes > holdfast.SpecBytesMax {
-		return invalid(
-			"sections",
+		return invalid("sections",
 			"the event needs %d bytes, at most %d: leave out the positions of seats, or split it",
-			bytes,
-			holdfast.SpecBytesMax,
-		)
+			bytes, holdfast.SpecBytesMax)
 	}
 	return nil
 }
@@ -253,17 +250,8 @@ func (s *Spec) validateFields() error {
 		s.Transfers.validate("transfers"), s.Resale.validate("resale")); err != nil {
 		return err
 	}
-	err := cmp.Or(
-		s.validatePrices(),
-		s.Queue.validate(),
-		s.validatePhases(),
-		s.PaymentRules.validate(),
-		s.validateTimes(),
-		s.validateRemoved(),
-		s.validateEmbed(),
-		s.Details.validate(),
-		s.Seller.validate(),
-	)
+	err := cmp.Or(s.validatePrices(), s.Queue.validate(), s.validatePhases(), s.PaymentRules.validate(),
+		s.validateTimes(), s.validateRemoved(), s.validateEmbed(), s.Details.validate(), s.Seller.validate())
 	if err != nil {
 		return err
 	}
@@ -383,13 +371,8 @@ func (s *Spec) validateDisjoint(count int) error {
 	})
 	for i := 1; i < len(spans); i++ {
 		if a, b := spans[i-1], spans[i]; a.Section == b.Section && a.Row == b.Row && b.First <= a.Last {
-			return invalid(
-				"allocations",
-				"unit %d of row %d in section %q is in two allocations",
-				b.First,
-				b.Row,
-				s.Sections[b.Section].Name,
-			)
+			return invalid("allocations", "unit %d of row %d in section %q is in two allocations",
+				b.First, b.Row, s.Sections[b.Section].Name)
 		}
 	}
 	return nil

@@ -186,10 +186,11 @@ func TestTooManyRowsInAll(t *testing.T) {
 	if err := s.Validate(); err != nil {
 		t.Errorf("the maximum: %v", err)
 	}
-	s.Sections = append(
-		s.Sections,
-		eventspec.Section{Name: "more", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", Seats: 1}}},
-	)
+	s.Sections = append(s.Sections, eventspec.Section{
+		Name: "more",
+		Tier: eventspec.TierOf(0),
+		Rows: []eventspec.Row{{Label: "A", Seats: 1}},
+	})
 	if fieldOf(s.Validate()) != "sections" {
 		t.Errorf("one more than the maximum: %v", s.Validate())
 	}

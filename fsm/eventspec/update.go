@@ -59,14 +59,8 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 	}
 	for i := range s.Rows {
 		if row := &s.Rows[i]; i >= len(next.Rows) || !row.keepsSeats(&next.Rows[i]) {
-			return fmt.Sprintf(
-					"rows[%d]",
-					i,
-				), fmt.Sprintf(
-					"row %q of section %q must keep its place, its seats and its tier",
-					row.Label,
-					s.Name,
-				)
+			return fmt.Sprintf("rows[%d]", i), fmt.Sprintf(
+				"row %q of section %q must keep its place, its seats and its tier", row.Label, s.Name)
 		}
 	}
 	return "", ""
@@ -76,8 +70,7 @@ func (s *Section) forbiddenChange(next *Section) (field, reason string) {
 // reason. A held or sold seat must keep its label, its tier and that tier's name; ForbiddenChange has the other rules.
 // blockingUnits lists up to holdfast.UnitsPerHoldMax held or sold seats that the update would change.
 func (l *Layout) Conflict(
-	next *Spec,
-	taken func(holdfast.SeatIndex) bool,
+	next *Spec, taken func(holdfast.SeatIndex) bool,
 ) (field, reason string, blockingUnits []holdfast.SeatIndex) {
 	s := l.spec
 	if field, reason = s.ForbiddenChange(next); field == "" {
@@ -89,9 +82,7 @@ func (l *Layout) Conflict(
 	after := &Layout{spec: next, ranges: l.ranges}
 	for u := range holdfast.SeatIndex(s.Units()) {
 		if len(blockingUnits) < holdfast.UnitsPerHoldMax && taken(u) {
-			t := l.Tier(
-				u,
-			)
+			t := l.Tier(u)
 			if after.Tier(u) != t || next.Tiers[t].Name != s.Tiers[t].Name ||
 				after.Label(u) != l.Label(u) {
 				blockingUnits = append(blockingUnits, u)
@@ -167,10 +158,12 @@ func (l *Layout) WithAllocations(allocationOf []holdfast.AllocationIndex) Spec {
 			if i > 0 && allocationOf[u-1] == allocationOf[u] {
 				list[len(list)-1].Last++
 			} else {
-				spans[allocationOf[u]] = append(
-					list,
-					Span{Section: r.section, Row: uint16(r.row), First: r.place + i, Last: r.place + i},
-				)
+				spans[allocationOf[u]] = append(list, Span{
+					Section: r.section,
+					Row:     uint16(r.row),
+					First:   r.place + i,
+					Last:    r.place + i,
+				})
 			}
 		}
 	}

@@ -113,19 +113,8 @@ func NewCommandID(validUntil Clock, random [10]byte) CommandID {
 
 // ValidUntil returns the id's expiry time. After this instant, the shard refuses the command.
 func (id CommandID) ValidUntil() Clock {
-	ms := uint64(
-		id[0],
-	)<<40 | uint64(
-		id[1],
-	)<<32 | uint64(
-		id[2],
-	)<<24 | uint64(
-		id[3],
-	)<<16 | uint64(
-		id[4],
-	)<<8 | uint64(
-		id[5],
-	)
+	ms := uint64(id[0])<<40 | uint64(id[1])<<32 | uint64(id[2])<<24 | uint64(
+		id[3])<<16 | uint64(id[4])<<8 | uint64(id[5])
 	return Clock(ms * 1000)
 }
 

@@ -50,16 +50,7 @@ func TestParsersRejectInvalidIDs(t *testing.T) {
 				return err
 			},
 			[]string{
-				"",
-				"7",
-				"evt_",
-				"evt_-1",
-				"evt_+7",
-				"evt_07",
-				"evt_7 ",
-				"evt_1_0",
-				"evt_4294967296",
-				"EVT_7",
+				"", "7", "evt_", "evt_-1", "evt_+7", "evt_07", "evt_7 ", "evt_1_0", "evt_4294967296", "EVT_7",
 				"hold_" + hex,
 			},
 		},

@@ -71,14 +71,8 @@ func parseHexID[T interface {
 		return T{}, &Error{
 			Kind: Invalid,
 			Op:   "parse " + noun + " id",
-			Message: fmt.Sprintf(
-				"%q is not %s %s id like %s and %d hex digits",
-				s,
-				article,
-				noun,
-				prefix,
-				hex.EncodedLen(len(id)),
-			),
+			Message: fmt.Sprintf("%q is not %s %s id like %s and %d hex digits",
+				s, article, noun, prefix, hex.EncodedLen(len(id))),
 		}
 	}
 	return id, nil

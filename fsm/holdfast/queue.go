@@ -75,16 +75,7 @@ const (
 const QueueEntryStateCount = 10
 
 var queueEntryStateNames = [QueueEntryStateCount]string{
-	"waiting",
-	"called",
-	"no_show",
-	"admitted",
-	"requeued",
-	"session_expired",
-	"offered",
-	"finished",
-	"left",
-	"purged",
+	"waiting", "called", "no_show", "admitted", "requeued", "session_expired", "offered", "finished", "left", "purged",
 }
 
 func (s QueueEntryState) String() string {
@@ -113,15 +104,7 @@ const (
 const LimitedByCount = 9
 
 var limitedByNames = [LimitedByCount]string{
-	"none",
-	"latency",
-	"ramp_up",
-	"ceiling",
-	"rate",
-	"provider",
-	"stock",
-	"queue",
-	"paused",
+	"none", "latency", "ramp_up", "ceiling", "rate", "provider", "stock", "queue", "paused",
 }
 
 func (b LimitedBy) String() string { return enumName(limitedByNames[:], "limited_by_", uint8(b)) }

@@ -271,8 +271,7 @@ func (t *Tally) AddOrder(o *holdfast.Order, dayOf func(ms int64) string) {
 			t.addToTier(t.tierNow(ticket), ticket.Type, soldAtMs, Group{Unpaid: 1})
 		}
 		t.Seats[ticket.Seat] = FirstSold + Heat(
-			t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1),
-		)
+			t.ticketsSeen*int(HeatLevels-FirstSold)/max(t.ticketsTotal, t.ticketsSeen+1))
 		if !ticket.Extra {
 			t.ticketsSeen = t.ticketsSeen + 1
 			sold = sold + 1
@@ -328,11 +327,9 @@ func (t *Tally) tierNow(ticket holdfast.Ticket) holdfast.TierIndex {
 
 // groupNamed returns the group with this name in a list that is sorted by name. It inserts the group if necessary.
 func groupNamed(groups *[]Group, name string) *Group {
-	at, found := slices.BinarySearchFunc(
-		*groups,
-		name,
-		func(g Group, name string) int { return cmp.Compare(g.Name, name) },
-	)
+	at, found := slices.BinarySearchFunc(*groups, name, func(g Group, name string) int {
+		return cmp.Compare(g.Name, name)
+	})
 	if !found {
 		*groups = slices.Insert(*groups, at, Group{Name: name})
 	}
@@ -407,10 +404,9 @@ func (s Sample) Waiting() int { return int(s.Tail - min(s.Called, s.Tail)) }
 // addMove takes a ticket that has moved to another date out of the count. Its revenue stays, and the other date counts it
 // as sold by a move. So the dates add up to the show.
 func (t *Tally) addMove(o *holdfast.Order, ticket holdfast.Ticket, dayOf func(ms int64) string) {
-	at := slices.IndexFunc(
-		o.MovedTo,
-		func(x holdfast.DateMove) bool { return slices.Contains(x.Tickets, ticket.Number) },
-	)
+	at := slices.IndexFunc(o.MovedTo, func(x holdfast.DateMove) bool {
+		return slices.Contains(x.Tickets, ticket.Number)
+	})
 	added := t.addToTier(ticket.Tier, ticket.Type, holdfast.WallMs(o.SoldAt), Group{Sold: -1})
 	groupNamed(&t.Days, dayOf(holdfast.WallMs(o.MovedTo[at].At))).add(added)
 	groupNamed(&t.SaleKinds, holdfast.SoldByMove.String()).add(added)

@@ -39,15 +39,7 @@ const (
 // ErrorKinds returns every kind once.
 func ErrorKinds() []ErrorKind {
 	return []ErrorKind{
-		Declined,
-		ResultUnknown,
-		RateLimited,
-		Busy,
-		IdempotencyConflict,
-		Invalid,
-		NotFound,
-		WrongState,
-		WrongAccount,
+		Declined, ResultUnknown, RateLimited, Busy, IdempotencyConflict, Invalid, NotFound, WrongState, WrongAccount,
 		Forged,
 	}
 }

@@ -65,9 +65,7 @@ var methodRules = map[string]methodRule{
 	"swish": {capturesImmediately: true, currencies: "sek"},
 	"twint": {capturesImmediately: true, currencies: "chf"},
 
-	"au_becs_debit": directDebit(
-		"aud",
-	),
+	"au_becs_debit":   directDebit("aud"),
 	"bacs_debit":      directDebit("gbp"),
 	"nz_bank_account": directDebit("nzd"),
 	"sepa_debit":      directDebit("eur"),
@@ -110,9 +108,7 @@ func ParseMethods(names []string) (Methods, error) {
 		switch {
 		case rule == neverOffered:
 			return refused(
-				"with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it",
-				name,
-			)
+				"with %s a buyer may pay only after days, or never, and seats cannot be kept for that: remove it", name)
 		case !known:
 			return refused("%.40q is not one of %s", name, strings.Join(offerableMethods(), ", "))
 		case slices.Contains(names[:i], name):
@@ -124,10 +120,9 @@ func ParseMethods(names []string) (Methods, error) {
 
 // offerableMethods returns the sorted names of all methods that a shop can offer.
 func offerableMethods() []string {
-	return slices.DeleteFunc(
-		slices.Sorted(maps.Keys(methodRules)),
-		func(name string) bool { return methodRules[name] == neverOffered },
-	)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(methodRules)), func(name string) bool {
+		return methodRules[name] == neverOffered
+	})
 }
 
 // forCurrency returns the methods in m that support currency c.

@@ -41,9 +41,7 @@ func TestMethodsOfOnePaymentShareACaptureMethod(t *testing.T) {
 
 func TestUnsuitableMethodsAreRefused(t *testing.T) {
 	for list, want := range map[string]string{"card boleto": "after days", "card,ideal": "is not one of", "apple_pay": "is not one of", "card card": "twice"} {
-		_, err := ParseMethods(
-			strings.Fields(list),
-		)
+		_, err := ParseMethods(strings.Fields(list))
 		if KindOf(err) != Invalid ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", list, err)

@@ -20,14 +20,11 @@ import (
 func TestKeysRoundTripAsText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		k := payment.Key{
-			Cluster: rapid.StringMatching(`[a-zA-Z0-9._-]{1,64}`).
-				Draw(t, "cluster"),
+			Cluster:      rapid.StringMatching(`[a-zA-Z0-9._-]{1,64}`).Draw(t, "cluster"),
 			RestoreEpoch: holdfast.RestoreEpoch(rapid.Uint32().Draw(t, "incarnation")),
-			Event: holdfast.EventID(
-				rapid.Uint32().Draw(t, "event"),
-			),
-			Hold:    holdfast.HoldID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "hold")),
-			Attempt: holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
+			Event:        holdfast.EventID(rapid.Uint32().Draw(t, "event")),
+			Hold:         holdfast.HoldID(rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(t, "hold")),
+			Attempt:      holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
 		}
 		if got, err := payment.ParseKey(k.String()); err != nil || got != k {
 			t.Fatalf("%s was decoded as %s: %v", k, got, err)

@@ -77,9 +77,7 @@ func ReadSecrets(file, variable string) ([]Secret, error) {
 		}
 		if filemode.Exposed(info) {
 			return fail(
-				fmt.Sprintf("other users can read %s (mode %04o): run chmod 600 on it", file, info.Mode().Perm()),
-				nil,
-			)
+				fmt.Sprintf("other users can read %s (mode %04o): run chmod 600 on it", file, info.Mode().Perm()), nil)
 		}
 		raw, err := os.ReadFile(file)
 		if err != nil {

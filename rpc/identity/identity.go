@@ -88,25 +88,13 @@ func (i *Identity) reloadLoop() {
 		case err != nil && err.Error() != lastErr:
 			// Log each error only once. It is often temporary: the key has been replaced, but the certificate not yet.
 			lastErr = err.Error()
-			i.log.Warn(
-				"changed certificate files are not valid; the previous ones stay in use",
-				"dir",
-				i.dir,
-				"error",
-				err,
-			)
+			i.log.Warn("changed certificate files are not valid; the previous ones stay in use", "dir", i.dir,
+				"error", err)
 		case err == nil && !next.equal(i.current.Load()):
 			lastErr = ""
 			i.current.Store(next)
-			i.log.Info(
-				"loaded new certificate files",
-				"dir",
-				i.dir,
-				"name",
-				next.name,
-				"expires",
-				next.svid.Certificates[0].NotAfter,
-			)
+			i.log.Info("loaded new certificate files", "dir", i.dir, "name", next.name, "expires",
+				next.svid.Certificates[0].NotAfter)
 			i.closeUntrusted(next)
 		}
 		cert := i.current.Load().svid.Certificates[0]

@@ -195,10 +195,7 @@ func TestRotateAuthority(t *testing.T) {
 			connect(fmt.Sprintf("step %d, after %s got its files", step, name))
 		}
 	}
-	last := read(
-		t,
-		filepath.Join(site.dir, identity.CAFile),
-	)
+	last := read(t, filepath.Join(site.dir, identity.CAFile))
 	if strings.Contains(last, first) ||
 		strings.Count(last, "BEGIN") != 1 {
 		t.Error("the old authority is still trusted")

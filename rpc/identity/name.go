@@ -43,10 +43,8 @@ func (n Name) String() string {
 // NewName validates the parts and combines them into a Name. The error says which part is invalid.
 func NewName(cluster string, role Role, instance string) (Name, error) {
 	if _, err := spiffeid.TrustDomainFromString(cluster); err != nil || strings.Contains(cluster, "/") {
-		return Name{}, fmt.Errorf(
-			"%q is not a cluster name: use a-z, 0-9, - . and _, for example tickets.example.org",
-			cluster,
-		)
+		return Name{}, fmt.Errorf("%q is not a cluster name: use a-z, 0-9, - . and _, for example tickets.example.org",
+			cluster)
 	}
 	if !slices.Contains(Roles(), role) && role != Monitor {
 		return Name{}, fmt.Errorf("%q is not a role: use member, edge, settlement, operator or monitor", role)
@@ -66,11 +64,8 @@ func nameOf(cert *x509.Certificate) (Name, error) {
 	role, instance, _ := strings.Cut(strings.TrimPrefix(id.Path(), "/"), "/")
 	name, err := NewName(id.TrustDomain().Name(), Role(role), instance)
 	if err != nil {
-		return Name{}, fmt.Errorf(
-			"the certificate's name %s does not have the form spiffe://CLUSTER/ROLE/INSTANCE: %w",
-			id,
-			err,
-		)
+		return Name{}, fmt.Errorf("the certificate's name %s does not have the form spiffe://CLUSTER/ROLE/INSTANCE: %w",
+			id, err)
 	}
 	return name, nil
 }

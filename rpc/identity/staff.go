@@ -60,9 +60,7 @@ func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 	if err != nil || signer.Role != Settlement && signer.Role != Operator {
 		return nil, false
 	}
-	if method, err := signingMethodOf(
-		certs[0],
-	); err != nil ||
+	if method, err := signingMethodOf(certs[0]); err != nil ||
 		method.Verify(s.signingInput(), s.Signature, certs[0].PublicKey) != nil {
 		return nil, false
 	}

@@ -41,16 +41,13 @@ func (i *Identity) SignUser(u holdfast.User) (token string, expires time.Time, e
 		return "", expires, err
 	}
 	expires = now.Add(UserTokenLife)
-	t := jwt.NewWithClaims(
-		method,
-		userClaims{Organization: u.Organization, RegisteredClaims: jwt.RegisteredClaims{
-			Issuer:    own.name.String(),
-			Subject:   u.Mail,
-			Audience:  jwt.ClaimStrings{own.name.Cluster},
-			IssuedAt:  jwt.NewNumericDate(now),
-			ExpiresAt: jwt.NewNumericDate(expires),
-		}},
-	)
+	t := jwt.NewWithClaims(method, userClaims{Organization: u.Organization, RegisteredClaims: jwt.RegisteredClaims{
+		Issuer:    own.name.String(),
+		Subject:   u.Mail,
+		Audience:  jwt.ClaimStrings{own.name.Cluster},
+		IssuedAt:  jwt.NewNumericDate(now),
+		ExpiresAt: jwt.NewNumericDate(expires),
+	}})
 	var chain []string
 	for _, c := range own.svid.Certificates {
 		chain = append(chain, base64.StdEncoding.EncodeToString(c.Raw))

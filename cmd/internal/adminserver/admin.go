@@ -56,20 +56,15 @@ func Serve(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("cannot listen for monitoring: %w", err)
 	}
 	if tcp, ok := listener.Addr().(*net.TCPAddr); cfg.Identity == nil && ok && !tcp.IP.IsLoopback() {
-		return nil, errors.Join(
-			listener.Close(),
-			&holdfast.Error{
-				Kind:    holdfast.Invalid,
-				Op:      "start",
-				Field:   "listen-admin",
-				Message: cfg.Address + " is reachable from other machines: give the process certificates, or use a loopback address",
-			},
-		)
+		return nil, errors.Join(listener.Close(), &holdfast.Error{
+			Kind:    holdfast.Invalid,
+			Op:      "start",
+			Field:   "listen-admin",
+			Message: cfg.Address + " is reachable from other machines: give the process certificates, or use a loopback address",
+		})
 	}
-	cfg.Metrics.MustRegister(
-		collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-	)
+	cfg.Metrics.MustRegister(collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	s := &Server{
 		stopped: make(chan struct{}),
 		http: &http.Server{

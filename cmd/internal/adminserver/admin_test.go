@@ -41,15 +41,13 @@ func TestMetricsNeedAnOperator(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := free[0]
-	s, err := adminserver.Serve(
-		adminserver.Config{
-			Address:  address,
-			Identity: own,
-			Metrics:  prometheus.NewRegistry(),
-			Log:      slog.New(slog.DiscardHandler),
-			Ready:    func() error { return errors.New("no leader") },
-		},
-	)
+	s, err := adminserver.Serve(adminserver.Config{
+		Address:  address,
+		Identity: own,
+		Metrics:  prometheus.NewRegistry(),
+		Log:      slog.New(slog.DiscardHandler),
+		Ready:    func() error { return errors.New("no leader") },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,9 +85,11 @@ func TestMetricsNeedAnOperator(t *testing.T) {
 }
 
 func TestOtherMachinesNeedTLS(t *testing.T) {
-	_, err := adminserver.Serve(
-		adminserver.Config{Address: "0.0.0.0:0", Metrics: prometheus.NewRegistry(), Log: slog.New(slog.DiscardHandler)},
-	)
+	_, err := adminserver.Serve(adminserver.Config{
+		Address: "0.0.0.0:0",
+		Metrics: prometheus.NewRegistry(),
+		Log:     slog.New(slog.DiscardHandler),
+	})
 	if !errors.Is(err, holdfast.Invalid) || !strings.Contains(err.Error(), "listen-admin") {
 		t.Error(err)
 	}

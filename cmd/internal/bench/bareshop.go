@@ -77,12 +77,8 @@ type barePayment struct {
 
 // call sends a request about a payment to the provider.
 func (s *bareShop) call(ctx context.Context, method, path, form string) (p barePayment, err error) {
-	req, err := http.NewRequestWithContext(
-		ctx,
-		method,
-		s.providerURL+"/v1/payment_intents"+path,
-		strings.NewReader(form),
-	)
+	req, err := http.NewRequestWithContext(ctx, method, s.providerURL+"/v1/payment_intents"+path,
+		strings.NewReader(form))
 	if err != nil {
 		return p, err
 	}

@@ -199,13 +199,11 @@ func benchCheckout(ctx context.Context, out *console.Console, f checkoutFlags) (
 	var report checkoutReport
 	if f.url == "" {
 		out.Progress("3 nodes and 2 frontends, %d buyers, %v", f.buyers, f.duration)
-		err = f.withShop(
-			ctx,
+		err = f.withShop(ctx,
 			func(cluster *localcluster.Cluster, _ *client.Client, shop *localcluster.Shop) (err error) {
 				report, err = f.measureCluster(ctx, cluster, shop)
 				return err
-			},
-		)
+			})
 	} else {
 		out.Progress("%s, %d buyers, %v", f.url, f.buyers, f.duration)
 		report, err = f.measureURL(ctx)

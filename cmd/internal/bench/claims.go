@@ -41,13 +41,8 @@ import (
 
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
-	c.AddCommand(
-		claimsCommand(out),
-		checkoutCommand(out),
-		doorCommand(out),
-		demo.MinuteCommand(out),
-		plainRaftMemberCommand(),
-	)
+	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
+		plainRaftMemberCommand())
 	return c
 }
 
@@ -96,11 +91,11 @@ that is the ceiling.`,
 	c.Flags().IntVar(&f.buyersPerSeat, "contend", 2, "how many buyers want each seat")
 	c.Flags().BoolVar(&f.pay, "pay", false, "sell with payments, which takes two operations, instead of by invoice")
 	c.Flags().BoolVar(&f.tls, "tls", false, "encrypt and authenticate all connections, and authorize every command")
-	c.Flags().
-		BoolVar(&f.monitored, "monitored", false, "follow each event's change feed, and have the nodes export traces of 1 % of the calls")
+	c.Flags().BoolVar(&f.monitored, "monitored", false,
+		"follow each event's change feed, and have the nodes export traces of 1 % of the calls")
 	c.Flags().BoolVar(&f.noPlainRaft, "no-ceiling", false, "do not measure plain Raft")
-	c.Flags().
-		StringVar(&f.dir, "data-dir", "", "folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
+	c.Flags().StringVar(&f.dir, "data-dir", "",
+		"folder for the nodes' data, for example on another disk; a temporary folder in it is deleted at the end")
 	return c
 }
 
@@ -144,40 +139,17 @@ type claimsReport struct {
 }
 
 func (o claimsReport) Table(w io.Writer) {
-	console.Row(
-		w,
-		"OPS/S",
-		"SOLD/S",
-		"HOLD P50",
-		"HOLD P99",
-		"DOUBLE SELLS",
-		"LOST SELLS",
-		"ERRORS",
-		"SYNCS",
-		"COMMANDS/ENTRY",
-		"PLAIN RAFT OPS/S",
-		"RATIO",
-	)
+	console.Row(w, "OPS/S", "SOLD/S", "HOLD P50", "HOLD P99", "DOUBLE SELLS", "LOST SELLS", "ERRORS", "SYNCS",
+		"COMMANDS/ENTRY", "PLAIN RAFT OPS/S", "RATIO")
 	plainRaft := "-"
 	ratio := "-"
 	if o.PlainRaftOps > 0 {
 		plainRaft = fmt.Sprintf("%.0f", o.PlainRaftOps)
 		ratio = fmt.Sprintf("%.2f", o.PlainRaftRatio)
 	}
-	console.Row(
-		w,
-		fmt.Sprintf("%.0f", o.OpsPerS),
-		fmt.Sprintf("%.0f", o.ClaimsPerS),
-		fmt.Sprintf("%.2f ms", o.HoldP50Ms),
-		fmt.Sprintf("%.2f ms", o.HoldP99Ms),
-		o.DoubleSells,
-		o.LostSells,
-		o.Errors,
-		o.LogSyncs,
-		fmt.Sprintf("%.0f", o.CommandsPerEntry),
-		plainRaft,
-		ratio,
-	)
+	console.Row(w, fmt.Sprintf("%.0f", o.OpsPerS), fmt.Sprintf("%.0f", o.ClaimsPerS),
+		fmt.Sprintf("%.2f ms", o.HoldP50Ms), fmt.Sprintf("%.2f ms", o.HoldP99Ms), o.DoubleSells, o.LostSells, o.Errors,
+		o.LogSyncs, fmt.Sprintf("%.0f", o.CommandsPerEntry), plainRaft, ratio)
 }
 
 func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err error) {
@@ -186,14 +158,8 @@ func benchClaims(ctx context.Context, con *console.Console, f claimsFlags) (err 
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	con.Progress(
-		"%d nodes in %s, %d callers with %d claims per call, %v",
-		f.nodes,
-		dir,
-		f.callers,
-		f.batchSize,
-		f.duration,
-	)
+	con.Progress("%d nodes in %s, %d callers with %d claims per call, %v",
+		f.nodes, dir, f.callers, f.batchSize, f.duration)
 	out, err := f.measure(ctx, dir)
 	if err != nil {
 		return err
@@ -261,12 +227,8 @@ func (f claimsFlags) measure(ctx context.Context, dir string) (out claimsReport,
 	out = b.report()
 	out.IdleMs = idleMs
 	ops := out.OpsPerS * out.Seconds
-	out.CPUClientUs = float64(
-		(after.client - before.client).Microseconds(),
-	) / ops
-	out.CPUMembersUs = float64(
-		(after.members - before.members).Microseconds(),
-	) / ops
+	out.CPUClientUs = float64((after.client - before.client).Microseconds()) / ops
+	out.CPUMembersUs = float64((after.members - before.members).Microseconds()) / ops
 	out.LogSyncs = after.syncs - before.syncs
 	out.Entries = after.entries - before.entries
 	out.CommandsPerEntry = float64(after.commands-before.commands) / float64(max(out.Entries, 1))

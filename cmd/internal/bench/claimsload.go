@@ -44,14 +44,11 @@ func benchSpec(number, seats int) eventspec.Spec {
 		rows[i] = eventspec.Row{Label: strconv.Itoa(i + 1), First: 1, Seats: benchRowSeats}
 	}
 	for left := seats / benchRowSeats; left > 0; left -= benchRows {
-		s.Sections = append(
-			s.Sections,
-			eventspec.Section{
-				Name: strconv.Itoa(len(s.Sections) + 1),
-				Tier: eventspec.TierOf(0),
-				Rows: rows[:min(left, benchRows)],
-			},
-		)
+		s.Sections = append(s.Sections, eventspec.Section{
+			Name: strconv.Itoa(len(s.Sections) + 1),
+			Tier: eventspec.TierOf(0),
+			Rows: rows[:min(left, benchRows)],
+		})
 	}
 	return s
 }
@@ -98,10 +95,10 @@ func (b *claimsLoad) nextEvent(ctx context.Context) error {
 	if err := conn.Of(b.client).Send(ctx, applied.EventRef, &command.SetSale{State: holdfast.SaleOpen}); err != nil {
 		return err
 	}
-	b.events = append(
-		b.events,
-		&benchEvent{ref: applied.EventRef, owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax)},
-	)
+	b.events = append(b.events, &benchEvent{
+		ref:    applied.EventRef,
+		owners: make([]atomic.Uint32, holdfast.UnitsPerEventMax),
+	})
 	if b.monitored {
 		b.watchers.Go(func() { b.watch(ctx, applied.EventRef) })
 	}
@@ -129,8 +126,7 @@ func selectSeat(seat uint32) []command.SeatSelection {
 // buyer, each time in a different order. The group is small enough that the competing requests are in flight at the
 // same time.
 func (b *claimsLoad) nextBatch(
-	ctx context.Context,
-	to []uint32,
+	ctx context.Context, to []uint32,
 ) (event *benchEvent, seats []uint32, buyer uint32, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -150,10 +146,9 @@ func (b *claimsLoad) nextBatch(
 			b.contestedSeats = b.seats[:size]
 			b.seats = b.seats[size:]
 		}
-		b.rng.Shuffle(
-			len(b.contestedSeats),
-			func(i, j int) { b.contestedSeats[i], b.contestedSeats[j] = b.contestedSeats[j], b.contestedSeats[i] },
-		)
+		b.rng.Shuffle(len(b.contestedSeats), func(i, j int) {
+			b.contestedSeats[i], b.contestedSeats[j] = b.contestedSeats[j], b.contestedSeats[i]
+		})
 	}
 	n := min(b.batchSize, len(b.contestedSeats)-b.handedOut)
 	seats = append(to[:0], b.contestedSeats[b.handedOut:b.handedOut+n]...)
@@ -281,10 +276,8 @@ func (c *caller) payAll(ctx context.Context, event *benchEvent) error {
 		c.commands = append(c.commands, &c.begins[i])
 		c.sells[i].SaleKind = holdfast.SoldByPayment
 		c.sells[i].Attempt = 1
-		c.sells[i].Payment = strconv.FormatUint(
-			uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])),
-			36,
-		) + "-" + event.ref.Name
+		c.sells[i].Payment = strconv.FormatUint(uint64(binary.BigEndian.Uint32(c.holds[at].Buyer[12:])),
+			36) + "-" + event.ref.Name
 	}
 	if err := c.doAll(ctx, event, "begin payment"); err != nil {
 		return err

@@ -101,18 +101,9 @@ type doorReport struct {
 
 func (r doorReport) Table(w io.Writer) {
 	console.Row(w, "SCANS/S", "P50", "P99", "ORDERS/S", "RATIO", "TICKETS", "DOORS", "INSIDE", "OFFLINE LIST")
-	console.Row(
-		w,
-		fmt.Sprintf("%.0f", r.ScansPerS),
-		fmt.Sprintf("%.1f ms", r.ScanP50Ms),
-		fmt.Sprintf("%.1f ms", r.ScanP99Ms),
-		fmt.Sprintf("%.0f", r.OrdersPerS),
-		fmt.Sprintf("%.1f", r.Ratio),
-		r.Tickets,
-		r.Doors,
-		r.Inside,
-		fmt.Sprintf("%.0f kB", float64(r.ListBytes)/1000),
-	)
+	console.Row(w, fmt.Sprintf("%.0f", r.ScansPerS), fmt.Sprintf("%.1f ms", r.ScanP50Ms),
+		fmt.Sprintf("%.1f ms", r.ScanP99Ms), fmt.Sprintf("%.0f", r.OrdersPerS), fmt.Sprintf("%.1f", r.Ratio), r.Tickets,
+		r.Doors, r.Inside, fmt.Sprintf("%.0f kB", float64(r.ListBytes)/1000))
 }
 
 // problem says why the run has failed, or returns "".
@@ -138,8 +129,7 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 	resources.ReduceGCFrequency()
 	var orders checkoutReport
 	var r doorReport
-	err := f.checkout.withShop(
-		ctx,
+	err := f.checkout.withShop(ctx,
 		func(cluster *localcluster.Cluster, c *client.Client, shop *localcluster.Shop) (err error) {
 			out.Progress("3 nodes and 2 frontends, %d buyers, %v", f.checkout.buyers, f.checkout.duration)
 			if orders, err = f.checkout.measureCluster(ctx, cluster, shop); err != nil {
@@ -162,8 +152,7 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 			out.Progress("%d doors scan them", f.doors)
 			r, err = measureDoors(ctx, cluster, doors, e.Name, codes)
 			return err
-		},
-	)
+		})
 	if err != nil {
 		return err
 	}
@@ -178,9 +167,7 @@ func benchDoor(ctx context.Context, out *console.Console, f doorFlags) error {
 
 // sellStadium creates an event, sells this many tickets at its box office, and returns the orders.
 func sellStadium(
-	ctx context.Context,
-	c *client.Client,
-	tickets int,
+	ctx context.Context, c *client.Client, tickets int,
 ) (e view.Event, orders []holdfast.Order, err error) {
 	const (
 		sectionSeats = 1000

@@ -179,14 +179,8 @@ func (m raftMember) open() (r *raft.Raft, closeAll func(), err error) {
 		servers = append(servers, raft.Server{ID: raft.ServerID(p), Address: raft.ServerAddress(p)})
 	}
 	snapshots := raft.NewDiscardSnapshotStore()
-	if err := raft.BootstrapCluster(
-		cfg,
-		cache,
-		store,
-		snapshots,
-		transport,
-		raft.Configuration{Servers: servers},
-	); err != nil {
+	if err := raft.BootstrapCluster(cfg, cache, store, snapshots, transport,
+		raft.Configuration{Servers: servers}); err != nil {
 		return nil, nil, err
 	}
 	r, err = raft.NewRaft(cfg, noopFSM{}, cache, store, snapshots, transport)

@@ -144,10 +144,7 @@ func benchSnapshots(ctx context.Context, dir string, f snapshotFlags, out *snaps
 // measureHolds fills an event with f.holds long-lived holds, and then measures the latency of further holds. It returns
 // the event and its seats in random order. The first f.holds of these seats are still held.
 func measureHolds(
-	ctx context.Context,
-	f snapshotFlags,
-	cluster *localcluster.Cluster,
-	out *snapshotsReport,
+	ctx context.Context, f snapshotFlags, cluster *localcluster.Cluster, out *snapshotsReport,
 ) (event holdfast.EventRef, seats []uint32, err error) {
 	c, err := cluster.Connect(ctx)
 	if err != nil {
@@ -260,14 +257,11 @@ func (r *restartBenchmark) claim(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
-	_, err = c.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      r.event,
-			Buyer:      benchBuyer(r.seat + 1),
-			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(r.seat)}},
-		},
-	)
+	_, err = c.Hold(ctx, client.HoldRequest{
+		Event:      r.event,
+		Buyer:      benchBuyer(r.seat + 1),
+		Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(r.seat)}},
+	})
 	return err
 }
 

@@ -129,14 +129,11 @@ func (s *steadyLoad) call(ctx context.Context, seats []uint32, due, end time.Tim
 		}
 		due = due.Add(s.pace)
 		seat := seats[i%len(seats)]
-		held, err := s.client.Hold(
-			ctx,
-			client.HoldRequest{
-				Event:      s.event,
-				Buyer:      benchBuyer(seat + 1),
-				Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}},
-			},
-		)
+		held, err := s.client.Hold(ctx, client.HoldRequest{
+			Event:      s.event,
+			Buyer:      benchBuyer(seat + 1),
+			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}},
+		})
 		if err == nil {
 			samples = append(samples, sample{from, time.Now()})
 			err = s.client.Release(ctx, client.HoldRef{Event: s.event, Buyer: held.Buyer, Hold: held.ID})

@@ -61,12 +61,8 @@ docs/operating/capacity.md.`,
 	f.DurationVar(&s.ArriveWithin, "arrive-within", 10*time.Minute, "time in which the visitors arrive")
 	f.DurationVar(&s.SellWithin, "sell-within", 30*time.Minute, "time in which the tickets should be sold")
 	f.DurationVar(&s.ShoppingTime, "shopping", 4*time.Minute, "how long a buyer needs to choose seats and pay")
-	f.IntVar(
-		&s.ProviderLimit,
-		"provider-limit",
-		100,
-		"requests per second that the payment provider allows now in all, a quarter of them for each endpoint",
-	)
+	f.IntVar(&s.ProviderLimit, "provider-limit", 100,
+		"requests per second that the payment provider allows now in all, a quarter of them for each endpoint")
 	f.IntVar(&s.Cores, "cores", 4, "cores of each machine")
 	f.BoolVar(&noCDN, "no-cdn", false, "frontends serve everything themselves")
 	f.StringVar(&costsFile, "measured", "", "file with the JSON that bench minute printed")

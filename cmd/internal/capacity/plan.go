@@ -92,10 +92,8 @@ func New(s Sale, c Costs) Plan {
 	// Waiting visitors learn by polling that it is their turn, and then have CallMs to respond. Allow enough polls per
 	// second for every visitor to poll at least four times within that period.
 	turn := time.Duration(s.Queue.CallMs) * time.Millisecond
-	p.PollBudget = max(
-		ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()),
-		queue.PollBudgetDefault,
-	)
+	p.PollBudget = max(ceil(float64(s.Visitors)/min(turn/4, queue.PollIntervalMax/2).Seconds()),
+		queue.PollBudgetDefault)
 	// Visitors far back in the queues use half of PollBudget, the allowed polls per second. Visitors near the front of
 	// each queue poll more often, which adds to that.
 	polls := max(p.PollBudget, p.PollBudget/2+s.Dates*queue.ExtraPollsPerSecondMax)
@@ -131,8 +129,7 @@ func (p *Plan) planJoins(s *Sale) {
 	if !ok {
 		p.warn(
 			"a queue would be full, with %d batches of joins: open it for a shorter time, or use fewer and larger frontends",
-			holdfast.JoinBatchesMax,
-		)
+			holdfast.JoinBatchesMax)
 	}
 	p.InFlight = max(ceil(p.JoinsPerS/float64(p.Frontends-1)*wait.Seconds()/inFlightJoinShare), inFlightMin)
 }
@@ -175,19 +172,11 @@ func (p Plan) Table(w io.Writer) {
 	row("load", "%.0f joins and %.1f orders per second", p.JoinsPerS, p.OrdersPerS)
 	row("nodes", "%d with %d cores each; --shards %d", p.Nodes, p.Cores, p.Shards)
 	row("frontends", "%d with %d cores each, of which one may fail", p.Frontends, p.Cores)
-	row(
-		"settings",
-		"limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",
-		p.Frontends,
-		p.InFlight,
-		p.PollBudget,
-	)
+	row("settings", "limits: {frontends: %d, in_flight: %d, polls_per_second: %d}",
+		p.Frontends, p.InFlight, p.PollBudget)
 	if p.CDNRequestsPerS > 0 {
-		row(
-			"CDN",
-			"%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests",
-			p.CDNRequestsPerS,
-		)
+		row("CDN", "%d requests per second; obey Cache-Control for JSON and HTML, down to 1 s; combine requests",
+			p.CDNRequestsPerS)
 	}
 	row(
 		"provider",
@@ -196,11 +185,8 @@ func (p Plan) Table(w io.Writer) {
 		p.EndpointLimit,
 	)
 	row("queue", "a ceiling of at least %d", p.Ceiling)
-	row(
-		"current limits",
-		"admit all buyers within %v",
-		(time.Duration(p.SaleWithCurrentLimitsMs) * time.Millisecond).Round(time.Second),
-	)
+	row("current limits", "admit all buyers within %v",
+		(time.Duration(p.SaleWithCurrentLimitsMs) * time.Millisecond).Round(time.Second))
 	for _, text := range p.Warnings {
 		row("warning", "%s", text)
 	}

@@ -62,11 +62,8 @@ func NewHealth(s Status) Health {
 			problem("%s has little free disk space", name)
 		}
 		if m.lastAppend() > appendDurationMax {
-			problem(
-				"%s has a slow disk: its last write to the log took %v",
-				name,
-				m.lastAppend().Round(time.Millisecond),
-			)
+			problem("%s has a slow disk: its last write to the log took %v",
+				name, m.lastAppend().Round(time.Millisecond))
 		}
 		out.Reachable++
 	}
@@ -120,22 +117,17 @@ func NewHealth(s Status) Health {
 		out.Shards = append(out.Shards, one)
 	}
 	out.Standalone = len(s.Members) <= 2 &&
-		slices.ContainsFunc(
-			s.Members,
-			func(m memberOutput) bool { return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID)) },
-		) &&
+		slices.ContainsFunc(s.Members, func(m memberOutput) bool {
+			return m.Standalone && (len(s.Members) == 1 || s.Votes(m.ID))
+		}) &&
 		!slices.ContainsFunc(s.Shards, func(shard shardOutput) bool { return shard.Voters > 1 })
 	if atLimit > 0 && !out.Standalone {
 		problem("one more failure stops the sales of %d of %d shards", atLimit, len(s.Shards))
 		out.Problems = append(out.Problems, advice(s)...)
 	}
 	for _, zone := range slices.Sorted(maps.Keys(zones)) {
-		problem(
-			"the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones",
-			zone,
-			zones[zone],
-			len(s.Shards),
-		)
+		problem("the loss of zone %s stops the sales of %d of %d shards: spread the voters over three zones",
+			zone, zones[zone], len(s.Shards))
 	}
 	out.Healthy = out.Serving && len(out.Problems) == 0
 	return out

@@ -39,16 +39,14 @@ func MembersOf(s Status) MemberList {
 	}
 	for _, m := range s.Members {
 		if m.ID != "" {
-			add(
-				Member{
-					ID:            m.ID,
-					Name:          m.Name,
-					ClientAddress: m.ClientAddress,
-					Reachable:     m.Reachable,
-					Draining:      m.Draining,
-					Zone:          m.Zone,
-				},
-			)
+			add(Member{
+				ID:            m.ID,
+				Name:          m.Name,
+				ClientAddress: m.ClientAddress,
+				Reachable:     m.Reachable,
+				Draining:      m.Draining,
+				Zone:          m.Zone,
+			})
 		}
 	}
 	for i, shard := range s.Shards {

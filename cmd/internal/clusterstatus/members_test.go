@@ -16,10 +16,7 @@ func TestNameOfTwoMembers(t *testing.T) {
 	list := MembersOf(status)
 	all := func(Member) bool { return true }
 	const both = "n1-a (voter, answers) and n1-stray (learner, does not answer)"
-	_, err := list.Find(
-		"n1",
-		all,
-	)
+	_, err := list.Find("n1", all)
 	if holdfast.KindOf(err) != holdfast.Invalid ||
 		!strings.Contains(err.Error(), both) {
 		t.Errorf("a name that fits both: %v", err)

@@ -100,17 +100,18 @@ func mergeMembers(all []memberStatus) (members []memberStatus) {
 		}
 	}
 	// Drop endpoints that do not answer and that no member knows: they are outdated addresses.
-	members = slices.DeleteFunc(
-		members,
-		func(m memberStatus) bool { return m.Status == nil && m.id == "" && len(known) > 0 },
-	)
+	members = slices.DeleteFunc(members, func(m memberStatus) bool {
+		return m.Status == nil && m.id == "" && len(known) > 0
+	})
 	// Add nodes that could not be asked, because their client address is unknown.
 	for id, peer := range known {
 		if !seen[id] {
-			members = append(
-				members,
-				memberStatus{address: peer.GetClientAddress(), name: peer.GetName(), id: id, err: errNoAddress},
-			)
+			members = append(members, memberStatus{
+				address: peer.GetClientAddress(),
+				name:    peer.GetName(),
+				id:      id,
+				err:     errNoAddress,
+			})
 		}
 	}
 	slices.SortFunc(members, func(a, b memberStatus) int {
@@ -254,20 +255,17 @@ func (o *Status) addReplica(m memberStatus, s *api.ShardStatus) {
 	shard.Commit = max(shard.Commit, s.GetCommitIndex())
 	shard.Voters = max(shard.Voters, len(s.GetVoters()))
 	shard.Learners = max(shard.Learners, len(s.GetLearners()))
-	shard.Replicas = append(
-		shard.Replicas,
-		replicaOutput{
-			Member:        m.name,
-			Role:          s.GetRole(),
-			Voter:         slices.Contains(s.GetVoters(), m.id),
-			Applied:       s.GetAppliedIndex(),
-			LastContactMs: s.GetLastContactMs(),
-			Queued:        s.GetQueuedCommands(),
-			Snapshot:      s.GetSnapshotIndex(),
-			Syncs:         s.GetSyncs(),
-			Halted:        s.GetHalted(),
-		},
-	)
+	shard.Replicas = append(shard.Replicas, replicaOutput{
+		Member:        m.name,
+		Role:          s.GetRole(),
+		Voter:         slices.Contains(s.GetVoters(), m.id),
+		Applied:       s.GetAppliedIndex(),
+		LastContactMs: s.GetLastContactMs(),
+		Queued:        s.GetQueuedCommands(),
+		Snapshot:      s.GetSnapshotIndex(),
+		Syncs:         s.GetSyncs(),
+		Halted:        s.GetHalted(),
+	})
 }
 
 // medianWall returns the median of the nodes' clocks, in Unix milliseconds.
@@ -306,19 +304,8 @@ func (m memberOutput) tlsProblem() string {
 }
 
 func (o Status) Table(w io.Writer) {
-	console.Row(
-		w,
-		"MEMBER",
-		"CLIENT ADDRESS",
-		"READY",
-		"LEADS",
-		"UPTIME",
-		"DISK FREE",
-		"DISK WRITE",
-		"CLOCK",
-		"ZONE DATA",
-		"VERSION",
-	)
+	console.Row(w, "MEMBER", "CLIENT ADDRESS", "READY", "LEADS", "UPTIME", "DISK FREE", "DISK WRITE", "CLOCK",
+		"ZONE DATA", "VERSION")
 	for _, m := range o.Members {
 		if !m.Reachable {
 			console.Row(w, m.Name, m.ClientAddress, "does not answer")
@@ -334,19 +321,9 @@ func (o Status) Table(w io.Writer) {
 		if m.DiskLow {
 			disk += " LOW"
 		}
-		console.Row(
-			w,
-			m.Name,
-			m.ClientAddress,
-			console.YesNo(m.Ready),
-			strings.Join(leads, ","),
-			(time.Duration(m.UptimeMs) * time.Millisecond).Round(time.Second),
-			disk,
-			m.lastAppend().Round(10*time.Microsecond),
-			fmt.Sprintf("%+dms", m.WallOffsetMs),
-			m.ZoneData,
-			m.Version,
-		)
+		console.Row(w, m.Name, m.ClientAddress, console.YesNo(m.Ready), strings.Join(leads, ","),
+			(time.Duration(m.UptimeMs) * time.Millisecond).Round(time.Second), disk,
+			m.lastAppend().Round(10*time.Microsecond), fmt.Sprintf("%+dms", m.WallOffsetMs), m.ZoneData, m.Version)
 	}
 	console.Row(w)
 	console.Row(w, "SHARD", "MEMBER", "ROLE", "VOTER", "TERM", "APPLIED", "BEHIND", "LAST CONTACT", "QUEUED")
@@ -362,18 +339,8 @@ func (o Status) Table(w io.Writer) {
 			if r.Halted != "" {
 				role = "HALTED: " + r.Halted
 			}
-			console.Row(
-				w,
-				s.Shard,
-				r.Member,
-				role,
-				console.YesNo(r.Voter),
-				s.Term,
-				r.Applied,
-				r.Behind,
-				contact,
-				r.Queued,
-			)
+			console.Row(w, s.Shard, r.Member, role, console.YesNo(r.Voter), s.Term, r.Applied, r.Behind,
+				contact, r.Queued)
 		}
 	}
 	for _, s := range o.Shards {

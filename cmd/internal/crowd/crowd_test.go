@@ -20,11 +20,7 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	b := &buyer{Crowd: w}
 	held := func(left time.Duration) buyerHold { return buyerHold{earliestExpiry: time.Now().Add(left)} }
 	expired := &visitor.APIError{Code: holdfast.HoldExpired.String()}
-	how := b.checkRefusal(
-		"sell",
-		held(-time.Second),
-		expired,
-	)
+	how := b.checkRefusal("sell", held(-time.Second), expired)
 	if how != paidTooLate ||
 		len(w.record.HoldViolations) != 0 {
 		t.Errorf("a hold that expired in time was reported: %s, %v", how, w.record.HoldViolations)
@@ -33,14 +29,8 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	if len(w.record.HoldViolations) != 1 {
 		t.Error("a hold that expired early was not reported")
 	}
-	b.checkRefusal(
-		"sell",
-		held(-time.Second),
-		&visitor.APIError{Code: "not_found"},
-	)
-	if len(
-		w.record.HoldViolations,
-	) != 2 {
+	b.checkRefusal("sell", held(-time.Second), &visitor.APIError{Code: "not_found"})
+	if len(w.record.HoldViolations) != 2 {
 		t.Error("a missing hold was not reported")
 	}
 	if how := b.checkRefusal("sell", held(time.Hour), context.DeadlineExceeded); how != unanswered {
@@ -51,19 +41,12 @@ func TestBuyerReportsEarlyExpiry(t *testing.T) {
 	if how := b.leaveUnconfirmed(hold, paidUnconfirmed); how != paidUnconfirmed || !w.record.Unconfirmed[id] {
 		t.Error("a payment without a known result must count as a possible sale")
 	}
-	if how := b.recordSale(
-		hold,
-		visitor.Checkout{},
-		id.Order().String(),
-	); how != bought || len(w.record.Confirmed) != 1 ||
+	if how := b.recordSale(hold, visitor.Checkout{},
+		id.Order().String()); how != bought || len(w.record.Confirmed) != 1 ||
 		w.record.Confirmed[0].Order != id.Order() {
 		t.Errorf("a confirmed sale: %s, %+v", how, w.record.Confirmed)
 	}
-	if how := b.recordSale(
-		hold,
-		visitor.Checkout{},
-		holdfast.OrderID{2}.String(),
-	); how != unanswered ||
+	if how := b.recordSale(hold, visitor.Checkout{}, holdfast.OrderID{2}.String()); how != unanswered ||
 		len(w.record.HoldViolations) != 3 {
 		t.Error("the order of another hold was used")
 	}
@@ -91,12 +74,8 @@ func TestWriteGapBelongsToTheFault(t *testing.T) {
 		{"never again", ms(10, 20), 25, 0},
 	} {
 		w := &Record{acks: c.acks}
-		got := w.WriteGap(
-			epoch.Add(time.Duration(c.at) * time.Millisecond),
-		)
-		if got != time.Duration(
-			c.want,
-		)*time.Millisecond {
+		got := w.WriteGap(epoch.Add(time.Duration(c.at) * time.Millisecond))
+		if got != time.Duration(c.want)*time.Millisecond {
 			t.Errorf("%s: %v, want %d ms", c.name, got, c.want)
 		}
 	}

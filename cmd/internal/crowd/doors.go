@@ -29,11 +29,7 @@ type Doors struct {
 // OpenDoors signs a member of the check-in staff in, and returns count doors that share the shop's frontends. The caller
 // must close them.
 func OpenDoors(
-	ctx context.Context,
-	shop *localcluster.Shop,
-	c *client.Client,
-	e *view.Event,
-	count int,
+	ctx context.Context, shop *localcluster.Shop, c *client.Client, e *view.Event, count int,
 ) (*Doors, error) {
 	session, err := shop.SignIn(ctx, c,
 		holdfast.User{Organization: e.Spec.Organization, Mail: "door@example.org", Role: holdfast.RoleCheckIn})

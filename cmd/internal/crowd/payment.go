@@ -157,13 +157,8 @@ func (b *buyer) checkRefusal(what string, hold buyerHold, err error) outcome {
 		return unanswered
 	}
 	if early := time.Until(hold.earliestExpiry); early > 0 || apiErr.Code != holdfast.HoldExpired.String() {
-		b.recordHoldViolation(
-			"%s: %s of %s, %v before it should expire",
-			what,
-			apiErr.Error(),
-			hold.ID,
-			early.Round(time.Millisecond),
-		)
+		b.recordHoldViolation("%s: %s of %s, %v before it should expire",
+			what, apiErr.Error(), hold.ID, early.Round(time.Millisecond))
 	}
 	return paidTooLate
 }

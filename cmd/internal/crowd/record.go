@@ -32,20 +32,8 @@ const (
 )
 
 var outcomeNames = [outcomeCount]string{
-	"ongoing",
-	"bought",
-	"sold_out",
-	"gave_up",
-	"released_hold",
-	"abandoned_hold",
-	"abandoned_payment",
-	"paid_unconfirmed",
-	"paid_too_late",
-	"session_expired",
-	"join_refused",
-	"left_queue",
-	"entry_lost",
-	"dropped",
+	"ongoing", "bought", "sold_out", "gave_up", "released_hold", "abandoned_hold", "abandoned_payment",
+	"paid_unconfirmed", "paid_too_late", "session_expired", "join_refused", "left_queue", "entry_lost", "dropped",
 }
 
 func (e outcome) String() string { return outcomeNames[e] }

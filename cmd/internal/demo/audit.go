@@ -198,29 +198,13 @@ func (r *auditReport) checkQueueOutcomes(e evidence) {
 	expect(count(holdfast.EntryFinished) == len(orders), "%d entries are finished, but %d buyers have orders",
 		count(holdfast.EntryFinished), len(orders))
 	// The shard may know of more than the buyers do, because an answer can be lost.
-	expect(
-		count(holdfast.EntryLeft) >= left,
-		"%d entries have left, but %d buyers were told so",
-		count(holdfast.EntryLeft),
-		left,
-	)
-	expect(
-		count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined),
-		"%d of %d entries wait, but %d had a turn",
-		count(holdfast.EntryWaiting),
-		e.queue.Joined,
-		recorded,
-	)
-	r.check(
-		"every queue entry has exactly one outcome",
-		len(wrong) == 0,
+	expect(count(holdfast.EntryLeft) >= left, "%d entries have left, but %d buyers were told so",
+		count(holdfast.EntryLeft), left)
+	expect(count(holdfast.EntryWaiting)+recorded <= int(e.queue.Joined), "%d of %d entries wait, but %d had a turn",
+		count(holdfast.EntryWaiting), e.queue.Joined, recorded)
+	r.check("every queue entry has exactly one outcome", len(wrong) == 0,
 		"%d entries: %d bought, %d left after their turn, %d contradictions%s",
-		len(ended),
-		len(orders),
-		left,
-		len(wrong),
-		firstExample(wrong),
-	)
+		len(ended), len(orders), left, len(wrong), firstExample(wrong))
 }
 
 // checkQueue checks that no queue number was issued twice or lost, and verifies the draw.
@@ -233,20 +217,10 @@ func (r *auditReport) checkQueue(e evidence) {
 	for _, s := range []holdfast.QueueEntryState{holdfast.EntryAdmitted, holdfast.EntryFinished, holdfast.EntrySessionExpired, holdfast.EntryOffered, holdfast.EntryLeft} {
 		r.Admitted += int(e.queue.Counts[s])
 	}
-	r.check(
-		"no queue number was issued twice",
-		e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined,
-		"buyers received %d of %d numbers, %d of them twice",
-		e.queueNumbers,
-		r.Joined,
-		e.duplicateNumbers,
-	)
-	r.check(
-		"no queue entry was lost",
-		e.lostEntries == 0,
-		"%d buyers were told that their queue entry does not exist",
-		e.lostEntries,
-	)
+	r.check("no queue number was issued twice", e.duplicateNumbers == 0 && e.queueNumbers <= r.Joined,
+		"buyers received %d of %d numbers, %d of them twice", e.queueNumbers, r.Joined, e.duplicateNumbers)
+	r.check("no queue entry was lost", e.lostEntries == 0, "%d buyers were told that their queue entry does not exist",
+		e.lostEntries)
 	why := "recomputed from its public record; visitors in the draw: " + fmt.Sprint(e.queue.DrawnEntries)
 	if e.drawError != nil {
 		why = e.drawError.Error()
@@ -271,21 +245,15 @@ func (r *auditReport) checkMoney(e evidence) {
 		}
 	}
 	r.CapturedMinor = e.reconciliation.CapturedMinor - e.reconciliation.RefundedMinor
-	r.PaymentDifferences = len(
-		e.reconciliation.Differences,
-	)
+	r.PaymentDifferences = len(e.reconciliation.Differences)
 	currency := e.event.Spec.Currency
 	example := ""
 	if r.PaymentDifferences > 0 {
 		example = ", as: " + string(e.reconciliation.Differences[0].Kind)
 	}
-	r.check(
-		"money taken equals the value of seats sold",
-		r.CapturedMinor == r.SoldMinor,
+	r.check("money taken equals the value of seats sold", r.CapturedMinor == r.SoldMinor,
 		"the provider took %s, the orders total %s",
-		console.Minor(r.CapturedMinor, currency),
-		console.Minor(r.SoldMinor, currency),
-	)
+		console.Minor(r.CapturedMinor, currency), console.Minor(r.SoldMinor, currency))
 	r.check(
 		"payments match the provider's records",
 		r.PaymentDifferences == 0 && e.reconciliation.PaymentsInProgress == 0,
@@ -325,13 +293,8 @@ func (r *auditReport) checkOwners(e evidence) {
 		}
 	}
 	r.DoubleSells = len(soldTwice)
-	r.check(
-		"no seat was sold twice",
-		r.DoubleSells == 0,
-		"%d of %d sold seats have two buyers",
-		r.DoubleSells,
-		len(owner),
-	)
+	r.check("no seat was sold twice", r.DoubleSells == 0, "%d of %d sold seats have two buyers",
+		r.DoubleSells, len(owner))
 }
 
 // checkConfirmedSales checks that the cluster has an order for every sale that was confirmed to a buyer, and that every
@@ -361,36 +324,17 @@ func (r *auditReport) checkConfirmedSales(e evidence) {
 		}
 	}
 	r.LostAcknowledged = lost + len(e.holdViolations)
-	r.check(
-		"every confirmed sale exists",
-		lost == 0,
-		"%d of %d orders confirmed to buyers are missing or different",
-		lost,
-		len(e.confirmed),
-	)
-	r.check(
-		"no hold ended early",
-		len(e.holdViolations) == 0,
-		"%d holds ended before their time%s",
-		len(e.holdViolations),
-		firstExample(e.holdViolations),
-	)
-	r.check(
-		"every order belongs to a known buyer",
-		r.UnexplainedOrders == 0,
+	r.check("every confirmed sale exists", lost == 0, "%d of %d orders confirmed to buyers are missing or different",
+		lost, len(e.confirmed))
+	r.check("no hold ended early", len(e.holdViolations) == 0, "%d holds ended before their time%s",
+		len(e.holdViolations), firstExample(e.holdViolations))
+	r.check("every order belongs to a known buyer", r.UnexplainedOrders == 0,
 		"%d of %d orders are unexplained; %d buyers left without waiting for the answer",
-		r.UnexplainedOrders,
-		len(e.orders),
-		len(e.unconfirmed),
-	)
+		r.UnexplainedOrders, len(e.orders), len(e.unconfirmed))
 	currency := e.event.Spec.Currency
-	r.check(
-		"order totals match what buyers were told",
-		toldMinor == ordersMinor,
+	r.check("order totals match what buyers were told", toldMinor == ordersMinor,
 		"buyers were told %s, their orders total %s",
-		console.Minor(toldMinor, currency),
-		console.Minor(ordersMinor, currency),
-	)
+		console.Minor(toldMinor, currency), console.Minor(ordersMinor, currency))
 }
 
 func firstExample(all []string) string {
@@ -446,14 +390,8 @@ func (r *auditReport) checkSeatMap(e evidence) {
 			}
 		}
 	}
-	r.check(
-		"the seat map matches the orders",
-		differ == 0 && r.Sold == sold,
-		"%d seats sold on the map, %d in orders, %d differ",
-		r.Sold,
-		sold,
-		differ,
-	)
+	r.check("the seat map matches the orders", differ == 0 && r.Sold == sold,
+		"%d seats sold on the map, %d in orders, %d differ", r.Sold, sold, differ)
 	sum := r.Free + r.Held + r.Paying + r.Sold + r.Blocked
 	total := organizer.CountsOf(e.event.Total)
 	addsUp := sum == r.Capacity &&
@@ -465,30 +403,11 @@ func (r *auditReport) checkSeatMap(e evidence) {
 			Sold:     r.Sold,
 			Blocked:  r.Blocked,
 		}
-	r.check(
-		"seats by state add up to the capacity",
-		addsUp,
+	r.check("seats by state add up to the capacity", addsUp,
 		"free %d + held %d + paying %d + sold %d + blocked %d = %d of %d",
-		r.Free,
-		r.Held,
-		r.Paying,
-		r.Sold,
-		r.Blocked,
-		sum,
-		r.Capacity,
-	)
-	r.check(
-		"abandoned seats are back on sale",
-		r.Held+r.Paying == 0,
-		"%d seats held and %d in payment after all buyers have left",
-		r.Held,
-		r.Paying,
-	)
-	r.check(
-		"blocked seats stayed blocked",
-		r.Blocked == e.blocked,
-		"%d blocked, %d were taken off sale",
-		r.Blocked,
-		e.blocked,
-	)
+		r.Free, r.Held, r.Paying, r.Sold, r.Blocked, sum, r.Capacity)
+	r.check("abandoned seats are back on sale", r.Held+r.Paying == 0,
+		"%d seats held and %d in payment after all buyers have left", r.Held, r.Paying)
+	r.check("blocked seats stayed blocked", r.Blocked == e.blocked, "%d blocked, %d were taken off sale",
+		r.Blocked, e.blocked)
 }

@@ -51,23 +51,22 @@ func saleEvidence(t *testing.T) evidence {
 		if n%3 == 2 {
 			continue // every third buyer abandons the hold
 		}
-		o, err := c.Sell(
-			t.Context(),
-			client.SellRequest{Event: ref, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-		)
+		o, err := c.Sell(t.Context(), client.SellRequest{
+			Event:    ref,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByInvoice,
+			Amount:   h.Amount,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		e.confirmed = append(e.confirmed, crowd.Sale{Order: o.ID, Buyer: buyer, Seats: h.Seats, Amount: h.Amount})
-		e.payments = append(
-			e.payments,
-			holdfast.Payment{
-				Hold:   h.ID,
-				State:  holdfast.PaymentCaptured,
-				Order:  h.ID.Order(),
-				Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor},
-			},
-		)
+		e.payments = append(e.payments, holdfast.Payment{
+			Hold:   h.ID,
+			State:  holdfast.PaymentCaptured,
+			Order:  h.ID.Order(),
+			Ledger: holdfast.Ledger{Captured: h.Amount.AmountMinor},
+		})
 		e.reconciliation.CapturedMinor = e.reconciliation.CapturedMinor + h.Amount.AmountMinor
 		e.reconciliation.PaymentsInShard = e.reconciliation.PaymentsInShard + 1
 	}
@@ -156,15 +155,9 @@ func TestAuditDetectsEachError(t *testing.T) {
 		{"a seat was blocked", func(e *evidence) { e.seats[slices.Index(e.seats, holdfast.Free)] = holdfast.Blocked }, "blocked seats stayed blocked"},
 	} {
 		e := whole
-		e.confirmed = slices.Clone(
-			whole.confirmed,
-		)
-		e.orders = slices.Clone(
-			whole.orders,
-		)
-		e.seats = slices.Clone(
-			whole.seats,
-		)
+		e.confirmed = slices.Clone(whole.confirmed)
+		e.orders = slices.Clone(whole.orders)
+		e.seats = slices.Clone(whole.seats)
 		e.event.Sections = slices.Clone(whole.event.Sections)
 		e.visits = slices.Clone(whole.visits)
 		for i := range e.confirmed {

@@ -106,22 +106,22 @@ that you kill are restarted.`,
 	c.MarkFlagsMutuallyExclusive("exit", "stay")
 	c.Flags().StringVar(&f.eventFile, "event", "", "sell the event of this file instead of the example arena")
 	c.Flags().IntVar(&f.buyers, "buyers", 0, "number of buyers; 0: one for each seat")
-	c.Flags().
-		IntVar(&f.seats, "seats", 0, "number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
-	c.Flags().
-		DurationVar(&f.arrivalWindow, "arrival-window", 10*time.Second, "how long buyers keep arriving after the sale has opened")
+	c.Flags().IntVar(&f.seats, "seats", 0,
+		"number of seats; 0: as many as this machine can sell quickly, or as in the file of --event")
+	c.Flags().DurationVar(&f.arrivalWindow, "arrival-window", 10*time.Second,
+		"how long buyers keep arriving after the sale has opened")
 	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes in the cluster")
 	c.Flags().StringVar(&f.dir, "data-dir", "", "data folder; without it a temporary one that is deleted at the end")
 	c.Flags().Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
 	c.Flags().BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
-	c.Flags().
-		BoolVar(&f.noCrowd, "no-crowd", false, "start the shop without simulated buyers and keep it open until Ctrl-C")
-	c.Flags().
-		DurationVar(&f.prequeue, "prequeue", prequeueDefault, "how long buyers can join the queue before the draw")
-	c.Flags().
-		StringVar(&f.prometheusTargetsFile, "targets", "", "write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
-	c.Flags().
-		StringVar(&f.mailConfig, "mail-config", "", "file with the mail server that the frontends use; see frontend run")
+	c.Flags().BoolVar(&f.noCrowd, "no-crowd", false,
+		"start the shop without simulated buyers and keep it open until Ctrl-C")
+	c.Flags().DurationVar(&f.prequeue, "prequeue", prequeueDefault,
+		"how long buyers can join the queue before the draw")
+	c.Flags().StringVar(&f.prometheusTargetsFile, "targets", "",
+		"write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
+	c.Flags().StringVar(&f.mailConfig, "mail-config", "",
+		"file with the mail server that the frontends use; see frontend run")
 	return c
 }
 
@@ -255,11 +255,9 @@ func (f demoFlags) spec() (eventspec.Spec, error) {
 		Enabled:       true,
 		Ceiling:       uint32(max(demoCeiling, f.buyers/5*4)),
 		RatePerSecond: uint32(cmp.Or(f.admissionRate, max(demoRate, f.buyers/30))),
-		SessionMs: uint32(
-			demoSession / time.Millisecond,
-		),
-		IdleMs: uint32(demoIdle / time.Millisecond),
-		CallMs: uint32(demoTurn / time.Millisecond),
+		SessionMs:     uint32(demoSession / time.Millisecond),
+		IdleMs:        uint32(demoIdle / time.Millisecond),
+		CallMs:        uint32(demoTurn / time.Millisecond),
 	}
 	return spec, nil
 }
@@ -334,9 +332,11 @@ func (d *demonstration) blockSeats(ctx context.Context) error {
 		}
 		var seats []holdfast.SeatIndex
 		for i := range min(int(rows[len(rows)-1].Seats), 10) {
-			u, ok := d.event.Layout.Unit(
-				eventspec.SeatLocation{Section: holdfast.SectionIndex(s), Row: len(rows) - 1, Seat: uint32(i)},
-			)
+			u, ok := d.event.Layout.Unit(eventspec.SeatLocation{
+				Section: holdfast.SectionIndex(s),
+				Row:     len(rows) - 1,
+				Seat:    uint32(i),
+			})
 			if ok {
 				seats = append(seats, u)
 			}
@@ -360,36 +360,10 @@ func (o *demoReport) failedChecks() string {
 
 func (o demoReport) Table(w io.Writer) {
 	console.Row(w)
-	console.Row(
-		w,
-		"SOLD",
-		"FREE",
-		"HELD",
-		"BLOCKED",
-		"CAPACITY",
-		"ORDERS",
-		"BUYERS",
-		"JOINED",
-		"ADMITTED",
-		"HOLD P50",
-		"HOLD P99",
-		"CLAIMS/S",
-	)
-	console.Row(
-		w,
-		o.Sold,
-		o.Free,
-		o.Held,
-		o.Blocked,
-		o.Capacity,
-		o.Orders,
-		o.Buyers,
-		o.Joined,
-		o.Admitted,
-		fmt.Sprintf("%.1f ms", o.HoldP50Ms),
-		fmt.Sprintf("%.1f ms", o.HoldP99Ms),
-		fmt.Sprintf("%.0f", o.ClaimsPerS),
-	)
+	console.Row(w, "SOLD", "FREE", "HELD", "BLOCKED", "CAPACITY", "ORDERS", "BUYERS", "JOINED", "ADMITTED", "HOLD P50",
+		"HOLD P99", "CLAIMS/S")
+	console.Row(w, o.Sold, o.Free, o.Held, o.Blocked, o.Capacity, o.Orders, o.Buyers, o.Joined, o.Admitted,
+		fmt.Sprintf("%.1f ms", o.HoldP50Ms), fmt.Sprintf("%.1f ms", o.HoldP99Ms), fmt.Sprintf("%.0f", o.ClaimsPerS))
 	console.Row(w)
 	console.Row(w, "AUDIT")
 	for _, c := range o.Checks {

@@ -75,17 +75,15 @@ func (d *demonstration) admitGuests(ctx context.Context, orders []holdfast.Order
 	}
 	attendance, err := conn.Ask(ctx, d.client, d.event.EventRef, query.Attendance, query.None{})
 	r := &doorReport{
-		Doors:       demoDoors,
-		Guests:      len(guests.Took),
-		Admitted:    guests.Count(holdfast.ScanWelcome),
-		Inside:      attendance.Inside,
-		Conflicts:   attendance.Conflicts,
-		SecondTries: len(again.Took),
-		SecondTriesRefused: again.Count(
-			holdfast.ScanAlreadyIn,
-		),
-		RefundedRefused: refunded.Count(holdfast.ScanRefunded) == 1,
-		DurationMs:      time.Since(began).Milliseconds(),
+		Doors:              demoDoors,
+		Guests:             len(guests.Took),
+		Admitted:           guests.Count(holdfast.ScanWelcome),
+		Inside:             attendance.Inside,
+		Conflicts:          attendance.Conflicts,
+		SecondTries:        len(again.Took),
+		SecondTriesRefused: again.Count(holdfast.ScanAlreadyIn),
+		RefundedRefused:    refunded.Count(holdfast.ScanRefunded) == 1,
+		DurationMs:         time.Since(began).Milliseconds(),
 	}
 	d.report.Door = r
 	d.screen.log("%d guests are inside after %d ms; %d were turned away", r.Inside, r.DurationMs, doors.Refused.Load())

@@ -92,21 +92,12 @@ func (s *faultySale) during(bad func(ctx context.Context) error, timeout time.Du
 	// All buyers have left, so every unsold seat must be free once the time to pay and its grace period have passed.
 	// Allow some slack, because the hold clock stops during elections, and more when other tests run too.
 	slack := soak.Pick(time.Minute, 5*time.Second)
-	s.await(
-		"abandoned seats are free again",
-		time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)),
+	s.await("abandoned seats are free again", time.Until(gone.Add(demoPayWindow+holdfast.PaymentGracePeriod+slack)),
 		func() (string, error) {
 			e, err := s.client.Event(ctx, s.event.EventRef)
-			return fmt.Sprintf(
-					"%d held, %d in payment",
-					e.Total.Held,
-					e.Total.Paying,
-				), errors.Join(
-					err,
-					wrongIf(e.Total.Held+e.Total.Paying > 0),
-				)
-		},
-	)
+			return fmt.Sprintf("%d held, %d in payment", e.Total.Held, e.Total.Paying), errors.Join(err,
+				wrongIf(e.Total.Held+e.Total.Paying > 0))
+		})
 	s.await("all payment work is finished", timeout, func() (string, error) {
 		pending, err := s.pendingPayments(ctx)
 		return fmt.Sprintf("%d effects are pending", pending), errors.Join(err, wrongIf(pending > 0))
@@ -153,17 +144,8 @@ func (s *faultySale) judge() {
 	}
 	s.t.Logf(
 		"sold %d of %d for %d, captured %d; voided %d, refunded %d, paid late %d; endings %v; refused %v; again %v",
-		s.report.Sold,
-		s.report.Capacity,
-		s.report.SoldMinor,
-		s.report.CapturedMinor,
-		s.report.Voided,
-		s.report.Refunded,
-		s.report.OrdersPaidLate,
-		s.report.VisitOutcomes,
-		s.report.Refused,
-		s.report.Retried,
-	)
+		s.report.Sold, s.report.Capacity, s.report.SoldMinor, s.report.CapturedMinor, s.report.Voided,
+		s.report.Refunded, s.report.OrdersPaidLate, s.report.VisitOutcomes, s.report.Refused, s.report.Retried)
 	if s.report.Orders == 0 {
 		s.t.Error("no buyer bought anything, so the test proves nothing")
 	}

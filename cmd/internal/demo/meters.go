@@ -98,10 +98,7 @@ func (d *demonstration) readMemory(ctx context.Context) (m memory, err error) {
 		// Each request forces a GC. Repeat it, because pooled connection buffers take more than one GC cycle to be
 		// freed.
 		for range 3 {
-			text, err = localcluster.Download(
-				ctx,
-				"http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1",
-			)
+			text, err = localcluster.Download(ctx, "http://"+f.AdminAddress+"/debug/pprof/heap?gc=1&debug=1")
 			if err != nil {
 				return m, err
 			}
@@ -193,10 +190,11 @@ func (d *demonstration) measureBasicCosts(ctx context.Context) (b basicCosts, er
 	timing.Sleep(ctx, time.Second)
 	b.IdleMs = per(ms(d.readMeters().serverCPU()-idle), time.Since(began).Seconds())
 	b.EntryMs = cpuPerCall(nodes, func() error { // the cheapest command: a release of a hold that does not exist
-		err := d.client.Release(
-			ctx,
-			client.HoldRef{Event: d.event.EventRef, Buyer: holdfast.BuyerID{1}, Hold: holdfast.HoldID{1}},
-		)
+		err := d.client.Release(ctx, client.HoldRef{
+			Event: d.event.EventRef,
+			Buyer: holdfast.BuyerID{1},
+			Hold:  holdfast.HoldID{1},
+		})
 		if errors.Is(err, holdfast.HoldUnknown) {
 			return nil
 		}
@@ -242,10 +240,8 @@ func (d *demonstration) profile(ctx context.Context, dir, phase string, length t
 				d.screen.log("no profile of %s: %v", p.Name, err)
 				return
 			}
-			errs[i] = errors.Join(
-				os.MkdirAll(dir, 0o755),
-				os.WriteFile(filepath.Join(dir, p.Name+"-"+phase+".pprof"), data, 0o644),
-			)
+			errs[i] = errors.Join(os.MkdirAll(dir, 0o755),
+				os.WriteFile(filepath.Join(dir, p.Name+"-"+phase+".pprof"), data, 0o644))
 		})
 	}
 	return func() error {

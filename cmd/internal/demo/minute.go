@@ -88,30 +88,18 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 	flags.IntVar(&f.buyers, "buyers", 100_000, "number of buyers")
 	flags.IntVar(&f.seats, "seats", 5000, "number of seats")
 	flags.DurationVar(&f.duration, "duration", time.Minute, "how long buyers keep arriving")
-	flags.Uint32Var(
-		&f.providerLimit,
-		"provider-limit",
-		localcluster.ProviderLimitDefault,
-		"requests per second that the payment provider allows in all, a quarter of them for each endpoint; an ordinary Stripe account has 100",
-	)
+	flags.Uint32Var(&f.providerLimit, "provider-limit", localcluster.ProviderLimitDefault,
+		"requests per second that the payment provider allows in all, a quarter of them for each endpoint; an ordinary Stripe account has 100")
 	flags.IntVar(&f.wishPercent, "wishes", 0, "percentage of buyers who choose seats with a wish while they wait")
 	flags.BoolVar(&f.noCDN, "no-cdn", false, "send every request to the frontends")
 	flags.BoolVar(&f.noKill, "no-kill", false, "do not kill the leader")
 	flags.BoolVar(&f.short, "short", false, "close the queue when the costs are measured, at 95 % of the seats")
 	flags.Uint64Var(&f.seed, "seed", 1, "seed of the buyers' random decisions")
 	flags.StringVar(&f.baselineBinary, "against", "", "another holdfast binary, which then serves the same crowd")
-	flags.Float64Var(
-		&f.ratioMax,
-		"max-ratio",
-		0,
-		"fail if an order or a waiting visitor costs more than this many times the CPU of --against",
-	)
-	flags.StringVar(
-		&f.profileDir,
-		"profiles",
-		"",
-		"folder for a CPU profile of each process, before the draw and during the sale",
-	)
+	flags.Float64Var(&f.ratioMax, "max-ratio", 0,
+		"fail if an order or a waiting visitor costs more than this many times the CPU of --against")
+	flags.StringVar(&f.profileDir, "profiles", "",
+		"folder for a CPU profile of each process, before the draw and during the sale")
 	return c
 }
 
@@ -162,13 +150,8 @@ sections:
 	rows := seats * 4 / 5 / rowSeats
 	text += fmt.Sprintf("  - {name: Floor, tier: front, capacity: %d}\n", seats-rows*rowSeats)
 	for i := 0; rows > 0; i, rows = i+1, rows-sectionRows {
-		text += fmt.Sprintf(
-			"  - {name: S%d, tier: %s, rows: \"1-%d x %d\"}\n",
-			i+1,
-			[]string{"front", "back"}[i%2],
-			min(rows, sectionRows),
-			rowSeats,
-		)
+		text += fmt.Sprintf("  - {name: S%d, tier: %s, rows: \"1-%d x %d\"}\n",
+			i+1, []string{"front", "back"}[i%2], min(rows, sectionRows), rowSeats)
 	}
 	file, err := eventfile.Parse("minute.yaml", []byte(text))
 	return file.Spec, err
@@ -250,12 +233,7 @@ func (d *demonstration) measureSale(ctx context.Context, m *measurements, f *min
 			return err
 		}
 		m.atOpening = d.readMeters()
-		profiled = d.profile(
-			ctx,
-			f.profileDir,
-			"sale",
-			max(d.arrivalWindow, 20*time.Second),
-		)
+		profiled = d.profile(ctx, f.profileDir, "sale", max(d.arrivalWindow, 20*time.Second))
 		if err := d.openSale(ctx); err != nil {
 			return err
 		}

@@ -113,13 +113,9 @@ func (r *MinuteReport) checkSale(short bool) {
 		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
 	}
 	if r.ProviderLimit < localcluster.ProviderLimitDefault {
-		r.check(
-			"no hold expired under the provider's rate limit",
-			r.HoldsExpiredPaying == 0,
+		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
 			"%d holds expired while their buyers paid; the provider refused %d requests",
-			r.HoldsExpiredPaying,
-			r.ProviderLimited,
-		)
+			r.HoldsExpiredPaying, r.ProviderLimited)
 	}
 	r.OK = r.failedChecks() == ""
 }
@@ -166,13 +162,8 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 		ratio := per(f.value, other.figures()[i].value)
 		r.Ratios[f.name] = ratio
 		if f.hasRatioLimit && ratioMax > 0 {
-			r.check(
-				f.name+" has not grown",
-				ratio > 0 && ratio <= ratioMax,
-				"%.2f times the other build's; the limit is %.2f",
-				ratio,
-				ratioMax,
-			)
+			r.check(f.name+" has not grown", ratio > 0 && ratio <= ratioMax,
+				"%.2f times the other build's; the limit is %.2f", ratio, ratioMax)
 		}
 	}
 	r.OK = r.failedChecks() == ""

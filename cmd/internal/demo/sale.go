@@ -31,8 +31,7 @@ func (d *demonstration) runSale(ctx context.Context) error {
 		return err
 	}
 	d.screen.log(
-		"audit: comparing the cluster's records with what buyers were told and what the payment provider charged",
-	)
+		"audit: comparing the cluster's records with what buyers were told and what the payment provider charged")
 	return d.audit(ctx)
 }
 
@@ -117,21 +116,20 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 		return err
 	}
 	d.screen.log("killed the leader %s with SIGKILL", leader.Name)
-	d.report.Faults = append(
-		d.report.Faults,
-		faultReport{Kind: "kill_leader", Member: leader.Name, AtMs: at.Sub(d.saleOpenedAt).Milliseconds(), at: at},
-	)
+	d.report.Faults = append(d.report.Faults, faultReport{
+		Kind:   "kill_leader",
+		Member: leader.Name,
+		AtMs:   at.Sub(d.saleOpenedAt).Milliseconds(),
+		at:     at,
+	})
 	if !timing.Sleep(ctx, restartDelay) {
 		return nil
 	}
 	d.report.Faults[0].RestartedMs = time.Since(d.saleOpenedAt).Milliseconds()
 	record := d.crowd.Record()
 	if gap := record.WriteGap(at); gap > 0 {
-		d.screen.log(
-			"the failover had interrupted sales for %v; restarting %s",
-			gap.Round(time.Millisecond),
-			leader.Name,
-		)
+		d.screen.log("the failover had interrupted sales for %v; restarting %s",
+			gap.Round(time.Millisecond), leader.Name)
 	} else {
 		d.screen.log("no claim was acknowledged since; restarting %s", leader.Name)
 	}
@@ -140,12 +138,8 @@ func (d *demonstration) killLeader(ctx context.Context) error {
 
 // awaitSettlement waits until no seat is held and no payment work is pending. Abandoned holds expire by themselves.
 func (d *demonstration) awaitSettlement(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(
-		ctx,
-		time.Duration(
-			d.spec.HoldRules.PayWindowMs,
-		)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout,
-	)
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(
+		d.spec.HoldRules.PayWindowMs)*time.Millisecond+holdfast.PaymentGracePeriod+localcluster.StartTimeout)
 	defer cancel()
 	for {
 		e, err := d.client.Event(ctx, d.event.EventRef)
@@ -160,13 +154,8 @@ func (d *demonstration) awaitSettlement(ctx context.Context) error {
 			return nil
 		}
 		if !timing.Sleep(ctx, 100*time.Millisecond) {
-			return fmt.Errorf(
-				"%d seats are still held, %d in payment, and %d payment effects pending: %w",
-				e.Total.Held,
-				e.Total.Paying,
-				pending,
-				ctx.Err(),
-			)
+			return fmt.Errorf("%d seats are still held, %d in payment, and %d payment effects pending: %w",
+				e.Total.Held, e.Total.Paying, pending, ctx.Err())
 		}
 	}
 }

@@ -146,16 +146,8 @@ func (s *screen) watch(ctx context.Context, d *demonstration) {
 				}
 				s.log(
 					"sold %5d  held %5d  free %5d of %d | %5d in queue, %5d shopping | %s paid | %6.0f responses/s | limit: %s",
-					e.Total.Sold,
-					e.Total.Held+e.Total.Paying,
-					e.Total.Free,
-					d.spec.Units(),
-					live.InQueue.Load(),
-					live.Shopping.Load(),
-					d.paid(),
-					rate,
-					limit,
-				)
+					e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, d.spec.Units(), live.InQueue.Load(),
+					live.Shopping.Load(), d.paid(), rate, limit)
 			}
 		}
 	})
@@ -166,41 +158,17 @@ func (s *screen) render(ctx context.Context, d *demonstration, e view.Event, rat
 	var b strings.Builder
 	fmt.Fprintf(&b, "holdfast demo   %s   %.1f s\n\n", d.spec.Title, time.Since(s.began).Seconds())
 	live := &d.crowd.Live
-	fmt.Fprintf(
-		&b,
-		"buyers    %6d arrived  %6d in queue  %6d shopping\n",
-		live.Arrived.Load(),
-		live.InQueue.Load(),
-		live.Shopping.Load(),
-	)
+	fmt.Fprintf(&b, "buyers    %6d arrived  %6d in queue  %6d shopping\n",
+		live.Arrived.Load(), live.InQueue.Load(), live.Shopping.Load())
 	fmt.Fprintf(&b, "responses %6d  %6.0f/s\n", live.Answers.Load(), rate)
 	if queue := e.Queue; queue != nil {
-		fmt.Fprintf(
-			&b,
-			"queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n",
-			queue.Joined,
-			queue.CalledUpTo,
-			queue.Called,
-			queue.State,
-			queue.LimitedBy,
-		)
+		fmt.Fprintf(&b, "queue     %6d entries  %6d called   %6d yet to come   %s, limited by %s\n",
+			queue.Joined, queue.CalledUpTo, queue.Called, queue.State, queue.LimitedBy)
 	}
-	fmt.Fprintf(
-		&b,
-		"money     %6d orders   %s confirmed to buyers, %s sold\n",
-		live.Orders.Load(),
-		d.paid(),
-		soldValue(e),
-	)
-	fmt.Fprintf(
-		&b,
-		"seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n",
-		e.Total.Sold,
-		e.Total.Held+e.Total.Paying,
-		e.Total.Free,
-		e.Total.Blocked,
-		d.spec.Units(),
-	)
+	fmt.Fprintf(&b, "money     %6d orders   %s confirmed to buyers, %s sold\n",
+		live.Orders.Load(), d.paid(), soldValue(e))
+	fmt.Fprintf(&b, "seats     %6d sold  %6d held  %6d free  %4d blocked  of %d\n\n",
+		e.Total.Sold, e.Total.Held+e.Total.Paying, e.Total.Free, e.Total.Blocked, d.spec.Units())
 	for i, n := range e.Tiers {
 		fmt.Fprintf(
 			&b,

@@ -87,9 +87,7 @@ func measureMachine(ctx context.Context) (float64, error) {
 		return 0, err
 	}
 	server := &http.Server{
-		Handler: http.HandlerFunc(
-			func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) },
-		),
+		Handler:           http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) }),
 		ReadHeaderTimeout: time.Second,
 	}
 	var serving, sending sync.WaitGroup

@@ -89,12 +89,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 		}
 	}
 	for _, role := range servedir.Roles(answer.Membership.NodeOnly) {
-		err := authority.Install(
-			dir.Identity(role),
-			answer.Trust,
-			keys[role],
-			answer.Certificates[role],
-		)
+		err := authority.Install(dir.Identity(role), answer.Trust, keys[role], answer.Certificates[role])
 		if err != nil {
 			return err
 		}
@@ -164,11 +159,8 @@ func (c Client) Sandbox(log *slog.Logger) http.Handler {
 		Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(&url.URL{Scheme: "http", Host: c.Address}) },
 		ErrorHandler: func(w http.ResponseWriter, r *http.Request, err error) {
 			if r.Context().Err() == nil {
-				log.Warn(
-					"the payment sandbox of test mode is on the first machine, which does not answer",
-					"error",
-					err,
-				)
+				log.Warn("the payment sandbox of test mode is on the first machine, which does not answer",
+					"error", err)
 			}
 			w.WriteHeader(http.StatusBadGateway)
 		},

@@ -48,14 +48,8 @@ func firstMachine(t *testing.T) servedir.Dir {
 	dir := newDir(t)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	must(
-		t,
-		errors.Join(
-			dir.Prepare(),
-			dir.RenewCertificates("n1"),
-			dir.Save(servedir.State{JoinAddress: listener.Addr().String()}),
-		),
-	)
+	must(t, errors.Join(dir.Prepare(), dir.RenewCertificates("n1"),
+		dir.Save(servedir.State{JoinAddress: listener.Addr().String()})))
 	s := &Server{Dir: dir, Self: load(t, dir.Identity(identity.Member)), Log: slog.New(slog.DiscardHandler),
 		Sandbox: http.NotFoundHandler(),
 		Files:   func(bool) (map[string][]byte, error) { return map[string][]byte{servedir.Settings: nil}, nil },

@@ -60,12 +60,8 @@ age-keygen work too.`,
 				}
 			}
 			_, err = fmt.Fprintf(file, "# recipient: %s\n%s\n", key.Recipient(), key)
-			if err := errors.Join(
-				err,
-				file.Sync(),
-				file.Close(),
-				atomicfile.SyncFolder(filepath.Dir(args[0])),
-			); err != nil {
+			if err := errors.Join(err, file.Sync(), file.Close(),
+				atomicfile.SyncFolder(filepath.Dir(args[0]))); err != nil {
 				return err
 			}
 			return a.Print(recipientOutput{key.Recipient().String()})
@@ -105,10 +101,8 @@ seconds, so that a restore loses only those seconds. It names each old backup be
 				}
 			}
 			if days < 1 || opts.KeepCount < 0 || every < 0 || every > 0 && every < time.Minute || copyEvery <= 0 {
-				return console.Usage(
-					cmd,
-					"--personal-days must be at least 1, --keep not negative, --every at least 1m, and --copy-every positive",
-				)
+				return console.Usage(cmd,
+					"--personal-days must be at least 1, --keep not negative, --every at least 1m, and --copy-every positive")
 			}
 			opts.PersonalRetention = time.Duration(min(days, cli.DaysMax)) * 24 * time.Hour
 			if every >= opts.PersonalRetention {
@@ -144,13 +138,13 @@ seconds, so that a restore loses only those seconds. It names each old backup be
 		},
 	}
 	c.Flags().StringVar(&recipient, "recipient", "", "who can read the backup: printed by holdfast backup key")
-	c.Flags().
-		StringVar(&personalRecipient, "personal-recipient", "", "who can read the keys to names and addresses; without it they are not in the backup")
+	c.Flags().StringVar(&personalRecipient, "personal-recipient", "",
+		"who can read the keys to names and addresses; without it they are not in the backup")
 	c.Flags().IntVar(&days, "personal-days", 7, "days after which the keys to names and addresses are deleted")
 	c.Flags().IntVar(&opts.KeepCount, "keep", 0, "number of backups to keep; 0: all")
 	c.Flags().DurationVar(&every, "every", 0, "continue to run, and repeat after this time")
-	c.Flags().
-		DurationVar(&copyEvery, "copy-every", backup.CopyEveryDefault, "with --every: time between two copies of the new log entries")
+	c.Flags().DurationVar(&copyEvery, "copy-every", backup.CopyEveryDefault,
+		"with --every: time between two copies of the new log entries")
 	return c
 }
 
@@ -297,26 +291,22 @@ backup stay erased.`,
 			}
 			if personalKeyFile == "" {
 				a.Progress(
-					"warning: without --personal-key, buyers' names and addresses cannot be read after the restore",
-				)
+					"warning: without --personal-key, buyers' names and addresses cannot be read after the restore")
 			}
 			if m.Until, err = backup.Restore(cmd.Context(), from, m, opts, cfg); err != nil {
 				return err
 			}
-			a.Progress(
-				"%s has the cluster as it was at %s; later changes are lost",
-				cfg.Dir,
-				m.Until.UTC().Format(time.RFC3339),
-			)
+			a.Progress("%s has the cluster as it was at %s; later changes are lost",
+				cfg.Dir, m.Until.UTC().Format(time.RFC3339))
 			a.Progress(`start the node with it; nothing is sold until you run "holdfast payments resume"`)
 			return a.Print(backupsOutput{[]backup.Manifest{m}})
 		},
 	}
 	addOfflineFlags(c, &cfg)
 	c.Flags().StringVar(&keyFile, "key", "", "file with the key of the backup")
-	c.Flags().
-		StringVar(&personalKeyFile, "personal-key", "", "file with the key for names and addresses; without it they cannot be read after the restore")
-	c.Flags().
-		StringVar(&at, "at", "", "go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
+	c.Flags().StringVar(&personalKeyFile, "personal-key", "",
+		"file with the key for names and addresses; without it they cannot be read after the restore")
+	c.Flags().StringVar(&at, "at", "",
+		"go back to this moment, such as 2026-12-18T10:04:00Z; empty: the end of the backup")
 	return c
 }

@@ -63,8 +63,8 @@ func (a *app) caInit(dir *string) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().
-		StringVar(&cluster, "cluster", "", "name of the cluster, part of every certificate, such as tickets.example.org; required")
+	c.Flags().StringVar(&cluster, "cluster", "",
+		"name of the cluster, part of every certificate, such as tickets.example.org; required")
 	return c
 }
 
@@ -95,19 +95,17 @@ Running programs read their folder again when it changes: to renew a certificate
 			if err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
-			return a.Print(
-				certificateList{
-					[]certificateOutput{
-						{
-							Serial:  cert.SerialNumber.Text(16),
-							Name:    cert.URIs[0].String(),
-							Expires: cert.NotAfter.UTC(),
-							Key:     authority.CurrentKey,
-							Dir:     out,
-						},
+			return a.Print(certificateList{
+				[]certificateOutput{
+					{
+						Serial:  cert.SerialNumber.Text(16),
+						Name:    cert.URIs[0].String(),
+						Expires: cert.NotAfter.UTC(),
+						Key:     authority.CurrentKey,
+						Dir:     out,
 					},
 				},
-			)
+			})
 		},
 	}
 	c.Flags().StringVar(&out, "out", "", "folder to write; default: ROLE-NAME in the folder of the authority")
@@ -131,16 +129,13 @@ func (a *app) caList(dir *string) *cobra.Command {
 			}
 			list := certificateList{Certificates: []certificateOutput{}}
 			for _, c := range issued {
-				list.Certificates = append(
-					list.Certificates,
-					certificateOutput{
-						Serial:  c.Serial,
-						Name:    c.Name,
-						Expires: c.Expires,
-						Revoked: c.Revoked,
-						Key:     c.Key,
-					},
-				)
+				list.Certificates = append(list.Certificates, certificateOutput{
+					Serial:  c.Serial,
+					Name:    c.Name,
+					Expires: c.Expires,
+					Revoked: c.Revoked,
+					Key:     c.Key,
+				})
 			}
 			return a.Print(list)
 		},
@@ -165,20 +160,15 @@ program: within two seconds, each closes the connections of the revoked program 
 			}
 			for _, c := range issued {
 				if strings.EqualFold(c.Serial, strings.TrimLeft(args[0], "0")) {
-					a.Progress(
-						"revoking the certificate of %s, which expires %s",
-						c.Name,
-						c.Expires.Format(time.DateOnly),
-					)
+					a.Progress("revoking the certificate of %s, which expires %s",
+						c.Name, c.Expires.Format(time.DateOnly))
 				}
 			}
 			if err := authority.Revoke(args[0]); err != nil {
 				return console.Usage(cmd, "%v", err)
 			}
-			a.Progress(
-				"revoked; now copy %s to the --identity folder of every program",
-				filepath.Join(*dir, identity.RevokedFile),
-			)
+			a.Progress("revoked; now copy %s to the --identity folder of every program",
+				filepath.Join(*dir, identity.RevokedFile))
 			return nil
 		},
 	}

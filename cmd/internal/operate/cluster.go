@@ -19,14 +19,8 @@ func (a *app) clusterCommand() *cobra.Command {
 		Use:   "cluster",
 		Short: "Show the state of a cluster, change its members, move leadership, add shards",
 	}
-	c.AddCommand(
-		a.clusterStatus(),
-		a.clusterHealth(),
-		a.clusterVerify(),
-		a.clusterTransfer(),
-		a.clusterMembers(),
-		a.clusterShards(),
-	)
+	c.AddCommand(a.clusterStatus(), a.clusterHealth(), a.clusterVerify(), a.clusterTransfer(), a.clusterMembers(),
+		a.clusterShards())
 	c.AddCommand(a.clusterToken(), a.clusterTop(), a.clusterUpgrade())
 	return c
 }
@@ -124,9 +118,11 @@ leading, stop it. Shard 0 is the event directory.`,
 			if err := admin.Of(c).TransferLeadership(cmd.Context(), holdfast.ShardID(shard), to); err != nil {
 				return err
 			}
-			return a.Print(
-				transferOutput{Shard: holdfast.ShardID(shard), Leader: to, TookMs: time.Since(began).Milliseconds()},
-			)
+			return a.Print(transferOutput{
+				Shard:  holdfast.ShardID(shard),
+				Leader: to,
+				TookMs: time.Since(began).Milliseconds(),
+			})
 		},
 	}
 	c.Flags().Uint16Var(&shard, "shard", 0, "the shard; 0: the event directory")

@@ -22,14 +22,8 @@ receive everything, but do not count for the majority. A change after which a sh
 
 NAME is a member's name, or its id from "members list". A name that fits two members is refused.`,
 	}
-	c.AddCommand(
-		a.membersList(),
-		a.membersAdd(),
-		a.membersPromote(),
-		a.membersDemote(),
-		a.membersRemove(),
-		a.membersReplace(),
-	)
+	c.AddCommand(a.membersList(), a.membersAdd(), a.membersPromote(), a.membersDemote(), a.membersRemove(),
+		a.membersReplace())
 	return c
 }
 
@@ -46,10 +40,7 @@ func (a *app) membersList() *cobra.Command {
 
 // findMember returns the member with the given name or id: see clusterstatus.MemberList.Find.
 func (a *app) findMember(
-	cmd *cobra.Command,
-	c *client.Client,
-	name string,
-	fits func(clusterstatus.Member) bool,
+	cmd *cobra.Command, c *client.Client, name string, fits func(clusterstatus.Member) bool,
 ) (clusterstatus.Member, error) {
 	status, err := a.surveyLeaders(cmd, c)
 	if err != nil {
@@ -199,8 +190,7 @@ func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus
 	a.Progress("removing %s", m)
 	if m.Reachable {
 		// Leaving cannot be undone. The demotion can, and the shards refuse it whenever they would refuse the removal.
-		if err := admin.Of(c).
-			ChangeMember(cmd.Context(), admin.Demote, m.ID); err != nil &&
+		if err := admin.Of(c).ChangeMember(cmd.Context(), admin.Demote, m.ID); err != nil &&
 			!errors.Is(err, holdfast.NotFound) {
 			return err
 		}

@@ -50,8 +50,7 @@ const fileBytesMax = 32 << 20
 // sensitive matches the text to redact: payment API keys, passwords in URLs, and email addresses. holdfast does not log
 // these itself, but they can appear in error messages from other systems.
 var sensitive = regexp.MustCompile(
-	`\b(?:[sr]k_(?:live|test)|whsec|pi_\w+_secret)_\w+|[^\s/:"]+:[^\s/@"]+@|[\pL\d._%+-]+@[\pL\d.-]+\.\pL{2,}\b`,
-)
+	`\b(?:[sr]k_(?:live|test)|whsec|pi_\w+_secret)_\w+|[^\s/:"]+:[^\s/@"]+@|[\pL\d._%+-]+@[\pL\d.-]+\.\pL{2,}\b`)
 
 // unsafeName matches characters that are not allowed in a folder name.
 var unsafeName = regexp.MustCompile(`[^\w.-]`)

@@ -19,10 +19,8 @@ func TestBundleHasTheEndOfALogWithoutSecrets(t *testing.T) {
 	for i := range 2100 {
 		fmt.Fprintln(log, "line", i)
 	}
-	fmt.Fprintln(
-		log,
-		"sk_live_abc whsec_abc pi_1_secret_abc <jörg@example.org> smtp://u:abc@host payment=pi_1 raft@v1.7.3",
-	)
+	fmt.Fprintln(log,
+		"sk_live_abc whsec_abc pi_1_secret_abc <jörg@example.org> smtp://u:abc@host payment=pi_1 raft@v1.7.3")
 	server := httptest.NewServer(log)
 	defer server.Close()
 	endpoints := testcluster.New(t, testcluster.Config{Loopback: true}).Endpoints()

@@ -69,8 +69,8 @@ add" for each.`,
 	}
 	addOfflineFlags(c, &cfg)
 	c.Flags().IntVar(&cfg.Shards, "shards", 1, "number of shards with which the cluster was created")
-	c.Flags().
-		BoolVar(&acceptLoss, "accept-loss", false, "do it; without this flag the command only shows what this node has")
+	c.Flags().BoolVar(&acceptLoss, "accept-loss", false,
+		"do it; without this flag the command only shows what this node has")
 	return c
 }
 
@@ -80,8 +80,8 @@ func addOfflineFlags(c *cobra.Command, f *node.Config) {
 	c.Flags().StringVar(&f.Name, "name", host, "name of the node")
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
 	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
-	c.Flags().
-		StringSliceVar(&f.Peers, "peers", nil, "Raft addresses of all nodes; the command changes nothing while one of them answers")
+	c.Flags().StringSliceVar(&f.Peers, "peers", nil,
+		"Raft addresses of all nodes; the command changes nothing while one of them answers")
 }
 
 // offlineConfig sets the logger and the TLS identity in f, for subcommands that change the data of a stopped node.

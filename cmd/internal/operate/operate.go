@@ -17,14 +17,8 @@ type app struct{ *cli.App }
 // so add those first.
 func AddCommands(root *cobra.Command, shared *cli.App) {
 	a := &app{shared}
-	root.AddCommand(
-		a.archiveCommand(),
-		a.backupCommand(),
-		a.caCommand(),
-		a.clusterCommand(),
-		a.debugCommand(),
-		a.personCommand(),
-	)
+	root.AddCommand(a.archiveCommand(), a.backupCommand(), a.caCommand(), a.clusterCommand(), a.debugCommand(),
+		a.personCommand())
 	organize.Group(root, "node").AddCommand(a.nodeDrain(), a.nodeRecover())
 	organize.Group(root, "payments").AddCommand(payments.Commands(shared)...)
 	organize.Group(root, "event").AddCommand(a.eventMove(), a.eventOffload())

@@ -51,8 +51,8 @@ it is. A quota below what is used takes nothing away: it only refuses more. See 
 			return organize.Print(a.App, cmd, o.Name, organizer.ListQuotas, organizer.None{})
 		}),
 	}
-	c.Flags().
-		StringSliceVar(&given.PaymentAccounts, "payment-accounts", nil, "all its accounts at the payment provider")
+	c.Flags().StringSliceVar(&given.PaymentAccounts, "payment-accounts", nil,
+		"all its accounts at the payment provider")
 	for _, q := range holdfast.AllQuotas() {
 		c.Flags().Int64Var(q.Of(&given.Quotas), q.Name, q.Default, "quota of "+strings.ReplaceAll(q.Name, "-", " "))
 	}

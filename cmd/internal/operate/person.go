@@ -76,17 +76,14 @@ they are back. Run the same command again to check.`,
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
 	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: although the event is not over")
-	c.Flags().
-		StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv), "file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
+	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
+		"file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
 }
 
 // find returns the holds whose personal data is to be erased.
 func (f eraseFlags) find(
-	cmd *cobra.Command,
-	c *client.Client,
-	event holdfast.EventRef,
-	orders []string,
+	cmd *cobra.Command, c *client.Client, event holdfast.EventRef, orders []string,
 ) (holds []holdfast.HoldID, err error) {
 	selectors := 0
 	for _, given := range []bool{f.mail, f.abandoned, f.all, len(orders) > 0} {
@@ -174,10 +171,7 @@ func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventR
 
 // deleteCiphertexts deletes the encrypted data of holds, 64 at a time, and returns the first error.
 func deleteCiphertexts(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	holds []holdfast.HoldID,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID,
 ) (failure error) {
 	const concurrency = 64
 	var (

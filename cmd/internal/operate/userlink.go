@@ -53,8 +53,8 @@ not needed, and MAIL only if there are several owners.`,
 			return a.Print(linkOutput{link})
 		},
 	}
-	c.Flags().
-		StringVar(&secretFile, "secret-file", "", "the frontends' secret file; without it from "+clustersecret.Env)
+	c.Flags().StringVar(&secretFile, "secret-file", "",
+		"the frontends' secret file; without it from "+clustersecret.Env)
 	c.Flags().DurationVar(&life, "valid", 15*time.Minute, "how long the link can be used")
 	return c
 }
@@ -78,10 +78,8 @@ func (a *app) linkTarget(cmd *cobra.Command, args []string) (site, address strin
 		return "", "", err
 	}
 	if address = OnlyOwner(users); address == "" {
-		return "", "", console.Usage(
-			cmd,
-			`the shop does not have exactly one owner: give a MAIL of "holdfast user list"`,
-		)
+		return "", "", console.Usage(cmd,
+			`the shop does not have exactly one owner: give a MAIL of "holdfast user list"`)
 	}
 	return cmp.Or(strings.Join(args, ""), a.Served.PublicURL), address, nil
 }

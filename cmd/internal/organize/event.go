@@ -124,14 +124,8 @@ func drawEvent(w io.Writer, o organizer.Event) {
 		console.Row(w, "waitlist", o.Waitlisted, "", "", "")
 	}
 	if o.StartsAt != nil {
-		console.Row(
-			w,
-			"starts",
-			timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"),
-			"",
-			"",
-			o.Venue,
-		)
+		console.Row(w, "starts",
+			timezone.In(o.StartsAt.UnixMilli(), o.TimeZone).Format("Mon 2 January 2006, 15:04 MST"), "", "", o.Venue)
 	}
 	line := func(name, note any, n organizer.Counts) {
 		console.Row(w, name, note, n.Capacity, n.Free, n.Held, n.Paying, n.Sold, n.Blocked)

@@ -63,8 +63,7 @@ func readEventFiles(paths []string, stdin io.Reader, warnings io.Writer) (files 
 			}
 			if other, twice := names[f.Spec.Name]; twice {
 				return nil, cli.InvalidEventFile(
-					fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other),
-				)
+					fmt.Errorf("%s: name: %q is also the name in %s", name, f.Spec.Name, other))
 			}
 			for _, surprise := range eventfile.Surprises(&f.Spec) {
 				fmt.Fprintf(warnings, "! %s: %s\n", f.Spec.Name, surprise)

@@ -44,11 +44,8 @@ The session is in ` + "`~/.config/holdfast/session.json`" + `, or where ` + cli.
 			case len(session.Roles) == 1:
 				organization = session.Roles[0].Organization
 			default:
-				return console.Usage(
-					cmd,
-					"you work for several organizations; name one with --organization: %s",
-					organizations(session.Roles),
-				)
+				return console.Usage(cmd, "you work for several organizations; name one with --organization: %s",
+					organizations(session.Roles))
 			}
 			if err := cli.SaveSession(cli.SavedSession{Session: session, Organization: organization}); err != nil {
 				return err

@@ -83,16 +83,8 @@ func drawOrder(w io.Writer, o organizer.Order) {
 	money("captured", o.CapturedMinor)
 	money("refund pending", o.OwedMinor)
 	for _, r := range o.FailedRefunds {
-		console.Row(
-			w,
-			"refund failed",
-			fmt.Sprintf(
-				"%s, %s: %s",
-				console.Minor(r.AmountMinor, o.Amount.Currency),
-				r.Effect,
-				cmp.Or(r.Code, "not tried yet"),
-			),
-		)
+		console.Row(w, "refund failed", fmt.Sprintf("%s, %s: %s",
+			console.Minor(r.AmountMinor, o.Amount.Currency), r.Effect, cmp.Or(r.Code, "not tried yet")))
 	}
 	money("refunded", o.RefundedMinor)
 	for _, r := range o.ManualRefunds {
@@ -100,27 +92,15 @@ func drawOrder(w io.Writer, o organizer.Order) {
 		if r.Author != "" {
 			by = " by " + r.Author
 		}
-		console.Row(
-			w,
-			"  by other means",
-			fmt.Sprintf(
-				"%s, recorded at %s%s: %s",
-				console.Minor(r.AmountMinor, o.Amount.Currency),
-				r.At,
-				by,
-				r.Reference,
-			),
-		)
+		console.Row(w, "  by other means", fmt.Sprintf("%s, recorded at %s%s: %s",
+			console.Minor(r.AmountMinor, o.Amount.Currency), r.At, by, r.Reference))
 	}
 	money("charged back", o.ChargedBackMinor)
 	console.Row(w, "sold at", o.SoldAt)
 	for _, t := range o.Tickets {
-		console.Row(
-			w,
-			"ticket "+t.Name,
+		console.Row(w, "ticket "+t.Name,
 			fmt.Sprintf("%s, %s, %s", t.Seat, console.Minor(t.Amounts.TotalMinor, o.Amount.Currency),
-				strings.ReplaceAll(t.Status, "_", " ")),
-		)
+				strings.ReplaceAll(t.Status, "_", " ")))
 		if t.PassedOn {
 			console.Row(w, "  passed on to", cmp.Or(strings.Trim(t.HolderName+", "+t.HolderMail, ", "), "a friend"))
 		}

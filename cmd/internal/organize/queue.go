@@ -20,18 +20,8 @@ func drawQueue(w io.Writer, o organizer.Queue) {
 	console.Row(w, o.Event, "queue "+state, fmt.Sprintf("%d entries", o.Joined), fmt.Sprintf("%d called", o.CalledUpTo))
 	console.Row(w)
 	console.Row(w, "SESSIONS", "CEILING", "BROWSING", "CALLED", "FREE", "HELD", "PAYING", "SOLD", "WAITLIST")
-	console.Row(
-		w,
-		o.Sessions,
-		o.Ceiling,
-		o.Browsing,
-		o.Called,
-		o.Units.Free,
-		o.Units.Held,
-		o.Units.Paying,
-		o.Units.Sold,
-		o.Waitlisted,
-	)
+	console.Row(w, o.Sessions, o.Ceiling, o.Browsing, o.Called, o.Units.Free, o.Units.Held, o.Units.Paying,
+		o.Units.Sold, o.Waitlisted)
 	console.Row(w)
 	console.Row(w, "ENTRIES", "")
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
@@ -45,17 +35,9 @@ func drawQueue(w io.Writer, o organizer.Queue) {
 	if o.Rate > 0 {
 		rate = fmt.Sprintf("%d/s", o.Rate)
 	}
-	console.Row(
-		w,
-		o.Pacing.LimitedBy,
-		fmt.Sprintf("%d/s", o.Pacing.Target),
-		fmt.Sprintf("%d ms", o.Pacing.HoldP90Ms),
-		percent(o.Pacing.ShowUp),
-		fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold),
-		percent(o.Pacing.PaidShare),
-		time.Duration(o.Pacing.SessionMeanMs)*time.Millisecond,
-		rate,
-	)
+	console.Row(w, o.Pacing.LimitedBy, fmt.Sprintf("%d/s", o.Pacing.Target), fmt.Sprintf("%d ms", o.Pacing.HoldP90Ms),
+		percent(o.Pacing.ShowUp), fmt.Sprintf("%.1f", o.Pacing.UnitsPerHold), percent(o.Pacing.PaidShare),
+		time.Duration(o.Pacing.SessionMeanMs)*time.Millisecond, rate)
 	if o.Commitment != "" {
 		console.Row(w)
 		console.Row(w, "commitment", o.Commitment)

@@ -113,10 +113,8 @@ func verify(r *draw.Record) verdict {
 		DrawnEntries: r.Participants,
 		Batches:      len(r.Batches),
 		Commitment:   hex.EncodeToString(r.Commitment[:]),
-		Chain: hex.EncodeToString(
-			r.Chain[:],
-		),
-		Beacon: "none: the result depends on the operator not having joined last with a chosen key",
+		Chain:        hex.EncodeToString(r.Chain[:]),
+		Beacon:       "none: the result depends on the operator not having joined last with a chosen key",
 	}
 	if r.Drawn {
 		out.Seed = hex.EncodeToString(r.Seed[:])

@@ -83,10 +83,10 @@ Without a column aisle, seats are not sold as neighbours if their positions are 
 		},
 	}
 	c.Flags().StringVar(&format, "format", "", venueFormatHelp)
-	c.Flags().
-		StringArrayVar(&wheelchair, "wheelchair", nil, "with pretix: category of the wheelchair spaces; can be repeated")
-	c.Flags().
-		StringArrayVar(&companion, "companion", nil, "with pretix: category of the seats for companions; can be repeated")
+	c.Flags().StringArrayVar(&wheelchair, "wheelchair", nil,
+		"with pretix: category of the wheelchair spaces; can be repeated")
+	c.Flags().StringArrayVar(&companion, "companion", nil,
+		"with pretix: category of the seats for companions; can be repeated")
 	return c
 }
 

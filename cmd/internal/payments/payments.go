@@ -100,9 +100,7 @@ func distinctShards(events []holdfast.EventRef) (shards []holdfast.ShardID) {
 }
 
 func countEffects(
-	cmd *cobra.Command,
-	c *client.Client,
-	events []holdfast.EventRef,
+	cmd *cobra.Command, c *client.Client, events []holdfast.EventRef,
 ) (out paymentsStatusOutput, err error) {
 	byKind := map[holdfast.EffectKind]*effectCounts{}
 	for _, shard := range distinctShards(events) {
@@ -186,10 +184,7 @@ type ledgerOutput struct {
 }
 
 func newLedgerOutput(
-	event holdfast.EventRef,
-	currency holdfast.Currency,
-	l holdfast.Ledger,
-	payments int,
+	event holdfast.EventRef, currency holdfast.Currency, l holdfast.Ledger, payments int,
 ) ledgerOutput {
 	return ledgerOutput{
 		Event:            event.ID.String(),
@@ -220,18 +215,8 @@ func (o paymentsStatusOutput) Table(w io.Writer) {
 	}
 	if len(o.Events) > 0 {
 		console.Row(w)
-		console.Row(
-			w,
-			"EVENT",
-			"PAYMENTS",
-			"CAPTURED",
-			"TO CAPTURE",
-			"NET SALES",
-			"FEES KEPT",
-			"REFUND PENDING",
-			"REFUNDED",
-			"CHARGED BACK",
-		)
+		console.Row(w, "EVENT", "PAYMENTS", "CAPTURED", "TO CAPTURE", "NET SALES", "FEES KEPT", "REFUND PENDING",
+			"REFUNDED", "CHARGED BACK")
 	}
 	for _, e := range o.Events {
 		console.Row(
@@ -242,10 +227,7 @@ func (o paymentsStatusOutput) Table(w io.Writer) {
 			console.Minor(e.CapturingMinor, e.Currency),
 			console.Minor(e.NetSalesMinor, e.Currency),
 			console.Minor(e.KeptMinor, e.Currency),
-			console.Minor(
-				e.OwedMinor,
-				e.Currency,
-			),
+			console.Minor(e.OwedMinor, e.Currency),
 			console.Minor(e.RefundedMinor, e.Currency),
 			console.Minor(e.ChargedBackMinor, e.Currency),
 		)
@@ -274,10 +256,9 @@ func (a *app) paymentsEffects() *cobra.Command {
 					if err != nil {
 						return err
 					}
-					named := slices.ContainsFunc(
-						events,
-						func(ref holdfast.EventRef) bool { return ref.ID == e.Event.ID },
-					)
+					named := slices.ContainsFunc(events, func(ref holdfast.EventRef) bool {
+						return ref.ID == e.Event.ID
+					})
 					if named && (!deadLettered || e.DeadLettered()) && (kind == "" || e.Kind.String() == kind) {
 						out.Items = append(out.Items, newEffectOutput(e))
 					}

@@ -47,10 +47,10 @@ const (
 func (f *ProviderFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&f.Name, "payments", "", "payment provider: stripe or sandbox; required")
 	c.Flags().StringVar(&f.SandboxURL, "sandbox", SandboxURLDefault, "with --payments sandbox: address of the sandbox")
-	c.Flags().
-		StringVar(&f.keyFile, "payments-key-file", "", "file with the provider's secret key; default: environment variable "+StripeKeyEnv)
-	c.Flags().
-		StringVar(&f.webhookFile, "payments-webhook-file", "", "file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
+	c.Flags().StringVar(&f.keyFile, "payments-key-file", "",
+		"file with the provider's secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&f.webhookFile, "payments-webhook-file", "",
+		"file with the secrets of the provider's webhooks, one on each line; default: environment variable "+StripeWebhookEnv)
 	c.Flags().Uint32Var(&f.limits.ReadsPerSecond, "payments-reads", payment.EndpointLimitDefault,
 		"requests per second that the provider allows the account for each endpoint that reads")
 	c.Flags().Uint32Var(&f.limits.WritesPerSecond, "payments-writes", payment.EndpointLimitDefault,
@@ -213,20 +213,20 @@ and pk_test_. docs/reference/sandbox.md lists the test cards and the faults that
 			return a.runSandbox(cmd, listen, cfg)
 		},
 	}
-	c.Flags().
-		StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"), "address to listen on; loopback only, because the connection is not encrypted")
-	c.Flags().
-		StringVar(&keyFile, "payments-key-file", "", "file with the secret key; default: environment variable "+StripeKeyEnv)
-	c.Flags().
-		StringVar(&webhookFile, "payments-webhook-file", "", "file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
+	c.Flags().StringVar(&listen, "listen", strings.TrimPrefix(SandboxURLDefault, "http://"),
+		"address to listen on; loopback only, because the connection is not encrypted")
+	c.Flags().StringVar(&keyFile, "payments-key-file", "",
+		"file with the secret key; default: environment variable "+StripeKeyEnv)
+	c.Flags().StringVar(&webhookFile, "payments-webhook-file", "",
+		"file with the secret of the webhooks; default: environment variable "+StripeWebhookEnv)
 	c.Flags().StringArrayVar(&webhooks, "webhook", nil, "send webhooks to this URL; can be repeated")
 	c.Flags().StringVar(&journal, "journal", "", "file that keeps the payments across restarts")
 	c.Flags().Uint64Var(&seed, "seed", 1, "seed of ids, latencies and the order of webhooks")
 	c.Flags().Uint32Var(&rateLimit, "rate-limit", 0,
 		"requests per second for every endpoint and in all; 0: as an ordinary Stripe account, 25 for each endpoint and 100 in all")
 	c.Flags().DurationVar(&latency, "latency", 0, "mean response time")
-	c.Flags().
-		DurationVar(&spread, "webhook-spread", 0, "delay webhooks randomly by up to this time, which also changes their order")
+	c.Flags().DurationVar(&spread, "webhook-spread", 0,
+		"delay webhooks randomly by up to this time, which also changes their order")
 	c.Flags().Uint32Var(&duplicates, "webhook-duplicates", 0, "how many of 1000 webhooks are sent twice")
 	c.Flags().Uint32Var(&lost, "webhook-lost", 0, "how many of 1000 webhooks are not sent")
 	return c
@@ -245,11 +245,7 @@ func (a *app) runSandbox(cmd *cobra.Command, listen string, cfg sandbox.Config) 
 	if err != nil {
 		return console.Usage(cmd, "%v", err)
 	}
-	fmt.Fprintf(
-		a.Err,
-		"holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n",
-		os.Getpid(),
-		l.Addr(),
-	)
+	fmt.Fprintf(a.Err, "holdfast: the payment sandbox (process %d) listens on http://%s; it moves no money\n",
+		os.Getpid(), l.Addr())
 	return s.Serve(cmd.Context(), l)
 }

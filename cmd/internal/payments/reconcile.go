@@ -45,12 +45,12 @@ counted separately. Exit code 3: there are differences.`,
 		},
 	}
 	provider.Add(c)
-	c.Flags().
-		DurationVar(&span.LookBack, "since", 7*24*time.Hour, "read the provider's payments of at least this time; older payments that the cluster knows are always checked")
-	c.Flags().
-		BoolVar(&span.Repair, "repair", false, "repair the differences that fetching the payment again can repair")
-	c.Flags().
-		BoolVar(&span.AcceptRefunds, "accept-refunds", false, "record refunds that were made at the provider directly; the tickets stay valid")
+	c.Flags().DurationVar(&span.LookBack, "since", 7*24*time.Hour,
+		"read the provider's payments of at least this time; older payments that the cluster knows are always checked")
+	c.Flags().BoolVar(&span.Repair, "repair", false,
+		"repair the differences that fetching the payment again can repair")
+	c.Flags().BoolVar(&span.AcceptRefunds, "accept-refunds", false,
+		"record refunds that were made at the provider directly; the tickets stay valid")
 	return c
 }
 
@@ -149,36 +149,13 @@ func newReconcileOutput(r settlement.Report) reconcileOutput {
 func (o reconcileOutput) Table(w io.Writer) {
 	c := o.Ledger.Currency
 	console.Row(w, "event", cmp.Or(o.Name, o.Event))
-	console.Row(
-		w,
-		"payments",
-		fmt.Sprintf(
-			"%d in the cluster, %d at the provider since %s, %d in progress",
-			o.InShard,
-			o.AtProvider,
-			o.From,
-			o.InProgress,
-		),
-	)
-	console.Row(
-		w,
-		"captured",
-		fmt.Sprintf(
-			"%s in the cluster, %s at the provider",
-			console.Minor(o.Ledger.CapturedMinor, c),
-			console.Minor(o.CapturedMinor, c),
-		),
-	)
-	console.Row(
-		w,
-		"refunded",
-		fmt.Sprintf(
-			"%s in the cluster, %s at the provider, %s pending",
-			console.Minor(o.Ledger.RefundedMinor, c),
-			console.Minor(o.RefundedMinor, c),
-			console.Minor(o.Ledger.OwedMinor, c),
-		),
-	)
+	console.Row(w, "payments", fmt.Sprintf("%d in the cluster, %d at the provider since %s, %d in progress",
+		o.InShard, o.AtProvider, o.From, o.InProgress))
+	console.Row(w, "captured", fmt.Sprintf("%s in the cluster, %s at the provider",
+		console.Minor(o.Ledger.CapturedMinor, c), console.Minor(o.CapturedMinor, c)))
+	console.Row(w, "refunded",
+		fmt.Sprintf("%s in the cluster, %s at the provider, %s pending", console.Minor(o.Ledger.RefundedMinor, c),
+			console.Minor(o.RefundedMinor, c), console.Minor(o.Ledger.OwedMinor, c)))
 	if o.ManuallyRefundedMinor > 0 {
 		console.Row(w, "", console.Minor(o.ManuallyRefundedMinor, c)+" of the refunds by other means")
 	}
@@ -187,16 +164,10 @@ func (o reconcileOutput) Table(w io.Writer) {
 		console.Row(w)
 		console.Row(w, d.Kind, cmp.Or(d.Payment, "no payment"))
 		console.Row(w, "  order", fmt.Sprintf("%s, attempt %d", d.Order, d.Attempt))
-		console.Row(
-			w,
-			"  cluster",
-			fmt.Sprintf("%s, %s", cmp.Or(d.ShardState, "unknown"), console.Minor(d.ShardMinor, d.Currency)),
-		)
-		console.Row(
-			w,
-			"  provider",
-			fmt.Sprintf("%s, %s", cmp.Or(d.ProviderState, "unknown"), console.Minor(d.ProviderMinor, d.Currency)),
-		)
+		console.Row(w, "  cluster",
+			fmt.Sprintf("%s, %s", cmp.Or(d.ShardState, "unknown"), console.Minor(d.ShardMinor, d.Currency)))
+		console.Row(w, "  provider",
+			fmt.Sprintf("%s, %s", cmp.Or(d.ProviderState, "unknown"), console.Minor(d.ProviderMinor, d.Currency)))
 		repair := d.Repair
 		if d.Repaired {
 			repair = "repaired: the payment was fetched again"

@@ -72,19 +72,16 @@ Exit code 3: sales have resumed, but some payments need your attention.`,
 		}),
 	}
 	provider.Add(c)
-	c.Flags().
-		DurationVar(&lookBack, "since", 7*24*time.Hour, "read the provider's payments of at least this time; it must include the time that the restore has lost")
-	c.Flags().
-		BoolVar(&force, "force", false, "resume even if some events cannot be compared; seats that were paid for in the lost time may be sold again")
+	c.Flags().DurationVar(&lookBack, "since", 7*24*time.Hour,
+		"read the provider's payments of at least this time; it must include the time that the restore has lost")
+	c.Flags().BoolVar(&force, "force", false,
+		"resume even if some events cannot be compared; seats that were paid for in the lost time may be sold again")
 	return c
 }
 
 // recoverPayments calls settlement.Worker.RecoverPayments. Without a provider, it skips all events that take payments.
 func (a *app) recoverPayments(
-	cmd *cobra.Command,
-	c *client.Client,
-	provider *ProviderFlags,
-	lookBack time.Duration,
+	cmd *cobra.Command, c *client.Client, provider *ProviderFlags, lookBack time.Duration,
 ) (r settlement.Recovery, err error) {
 	events, err := readEvents(cmd.Context(), c)
 	if err != nil {
@@ -141,10 +138,8 @@ func newResumedOutput(r settlement.Recovery) resumedOutput {
 	out := resumedOutput{Shards: []holdfast.ShardID{}, Payments: []recoveredOutput{}, Differences: []reconcileOutput{}}
 	for _, p := range r.Payments {
 		event := cmp.Or(p.Event.Name, p.Event.ID.String())
-		out.Payments = append(
-			out.Payments,
-			recoveredOutput{event, p.Order.String(), string(p.Payment), p.Amount, p.Result},
-		)
+		out.Payments = append(out.Payments,
+			recoveredOutput{event, p.Order.String(), string(p.Payment), p.Amount, p.Result})
 	}
 	for _, report := range r.Reports {
 		if len(report.Differences) > 0 {

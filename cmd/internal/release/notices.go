@@ -12,8 +12,7 @@ import (
 )
 
 var noticeName = regexp.MustCompile(
-	`(?i)^(licen[cs]e|copying|notice|patents)([.-](txt|md|rst|bsd|mit|apache|code|dejavu))?$`,
-)
+	`(?i)^(licen[cs]e|copying|notice|patents)([.-](txt|md|rst|bsd|mit|apache|code|dejavu))?$`)
 
 // thirdPartyNotices returns the licences and notices of all that is compiled into the program for a target: Go itself,
 // each module, and code that a module brings along in a folder with a licence of its own.

@@ -73,10 +73,7 @@ func (l Limits) Fit(n Need, log *slog.Logger) (conns int, err error) {
 		field = "open files"
 		advice = fmt.Sprintf(
 			"%d connections need %d open files, but the limit is %d: raise it (ulimit -n, LimitNOFILE)",
-			want,
-			n.Files+want,
-			l.Files,
-		)
+			want, n.Files+want, l.Files)
 	}
 	if fit := (l.MemoryBytes - n.MemoryBytes) / n.ConnBytes; l.MemoryBytes > 0 && fit < int64(conns) {
 		conns = int(fit)

@@ -24,10 +24,7 @@ func TestFit(t *testing.T) {
 		var output strings.Builder
 		need := Need{Files: 100, MemoryBytes: 100 << 20, Conns: c.configured, ConnsDefault: 1000, ConnBytes: 1 << 20}
 		got, err := c.limits.Fit(need, slog.New(slog.NewTextHandler(&output, nil)))
-		fmt.Fprint(
-			&output,
-			err,
-		)
+		fmt.Fprint(&output, err)
 		if got != c.want || (err != nil) != (got == 0) ||
 			!strings.Contains(output.String(), c.says) {
 			t.Errorf("%+v: %d, %s", c, got, &output)

@@ -35,12 +35,8 @@ func (b *backupFlags) addFlags(flags *pflag.FlagSet) {
 	flags.IntVar(&b.keep, "backup-keep", 48, "number of backups to keep; 0: all")
 	flags.IntVar(&b.personalDays, "backup-personal-days", 7,
 		"days after which the keys to names and addresses are deleted from backups")
-	flags.StringVar(
-		&b.recipient,
-		"backup-recipient",
-		"",
-		"who can read the backups, as printed by holdfast backup key; default: "+servedir.BackupKey+" in the data folder",
-	)
+	flags.StringVar(&b.recipient, "backup-recipient", "",
+		"who can read the backups, as printed by holdfast backup key; default: "+servedir.BackupKey+" in the data folder")
 	flags.StringVar(&b.personalRecipient, "backup-personal-recipient", "",
 		"who can read the keys to names and addresses in backups; default: "+servedir.BackupPersonalKey)
 }
@@ -76,11 +72,7 @@ func (b *backupFlags) checkUnused(cmd *cobra.Command) error {
 
 // start makes backups, and copies the log between them, until ctx ends.
 func (b *backupFlags) start(
-	ctx context.Context,
-	cmd *cobra.Command,
-	running *sync.WaitGroup,
-	dir servedir.Dir,
-	operator *client.Client,
+	ctx context.Context, cmd *cobra.Command, running *sync.WaitGroup, dir servedir.Dir, operator *client.Client,
 	log *slog.Logger,
 ) (err error) {
 	if b.to == settings.None {
@@ -88,19 +80,12 @@ func (b *backupFlags) start(
 	}
 	retention := time.Duration(min(max(b.personalDays, 0), cli.DaysMax)) * 24 * time.Hour
 	if b.every < time.Minute || b.every >= retention || b.keep < 0 {
-		return console.Usage(
-			cmd,
-			"--backup-every must be at least 1m and shorter than --backup-personal-days, and --backup-keep not negative",
-		)
+		return console.Usage(cmd,
+			"--backup-every must be at least 1m and shorter than --backup-personal-days, and --backup-keep not negative")
 	}
 	cfg := backup.Config{Client: operator, Every: b.every, Log: log,
 		Options: backup.Options{KeepCount: b.keep, PersonalRetention: retention}}
-	cfg.Options.Recipient, err = recipientOf(
-		cmd,
-		"backup-recipient",
-		b.recipient,
-		dir.Path(servedir.BackupKey),
-	)
+	cfg.Options.Recipient, err = recipientOf(cmd, "backup-recipient", b.recipient, dir.Path(servedir.BackupKey))
 	if err != nil {
 		return err
 	}

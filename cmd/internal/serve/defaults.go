@@ -84,11 +84,8 @@ func (a *app) loadServeSettings(cmd *cobra.Command, f *serveFlags) (*settings.Se
 	if f.domain.name != "" {
 		s.Default("listen", ":443", "from domain")
 		_, port, _ := net.SplitHostPort(front.listen)
-		s.Default(
-			"public-url",
-			"https://"+strings.TrimSuffix(net.JoinHostPort(f.domain.name, port), ":443"),
-			"from domain",
-		)
+		s.Default("public-url", "https://"+strings.TrimSuffix(net.JoinHostPort(f.domain.name, port), ":443"),
+			"from domain")
 	}
 	if f.last.Port != "" {
 		s.Default("listen", net.JoinHostPort("127.0.0.1", f.last.Port), byLastStart)
@@ -128,10 +125,8 @@ func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
 	case f.builtInSandbox && (front.publishableKey != "" || cmd.Flag("payments-key-file").Value.String() != ""):
 		return console.Usage(cmd, `the settings have keys of a payment provider, but not the line "payments: stripe"`)
 	case front.provider.Name == payments.ProviderStripe && front.publishableKey == "":
-		return console.Usage(
-			cmd,
-			"publishable_key is missing, so buyers could not pay; Stripe shows it beside the secret key",
-		)
+		return console.Usage(cmd,
+			"publishable_key is missing, so buyers could not pay; Stripe shows it beside the secret key")
 	case !f.inTestMode() && front.sections.SMTP == nil && front.mailMode == "":
 		return console.Usage(
 			cmd,

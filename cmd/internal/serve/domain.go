@@ -42,12 +42,8 @@ func (d *domainFlags) addFlags(flags *pflag.FlagSet) {
 		"serve HTTPS for this name, with certificates from --acme-directory; this accepts that authority's terms")
 	flags.StringVar(&d.directory, "acme-directory", autocert.DefaultACMEDirectory, "with --domain: the ACME authority")
 	flags.StringVar(&d.mail, "acme-mail", "", "with --domain: mail address for the authority's notices")
-	flags.StringVar(
-		&d.caFile,
-		"acme-ca-file",
-		"",
-		"with --domain: certificates to trust for a private --acme-directory",
-	)
+	flags.StringVar(&d.caFile, "acme-ca-file", "",
+		"with --domain: certificates to trust for a private --acme-directory")
 	flags.StringVar(&d.listenHTTP, "listen-http", ":80", "with --domain: address that redirects to HTTPS; empty: none")
 }
 
@@ -68,11 +64,7 @@ const certificateRetry = 15 * time.Minute
 // start gives the frontend its TLS configuration, and gets the first certificate in the background. It does nothing
 // without --domain.
 func (d *domainFlags) start(
-	ctx context.Context,
-	cmd *cobra.Command,
-	running *sync.WaitGroup,
-	dir servedir.Dir,
-	front *frontendFlags,
+	ctx context.Context, cmd *cobra.Command, running *sync.WaitGroup, dir servedir.Dir, front *frontendFlags,
 ) error {
 	if d.name == "" {
 		return nil
@@ -123,10 +115,7 @@ func (d *domainFlags) start(
 // redirectToHTTPS serves plain HTTP until ctx ends: redirects, and the authority's HTTP-01 challenge. The shop works
 // without it, because the authority can also validate on the HTTPS port (TLS-ALPN-01).
 func (d *domainFlags) redirectToHTTPS(
-	ctx context.Context,
-	running *sync.WaitGroup,
-	manager *autocert.Manager,
-	front *frontendFlags,
+	ctx context.Context, running *sync.WaitGroup, manager *autocert.Manager, front *frontendFlags,
 ) {
 	if d.listenHTTP == "" {
 		return

@@ -87,94 +87,42 @@ The file of --settings takes every flag, and also configures mail, sign-in, limi
 	host, _ := os.Hostname() // on error the default is empty, so the user must pass --name
 	flags := c.Flags()
 	flags.StringVar(&f.Name, "name", host, "name of the frontend, unique in the cluster")
-	flags.StringVar(
-		&f.listen,
-		"listen",
-		"127.0.0.1:8080",
-		"address to listen on; without --tls-cert use loopback or a proxy that encrypts",
-	)
-	flags.StringVar(
-		&f.PublicURL,
-		"public-url",
-		"",
-		"URL by which browsers reach the site, such as https://tickets.example.org",
-	)
-	flags.StringVar(
-		&f.secretFile,
-		"secret-file",
-		"",
-		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+clustersecret.Env,
-	)
-	flags.StringVar(
-		&f.masterKeysFile,
-		"master-keys-file",
-		"",
-		"file with the keys that encrypt names and addresses; default: the secrets of --secret-file",
-	)
-	flags.StringSliceVar(
-		&f.trustedProxies,
-		"trusted-proxies",
-		nil,
-		"networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8",
-	)
-	flags.StringSliceVar(
-		&f.Origins,
-		"origins",
-		nil,
-		"sites that may use the API from a browser and show the pages in a frame",
-	)
+	flags.StringVar(&f.listen, "listen", "127.0.0.1:8080",
+		"address to listen on; without --tls-cert use loopback or a proxy that encrypts")
+	flags.StringVar(&f.PublicURL, "public-url", "",
+		"URL by which browsers reach the site, such as https://tickets.example.org")
+	flags.StringVar(&f.secretFile, "secret-file", "",
+		"file with the secrets that all frontends share, one a line, the newest last; without it they come from "+clustersecret.Env)
+	flags.StringVar(&f.masterKeysFile, "master-keys-file", "",
+		"file with the keys that encrypt names and addresses; default: the secrets of --secret-file")
+	flags.StringSliceVar(&f.trustedProxies, "trusted-proxies", nil,
+		"networks of proxies whose X-Forwarded-For is trusted, such as 10.0.0.0/8")
+	flags.StringSliceVar(&f.Origins, "origins", nil,
+		"sites that may use the API from a browser and show the pages in a frame")
 	flags.StringSliceVar(&f.ReturnTo, "return-to", nil, "sites to which visitors may be redirected")
 	flags.StringVar(&f.tlsCert, "tls-cert", "", "certificate file")
 	flags.StringVar(&f.tlsKey, "tls-key", "", "its key")
 	f.provider.Add(c)
 	f.provider.AddMethods(c)
 	flags.StringVar(&f.publishableKey, "publishable-key", "", "the provider's publishable key, which browsers use")
-	flags.StringSliceVar(
-		&f.settlementURLs,
-		"settlement",
-		nil,
-		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443",
-	)
-	flags.StringVar(
-		&f.mailMode,
-		"mail",
-		"",
-		"how to send mails: smtp, log (only a log message) or none; default: smtp if a mail server is set, else none",
-	)
-	flags.StringVar(
-		&f.mailConfig,
-		"mail-config",
-		"",
-		"file with the mail server, instead of the section smtp of the settings",
-	)
-	flags.StringVar(
-		&f.notifyConfig,
-		"notify-config",
-		"",
-		"file with the organizers' webhooks, instead of the section notify of the settings",
-	)
+	flags.StringSliceVar(&f.settlementURLs, "settlement", nil,
+		"run without the provider's secret key and the ticket key, and delegate to these frontends, such as https://settle-1.internal:8443")
+	flags.StringVar(&f.mailMode, "mail", "",
+		"how to send mails: smtp, log (only a log message) or none; default: smtp if a mail server is set, else none")
+	flags.StringVar(&f.mailConfig, "mail-config", "",
+		"file with the mail server, instead of the section smtp of the settings")
+	flags.StringVar(&f.notifyConfig, "notify-config", "",
+		"file with the organizers' webhooks, instead of the section notify of the settings")
 	addSettingsFlag(c)
-	flags.DurationVar(
-		&f.reconcileEvery,
-		"reconcile-every",
-		settlement.ReconcileEveryDefault,
-		"how often payments are compared with the provider's; negative: never",
-	)
-	flags.DurationVar(
-		&f.drainTimeout,
-		"drain",
-		20*time.Second,
-		"how long requests in progress may take when the frontend stops",
-	)
+	flags.DurationVar(&f.reconcileEvery, "reconcile-every", settlement.ReconcileEveryDefault,
+		"how often payments are compared with the provider's; negative: never")
+	flags.DurationVar(&f.drainTimeout, "drain", 20*time.Second,
+		"how long requests in progress may take when the frontend stops")
 	flags.DurationVar(&f.drainDelay, "drain-delay", 5*time.Second,
 		"how long /readyz fails before the port closes, if a load balancer checks it")
 	f.monitoring.addFlags(c)
-	flags.Float64Var(
-		&f.monitoring.traceRatio,
-		"trace-ratio",
-		0.01,
-		"share of requests that are traced, with --otlp-endpoint",
-	)
+	flags.Float64Var(&f.monitoring.traceRatio, "trace-ratio", 0.01,
+		"share of requests that are traced, with --otlp-endpoint")
 	return c
 }
 
@@ -221,9 +169,11 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if err := s.Open(cmd.Context()); err != nil {
 		return err
 	}
-	if err := f.monitoring.serve(
-		adminserver.Config{Identity: f.Identity, Metrics: s.Metrics(), Ready: s.Ready},
-	); err != nil {
+	if err := f.monitoring.serve(adminserver.Config{
+		Identity: f.Identity,
+		Metrics:  s.Metrics(),
+		Ready:    s.Ready,
+	}); err != nil {
 		return err
 	}
 	if f.opened != nil {

@@ -92,27 +92,21 @@ func (f *frontendFlags) openProvider(cmd *cobra.Command, log *slog.Logger) (paym
 // startWorker starts the worker that settles payments and sends mail. The provider p is nil if this frontend handles no
 // payments; the worker then only sends mail and webhooks.
 func (f *frontendFlags) startWorker(
-	cmd *cobra.Command,
-	c *client.Client,
-	p payment.Provider,
-	sender mail.Sender,
+	cmd *cobra.Command, c *client.Client, p payment.Provider, sender mail.Sender,
 ) (stop func(), err error) {
 	handlers, closeHandlers, err := f.effectHandlers(cmd.Context(), c, sender)
 	if err != nil {
 		return nil, err
 	}
-	worker, err := settlement.New(
-		cmd.Context(),
-		settlement.Config{
-			Client:         c,
-			Provider:       p,
-			Name:           f.Name,
-			RateLimits:     f.provider.Limits(p),
-			Handlers:       handlers,
-			Logger:         f.Logger,
-			ReconcileEvery: f.reconcileEvery,
-		},
-	)
+	worker, err := settlement.New(cmd.Context(), settlement.Config{
+		Client:         c,
+		Provider:       p,
+		Name:           f.Name,
+		RateLimits:     f.provider.Limits(p),
+		Handlers:       handlers,
+		Logger:         f.Logger,
+		ReconcileEvery: f.reconcileEvery,
+	})
 	if err != nil {
 		closeHandlers()
 		return nil, err
@@ -175,23 +169,14 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 	}
 	mode = cmp.Or(f.mailMode, mode)
 	if mode == mail.ModeSMTP && f.sections.SMTP == nil {
-		return nil, console.Usage(
-			cmd,
-			"--mail %s needs the section smtp of the settings, or --mail-config",
-			mail.ModeSMTP,
-		)
+		return nil, console.Usage(cmd, "--mail %s needs the section smtp of the settings, or --mail-config",
+			mail.ModeSMTP)
 	}
 	sender, err := mail.Open(mode, f.sections.SMTP, f.Logger)
 	switch {
 	case errors.Is(err, holdfast.Invalid) && mode != mail.ModeSMTP:
-		return nil, console.Usage(
-			cmd,
-			"--mail is %s, %s or %s, not %q",
-			mail.ModeSMTP,
-			mail.ModeLog,
-			mail.ModeNone,
-			mode,
-		)
+		return nil, console.Usage(cmd, "--mail is %s, %s or %s, not %q",
+			mail.ModeSMTP, mail.ModeLog, mail.ModeNone, mode)
 	case err != nil:
 		return nil, err
 	case mode == mail.ModeSMTP:
@@ -209,9 +194,7 @@ func (f *frontendFlags) openMailSender(cmd *cobra.Command) (mail.Sender, error) 
 // effectHandlers returns the handlers of two background tasks: emailing receipts and sending webhooks to organizers. If
 // no mail server or webhook is configured, the handler just marks each task as done, so that tasks do not pile up.
 func (f *frontendFlags) effectHandlers(
-	ctx context.Context,
-	c *client.Client,
-	sender mail.Sender,
+	ctx context.Context, c *client.Client, sender mail.Sender,
 ) (_ map[holdfast.EffectKind]settlement.EffectHandler, closeAll func(), err error) {
 	signer, err := f.Secret.TicketSigner(ctx, c)
 	if err != nil {
@@ -219,40 +202,36 @@ func (f *frontendFlags) effectHandlers(
 	}
 	f.Printer = &ticket.Printer{Log: f.Logger}
 	orders := ordersummary.NewOrderReader(c)
-	receipts, err := mail.NewReceipts(
-		mail.ReceiptsConfig{
-			Orders:       orders,
-			PersonalData: person.StoreOf(c),
-			Vault:        f.Persons,
-			Sender:       sender,
-			Signer:       signer,
-			Printer:      f.Printer,
-			Brands:       brand.NewCache(c, f.Theme),
-			Locale:       f.Locale,
-			Logger:       f.Logger,
-			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
-				return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
-			},
-			FriendLinks: f.Secret,
-			PublicURL:   f.PublicURL,
-			OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
-				return f.PublicURL + f.Secret.OfferPath(event, offer)
-			},
+	receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
+		Orders:       orders,
+		PersonalData: person.StoreOf(c),
+		Vault:        f.Persons,
+		Sender:       sender,
+		Signer:       signer,
+		Printer:      f.Printer,
+		Brands:       brand.NewCache(c, f.Theme),
+		Locale:       f.Locale,
+		Logger:       f.Logger,
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string {
+			return f.PublicURL + f.Secret.OrderPath(event, order, ticketVersion)
 		},
-	)
+		FriendLinks: f.Secret,
+		PublicURL:   f.PublicURL,
+		OfferLink: func(event holdfast.EventRef, offer holdfast.HoldID) string {
+			return f.PublicURL + f.Secret.OfferPath(event, offer)
+		},
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	hooks, err := webhook.New(
-		webhook.Options{
-			Config:       f.Webhooks,
-			Client:       c,
-			Orders:       orders,
-			PersonalData: person.StoreOf(c),
-			Vault:        f.Persons,
-			Logger:       f.Logger,
-		},
-	)
+	hooks, err := webhook.New(webhook.Options{
+		Config:       f.Webhooks,
+		Client:       c,
+		Orders:       orders,
+		PersonalData: person.StoreOf(c),
+		Vault:        f.Persons,
+		Logger:       f.Logger,
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -279,10 +258,11 @@ func (f *frontendFlags) browserSettings() checkout.ProviderInfo {
 				continue
 			}
 			if m.Type == "card" || slices.Contains(f.provider.Methods, m.Type) {
-				public.TestCards = append(
-					public.TestCards,
-					checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
-				)
+				public.TestCards = append(public.TestCards, checkout.TestCard{
+					ID:     m.ID,
+					Number: m.Number,
+					Text:   m.Description,
+				})
 			}
 		}
 	}

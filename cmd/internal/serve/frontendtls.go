@@ -50,11 +50,8 @@ func (f *frontendFlags) setUpTLS(cmd *cobra.Command) error {
 		return console.Usage(cmd, "--public-url is a host name without a path, such as https://tickets.example.org")
 	}
 	if u, err := url.Parse(f.PublicURL); err == nil && u.Scheme == "http" && !cli.IsLocal(u.Host) {
-		f.Logger.Warn(
-			"browsers reach the site without TLS: others can read cookies, names and tickets on their way",
-			"public-url",
-			f.PublicURL,
-		)
+		f.Logger.Warn("browsers reach the site without TLS: others can read cookies, names and tickets on their way",
+			"public-url", f.PublicURL)
 	}
 	return nil
 }

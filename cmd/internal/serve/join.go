@@ -146,9 +146,7 @@ func (f *serveFlags) sharedFiles(s *settings.Settings) (func(nodeOnly bool) (map
 	fromEnvironment := map[string][]byte{}
 	for flag, variable := range map[string]string{"secret-file": clustersecret.Env,
 		"payments-key-file": payments.StripeKeyEnv, "payments-webhook-file": payments.StripeWebhookEnv} {
-		value := os.Getenv(
-			variable,
-		)
+		value := os.Getenv(variable)
 		if value != "" && !s.Flags.Changed(flag) &&
 			(flag == "secret-file" || !f.builtInSandbox) {
 			name := path.Join(servedir.Secrets, variable)
@@ -189,10 +187,7 @@ func (f *serveFlags) sharedFiles(s *settings.Settings) (func(nodeOnly bool) (map
 
 // admitMachines serves --listen-join until ctx ends, if this machine has the authority.
 func (f *serveFlags) admitMachines(
-	ctx context.Context,
-	running *sync.WaitGroup,
-	server *join.Server,
-	c *client.Client,
+	ctx context.Context, running *sync.WaitGroup, server *join.Server, c *client.Client,
 ) error {
 	if !f.dir.Has(servedir.Authority) {
 		return nil

@@ -31,9 +31,12 @@ func TestMetricReferenceIsCurrent(t *testing.T) {
 	t.Setenv(clustersecret.Env, strings.Repeat("ab", 32))
 	secrets, err := clustersecret.Read("", nil)
 	must(t, err)
-	shop, err := frontend.New(
-		frontend.Config{Name: "f1", Client: &client.Client{}, Listener: listener, Secret: secrets},
-	)
+	shop, err := frontend.New(frontend.Config{
+		Name:     "f1",
+		Client:   &client.Client{},
+		Listener: listener,
+		Secret:   secrets,
+	})
 	must(t, err)
 	defer shop.Close()
 	all := shop.Metrics()

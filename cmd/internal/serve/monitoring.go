@@ -58,12 +58,8 @@ func (m *monitoring) addFlags(c *cobra.Command) {
 		"address for monitoring: metrics, profiles and probes; beyond loopback it needs --identity")
 	flags.StringVar(&m.logFormat, "log-format", "text", "log format on stderr: text or json")
 	flags.TextVar(&m.logLevel, "log-level", slog.LevelInfo, "log level: debug, info, warn or error")
-	flags.StringVar(
-		&m.otlpEndpoint,
-		"otlp-endpoint",
-		"",
-		"OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318; default: OTEL_EXPORTER_OTLP_ENDPOINT",
-	)
+	flags.StringVar(&m.otlpEndpoint, "otlp-endpoint", "",
+		"OpenTelemetry collector that receives traces over HTTP, such as http://127.0.0.1:4318; default: OTEL_EXPORTER_OTLP_ENDPOINT")
 }
 
 // open creates the log and the tracer. If it succeeds, close must be called.
@@ -98,10 +94,7 @@ func (m *monitoring) open(cmd *cobra.Command, stderr io.Writer, version, role, n
 	if err != nil {
 		return err
 	}
-	m.provider = sdktrace.NewTracerProvider(
-		sdktrace.WithBatcher(exporter),
-		sdktrace.WithResource(described),
-	)
+	m.provider = sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(described))
 	m.tracer = tracing.New(m.provider, m.traceRatio)
 	return nil
 }

@@ -67,21 +67,21 @@ Without --identity all addresses must be on loopback, because nothing is encrypt
 	c.Flags().StringVar(&f.Dir, "data-dir", "", "data folder")
 	c.Flags().StringVar(&f.RaftAddress, "listen-raft", "127.0.0.1:7300", "address for other nodes, as they reach it")
 	c.Flags().StringVar(&f.listenClient, "listen-client", cli.EndpointDefault, "address for clients")
-	c.Flags().
-		StringVar(&f.bind, "bind", "", "IP address to listen on, such as 0.0.0.0 in a container; the hosts of --listen-raft and --listen-client are then only announced")
+	c.Flags().StringVar(&f.bind, "bind", "",
+		"IP address to listen on, such as 0.0.0.0 in a container; the hosts of --listen-raft and --listen-client are then only announced")
 	c.Flags().StringSliceVar(&f.Peers, "peers", nil, "Raft addresses of all nodes")
-	c.Flags().
-		IntVar(&f.BootstrapExpect, "bootstrap-expect", 0, "number of nodes that form a new cluster; 0: join an existing one")
-	c.Flags().
-		StringVar(&f.Zone, "zone", "", "what fails together with this node, such as a data centre; leaders are spread over zones")
-	c.Flags().
-		BoolVar(&f.AutoReplace, "auto-replace", false, "a node that returns with an empty disk votes again when it has caught up")
-	c.Flags().
-		StringVar((*string)(&f.LogStore), "log-store", "", "store of the Raft logs: wal (the default) or bolt; converted at the start")
-	c.Flags().
-		IntVar(&f.Shards, "shards", 1, "number of shards of a new cluster; the same on all nodes, also if shards were added later")
-	c.Flags().
-		Float64Var(&f.OrdersPerSecond, "orders-per-second", 0, "orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
+	c.Flags().IntVar(&f.BootstrapExpect, "bootstrap-expect", 0,
+		"number of nodes that form a new cluster; 0: join an existing one")
+	c.Flags().StringVar(&f.Zone, "zone", "",
+		"what fails together with this node, such as a data centre; leaders are spread over zones")
+	c.Flags().BoolVar(&f.AutoReplace, "auto-replace", false,
+		"a node that returns with an empty disk votes again when it has caught up")
+	c.Flags().StringVar((*string)(&f.LogStore), "log-store", "",
+		"store of the Raft logs: wal (the default) or bolt; converted at the start")
+	c.Flags().IntVar(&f.Shards, "shards", 1,
+		"number of shards of a new cluster; the same on all nodes, also if shards were added later")
+	c.Flags().Float64Var(&f.OrdersPerSecond, "orders-per-second", 0,
+		"orders per second for which each shard admits buyers at most; 0: as the frontends' payment limits allow")
 	c.Flags().DurationVar(&f.OffloadAfter, "offload-after", node.OffloadAfterDefault,
 		"how long after its end an event moves from memory to disk; negative: only with event offload")
 	c.Flags().IntVar(&f.SnapshotEntries, "snapshot-entries", 0, "")
@@ -108,10 +108,8 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 	}
 	host, port, err := net.SplitHostPort(f.listenClient)
 	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {
-		return refuse(
-			"listen-client",
-			f.listenClient+" cannot be dialled by clients: give the address by which they reach this node",
-		)
+		return refuse("listen-client",
+			f.listenClient+" cannot be dialled by clients: give the address by which they reach this node")
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(f.bind, host), port))
 	if err != nil {
@@ -139,10 +137,7 @@ func (f *nodeFlags) resourceNeed() resources.Need {
 // openMonitored opens a node and its monitoring port. The port opens first, so that /livez responds during a slow
 // startup.
 func (f *nodeFlags) openMonitored(
-	ctx context.Context,
-	n *node.Node,
-	server *rpc.Server,
-	self *identity.Identity,
+	ctx context.Context, n *node.Node, server *rpc.Server, self *identity.Identity,
 ) error {
 	var opened atomic.Bool
 	probe := func(passes func() bool, otherwise string) func() error {
@@ -186,16 +181,14 @@ func (a *app) runNode(ctx context.Context, f *nodeFlags, self *identity.Identity
 		return err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	server, err := rpc.New(
-		rpc.Config{
-			Node:     n,
-			Listener: listener,
-			Identity: self,
-			Logger:   f.Logger,
-			Tracer:   f.monitoring.tracer,
-			ConnsMax: conns,
-		},
-	)
+	server, err := rpc.New(rpc.Config{
+		Node:     n,
+		Listener: listener,
+		Identity: self,
+		Logger:   f.Logger,
+		Tracer:   f.monitoring.tracer,
+		ConnsMax: conns,
+	})
 	if err != nil {
 		return err
 	}

@@ -73,12 +73,8 @@ var (
 	synced = define("holdfast_shard_sync_seconds", "shard",
 		"Histogram: duration of an append to the log, with its syncs.")
 
-	holds   = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
-	expired = define(
-		"holdfast_shard_expired_holds_total",
-		"shard",
-		"Holds that expired. Every replica counts them.",
-	)
+	holds       = define("holdfast_shard_holds", "shard", "Holds that are open or in payment.")
+	expired     = define("holdfast_shard_expired_holds_total", "shard", "Holds that expired. Every replica counts them.")
 	effects     = define("holdfast_shard_effects", "shard state", "Effects in the outbox: pending or dead_lettered.")
 	dedup       = define("holdfast_shard_dedup_usage_ratio", "shard", "How full the deduplication table is.")
 	suspended   = define("holdfast_shard_suspended", "shard", "1 if sales are suspended after a restore.")

@@ -23,10 +23,7 @@ var rehearsalCards = []string{"pm_card_visa", "pm_card_visa_chargeDeclined", "pm
 // startSandbox runs the payment sandbox until ctx ends, and points the frontend's flags at it. The workers reach it on
 // loopback, and browsers under the shop's own address. A machine that has joined passes both on to the first machine.
 func (f *serveFlags) startSandbox(
-	ctx context.Context,
-	running *sync.WaitGroup,
-	s *settings.Settings,
-	webhooks http.Handler,
+	ctx context.Context, running *sync.WaitGroup, s *settings.Settings, webhooks http.Handler,
 	operator *identity.Identity,
 ) error {
 	front := &f.frontend

@@ -87,18 +87,10 @@ Other commands find the shop by its folder: run them in the same place, or give 
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(
-		&f.dataDir,
-		"data-dir",
-		string(servedir.Default),
-		"folder for everything: data, settings, secrets, backups",
-	)
-	flags.StringVar(
-		&f.advertise,
-		"advertise",
-		"",
-		"name or IP address by which other machines reach this one, on ports 7300, 7400 and 7500; needed to grow into a cluster",
-	)
+	flags.StringVar(&f.dataDir, "data-dir", string(servedir.Default),
+		"folder for everything: data, settings, secrets, backups")
+	flags.StringVar(&f.advertise, "advertise", "",
+		"name or IP address by which other machines reach this one, on ports 7300, 7400 and 7500; needed to grow into a cluster")
 	f.domain.addFlags(flags)
 	f.backups.addFlags(flags)
 	f.join.addFlags(flags)

@@ -28,10 +28,8 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	a := &app{App: &cli.App{Console: &console.Console{Format: console.FormatTable}}}
 	cmd, _, err := spareRoot().Find([]string{"settings", "show"})
 	must(t, err)
-	s, err := a.loadServer(
-		cmd,
-		[]string{"--data-dir", t.TempDir(), "--listen", "0.0.0.0:8080", "--advertise", "192.0.2.7"},
-	)
+	s, err := a.loadServer(cmd,
+		[]string{"--data-dir", t.TempDir(), "--listen", "0.0.0.0:8080", "--advertise", "192.0.2.7"})
 	must(t, err)
 	s.frontend.Logger = slog.New(slog.DiscardHandler)
 	s.frontend.Listener, err = net.Listen("tcp", "127.0.0.1:0") // the test itself stays on loopback
@@ -39,9 +37,7 @@ func TestServeLetsPhonesRehearse(t *testing.T) {
 	defer s.frontend.Listener.Close()
 	must(t, s.chooseAddresses(s.settings))
 	must(t, s.frontend.setUpTLS(s.cmd))
-	got := s.state(
-		s.cmd,
-	)
+	got := s.state(s.cmd)
 	if !strings.HasPrefix(got.PublicURL, "http://192.0.2.7:") ||
 		got.RaftAddress != "192.0.2.7:7300" {
 		t.Errorf("%+v", got)

@@ -38,10 +38,8 @@ command. The exit code is 2 if the file has mistakes, and 3 if a check fails.`,
 			return err
 		}
 		if s.name == "node" {
-			return console.Usage(
-				cmd,
-				"the file has no mistakes, and a node uses no outside service: check serve or frontend",
-			)
+			return console.Usage(cmd,
+				"the file has no mistakes, and a node uses no outside service: check serve or frontend")
 		}
 		if err := s.frontend.readSectionFiles(); err != nil {
 			return err

@@ -245,9 +245,7 @@ func (d Dir) RenewCertificates(name string) error {
 		}
 		if have, err := identity.Load(d.Identity(role), nil); err == nil {
 			have.Close()
-			cert, err := authority.Installed(
-				d.Identity(role),
-			)
+			cert, err := authority.Installed(d.Identity(role))
 			if err == nil && have.Name().Instance == name &&
 				!trust.IsDue(cert) {
 				continue

@@ -13,8 +13,7 @@ import (
 // accepts their names. Each file that they name gets a relative path in folder; files has the path on this machine by
 // that new path. Unlike Document, it hides nothing.
 func (s *Settings) Export(
-	shared func(name string) bool,
-	folder string,
+	shared func(name string) bool, folder string,
 ) (text []byte, files map[string]string, err error) {
 	files = map[string]string{}
 	var relocate func(key string, n *yaml.Node)

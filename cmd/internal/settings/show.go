@@ -13,11 +13,8 @@ import (
 func (s *Settings) Document() *yaml.Node {
 	document := &yaml.Node{Kind: yaml.MappingNode}
 	add := func(key string, value *yaml.Node) {
-		document.Content = append(
-			document.Content,
-			&yaml.Node{Kind: yaml.ScalarNode, Value: key},
-			withoutSecrets(value),
-		)
+		document.Content = append(document.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key},
+			withoutSecrets(value))
 	}
 	s.Flags.VisitAll(func(f *pflag.Flag) {
 		if f.Hidden && !f.Changed {

@@ -430,23 +430,13 @@ func (t *Table) Check(exists func(holdfast.HoldID) bool) (problems []string) {
 	}
 	for slot, r := range t.codes.All() {
 		if r.Uses != uses[slot] || t.Find(r.Event, r.Code) != slot {
-			problems = append(
-				problems,
-				fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]),
-			)
+			problems = append(problems,
+				fmt.Sprintf("%s counts %d uses, but there are %d, or it is not indexed", r.Code, r.Uses, uses[slot]))
 		}
 	}
 	if t.byCode.Len() != t.codes.Len() || t.byHold.Len() != t.uses.Len() {
-		problems = append(
-			problems,
-			fmt.Sprintf(
-				"%d codes and %d uses, but %d and %d in the indexes",
-				t.codes.Len(),
-				t.uses.Len(),
-				t.byCode.Len(),
-				t.byHold.Len(),
-			),
-		)
+		problems = append(problems, fmt.Sprintf("%d codes and %d uses, but %d and %d in the indexes",
+			t.codes.Len(), t.uses.Len(), t.byCode.Len(), t.byHold.Len()))
 	}
 	return problems
 }

@@ -35,11 +35,8 @@ func TestUsesAreCounted(t *testing.T) {
 	table.Use(first, holdNo(2))
 	table.Release(holdNo(2))
 	table.Release(holdNo(3)) // must do nothing, since hold 3 uses no code
-	if a, b := table.At(
-		first,
-	), table.At(
-		second,
-	); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second ||
+	if a, b := table.At(first), table.At(
+		second); a.Uses != 0 || b.Uses != 1 || !b.UsedUp() || table.UsedBy(holdNo(1)) != second ||
 		table.UsedBy(holdNo(2)) != 0 {
 		t.Errorf("got %+v and %+v", a, b)
 	}
@@ -66,9 +63,7 @@ func TestUsesAreCounted(t *testing.T) {
 		t.Fatal(err)
 	}
 	again.Rebuild()
-	wrong := again.Check(
-		func(id holdfast.HoldID) bool { return id == holdNo(1) },
-	)
+	wrong := again.Check(func(id holdfast.HoldID) bool { return id == holdNo(1) })
 	if len(wrong) > 0 ||
 		again.Validate(func(uint16) int { return 4 }) != nil {
 		t.Errorf("restored: %v", wrong)

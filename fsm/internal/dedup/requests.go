@@ -236,17 +236,13 @@ func (t *Requests) Check(clock holdfast.Clock) (stale, lost []string) {
 		}
 	}
 	if total != t.Len() || total != t.index.Len() {
-		lost = append(
-			lost,
-			fmt.Sprintf("%d requests, but %d records and %d in the index", total, t.Len(), t.index.Len()),
-		)
+		lost = append(lost,
+			fmt.Sprintf("%d requests, but %d records and %d in the index", total, t.Len(), t.index.Len()))
 	}
 	for class, list := range t.lists {
 		if counts[class] != list.count {
-			lost = append(
-				lost,
-				fmt.Sprintf("%d requests of class %d are counted as %d", counts[class], class, list.count),
-			)
+			lost = append(lost,
+				fmt.Sprintf("%d requests of class %d are counted as %d", counts[class], class, list.count))
 		}
 	}
 	return stale, lost

@@ -89,10 +89,7 @@ func TestRequestsAgainstAMap(t *testing.T) {
 					t.Fatalf("%d requests, want %d: %v %v", q.Len(), len(want), stale, lost)
 				}
 				for key, one := range want {
-					r := q.Find(
-						key,
-						7,
-					)
+					r := q.Find(key, 7)
 					if r.CommandID != one.CommandID || r.Fingerprint != one.Fingerprint ||
 						r.Outcome != one.Outcome {
 						t.Fatalf("%+v, want %+v", r, one)

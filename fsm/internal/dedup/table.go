@@ -103,10 +103,9 @@ func (t *Table) Find(id holdfast.CommandID, fingerprint uint32) (outcome holdfas
 	}
 	w := &t.windows[span%windowsMax]
 	idSuffix := [idSuffixBytes]byte(id[5:])
-	position := w.index.Find(
-		container.HashID(t.seed, id),
-		func(position uint32) bool { return w.entries.At(position-1).idSuffix == idSuffix },
-	)
+	position := w.index.Find(container.HashID(t.seed, id), func(position uint32) bool {
+		return w.entries.At(position-1).idSuffix == idSuffix
+	})
 	if position == 0 {
 		return 0, false, false
 	}
@@ -250,20 +249,15 @@ func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 			continue
 		}
 		if w.span < first || w.span > last {
-			stale = append(
-				stale,
-				fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, w.span, first, last),
-			)
+			stale = append(stale,
+				fmt.Sprintf("%d outcomes of span %d; valid spans are %d to %d", n, w.span, first, last))
 		}
 		if w.index.Len() != n {
 			lost = append(lost, fmt.Sprintf("%d outcomes of span %d, but %d in the index", n, w.span, w.index.Len()))
 		}
 		for at := range uint32(n) {
 			e := w.entries.At(at)
-			outcome, found, same := t.Find(
-				entryID(w.span, e),
-				e.fingerprint,
-			)
+			outcome, found, same := t.Find(entryID(w.span, e), e.fingerprint)
 			if !found || !same ||
 				outcome != e.outcome {
 				lost = append(lost, fmt.Sprintf("outcome %d of span %d is not found", at, w.span))
@@ -271,10 +265,8 @@ func (t *Table) Check(clock holdfast.Clock) (stale, lost []string) {
 		}
 	}
 	if t.count != count || count > t.Capacity {
-		stale = append(
-			stale,
-			fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, t.count, t.Capacity),
-		)
+		stale = append(stale,
+			fmt.Sprintf("%d outcomes, but the counter is %d and the limit %d", count, t.count, t.Capacity))
 	}
 	return stale, lost
 }

@@ -29,8 +29,7 @@ func TestTableAgainstAMap(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				until := clock + holdfast.Clock(
-					rapid.OneOf(rapid.Uint64Range(0, 1000), rapid.Uint64Range(0, 60_000_000)).Draw(t, "validity"),
-				)
+					rapid.OneOf(rapid.Uint64Range(0, 1000), rapid.Uint64Range(0, 60_000_000)).Draw(t, "validity"))
 				id := holdfast.NewCommandID(until, [10]byte(random.Draw(t, "random")))
 				if _, twice := want[id]; twice || m.Full() || id.ValidUntil() < clock {
 					t.Skip("not to be remembered")
@@ -44,13 +43,11 @@ func TestTableAgainstAMap(t *testing.T) {
 			},
 			"step": func(t *rapid.T) {
 				clock += holdfast.Clock(
-					rapid.OneOf(rapid.Uint64Range(0, 500_000), rapid.Uint64Range(0, 1<<36)).Draw(t, "step"),
-				)
+					rapid.OneOf(rapid.Uint64Range(0, 500_000), rapid.Uint64Range(0, 1<<36)).Draw(t, "step"))
 				m.Expire(clock)
-				maps.DeleteFunc(
-					want,
-					func(id holdfast.CommandID, _ remembered) bool { return spanOf(id) < spanAt(clock) },
-				)
+				maps.DeleteFunc(want, func(id holdfast.CommandID, _ remembered) bool {
+					return spanOf(id) < spanAt(clock)
+				})
 				for id := range want {
 					if id.ValidUntil() < clock-min(clock, spanMs*1000) {
 						t.Fatalf("%s has expired", id)
@@ -59,8 +56,7 @@ func TestTableAgainstAMap(t *testing.T) {
 			},
 			"stranger": func(t *rapid.T) {
 				id := holdfast.CommandID(
-					append(rapid.SliceOfN(rapid.Byte(), 6, 6).Draw(t, "validity"), random.Draw(t, "random")...),
-				)
+					append(rapid.SliceOfN(rapid.Byte(), 6, 6).Draw(t, "validity"), random.Draw(t, "random")...))
 				if _, known := want[id]; known {
 					t.Skip("no stranger")
 				}

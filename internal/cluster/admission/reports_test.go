@@ -11,10 +11,7 @@ func TestReportsAreMergedAndExpire(t *testing.T) {
 	r.Add(0, 1, "a", Report{HoldCount: 30, HoldLatency: 10, OrdersPerSecondMax: 25})
 	r.Add(time.Second, 1, "b", Report{HoldCount: 10, HoldLatency: 50, CheckoutCount: 1, CheckoutLatency: 7})
 	r.Add(0, 2, "a", Report{HoldCount: 1, HoldLatency: 9000, OrdersPerSecondMax: 1})
-	got := r.Merged(
-		time.Second,
-		1,
-	)
+	got := r.Merged(time.Second, 1)
 	if got != (Report{HoldCount: 40, HoldLatency: 20, CheckoutCount: 1, CheckoutLatency: 7, OrdersPerSecondMax: 25}) {
 		t.Errorf("%+v", got)
 	}

@@ -66,23 +66,13 @@ func Plot(w io.Writer, r Report) error {
 	}
 	p := plot{samples: samples, seconds: max(1, len(samples))}
 	height := plotTop + len(panels)*(panelHeight+panelGap)
-	fmt.Fprintf(
-		&p.b,
+	fmt.Fprintf(&p.b,
 		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12" fill="#333">`+"\n",
-		plotWidth,
-		height,
-	)
-	fmt.Fprintf(
-		&p.b,
-		`<title>%s</title><rect width="100%%" height="100%%" fill="#fff"/>`+"\n",
-		html.EscapeString(r.Scenario.Name),
-	)
-	fmt.Fprintf(
-		&p.b,
-		`<text x="%d" y="24" font-size="15">%s</text>`+"\n",
-		plotLeft,
-		html.EscapeString(r.Scenario.Name+": "+r.Scenario.Title),
-	)
+		plotWidth, height)
+	fmt.Fprintf(&p.b, `<title>%s</title><rect width="100%%" height="100%%" fill="#fff"/>`+"\n",
+		html.EscapeString(r.Scenario.Name))
+	fmt.Fprintf(&p.b, `<text x="%d" y="24" font-size="15">%s</text>`+"\n", plotLeft,
+		html.EscapeString(r.Scenario.Name+": "+r.Scenario.Title))
 	for i, panel := range panels {
 		p.panel(panel, float64(plotTop+i*(panelHeight+panelGap)), r.Scenario.Faults)
 	}
@@ -115,46 +105,25 @@ func (p *plot) panel(panel panel, top float64, faults []Fault) {
 	y := func(v float64) float64 { return bottom - v/most*panelHeight }
 	for _, f := range faults {
 		if f.From < float64(p.seconds) {
-			fmt.Fprintf(
-				&p.b,
-				`<rect x="%.1f" y="%.0f" width="%.1f" height="%d" fill="#f3dcd6"/>`+"\n",
-				p.x(f.From),
-				top,
-				max(p.x(f.To)-p.x(f.From), 1.5),
-				panelHeight,
-			)
+			fmt.Fprintf(&p.b, `<rect x="%.1f" y="%.0f" width="%.1f" height="%d" fill="#f3dcd6"/>`+"\n", p.x(f.From),
+				top, max(p.x(f.To)-p.x(f.From), 1.5), panelHeight)
 		}
 	}
 	right := float64(plotWidth - plotRight)
 	fmt.Fprintf(&p.b, `<path d="M%d %.0fV%.0fH%.0f" fill="none" stroke="#888"/>`+"\n", plotLeft, top, bottom, right)
 	fmt.Fprintf(&p.b, `<text x="%d" y="%.0f">%s</text>`+"\n", plotLeft, top-6, html.EscapeString(panel.title))
 	for _, v := range []float64{0, most / 2, most} {
-		fmt.Fprintf(
-			&p.b,
-			`<text x="%d" y="%.0f" text-anchor="end" fill="#777">%s</text>`+"\n",
-			plotLeft-6,
-			y(v)+4,
-			strconv.FormatFloat(v, 'f', -1, 64),
-		)
+		fmt.Fprintf(&p.b, `<text x="%d" y="%.0f" text-anchor="end" fill="#777">%s</text>`+"\n", plotLeft-6, y(v)+4,
+			strconv.FormatFloat(v, 'f', -1, 64))
 	}
 	for i := 0; i <= 4; i++ {
 		second := float64(p.seconds) * float64(i) / 4
-		fmt.Fprintf(
-			&p.b,
-			`<text x="%.0f" y="%.0f" text-anchor="middle" fill="#777">%.0f s</text>`+"\n",
-			p.x(second),
-			bottom+15,
-			second,
-		)
+		fmt.Fprintf(&p.b, `<text x="%.0f" y="%.0f" text-anchor="middle" fill="#777">%.0f s</text>`+"\n", p.x(second),
+			bottom+15, second)
 	}
 	if panel.targetLine > 0 {
-		fmt.Fprintf(
-			&p.b,
-			`<path d="M%d %.1fH%.0f" stroke="#999" stroke-dasharray="4 4"/>`+"\n",
-			plotLeft,
-			y(panel.targetLine),
-			right,
-		)
+		fmt.Fprintf(&p.b, `<path d="M%d %.1fH%.0f" stroke="#999" stroke-dasharray="4 4"/>`+"\n", plotLeft,
+			y(panel.targetLine), right)
 	}
 	for i, c := range panel.curves {
 		p.b.WriteString(`<polyline fill="none" stroke-width="1.4" stroke="` + c.colour + `" points="`)
@@ -162,14 +131,8 @@ func (p *plot) panel(panel panel, top float64, faults []Fault) {
 			fmt.Fprintf(&p.b, "%.1f,%.1f ", p.x((float64(k)+0.5)*float64(p.seconds)/float64(len(lines[i]))), y(v))
 		}
 		p.b.WriteString(`"/>` + "\n")
-		fmt.Fprintf(
-			&p.b,
-			`<text x="%.0f" y="%.0f" fill="%s">%s</text>`+"\n",
-			right+10,
-			top+14+float64(i)*16,
-			c.colour,
-			html.EscapeString(c.name),
-		)
+		fmt.Fprintf(&p.b, `<text x="%.0f" y="%.0f" fill="%s">%s</text>`+"\n", right+10, top+14+float64(i)*16, c.colour,
+			html.EscapeString(c.name))
 	}
 }
 

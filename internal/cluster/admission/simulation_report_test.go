@@ -50,14 +50,12 @@ func (r *run) report() Report {
 		StillWaiting: len(r.queue) + len(r.requeued),
 		Units:        r.Units,
 		Sold:         r.sold,
-		SoldHalfS: r.soldAfter(
-			0.5,
-		),
-		Sold99S:   r.soldAfter(0.99),
-		Swing:     r.swing(),
-		IdleS:     r.longestIdle(),
-		RecoveryS: r.recovery(),
-		Burst:     r.burst(),
+		SoldHalfS:    r.soldAfter(0.5),
+		Sold99S:      r.soldAfter(0.99),
+		Swing:        r.swing(),
+		IdleS:        r.longestIdle(),
+		RecoveryS:    r.recovery(),
+		Burst:        r.burst(),
 	}
 	var latencies []float64
 	for _, h := range r.holds {

@@ -49,20 +49,15 @@ func Scenarios() []Scenario {
 			sc.Arrivals = []Flow{{0, 600, 1, 60}}
 		}),
 		named("herd", "sixty thousand people wait when the sale opens", func(*Scenario) {}),
-		named(
-			"weak",
-			"a herd, a provider without limits, and a shard that cannot serve the ceiling",
+		named("weak", "a herd, a provider without limits, and a shard that cannot serve the ceiling",
 			func(sc *Scenario) {
 				sc.WaitingAtStart = 160000
 				sc.Units = 100000
 				sc.Ceiling = 16000
 				sc.OrdersPerSecondMax = 0
 				sc.CommandLatency = 2500 * time.Microsecond
-			},
-		),
-		named(
-			"rush",
-			"a herd of buyers who take a second to choose and two to pay, and no limit but the shard",
+			}),
+		named("rush", "a herd of buyers who take a second to choose and two to pay, and no limit but the shard",
 			func(sc *Scenario) {
 				sc.Units = 60000
 				sc.Ceiling = 8000
@@ -73,8 +68,7 @@ func Scenarios() []Scenario {
 				sc.PayTime = 2 * time.Second
 				sc.TurnLength = 24 * time.Second
 				sc.HoldTTL = 10 * time.Second
-			},
-		),
+			}),
 		named(
 			"frontends",
 			"a herd, an idle shard, and frontends with a seventh of the initial rate; without the first two minutes",
@@ -86,35 +80,22 @@ func Scenarios() []Scenario {
 		named("slow", "a herd, and the shard becomes ten times slower for a minute", func(sc *Scenario) {
 			sc.Faults = []Fault{{From: 300, To: 360, LatencyFactor: 10}}
 		}),
-		named(
-			"failover",
-			"a herd; the leader is lost for two seconds",
-			func(sc *Scenario) {
-				sc.Faults = []Fault{{From: 300, To: 302}}
-			},
-		),
-		named(
-			"failover-noshow",
-			"the same with seven in ten who do not come",
-			func(sc *Scenario) {
-				sc.ShowUpShare = 0.3
-				sc.Faults = []Fault{{From: 300, To: 302}}
-			},
-		),
-		named(
-			"noshow",
-			"a herd; seven in ten of those who are called do not come",
-			func(sc *Scenario) { sc.ShowUpShare = 0.3 },
-		),
-		named(
-			"payers",
-			"a herd; people take three minutes to pay, and every third hold is not paid",
+		named("failover", "a herd; the leader is lost for two seconds", func(sc *Scenario) {
+			sc.Faults = []Fault{{From: 300, To: 302}}
+		}),
+		named("failover-noshow", "the same with seven in ten who do not come", func(sc *Scenario) {
+			sc.ShowUpShare = 0.3
+			sc.Faults = []Fault{{From: 300, To: 302}}
+		}),
+		named("noshow", "a herd; seven in ten of those who are called do not come", func(sc *Scenario) {
+			sc.ShowUpShare = 0.3
+		}),
+		named("payers", "a herd; people take three minutes to pay, and every third hold is not paid",
 			func(sc *Scenario) {
 				sc.PayTime = 180 * time.Second
 				sc.PayShare = 0.67
 				sc.Units = 12000
-			},
-		),
+			}),
 		named(
 			"returns",
 			"a herd; every second hold is released or expires, so that most of the stock comes back at least once",

@@ -67,13 +67,8 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 		f := r.Figures
 		sc := r.Scenario
 		if f.Sold != f.Units || f.StillWaiting == 0 {
-			t.Errorf(
-				"seed %d: %d of %d units were sold while %d visitors waited",
-				sc.Seed,
-				f.Sold,
-				f.Units,
-				f.StillWaiting,
-			)
+			t.Errorf("seed %d: %d of %d units were sold while %d visitors waited",
+				sc.Seed, f.Sold, f.Units, f.StillWaiting)
 		}
 		for _, c := range []struct {
 			what       string
@@ -92,12 +87,8 @@ func TestEverySurgeKeepsTheBounds(t *testing.T) {
 			}
 		}
 		if sc.OrdersPerSecondMax > 0 && f.OrdersPerSecondMax > sc.OrdersPerSecondMax*ordersOver {
-			t.Errorf(
-				"seed %d: %.1f orders per second for a provider that accepts %.1f",
-				sc.Seed,
-				f.OrdersPerSecondMax,
-				sc.OrdersPerSecondMax,
-			)
+			t.Errorf("seed %d: %.1f orders per second for a provider that accepts %.1f",
+				sc.Seed, f.OrdersPerSecondMax, sc.OrdersPerSecondMax)
 		}
 		if f.RecoveryS < 0 {
 			t.Errorf("seed %d: the flow did not recover after the fault", sc.Seed)

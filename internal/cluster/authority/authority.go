@@ -188,21 +188,15 @@ func (a *Authority) write(revoked []x509.RevocationListEntry) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(
-			pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}),
-			pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw}),
-		); err != nil {
+		if err := errors.Join(pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}),
+			pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw})); err != nil {
 			return err
 		}
 	}
 	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
 		return err
 	}
-	err := atomicfile.Write(
-		filepath.Join(a.dir, identity.CAFile),
-		0o644,
-		bytes.NewReader(certs.Bytes()),
-	)
+	err := atomicfile.Write(filepath.Join(a.dir, identity.CAFile), 0o644, bytes.NewReader(certs.Bytes()))
 	if err != nil {
 		return err
 	}
@@ -232,10 +226,7 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 
 // Sign issues a certificate for a public key.
 func (a *Authority) Sign(
-	role identity.Role,
-	instance string,
-	key crypto.PublicKey,
-	validFor time.Duration,
+	role identity.Role, instance string, key crypto.PublicKey, validFor time.Duration,
 ) (*x509.Certificate, error) {
 	name, err := identity.NewName(a.Cluster(), role, instance)
 	if err != nil {
@@ -245,8 +236,7 @@ func (a *Authority) Sign(
 	if validFor <= 0 || end.After(a.signers[0].cert.NotAfter) {
 		return nil, fmt.Errorf(
 			"a certificate must be valid for a positive time, and not longer than its authority: until %s",
-			a.signers[0].cert.NotAfter.Format(time.DateOnly),
-		)
+			a.signers[0].cert.NotAfter.Format(time.DateOnly))
 	}
 	id, err := url.Parse(name.String())
 	if err != nil {
@@ -280,10 +270,7 @@ func (a *Authority) Sign(
 // Renew issues a certificate with the key of old. It fails unless this authority has issued old for the role and the
 // instance, and has not revoked it. old may have expired.
 func (a *Authority) Renew(
-	role identity.Role,
-	instance string,
-	old *x509.Certificate,
-	validFor time.Duration,
+	role identity.Role, instance string, old *x509.Certificate, validFor time.Duration,
 ) (*x509.Certificate, error) {
 	if err := a.Check(role, instance, old); err != nil {
 		return nil, err
@@ -352,16 +339,13 @@ func (a *Authority) List() ([]Issued, error) {
 			return nil, err
 		}
 		cert := certs[0]
-		list = append(
-			list,
-			Issued{
-				Serial:  cert.SerialNumber.Text(16),
-				Name:    cert.URIs[0].String(),
-				Expires: cert.NotAfter.UTC(),
-				Revoked: contains(revoked, cert.SerialNumber),
-				Key:     a.keyOf(cert),
-			},
-		)
+		list = append(list, Issued{
+			Serial:  cert.SerialNumber.Text(16),
+			Name:    cert.URIs[0].String(),
+			Expires: cert.NotAfter.UTC(),
+			Revoked: contains(revoked, cert.SerialNumber),
+			Key:     a.keyOf(cert),
+		})
 	}
 	slices.SortFunc(list, func(x, y Issued) int { return x.Expires.Compare(y.Expires) })
 	return list, nil

@@ -32,10 +32,11 @@ func TestNewLeaderStartsWithEmptyBudget(t *testing.T) {
 		t.Errorf("%d captures were granted in the second after an idle time, want the rate and the burst", got)
 	}
 	b.Clear()
-	if got := b.Grant(
-		2*time.Minute,
-		PermitRequest{Account: "acct", Limits: all, Want: payment.Permits{payment.PriorityCapture: 1}},
-	).Permits; got != (payment.Permits{}) {
+	if got := b.Grant(2*time.Minute, PermitRequest{
+		Account: "acct",
+		Limits:  all,
+		Want:    payment.Permits{payment.PriorityCapture: 1},
+	}).Permits; got != (payment.Permits{}) {
 		t.Errorf("the next leader granted %v at once", got)
 	}
 }

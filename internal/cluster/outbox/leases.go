@@ -126,9 +126,7 @@ const searchMax = 4 * query.LeasesMax
 // returns them. First it frees the worker's earlier tasks, except those in request.InProgress. It ignores the request
 // if a newer one from the same worker has already arrived.
 func (l *Leases) LeaseDueEffects(
-	m *fsm.Machine,
-	now time.Duration,
-	request query.LeaseRequest,
+	m *fsm.Machine, now time.Duration, request query.LeaseRequest,
 ) (leased []holdfast.Effect) {
 	if !l.recordRequest(now, request) {
 		return nil

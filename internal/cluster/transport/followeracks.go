@@ -25,10 +25,7 @@ type FollowerAck struct {
 // record stores the timing of a successful append to a follower. It ignores heartbeats, which say nothing about the
 // follower's log or disk.
 func (a *FollowerAcks) record(
-	id raft.ServerID,
-	sent time.Time,
-	args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse,
+	id raft.ServerID, sent time.Time, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) {
 	if isHeartbeat(args) || !resp.Success {
 		return

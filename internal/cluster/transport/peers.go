@@ -303,8 +303,7 @@ func (p *Peers) ClockSkewError() error {
 	if skew := p.ClockSkew(); skew.Abs() > p.timing.SkewMax {
 		return fmt.Errorf(
 			"this node's wall clock differs by %v from the other members' clocks, so it does not become leader: check its time synchronization",
-			skew.Round(time.Millisecond),
-		)
+			skew.Round(time.Millisecond))
 	}
 	return nil
 }

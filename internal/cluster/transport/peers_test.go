@@ -39,16 +39,14 @@ func meet(t *testing.T, network *memcluster.Network, names ...string) []*polling
 	}
 	for i, name := range names {
 		a := &pollingNode{clock: &wrongClock{Clock: testClock{}}}
-		a.hello.Store(
-			&transport.PeerInfo{
-				ID:              name + "-1",
-				Name:            name,
-				Address:         addresses[i],
-				ConfiguredPeers: addresses,
-				BootstrapExpect: len(names),
-				Shards:          1,
-			},
-		)
+		a.hello.Store(&transport.PeerInfo{
+			ID:              name + "-1",
+			Name:            name,
+			Address:         addresses[i],
+			ConfiguredPeers: addresses,
+			BootstrapExpect: len(names),
+			Shards:          1,
+		})
 		self := func() transport.PeerInfo {
 			h := *a.hello.Load()
 			h.WallMicros = a.clock.Now().UnixMicro()
@@ -56,9 +54,7 @@ func meet(t *testing.T, network *memcluster.Network, names ...string) []*polling
 		}
 		var err error
 		a.mux, err = transport.Listen(transport.Config{
-			Network: network.Host(
-				name,
-			),
+			Network:          network.Host(name),
 			Address:          addresses[i],
 			ID:               name + "-1",
 			Timing:           timing,

@@ -22,10 +22,7 @@ type pipeline struct {
 }
 
 func newPipeline(
-	p raft.AppendPipeline,
-	idleAppend time.Duration,
-	muted func() bool,
-	onAck func(raft.AppendFuture),
+	p raft.AppendPipeline, idleAppend time.Duration, muted func() bool, onAck func(raft.AppendFuture),
 ) *pipeline {
 	out := &pipeline{
 		AppendPipeline: p,
@@ -65,8 +62,7 @@ func (p *pipeline) forward() {
 // AppendEntries sends an append, unless it only repeats the last one. It then returns no future; the Raft library reads
 // futures only from Consumer.
 func (p *pipeline) AppendEntries(
-	args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse,
+	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
 	if p.muted() {
 		return nil, errMuted

@@ -50,10 +50,8 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		sent := make(chan error)
 		go func() {
 			for {
-				_, err := pipeline.AppendEntries(
-					&raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Index: 1}}},
-					&raft.AppendEntriesResponse{},
-				)
+				_, err := pipeline.AppendEntries(&raft.AppendEntriesRequest{Term: 1, Entries: []*raft.Log{{Index: 1}}},
+					&raft.AppendEntriesResponse{})
 				if err != nil {
 					sent <- err
 					return
@@ -67,14 +65,7 @@ func TestPipelineClosesAfterRefusal(t *testing.T) {
 		}
 		<-stopped
 		must(t, pipeline.Close())
-		must(
-			t,
-			speaks.AppendEntries(
-				follower.id(),
-				raft.ServerAddress(follower.address()),
-				&raft.AppendEntriesRequest{Term: 9},
-				&raft.AppendEntriesResponse{},
-			),
-		)
+		must(t, speaks.AppendEntries(follower.id(), raft.ServerAddress(follower.address()),
+			&raft.AppendEntriesRequest{Term: 9}, &raft.AppendEntriesResponse{}))
 	})
 }

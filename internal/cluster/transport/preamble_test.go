@@ -74,18 +74,12 @@ func TestPeerInfoRoundTrip(t *testing.T) {
 	if err := writePeerInfo(&question, caller); err != nil {
 		t.Fatal(err)
 	}
-	got, err := answerPeerInfo(
-		&duplex{Reader: &question, Writer: &answer},
-		func() PeerInfo { return want },
-	)
+	got, err := answerPeerInfo(&duplex{Reader: &question, Writer: &answer}, func() PeerInfo { return want })
 	if err != nil ||
 		!reflect.DeepEqual(got, caller) {
 		t.Fatalf("%+v, %v", got, err)
 	}
-	if got, err := requestPeerInfo(
-		&duplex{Reader: &answer, Writer: io.Discard},
-		caller,
-	); err != nil ||
+	if got, err := requestPeerInfo(&duplex{Reader: &answer, Writer: io.Discard}, caller); err != nil ||
 		!reflect.DeepEqual(got, want) {
 		t.Errorf("%+v was decoded as %+v, %v", want, got, err)
 	}

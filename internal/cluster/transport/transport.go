@@ -143,29 +143,13 @@ func (m *Mux) handshake(conn net.Conn) {
 	_, err = conn.Write([]byte{byte(answer)})
 	switch {
 	case err != nil || answer != replyAccepted:
-		m.cfg.Log.Debug(
-			"a connection was refused",
-			"source",
-			p.source,
-			"target",
-			p.target,
-			"shard",
-			p.shard,
-			"reason",
-			answer.err(),
-			"error",
-			err,
-		)
+		m.cfg.Log.Debug("a connection was refused", "source", p.source, "target", p.target, "shard", p.shard, "reason",
+			answer.err(), "error", err)
 		conn.Close()
 	case p.purpose == purposePersonKeys:
 		if err := m.cfg.ServeKeySync(conn, p.source); err != nil {
-			m.cfg.Log.Debug(
-				"could not answer a sync request for keys to personal data",
-				"source",
-				p.source,
-				"error",
-				err,
-			)
+			m.cfg.Log.Debug("could not answer a sync request for keys to personal data", "source", p.source,
+				"error", err)
 		}
 	case p.purpose == purposeColdFiles:
 		if err := m.cfg.ServeColdFiles(conn, p.source, p.shard); err != nil {
@@ -341,11 +325,8 @@ const AddressSeparator = "/"
 func (l *streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	id, hostPort, _ := strings.Cut(string(address), "@")
 	hostPort, _, _ = strings.Cut(hostPort, AddressSeparator)
-	conn, err := l.mux.dial(
-		hostPort,
-		preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID},
-		timeout,
-	)
+	conn, err := l.mux.dial(hostPort,
+		preamble{purpose: purposeRaft, shard: l.shard, target: id, source: l.mux.cfg.ID}, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -423,27 +404,20 @@ func (t *RaftTransport) dialAddress(id raft.ServerID, configured raft.ServerAddr
 var errMuted = errors.New("the disk of this leader does not respond: followers should elect another leader")
 
 func (t *RaftTransport) AppendEntriesPipeline(
-	id raft.ServerID,
-	address raft.ServerAddress,
+	id raft.ServerID, address raft.ServerAddress,
 ) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.dialAddress(id, address))
 	if err != nil {
 		return nil, err
 	}
-	return newPipeline(
-		p,
-		t.cfg.Timing.IdleAppend,
-		t.Muted,
-		func(a raft.AppendFuture) { t.Acks.record(id, a.Start(), a.Request(), a.Response()) },
-	), nil
+	return newPipeline(p, t.cfg.Timing.IdleAppend, t.Muted, func(a raft.AppendFuture) {
+		t.Acks.record(id, a.Start(), a.Request(), a.Response())
+	}), nil
 }
 
 // AppendEntries sends a request of the Raft library. It delays a heartbeat until the next one is due.
 func (t *RaftTransport) AppendEntries(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if isHeartbeat(args) {
 		t.heartbeats.await(id, t.cfg.Timing.Heartbeat, t.closed)
@@ -453,10 +427,7 @@ func (t *RaftTransport) AppendEntries(
 
 // AppendEntriesNow is AppendEntries without a delay.
 func (t *RaftTransport) AppendEntriesNow(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
 	if t.Muted() {
 		return errMuted
@@ -470,31 +441,25 @@ func (t *RaftTransport) AppendEntriesNow(
 }
 
 func (t *RaftTransport) RequestVote(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.RequestVoteRequest,
-	resp *raft.RequestVoteResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(
-		func() error { return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp) },
-	)
+	return t.retryVote(func() error {
+		return t.NetworkTransport.RequestVote(id, t.dialAddress(id, address), args, resp)
+	})
 }
 
 func (t *RaftTransport) RequestPreVote(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.RequestPreVoteRequest,
-	resp *raft.RequestPreVoteResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
 	if err := t.cfg.CheckMayCampaign(); err != nil {
 		return err
 	}
-	return t.retryVote(
-		func() error { return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp) },
-	)
+	return t.retryVote(func() error {
+		return t.NetworkTransport.RequestPreVote(id, t.dialAddress(id, address), args, resp)
+	})
 }
 
 // retryVote calls ask, which sends a vote request, and retries it if it fails. The Raft library asks only once per
@@ -512,10 +477,7 @@ func (t *RaftTransport) retryVote(ask func() error) (err error) {
 }
 
 func (t *RaftTransport) InstallSnapshot(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.InstallSnapshotRequest,
-	resp *raft.InstallSnapshotResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
 	if t.Muted() {
@@ -525,10 +487,7 @@ func (t *RaftTransport) InstallSnapshot(
 }
 
 func (t *RaftTransport) TimeoutNow(
-	id raft.ServerID,
-	address raft.ServerAddress,
-	args *raft.TimeoutNowRequest,
-	resp *raft.TimeoutNowResponse,
+	id raft.ServerID, address raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse,
 ) error {
 	return t.NetworkTransport.TimeoutNow(id, t.dialAddress(id, address), args, resp)
 }

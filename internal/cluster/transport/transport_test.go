@@ -142,14 +142,8 @@ func (m *member) startGroup(shard holdfast.ShardID) {
 	cfg.ElectionTimeout = timing.ElectionTimeout
 	cfg.LeaderLeaseTimeout = heartbeat
 	cfg.CommitTimeout = commit
-	g.Raft, err = raft.NewRaft(
-		cfg,
-		g.fsm,
-		g.stores.Log,
-		g.stores.Stable,
-		g.stores.Snapshots,
-		m.mux.Transport(shard, cfg.Logger),
-	)
+	g.Raft, err = raft.NewRaft(cfg, g.fsm, g.stores.Log, g.stores.Stable, g.stores.Snapshots,
+		m.mux.Transport(shard, cfg.Logger))
 	must(m.t, err)
 	m.groups[shard] = g
 }
@@ -250,13 +244,8 @@ func TestPreVotePreventsNeedlessElection(t *testing.T) {
 		network.HealAll()
 		time.Sleep(10 * time.Second)
 		if now := leader(t, members, 1); now != l || now.groups[1].CurrentTerm() != term {
-			t.Errorf(
-				"the leader is %s in term %d, it was %s in term %d",
-				now.name,
-				now.groups[1].CurrentTerm(),
-				l.name,
-				term,
-			)
+			t.Errorf("the leader is %s in term %d, it was %s in term %d",
+				now.name, now.groups[1].CurrentTerm(), l.name, term)
 		}
 	})
 }
@@ -269,9 +258,7 @@ func TestSlowDiskCausesNoElection(t *testing.T) {
 		term := l.groups[1].CurrentTerm()
 		for _, m := range members {
 			if m != l {
-				m.disk.SetFaults(
-					memcluster.Faults{SyncTime: 900 * time.Millisecond},
-				) // three times the heartbeat timeout
+				m.disk.SetFaults(memcluster.Faults{SyncTime: 900 * time.Millisecond}) // three times the heartbeat timeout
 			}
 		}
 		for range 20 {
@@ -383,9 +370,7 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		network := memcluster.NewNetwork(1)
 		open := func(name string) *transport.Mux {
 			m, err := transport.Listen(transport.Config{
-				Network: network.Host(
-					name,
-				),
+				Network:          network.Host(name),
 				Address:          name + ":7000",
 				ID:               name + "-1",
 				Timing:           timing,
@@ -399,14 +384,8 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		}
 		candidate := open("n1")
 		voter := open("n2")
-		here := candidate.Transport(
-			1,
-			raftlog.New(slog.New(slog.DiscardHandler)),
-		)
-		there := voter.Transport(
-			1,
-			raftlog.New(slog.New(slog.DiscardHandler)),
-		)
+		here := candidate.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
+		there := voter.Transport(1, raftlog.New(slog.New(slog.DiscardHandler)))
 		go func() {
 			for {
 				select {
@@ -435,12 +414,7 @@ func TestVoteRequestsRetryBrokenConnections(t *testing.T) {
 		if err := ask(); err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
-		err := here.RequestVote(
-			"n2-1",
-			"n2:7000",
-			&raft.RequestVoteRequest{},
-			&raft.RequestVoteResponse{},
-		)
+		err := here.RequestVote("n2-1", "n2:7000", &raft.RequestVoteRequest{}, &raft.RequestVoteResponse{})
 		if err != nil {
 			t.Errorf("after the connections broke: %v", err)
 		}
@@ -475,15 +449,8 @@ func TestUnknownConnectionsAreRefused(t *testing.T) {
 	if err := ask(2, "n1-1"); !errors.Is(err, transport.ErrNoShard) {
 		t.Errorf("another shard: %v", err)
 	}
-	if err := here.RequestVote(
-		"n1-2",
-		raft.ServerAddress(address),
-		&raft.RequestVoteRequest{},
-		&vote,
-	); !errors.Is(
-		err,
-		transport.ErrOtherNode,
-	) {
+	if err := here.RequestVote("n1-2", raft.ServerAddress(address), &raft.RequestVoteRequest{}, &vote); !errors.Is(err,
+		transport.ErrOtherNode) {
 		t.Errorf("a vote for another id: %v", err)
 	}
 	client := m.PeerInfoClient(address)

@@ -64,18 +64,8 @@ func TestOtherDaysAreNamed(t *testing.T) {
 		d.Doors = at(c.doors)
 		d.Starts = at(c.starts)
 		d.Ends = at(c.ends)
-		if got := When(
-			spec,
-			l,
-		) + " | " + TimeOfDay(
-			d.Doors,
-			spec,
-			l,
-		) + " | " + TimeOfDay(
-			d.Ends,
-			spec,
-			l,
-		); got != c.want {
+		if got := When(spec, l) + " | " + TimeOfDay(d.Doors,
+			spec, l) + " | " + TimeOfDay(d.Ends, spec, l); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
 		}
 	}
@@ -93,8 +83,7 @@ func TestCalendarEntry(t *testing.T) {
 		"UID:hamlet@tickets.example\r\nDTSTAMP:20270101T000000Z\r\nSEQUENCE:3\r\nDTSTART:20270312T183000Z\r\nDTEND:20270312T203000Z\r\nSUMMARY:Hamlet\r\n" +
 		`LOCATION:Stadttheater\, Theaterplatz 1\, 10115 Berlin\; Germany` + "\r\nDESCRIPTION:Einlass ab 18:45 Uhr\r\nURL:https://tickets.example/e/hamlet\r\nEND:VEVENT\r\nEND:VCALENDAR\r\n"
 	got := string(
-		Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german),
-	)
+		Calendar(hamlet(), "https://tickets.example/e/hamlet", 3, time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC), german))
 	if got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -132,12 +121,8 @@ func TestDescriptionIsASafeSubset(t *testing.T) {
 }
 
 func TestStructuredDataNamesDatePlaceAndOffers(t *testing.T) {
-	got := StructuredData(
-		hamlet(),
-		"https://t.example/e/hamlet",
-		"",
-		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}},
-	)
+	got := StructuredData(hamlet(), "https://t.example/e/hamlet", "",
+		[]Offer{{"Stalls", holdfast.Money{AmountMinor: 4950, Currency: "eur"}, true, false}})
 	offer := got["offers"].([]any)[0].(map[string]any)
 	if got["startDate"] != "2027-03-12T19:30:00+01:00" || got["doorTime"] != "2027-03-12T18:45:00+01:00" ||
 		got["location"].(map[string]any)["name"] != "Stadttheater" ||

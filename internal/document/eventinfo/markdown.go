@@ -14,8 +14,7 @@ import (
 // markdown converts event descriptions from Markdown to HTML. It drops raw HTML and script URLs. It also drops images,
 // because browsers would load them from other servers.
 var markdown = goldmark.New(
-	goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(safeRenderer{}, 100))),
-)
+	goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(safeRenderer{}, 100))))
 
 // HTML converts a Markdown description to HTML.
 func HTML(description string) template.HTML {

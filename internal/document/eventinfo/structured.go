@@ -67,17 +67,14 @@ func StructuredData(spec *eventspec.Spec, url, picture string, offers []Offer) m
 		} else if o.MoreLater {
 			availability = "https://schema.org/OutOfStock"
 		}
-		all = append(
-			all,
-			map[string]any{
-				"@type":         "Offer",
-				"name":          o.Name,
-				"price":         o.Price.Decimal(),
-				"priceCurrency": strings.ToUpper(string(o.Price.Currency)),
-				"availability":  availability,
-				"url":           url,
-			},
-		)
+		all = append(all, map[string]any{
+			"@type":         "Offer",
+			"name":          o.Name,
+			"price":         o.Price.Decimal(),
+			"priceCurrency": strings.ToUpper(string(o.Price.Currency)),
+			"availability":  availability,
+			"url":           url,
+		})
 	}
 	event["offers"] = all
 	return event

@@ -19,11 +19,8 @@ import (
 	"testing"
 )
 
-var update = flag.Bool(
-	"update",
-	false,
-	"add new texts to the catalogues, without a translation, and remove those that are no longer used",
-)
+var update = flag.Bool("update", false,
+	"add new texts to the catalogues, without a translation, and remove those that are no longer used")
 
 // message is a translatable string from the source code, with its plural form if it has one.
 type message struct{ text, plural string }
@@ -147,8 +144,7 @@ func TestCatalogues(t *testing.T) {
 		}
 		known := l.catalogue.GetDomain().GetTranslations()
 		forms, _ := strconv.Atoi(
-			regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1],
-		)
+			regexp.MustCompile(`nplurals=(\d)`).FindStringSubmatch(l.catalogue.Headers.Get("Plural-Forms"))[1])
 		for _, m := range slices.SortedFunc(maps.Keys(found), compare) {
 			translation := known[m.text]
 			want := 1
@@ -163,29 +159,20 @@ func TestCatalogues(t *testing.T) {
 				if text == "" {
 					t.Errorf(
 						"%s has no translation of %q (%s); go test ./internal/document/locale -update adds it, and you write the text",
-						file,
-						m.text,
-						found[m][0],
-					)
+						file, m.text, found[m][0])
 				} else if m.plural == "" && !slices.Equal(placeholders(text), placeholders(m.text)) {
 					t.Errorf("%s: %q must have the same values as %q", file, text, m.text)
 				} else if strings.ContainsAny(text, `<>"`) || strings.Contains(text, "{{") {
-					t.Errorf(
-						"%s: %q would change the page: a translation has no tags and no straight quotes",
-						file,
-						text,
-					)
+					t.Errorf("%s: %q would change the page: a translation has no tags and no straight quotes",
+						file, text)
 				}
 			}
 			delete(known, m.text)
 		}
 		delete(known, "")
 		for text := range known {
-			t.Errorf(
-				"%s translates %q, which no source has; go test ./internal/document/locale -update removes it",
-				file,
-				text,
-			)
+			t.Errorf("%s translates %q, which no source has; go test ./internal/document/locale -update removes it",
+				file, text)
 		}
 	}
 }

@@ -66,36 +66,16 @@ func (l *Locale) groupDigits(digits string) string {
 
 // Time formats a time in its own time zone: 12 March 2027, 19:30 UTC.
 func (l *Locale) Time(t time.Time) string {
-	return l.Text(
-		"{day} {month} {year}, {time} {zone}",
-		"day",
-		strconv.Itoa(t.Day()),
-		"month",
-		l.Text(t.Month().String()),
-		"year",
-		strconv.Itoa(t.Year()),
-		"time",
-		t.Format("15:04"),
-		"zone",
-		l.Text(t.Format("MST")),
-	)
+	return l.Text("{day} {month} {year}, {time} {zone}", "day", strconv.Itoa(t.Day()), "month",
+		l.Text(t.Month().String()), "year", strconv.Itoa(t.Year()), "time", t.Format("15:04"), "zone",
+		l.Text(t.Format("MST")))
 }
 
 // Date formats the day and the time of an event, in the venue's local time: Friday, 12 March 2027, 19:30.
 func (l *Locale) Date(t time.Time) string {
-	return l.Text(
-		"{weekday}, {day} {month} {year}, {time}",
-		"weekday",
-		l.Text(t.Weekday().String()),
-		"day",
-		strconv.Itoa(t.Day()),
-		"month",
-		l.Text(t.Month().String()),
-		"year",
-		strconv.Itoa(t.Year()),
-		"time",
-		t.Format("15:04"),
-	)
+	return l.Text("{weekday}, {day} {month} {year}, {time}", "weekday", l.Text(t.Weekday().String()), "day",
+		strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()), "year", strconv.Itoa(t.Year()), "time",
+		t.Format("15:04"))
 }
 
 // Month formats the month of a time, in its own time zone: March 2027.
@@ -106,17 +86,8 @@ func (l *Locale) Month(t time.Time) string {
 // TimeOnDay formats a time of day with its day, for sentences that otherwise have only the time: 19:30 on Friday, 12
 // March.
 func (l *Locale) TimeOnDay(t time.Time) string {
-	return l.Text(
-		"{time} on {weekday}, {day} {month}",
-		"time",
-		t.Format("15:04"),
-		"weekday",
-		l.Text(t.Weekday().String()),
-		"day",
-		strconv.Itoa(t.Day()),
-		"month",
-		l.Text(t.Month().String()),
-	)
+	return l.Text("{time} on {weekday}, {day} {month}", "time", t.Format("15:04"), "weekday",
+		l.Text(t.Weekday().String()), "day", strconv.Itoa(t.Day()), "month", l.Text(t.Month().String()))
 }
 
 // Locale.Date translates weekday names at run time. They are listed here so that they are extracted into the
@@ -141,9 +112,7 @@ var _ = []string{
 	Message("May"),
 	Message("June"),
 	Message("July"),
-	Message(
-		"August",
-	),
+	Message("August"),
 	Message("September"),
 	Message("October"),
 	Message("November"),

@@ -166,10 +166,8 @@ func (l *Locale) Script(source string) string {
 	if l == English {
 		return source
 	}
-	_, rule, _ := strings.Cut(
-		strings.TrimSuffix(strings.TrimSpace(l.catalogue.Headers.Get("Plural-Forms")), ";"),
-		"plural=",
-	)
+	_, rule, _ := strings.Cut(strings.TrimSuffix(strings.TrimSpace(l.catalogue.Headers.Get("Plural-Forms")), ";"),
+		"plural=")
 	return strings.Replace(l.translator().script(source), "n !== 1", rule, 1)
 }
 

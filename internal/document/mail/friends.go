@@ -30,8 +30,7 @@ var (
 	notValidNow = friendText{
 		locale.Message("Your ticket for {title} is not valid at present"),
 		locale.Message(
-			"There is a problem with the payment of the order that your ticket belongs to. Please ask the person who bought it.",
-		),
+			"There is a problem with the payment of the order that your ticket belongs to. Please ask the person who bought it."),
 	}
 	notValid = friendText{locale.Message("Your ticket for {title} is no longer valid"),
 		locale.Message("The ticket was refunded to its buyer, or its order was cancelled.")}
@@ -57,8 +56,7 @@ var friendTexts = map[holdfast.NotificationReason]friendText{
 	holdfast.NotificationEventCancelled: {
 		locale.Message("{title} is cancelled"),
 		locale.Message(
-			"We are sorry: the event does not take place. Any refund goes to the person who bought your ticket.",
-		),
+			"We are sorry: the event does not take place. Any refund goes to the person who bought your ticket."),
 	},
 	holdfast.NotificationPostponed: {locale.Message("New date for {title}"),
 		locale.Message("The event has a new date. Your ticket stays valid.")},
@@ -95,8 +93,7 @@ func (r *Receipts) composeForFriend(ctx context.Context, n ordersummary.Notifica
 				"name", cmp.Or(from.Name, tr.Text("Someone")), "time", until))
 		button(tr.Text("Accept the ticket"), r.cfg.FriendLinks.AcceptPath(n.Order, n.Transfer, to.Mail))
 		v.Footnote = tr.Text(
-			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.",
-		)
+			"You receive this email because the ticket's holder entered this address. If you do not accept, we delete it.")
 	case n.Reason == holdfast.NotificationPassedOn || n.Reason == holdfast.NotificationRecalled:
 	case holds && n.Reason != holdfast.NotificationTransferOffered:
 		id := holdfast.TicketID{Order: n.Order, Number: t.Number}

@@ -103,15 +103,8 @@ func (o LogSender) Deliver(_ context.Context, message Message) error {
 	if err := message.check(); err != nil {
 		return err
 	}
-	o.Logger.Info(
-		"mail not sent: this frontend is configured to log mails only",
-		"message",
-		message.ID,
-		"text_bytes",
-		len(message.Text),
-		"html_bytes",
-		len(message.HTML),
-	)
+	o.Logger.Info("mail not sent: this frontend is configured to log mails only", "message", message.ID, "text_bytes",
+		len(message.Text), "html_bytes", len(message.HTML))
 	return nil
 }
 

@@ -114,14 +114,10 @@ func TestSMTPDeliversMessage(t *testing.T) {
 // Punycode.
 func TestEveryValidCharacterIsSent(t *testing.T) {
 	server := mailtest.New(t)
-	o := outbox(
-		t,
-		server,
-		func(c *mail.Config) {
-			c.From = "Büro <karten@büro.example>"
-			c.ReplyTo = "hilfe@büro.example"
-		},
-	)
+	o := outbox(t, server, func(c *mail.Config) {
+		c.From = "Büro <karten@büro.example>"
+		c.ReplyTo = "hilfe@büro.example"
+	})
 	l := sampleMessage()
 	l.To = person.Person{Mail: "anna@Müller.example", Name: "Anna\u00a0Ångström \U0001F469\u200d\U0001F3A4"}
 	l.Subject = "Your tickets for Sigur\u00a0Rós \u2013 \u96ea\u3000\U0001F469\u200d\U0001F3A4"
@@ -140,14 +136,8 @@ func TestEveryValidCharacterIsSent(t *testing.T) {
 		!strings.HasSuffix(h.Get("Message-ID"), "@xn--bro-hoa.example>") {
 		t.Errorf("from %s, reply to %s, id %s", got.From, h.Get("Reply-To"), h.Get("Message-ID"))
 	}
-	end := bytes.Index(
-		got.Raw,
-		[]byte("\n\n"),
-	)
-	if bytes.ContainsFunc(
-		got.Raw[:end],
-		func(r rune) bool { return r > 127 },
-	) {
+	end := bytes.Index(got.Raw, []byte("\n\n"))
+	if bytes.ContainsFunc(got.Raw[:end], func(r rune) bool { return r > 127 }) {
 		t.Errorf("the header is not ASCII:\n%s", got.Raw[:end])
 	}
 }
@@ -231,10 +221,7 @@ func TestSMTPTimeout(t *testing.T) {
 	defer resume()
 	o := outbox(t, server, func(c *mail.Config) { c.Timeout = 100 * time.Millisecond })
 	began := time.Now()
-	err := o.Deliver(
-		t.Context(),
-		sampleMessage(),
-	)
+	err := o.Deliver(t.Context(), sampleMessage())
 	if !payment.KindOf(err).Retryable() ||
 		time.Since(began) > 3*time.Second {
 		t.Errorf("a server that does not answer gave %v after %v", err, time.Since(began))
@@ -268,10 +255,7 @@ func TestSMTPPassword(t *testing.T) {
 	if err := in.Deliver(t.Context(), sampleMessage()); err != nil {
 		t.Errorf("with the password: %v", err)
 	}
-	err := out.Deliver(
-		t.Context(),
-		sampleMessage(),
-	)
+	err := out.Deliver(t.Context(), sampleMessage())
 	if !payment.KindOf(err).Retryable() ||
 		strings.Contains(err.Error(), "horse") {
 		t.Errorf("with a wrong password: %v", err)

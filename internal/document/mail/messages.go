@@ -64,8 +64,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("Pay again"),
 		paragraphs: []string{
 			locale.Message(
-				"Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid.",
-			),
+				"Your bank did not complete the payment. We keep your seats for a short time. Your tickets are not valid until you have paid."),
 			locale.Message("If you do not pay in time, your order is cancelled and you are not charged."),
 		},
 	},
@@ -81,8 +80,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("View my order"),
 		paragraphs: []string{
 			locale.Message(
-				"Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank.",
-			),
+				"Your bank has told us that the payment is disputed. Your tickets are not valid until this is resolved. If you did not dispute the payment, please contact your bank."),
 		},
 	},
 	holdfast.NotificationMoved: {
@@ -90,8 +88,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
 			locale.Message(
-				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid.",
-			),
+				"We have changed your seats. Please use your new tickets: those for the old seats are no longer valid."),
 		},
 	},
 	holdfast.NotificationDateChanged: {
@@ -99,8 +96,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		linkText: locale.Message("View my tickets"),
 		paragraphs: []string{
 			locale.Message(
-				"We have moved your tickets to another date. Please use these new tickets: the ones that they replace are no longer valid. There is nothing to pay.",
-			),
+				"We have moved your tickets to another date. Please use these new tickets: the ones that they replace are no longer valid. There is nothing to pay."),
 		},
 	},
 	holdfast.NotificationEventCancelled: {
@@ -143,8 +139,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 		paragraphs: []string{
 			locale.Message("Your seat is on sale again. We refund you when it is sold."),
 			locale.Message(
-				"If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat.",
-			),
+				"If nobody buys it, there is no refund. You can take the ticket back while nobody is buying the seat."),
 		},
 	},
 	holdfast.NotificationReturnWithdrawn: {
@@ -160,10 +155,7 @@ var messageTexts = map[holdfast.NotificationReason]struct {
 
 // compose renders the mail that notifies a buyer about an order. ok is false if this kind of notification has no mail.
 func compose(
-	data *messageData,
-	reason holdfast.NotificationReason,
-	name string,
-	tr *locale.Locale,
+	data *messageData, reason holdfast.NotificationReason, name string, tr *locale.Locale,
 ) (message Message, ok bool, err error) {
 	if reason == holdfast.NotificationAddressChanged {
 		message, err = addressChanged(data, tr)
@@ -178,8 +170,7 @@ func compose(
 	v.Total = tr.Money(data.Total)
 	v.Buttons = []brand.Link{{Text: tr.Text(texts.linkText), URL: data.link}}
 	v.Footnote = tr.Text(
-		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.",
-	)
+		"You receive this email because tickets were ordered with this address. Anyone with the link above can use the tickets, so please do not share it.")
 	for _, paragraph := range texts.paragraphs {
 		v.Paragraphs = append(v.Paragraphs, tr.Text(paragraph))
 	}
@@ -209,18 +200,9 @@ func finish(v messageView, data *messageData, reason holdfast.NotificationReason
 	tr := v.Locale
 	site := v.Site
 	v.Subject = tr.Text(subject, "title", data.Title)
-	v.When = eventinfo.When(
-		data.Spec,
-		tr,
-	)
-	v.Doors = eventinfo.TimeOfDay(
-		data.Spec.Details.Doors,
-		data.Spec,
-		tr,
-	)
-	v.Where = eventinfo.Where(
-		data.Spec,
-	)
+	v.When = eventinfo.When(data.Spec, tr)
+	v.Doors = eventinfo.TimeOfDay(data.Spec.Details.Doors, data.Spec, tr)
+	v.Where = eventinfo.Where(data.Spec)
 	d := &data.Spec.Details
 	v.Performers = strings.Join(d.Performers, ", ")
 	if reason == holdfast.NotificationPaid || reason == holdfast.NotificationTicketReceived {
@@ -256,11 +238,7 @@ func addressChanged(data *messageData, tr *locale.Locale) (Message, error) {
 	v.Paragraphs = []string{
 		tr.Text(
 			"The tickets of order {order} for {title} now go to another email address. The links and tickets that we sent to this address are no longer valid.",
-			"order",
-			data.Code.String(),
-			"title",
-			data.Title,
-		),
+			"order", data.Code.String(), "title", data.Title),
 		tr.Text("If you bought these tickets and did not ask for this, please contact the organizer."),
 	}
 	return render(v)
@@ -330,47 +308,24 @@ func (v *messageView) addDetails(data *messageData, reason holdfast.Notification
 			add(tr.Text("This is about your ticket for {seat}.", "seat", data.Tickets[number-1].LabelIn(tr)))
 		}
 	case holdfast.NotificationOffered:
-		add(
-			tr.Text(
-				"Tickets have become available. We keep them for you until {time}.",
-				"time",
-				date(data.offerEnds.UnixMilli()),
-			),
-		)
+		add(tr.Text("Tickets have become available. We keep them for you until {time}.", "time",
+			date(data.offerEnds.UnixMilli())))
 		v.Order = ""
 		v.Footnote = tr.Text(
-			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.",
-		)
+			"You receive this email because this address was on the waitlist. If you do not buy, we delete it.")
 	case holdfast.NotificationPostponed:
-		add(
-			tr.Text(
-				"It takes place on {new} instead of {old}.",
-				"new",
-				eventinfo.When(data.Spec, tr),
-				"old",
-				date(data.Spec.Postponed.FromMs),
-			),
-		)
+		add(tr.Text("It takes place on {new} instead of {old}.", "new", eventinfo.When(data.Spec, tr), "old",
+			date(data.Spec.Postponed.FromMs)))
 		if !data.ReturnUntil.IsZero() && !data.PaidExternally {
-			add(
-				tr.Text(
-					"If you cannot come, you can return your tickets for a full refund until {time}.",
-					"time",
-					date(data.ReturnUntil.UnixMilli()),
-				),
-			)
+			add(tr.Text("If you cannot come, you can return your tickets for a full refund until {time}.", "time",
+				date(data.ReturnUntil.UnixMilli())))
 		} else {
 			add(tr.Text("If you cannot come, please contact the organizer."))
 		}
 	case holdfast.NotificationEventCancelled:
 		if data.PaidBy != nil {
-			add(
-				tr.Text(
-					"You get back what you paid for these tickets with order {order}.",
-					"order",
-					data.PaidBy.Code.String(),
-				),
-			)
+			add(tr.Text("You get back what you paid for these tickets with order {order}.", "order",
+				data.PaidBy.Code.String()))
 		} else if data.PaidExternally {
 			add(tr.Text("The organizer returns what you have paid."))
 		} else if data.RefundPending.AmountMinor+data.Refunded.AmountMinor > 0 {

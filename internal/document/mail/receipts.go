@@ -77,24 +77,14 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	}
 	switch {
 	case err == nil && (!found || to.Mail == ""):
-		r.cfg.Logger.Debug(
-			"no receipt: the buyer gave no address, or it was erased",
-			"order",
-			notification.Order.String(),
-		)
+		r.cfg.Logger.Debug("no receipt: the buyer gave no address, or it was erased", "order",
+			notification.Order.String())
 		return nil
 	case errors.Is(err, holdfast.Internal):
-		r.cfg.Logger.Error(
-			"a buyer's address cannot be decrypted; no receipt was sent",
-			"order",
-			notification.Order.String(),
-			"error",
-			err,
-		)
-		return permanentError(
-			"unreadable",
-			"the buyer's address cannot be decrypted: check the master keys of this frontend",
-		)
+		r.cfg.Logger.Error("a buyer's address cannot be decrypted; no receipt was sent", "order",
+			notification.Order.String(), "error", err)
+		return permanentError("unreadable",
+			"the buyer's address cannot be decrypted: check the master keys of this frontend")
 	case err != nil:
 		return err
 	}
@@ -116,15 +106,8 @@ func (r *Receipts) Send(ctx context.Context, notification ordersummary.Notificat
 	if err := r.cfg.Sender.Deliver(ctx, message); err != nil {
 		return err
 	}
-	r.cfg.Logger.Debug(
-		"receipt sent",
-		"order",
-		notification.Order.String(),
-		"topic",
-		notification.Reason.String(),
-		"message",
-		message.ID,
-	)
+	r.cfg.Logger.Debug("receipt sent", "order", notification.Order.String(), "topic", notification.Reason.String(),
+		"message", message.ID)
 	return nil
 }
 

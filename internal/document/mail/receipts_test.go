@@ -45,51 +45,46 @@ func newSigningShop(t *testing.T, buyer person.Person, signer *ticketcode.Signer
 	s := &shop{client: cluster.Client(), server: mailtest.New(t)}
 	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
 	ctx := t.Context()
-	event := cluster.LoadEvent(
-		eventspec.Spec{
-			Name:         "concert",
-			Organization: "acme",
-			Title:        "Spring <Concert>",
-			Currency:     "eur",
-			Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
-			Sections: []eventspec.Section{
-				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
-			},
+	event := cluster.LoadEvent(eventspec.Spec{
+		Name:         "concert",
+		Organization: "acme",
+		Title:        "Spring <Concert>",
+		Currency:     "eur",
+		Tiers:        []eventspec.Tier{{Name: "seat", PriceMinor: 4950}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 		},
-	)
-	h, err := s.client.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      event,
-			Buyer:      holdfast.BuyerID{1},
-			Selections: []client.Selection{client.SeatIndexes{2, 3}},
-		},
-	)
+	})
+	h, err := s.client.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      holdfast.BuyerID{1},
+		Selections: []client.Selection{client.SeatIndexes{2, 3}},
+	})
 	must(t, err)
 	if buyer != (person.Person{}) {
 		blob, err := s.vault.Encrypt(ctx, event.ID, h.ID, buyer)
 		must(t, err)
 		must(t, person.StoreOf(s.client).PutPerson(ctx, event, h.ID, blob))
 	}
-	if _, err := s.client.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-	); err != nil {
+	if _, err := s.client.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   h.Amount,
+	}); err != nil {
 		t.Fatal(err)
 	}
-	s.receipts, err = mail.NewReceipts(
-		mail.ReceiptsConfig{
-			Orders:       ordersummary.NewOrderReader(s.client),
-			PersonalData: person.StoreOf(s.client),
-			Vault:        s.vault,
-			Signer:       signer,
-			Brands:       brand.NewCache(s.client, brand.Theme{}),
-			Sender:       outbox(t, s.server, nil),
-			OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
-				return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
-			},
+	s.receipts, err = mail.NewReceipts(mail.ReceiptsConfig{
+		Orders:       ordersummary.NewOrderReader(s.client),
+		PersonalData: person.StoreOf(s.client),
+		Vault:        s.vault,
+		Signer:       signer,
+		Brands:       brand.NewCache(s.client, brand.Theme{}),
+		Sender:       outbox(t, s.server, nil),
+		OrderLink: func(event holdfast.EventID, order holdfast.OrderID, _ uint16) string {
+			return "https://tickets.example/o/" + order.String() + "?event=" + event.String() + "&t=1"
 		},
-	)
+	})
 	must(t, err)
 	s.cause = ordersummary.Notification{Effect: 7, Event: event, Order: h.ID.Order(), Reason: holdfast.NotificationPaid}
 	return s
@@ -207,10 +202,8 @@ func TestMailsHaveTheCurrentTickets(t *testing.T) {
 			t.Errorf("%v: other tickets", reason)
 		}
 	}
-	must(
-		t,
-		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash(s.cause.Event.ID, anna.Mail)),
-	)
+	must(t,
+		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash(s.cause.Event.ID, anna.Mail)))
 	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
 	must(t, err)
 	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))

@@ -151,10 +151,8 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 		port = cmp.Or(port, gomail.DefaultPortSSL)
 	case "none":
 		if !loopback.Is(c.Host) {
-			return nil, badConfig(
-				"tls",
-				"without TLS only a server on this machine is allowed, since messages contain personal data",
-			)
+			return nil, badConfig("tls",
+				"without TLS only a server on this machine is allowed, since messages contain personal data")
 		}
 		options = append(options, gomail.WithTLSPolicy(gomail.NoTLS))
 		port = cmp.Or(port, gomail.DefaultPort)
@@ -175,12 +173,8 @@ func (c Config) options(timeout time.Duration) ([]gomail.Option, error) {
 			Err:     err,
 		}
 	}
-	return append(
-		options,
-		gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover),
-		gomail.WithUsername(c.Username),
-		gomail.WithPassword(password.Reveal()),
-	), nil
+	return append(options, gomail.WithSMTPAuth(gomail.SMTPAuthAutoDiscover), gomail.WithUsername(c.Username),
+		gomail.WithPassword(password.Reveal())), nil
 }
 
 // Probe connects to the mail server and signs in, but sends nothing.
@@ -223,18 +217,12 @@ func (s *SMTP) Deliver(ctx context.Context, message Message) error {
 		m.AddAlternativeString(gomail.TypeTextHTML, message.HTML)
 	}
 	if message.Tickets != nil {
-		m.AttachReadSeeker(
-			message.TicketsName,
-			bytes.NewReader(message.Tickets),
-			gomail.WithFileContentType(ticket.PDFType),
-		)
+		m.AttachReadSeeker(message.TicketsName, bytes.NewReader(message.Tickets),
+			gomail.WithFileContentType(ticket.PDFType))
 	}
 	if message.Calendar != nil {
-		m.AttachReadSeeker(
-			"event.ics",
-			bytes.NewReader(message.Calendar),
-			gomail.WithFileContentType(eventinfo.CalendarType),
-		)
+		m.AttachReadSeeker("event.ics", bytes.NewReader(message.Calendar),
+			gomail.WithFileContentType(eventinfo.CalendarType))
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()

@@ -130,9 +130,7 @@ func (reader *OrderReader) Summary(ctx context.Context, ref holdfast.EventRef, i
 // Offer returns the summary of a hold that is offered to a buyer on the waitlist, and the time at which the offer
 // expires. That time is zero if the offer has ended or its buyer has begun to pay.
 func (reader *OrderReader) Offer(
-	ctx context.Context,
-	ref holdfast.EventRef,
-	id holdfast.HoldID,
+	ctx context.Context, ref holdfast.EventRef, id holdfast.HoldID,
 ) (s Summary, ends time.Time, err error) {
 	hold, err := reader.client.GetHold(ctx, ref, id)
 	if errors.Is(err, holdfast.NotFound) || errors.Is(err, holdfast.HoldExpired) ||

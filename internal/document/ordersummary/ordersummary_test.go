@@ -72,13 +72,8 @@ func TestBillKnowsItsFeesExactly(t *testing.T) {
 			charged += quote.AmountsOf(line).Total() + fee.Total()
 		}
 		check := func(when string, want int64) {
-			bill := ordersummary.NewBill(
-				&spec,
-				event.Layout,
-				tickets,
-				fee,
-				holdfast.Money{AmountMinor: quote.TotalMinor},
-			)
+			bill := ordersummary.NewBill(&spec, event.Layout, tickets, fee,
+				holdfast.Money{AmountMinor: quote.TotalMinor})
 			if bill.LineItems[0].AmountMinor != want {
 				t.Fatalf("%s, with %+v: the rows are %v, want %d first", when, spec.PaymentRules, bill.LineItems, want)
 			}
@@ -117,23 +112,22 @@ func TestSummary(t *testing.T) {
 	book := ordersummary.NewOrderReader(c)
 	buy := func(seats ...holdfast.SeatIndex) holdfast.OrderID {
 		t.Helper()
-		h, err := c.Hold(
-			ctx,
-			client.HoldRequest{
-				Event:      event,
-				Buyer:      holdfast.BuyerID{1},
-				Selections: []client.Selection{client.SeatIndexes(seats)},
-			},
-		)
+		h, err := c.Hold(ctx, client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{1},
+			Selections: []client.Selection{client.SeatIndexes(seats)},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		quote, err := c.Quote(ctx, event, h.ID, holdfast.PromoCode{})
 		if err == nil {
-			_, err = c.Sell(
-				ctx,
-				client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: quote.Total},
-			)
+			_, err = c.Sell(ctx, client.SellRequest{
+				Event:    event,
+				Hold:     h.ID,
+				SaleKind: holdfast.SoldByInvoice,
+				Amount:   quote.Total,
+			})
 		}
 		if err != nil {
 			t.Fatal(err)

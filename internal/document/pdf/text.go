@@ -152,10 +152,7 @@ func (t *typesetter) shape(p paragraph) (out shapedText) {
 	config := shaping.WrapConfig{
 		Direction:          direction(base),
 		TruncateAfterLines: p.lines,
-	}.WithTruncator(
-		&t.shaper,
-		ellipsis,
-	)
+	}.WithTruncator(&t.shaper, ellipsis)
 	lines, cut := t.wrapper.WrapParagraph(config, p.width, text, shaping.NewSliceIterator(runs))
 	out.cut = cut > 0
 	for i, runs := range lines {

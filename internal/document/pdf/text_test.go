@@ -44,16 +44,9 @@ func TestWordsAndNumbersKeepTheirOrder(t *testing.T) {
 			t.Errorf("%s: %+q, want %+q", text, got, hebrew(want))
 		}
 	}
-	got := fromTheLeft(
-		shaped(hebrew("ABC DEF GHI JKL MNO"), 3*em, 2),
-	)
-	want := hebrew(
-		" CBA|…",
-	)
-	if !strings.HasPrefix(
-		got,
-		want,
-	) {
+	got := fromTheLeft(shaped(hebrew("ABC DEF GHI JKL MNO"), 3*em, 2))
+	want := hebrew(" CBA|…")
+	if !strings.HasPrefix(got, want) {
 		t.Errorf("two lines of a longer text: %+q", got)
 	}
 }

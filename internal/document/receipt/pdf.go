@@ -16,10 +16,9 @@ import (
 // digits, hyphens and a dot. If number is not empty, the file has only that document. The same documents give the same
 // bytes. Without any, the error is of the code not_found.
 func PDF(all []holdfast.Receipt, number string, l *locale.Locale) (file []byte, name string, err error) {
-	all = slices.DeleteFunc(
-		slices.Clone(all),
-		func(r holdfast.Receipt) bool { return number != "" && r.Number != number },
-	)
+	all = slices.DeleteFunc(slices.Clone(all), func(r holdfast.Receipt) bool {
+		return number != "" && r.Number != number
+	})
 	if len(all) == 0 {
 		return nil, "", apierror.NotFound("receipt")
 	}
@@ -74,13 +73,8 @@ func (s *sheet) draw() {
 	if r.SellerTaxID != "" {
 		s.y = s.Text(margin, s.y+2, width, plain, l.Text("Tax ID: {value}", "value", r.SellerTaxID))
 	}
-	s.y = s.Text(
-		margin,
-		s.y+36,
-		width,
-		pdf.Style{Size: 20, Colour: ink, Bold: true},
-		Heading(r.Kind, r.Number, l),
-	) + gap
+	s.y = s.Text(margin, s.y+36, width, pdf.Style{Size: 20, Colour: ink, Bold: true},
+		Heading(r.Kind, r.Number, l)) + gap
 	if r.Test {
 		s.y = s.Text(margin, s.y, width, bold, l.Text("From a shop in test mode. Not valid for tax.")) + gap
 	}

@@ -37,10 +37,8 @@ func TestPDFHasThePagesOfTheDocumentsAskedFor(t *testing.T) {
 	long.Number = "E7-000032"
 	long.Lines = nil
 	for i := range holdfast.UnitsPerHoldMax {
-		long.Lines = append(
-			long.Lines,
-			line(holdfast.PartTicket, fmt.Sprint("Tier ", i), 1, 550, 1_000_000_00, 5_213_270),
-		)
+		long.Lines = append(long.Lines,
+			line(holdfast.PartTicket, fmt.Sprint("Tier ", i), 1, 550, 1_000_000_00, 5_213_270))
 	}
 	all := []holdfast.Receipt{sale, refund, long}
 	for _, c := range []struct {

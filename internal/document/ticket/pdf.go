@@ -90,13 +90,8 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 	}
 	details := &spec.Details
 	plain := pdf.Style{Size: 11, Colour: muted, Lines: 2}
-	y := d.Text(
-		left,
-		margin+padding+4,
-		width,
-		pdf.Style{Size: 22, Bold: true, Colour: ink, Lines: 2},
-		eventinfo.Title(spec),
-	)
+	y := d.Text(left, margin+padding+4, width, pdf.Style{Size: 22, Bold: true, Colour: ink, Lines: 2},
+		eventinfo.Title(spec))
 	y = d.Text(left, y, width, plain, strings.Join(details.Performers, ", "))
 	y = d.Text(left, y+gap, width, pdf.Style{Size: 14, Bold: true, Colour: ink, Lines: 2}, eventinfo.When(spec, l))
 	if doors := eventinfo.TimeOfDay(details.Doors, spec, l); doors != "" {
@@ -108,13 +103,8 @@ func drawPage(d *pdf.Document, spec *eventspec.Spec, t Printable, l *locale.Loca
 	y += padding
 
 	d.Grid(codeLeft, y, codeSide, code.Size, code.Black)
-	below := d.Text(
-		codeLeft,
-		y+codeSide+gap+2,
-		codeSide,
-		pdf.Style{Size: 12, Bold: true, Colour: ink, Centred: true},
-		t.Name,
-	)
+	below := d.Text(codeLeft, y+codeSide+gap+2, codeSide,
+		pdf.Style{Size: 12, Bold: true, Colour: ink, Centred: true}, t.Name)
 	below = d.Text(codeLeft, below, codeSide, pdf.Style{Size: 10, Colour: muted, Centred: true}, t.OneOf(l))
 
 	seat := t.SeatFields(l)

@@ -77,15 +77,8 @@ func TestHoldersSeeTheirTickets(t *testing.T) {
 	} {
 		got := ""
 		for _, p := range setOf(t, o, *holder).Tickets {
-			got += fmt.Sprintf(
-				"%s|%s|%d|%t|%s|%v ",
-				p.Holder,
-				p.OneOf(locale.English),
-				p.Price.AmountMinor,
-				p.Code != "",
-				p.Reason,
-				p.Answers,
-			)
+			got += fmt.Sprintf("%s|%s|%d|%t|%s|%v ",
+				p.Holder, p.OneOf(locale.English), p.Price.AmountMinor, p.Code != "", p.Reason, p.Answers)
 		}
 		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -111,10 +104,7 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 		t.Fatalf("%v: %d bytes", err, len(first))
 	}
 	for _, name := range names { // these fill the caches
-		_, err := printer.PDF(
-			setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}),
-			locale.English,
-		)
+		_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: name}}), locale.English)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -125,13 +115,8 @@ func TestPDFHasAPageForEachValidTicketAndIsAlwaysTheSame(t *testing.T) {
 	if printer.Incomplete() != 0 {
 		t.Errorf("%d of the names lack glyphs", printer.Incomplete())
 	}
-	if _, err := printer.PDF(
-		setOf(t, o, ticket.Holder{Only: 2}),
-		locale.English,
-	); !errors.Is(
-		err,
-		ticket.ErrNoneValid,
-	) {
+	if _, err := printer.PDF(setOf(t, o, ticket.Holder{Only: 2}), locale.English); !errors.Is(err,
+		ticket.ErrNoneValid) {
 		t.Errorf("a refunded ticket: %v", err)
 	}
 	largest, _ := printer.PDF(setOf(t, order(holdfast.UnitsPerHoldMax), ticket.Holder{}), locale.English)
@@ -144,10 +129,7 @@ func TestMissingGlyphsAreReportedWithoutTheName(t *testing.T) {
 	var log bytes.Buffer
 	printer := ticket.Printer{Log: slog.New(slog.NewTextHandler(&log, nil))}
 	o := order(2)
-	_, err := printer.PDF(
-		setOf(t, o, ticket.Holder{Person: person.Person{Name: "Taro 山田"}}),
-		locale.English,
-	)
+	_, err := printer.PDF(setOf(t, o, ticket.Holder{Person: person.Person{Name: "Taro 山田"}}), locale.English)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,15 +195,7 @@ func TestOtherProgramsReadThePDF(t *testing.T) {
 			t.Errorf("%s: %d pages", name, len(pages))
 		}
 		for i, page := range pages {
-			got := run(
-				"zbarimg",
-				"-q",
-				"--nodbus",
-				"--raw",
-				"-Sdisable",
-				"-Sqrcode.enable",
-				page,
-			)
+			got := run("zbarimg", "-q", "--nodbus", "--raw", "-Sdisable", "-Sqrcode.enable", page)
 			if got != set.Tickets[i].Code+"\n" {
 				t.Errorf("%s has the codes %q", page, got)
 			}

@@ -151,11 +151,8 @@ func (a *appleIssuer) describe(set ticket.Set, t ticket.Printable, l *locale.Loc
 				field("doors", l.Text("Doors"), eventinfo.TimeOfDay(details.Doors, spec, l)),
 				field("venue", l.Text("Venue"), eventinfo.Where(spec)),
 				field("order", l.Text("Order code"), set.Code.String()),
-				field(
-					"organizer",
-					l.Text("Organizer"),
-					strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", "),
-				),
+				field("organizer", l.Text("Organizer"),
+					strings.Trim(details.Contact.Name+", "+details.Contact.Mail, ", ")),
 			}, back, t.Answers)...),
 		},
 	}
@@ -218,10 +215,8 @@ func (a *appleIssuer) sign(manifest []byte) ([]byte, error) {
 var icons = sync.OnceValue(func() map[string][]byte {
 	files := map[string][]byte{}
 	for name, side := range map[string]int{"icon.png": 29, "icon@2x.png": 58, "icon@3x.png": 87} {
-		icon := image.NewPaletted(
-			image.Rect(0, 0, side, side),
-			color.Palette{color.RGBA{0x2f, 0x4b, 0xc0, 0xff}, color.White},
-		)
+		icon := image.NewPaletted(image.Rect(0, 0, side, side),
+			color.Palette{color.RGBA{0x2f, 0x4b, 0xc0, 0xff}, color.White})
 		for i := range icon.Pix {
 			// x and y are the distances from the centre, in 24ths of the side.
 			distance := func(at int) float64 { return max(float64(2*at+1-side), float64(side-2*at-1)) * 12 / float64(side) }

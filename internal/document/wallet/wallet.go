@@ -132,11 +132,7 @@ var ErrNotOffered = apierror.New(http.StatusNotFound, "not_found", "this event h
 // Pass returns a usable ticket of the set for a wallet: for Apple a file of type AppleType, and for Google the URL that
 // saves it.
 func (k *Keys) Pass(
-	wallet string,
-	set ticket.Set,
-	t ticket.Printable,
-	l *locale.Locale,
-	now time.Time,
+	wallet string, set ticket.Set, t ticket.Printable, l *locale.Locale, now time.Time,
 ) ([]byte, error) {
 	switch keys := k.of(set.Spec.Organization, now); {
 	case wallet == Apple && keys.apple != nil:

@@ -79,22 +79,10 @@ func TestApplePassIsSigned(t *testing.T) {
 	pass, err := keys.Pass(wallet.Apple, set, one, locale.English, time.Now())
 	must(t, err)
 	files := unzip(t, pass)
-	wantText(
-		t,
-		files["pass.json"],
-		`"formatVersion":1`,
-		`"passTypeIdentifier":"pass.test.acme"`,
-		`"teamIdentifier":"TEAM123456"`,
-		`"description":"The Last Night"`,
-		`"organizationName":"acme"`,
-		`"serialNumber":"ord_`,
-		`"message":"`+code+`"`,
-		`"Row","value":"12"`,
-		`"Seat","value":"34"`,
-		"דוד לוי",
-		"1 of 3",
-		"2027-03-12T19:30:00+01:00",
-	)
+	wantText(t, files["pass.json"], `"formatVersion":1`, `"passTypeIdentifier":"pass.test.acme"`,
+		`"teamIdentifier":"TEAM123456"`, `"description":"The Last Night"`, `"organizationName":"acme"`,
+		`"serialNumber":"ord_`, `"message":"`+code+`"`, `"Row","value":"12"`, `"Seat","value":"34"`, "דוד לוי",
+		"1 of 3", "2027-03-12T19:30:00+01:00")
 
 	var manifest map[string]string
 	must(t, json.Unmarshal(files["manifest.json"], &manifest))
@@ -109,11 +97,8 @@ func TestApplePassIsSigned(t *testing.T) {
 	signature, err := pkcs7.Parse(files["signature"])
 	must(t, err)
 	if len(signature.Content) != 0 || len(signature.Certificates) != 2 {
-		t.Errorf(
-			"the signature has %d bytes of content and %d certificates",
-			len(signature.Content),
-			len(signature.Certificates),
-		)
+		t.Errorf("the signature has %d bytes of content and %d certificates",
+			len(signature.Content), len(signature.Certificates))
 	}
 	signature.Content = files["manifest.json"]
 	must(t, signature.Verify())
@@ -147,25 +132,14 @@ func TestGoogleLinkIsSignedAndShort(t *testing.T) {
 			t.Errorf("the link has %d characters: %s", len(link), link)
 		}
 		claims := jwt.MapClaims{}
-		_, err = jwt.ParseWithClaims(
-			token,
-			claims,
+		_, err = jwt.ParseWithClaims(token, claims,
 			func(*jwt.Token) (any, error) { return wallettest.Key().Public(), nil },
-			jwt.WithValidMethods([]string{"RS256"}),
-			jwt.WithIssuer("acme@tickets.iam.example.org"),
-		)
+			jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer("acme@tickets.iam.example.org"))
 		must(t, err)
 		text, err := json.Marshal(claims)
 		must(t, err)
-		wantText(
-			t,
-			text,
-			`"aud":"google"`,
-			`"typ":"savetowallet"`,
-			`"value":"`+code+`"`,
-			`"value":"12"`,
-			`"value":"34"`,
-		)
+		wantText(t, text, `"aud":"google"`, `"typ":"savetowallet"`, `"value":"`+code+`"`, `"value":"12"`,
+			`"value":"34"`)
 		return text
 	}
 	first := payload()

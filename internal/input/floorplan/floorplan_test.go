@@ -97,11 +97,9 @@ func TestEverySeatHasItsPlace(t *testing.T) {
 }
 
 func TestSchematicHallFollowsNamesAndNumbers(t *testing.T) {
-	s := draw(
-		t,
+	s := draw(t,
 		hall(`{name: Stalls centre, tier: a, rows: "14 x 9, 6-13 x 8"}, {name: Stalls right, tier: a, rows: "A x 5"},
-		{name: Stalls left, tier: a, rows: "A x 5"}, {name: Balcony, tier: b, rows: "A x 9"}`),
-	).Sections
+		{name: Stalls left, tier: a, rows: "A x 5"}, {name: Balcony, tier: b, rows: "A x 9"}`)).Sections
 	if centre, right, left := s[0].Label, s[1].Label, s[2].Label; left.X >= centre.X || centre.X >= right.X {
 		t.Errorf("left, centre and right are at %v, %v and %v", left, centre, right)
 	}

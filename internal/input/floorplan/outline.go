@@ -56,10 +56,9 @@ func points(in []vector) []image.Point { return convert(in, vector.point) }
 
 // positions returns, for each row, the seats that decide its course.
 func positions(rows []*Row) [][]vector {
-	return convert(
-		rows,
-		func(r *Row) []vector { return convert(r.Corners(), func(i int) vector { return vectorOf(r.At[i]) }) },
-	)
+	return convert(rows, func(r *Row) []vector {
+		return convert(r.Corners(), func(i int) vector { return vectorOf(r.At[i]) })
+	})
 }
 
 // Corners returns the positions in the row, counted from 0, of the first seat, the last seat, and few seats between them.

@@ -39,10 +39,7 @@ func TestPhotosAreTurnedUpright(t *testing.T) {
 		6: {28, 4}, 7: {28, 60}, 8: {4, 60}} {
 		exif := append(
 			[]byte("\xff\xe1\x00\x1eExif\x00\x00MM\x00*\x00\x00\x00\x08\x00\x01\x01\x12\x00\x03\x00\x00\x00\x01\x00"),
-			orientation,
-			0,
-			0,
-		)
+			orientation, 0, 0)
 		got, out := fit(t, slices.Concat(file.Bytes()[:2], exif, file.Bytes()[2:]))
 		if !isWhite(got.At(want.X, want.Y)) || (got.Bounds().Dx() == 32) != (orientation > 4) ||
 			bytes.Contains(out, []byte("Exif")) {

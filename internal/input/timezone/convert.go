@@ -45,9 +45,7 @@ func Parse(text, zone string) (eventspec.LocalTime, error) {
 		}
 		if zone == "" {
 			return eventspec.LocalTime{}, fmt.Errorf(
-				"%q needs the venue's time zone, or an offset like 2026-12-15T10:00:00-07:00",
-				text,
-			)
+				"%q needs the venue's time zone, or an offset like 2026-12-15T10:00:00-07:00", text)
 		}
 		t, err := instant(wall, zone)
 		if err != nil {
@@ -59,10 +57,8 @@ func Parse(text, zone string) (eventspec.LocalTime, error) {
 		}
 		return eventspec.LocalTime{UnixMs: t.UnixMilli(), Local: local}, nil
 	}
-	return eventspec.LocalTime{}, fmt.Errorf(
-		"%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00",
-		text,
-	)
+	return eventspec.LocalTime{}, fmt.Errorf("%q is not a time like 2026-12-15 10:00, or 2026-12-15T10:00:00-07:00",
+		text)
 }
 
 // Recompute adjusts an event to new time zone rules. If this process has newer rules than spec was computed with, it
@@ -117,21 +113,12 @@ func instant(wall time.Time, zone string) (time.Time, error) {
 		// A clock change skips this local time. Find the change, to describe it in the error.
 		_, change := wall.Add(-24 * time.Hour).In(loc).ZoneBounds()
 		_, before := change.Add(-time.Second).In(loc).Zone()
-		return time.Time{}, fmt.Errorf(
-			"%s does not exist in %s: the clocks go forward from %s to %s",
-			wall.Format(clock),
-			zone,
-			change.UTC().Add(time.Duration(before)*time.Second).Format("15:04"),
-			change.In(loc).Format("15:04"),
-		)
+		return time.Time{}, fmt.Errorf("%s does not exist in %s: the clocks go forward from %s to %s",
+			wall.Format(clock), zone, change.UTC().Add(time.Duration(before)*time.Second).Format("15:04"),
+			change.In(loc).Format("15:04"))
 	}
-	return time.Time{}, fmt.Errorf(
-		"%s occurs twice in %s, because the clocks go back: write %s or %s",
-		wall.Format(clock),
-		zone,
-		found[0].Format(withOffset),
-		found[1].Format(withOffset),
-	)
+	return time.Time{}, fmt.Errorf("%s occurs twice in %s, because the clocks go back: write %s or %s",
+		wall.Format(clock), zone, found[0].Format(withOffset), found[1].Format(withOffset))
 }
 
 // In converts an instant to a zone's local time, for display. An empty zone means UTC.

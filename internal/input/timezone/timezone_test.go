@@ -82,10 +82,7 @@ func TestAllZonesConvertBackAndForth(t *testing.T) {
 		}
 		for at := time.Date(2026, 1, 1, 0, 30, 0, 0, time.UTC); at.Year() < 2028; at = at.Add(101 * time.Hour) {
 			local := In(at.UnixMilli(), name).Format("2006-01-02 15:04")
-			got, err := Parse(
-				local,
-				name,
-			)
+			got, err := Parse(local, name)
 			if got.UnixMs != at.UnixMilli() &&
 				(err == nil || !strings.Contains(err.Error(), at.In(In(0, name).Location()).Format(time.RFC3339))) {
 				t.Fatalf("%s: %s is %d, want %d: %v", name, local, got.UnixMs, at.UnixMilli(), err)

@@ -159,8 +159,7 @@ func (c *csvImport) seat(record []string) error {
 		if tier != c.section.Tier.Index() || c.text(record, "access") != "" {
 			return fmt.Errorf(
 				"all standing places of section %q need the same tier and an empty access: put this one in another section",
-				section,
-			)
+				section)
 		}
 		c.section.Capacity++
 		return nil
@@ -168,11 +167,8 @@ func (c *csvImport) seat(record []string) error {
 	if row != c.row {
 		c.endRow()
 		if c.rows[row] {
-			return fmt.Errorf(
-				"row %q of section %q has other lines before: sort the lines by section and row",
-				row,
-				section,
-			)
+			return fmt.Errorf("row %q of section %q has other lines before: sort the lines by section and row",
+				row, section)
 		}
 		c.row = strings.Clone(row)
 		c.rows[c.row] = true
@@ -223,12 +219,8 @@ func parsePoint(x, y string) (eventspec.Point, error) {
 	a, err1 := strconv.ParseFloat(strings.Replace(x, ",", ".", 1), 64)
 	b, err2 := strconv.ParseFloat(strings.Replace(y, ",", ".", 1), 64)
 	if err1 != nil || err2 != nil || !(math.Max(math.Abs(a), math.Abs(b)) <= eventspec.CoordinateMax/10) {
-		return eventspec.Point{}, fmt.Errorf(
-			"%q, %q is not a position of two numbers up to %d",
-			x,
-			y,
-			eventspec.CoordinateMax/10,
-		)
+		return eventspec.Point{}, fmt.Errorf("%q, %q is not a position of two numbers up to %d",
+			x, y, eventspec.CoordinateMax/10)
 	}
 	return pointOf(a, b), nil
 }
@@ -298,16 +290,8 @@ func ExportCSV(plan *eventfile.Plan, out io.Writer) error {
 				if seat.Aisle {
 					aisle = "yes"
 				}
-				write(
-					sec.Name,
-					row.Label,
-					seat.Label,
-					spec.Tiers[tierOf(sec, row, &seat)].Name,
-					x,
-					y,
-					aisle,
-					accessNames[seat.Access],
-				)
+				write(sec.Name, row.Label, seat.Label, spec.Tiers[tierOf(sec, row, &seat)].Name, x, y, aisle,
+					accessNames[seat.Access])
 			}
 		}
 	}

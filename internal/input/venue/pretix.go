@@ -166,24 +166,16 @@ func (p *pretixImport) section(name string, origin position, rows []pretixRow) e
 			if slices.ContainsFunc(seats[label], func(other eventspec.Seat) bool { return other.Label == s.Number }) {
 				p.fail(
 					"zone %q, row %q: there is another seat %q: give it another number, or put its row into another zone",
-					name,
-					label,
-					s.Number,
-				)
+					name, label, s.Number)
 				continue
 			}
-			seats[label] = append(
-				seats[label],
-				eventspec.Seat{
-					Label:  s.Number,
-					Tier:   eventspec.TierOf(p.tier(s.Category)),
-					Access: p.access[s.Category],
-				},
-			)
-			points[label] = append(
-				points[label],
-				pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y),
-			)
+			seats[label] = append(seats[label], eventspec.Seat{
+				Label:  s.Number,
+				Tier:   eventspec.TierOf(p.tier(s.Category)),
+				Access: p.access[s.Category],
+			})
+			points[label] = append(points[label],
+				pointOf(origin.X+r.Position.X+s.Position.X, origin.Y+r.Position.Y+s.Position.Y))
 		}
 	}
 	var usual numbering
@@ -238,10 +230,8 @@ func (a *pretixArea) shape(origin position) eventspec.Shape {
 	}
 	sin, cos := math.Sincos(a.Rotation * math.Pi / 180)
 	for _, p := range outline {
-		s.Points = append(
-			s.Points,
-			pointOf(origin.X+a.Position.X+p.X*cos-p.Y*sin, origin.Y+a.Position.Y+p.X*sin+p.Y*cos),
-		)
+		s.Points = append(s.Points,
+			pointOf(origin.X+a.Position.X+p.X*cos-p.Y*sin, origin.Y+a.Position.Y+p.X*sin+p.Y*cos))
 	}
 	return s
 }
@@ -389,11 +379,7 @@ func rowObject(row *eventspec.Row) object {
 }
 
 func seatObject(
-	spec *eventspec.Spec,
-	sec *eventspec.Section,
-	row *eventspec.Row,
-	seat *eventspec.Seat,
-	at eventspec.Point,
+	spec *eventspec.Spec, sec *eventspec.Section, row *eventspec.Row, seat *eventspec.Seat, at eventspec.Point,
 	origin position,
 ) object {
 	relative := func(tenths int32, from float64) float64 { return math.Round(float64(tenths)-from*10) / 10 }
@@ -479,9 +465,7 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			Areas    []pretixArea
 		}
 		z := toObject(z)
-		text, err := json.Marshal(
-			object{"position": z["position"], "areas": z["areas"]},
-		)
+		text, err := json.Marshal(object{"position": z["position"], "areas": z["areas"]})
 		if err != nil ||
 			json.Unmarshal(text, &zone) != nil {
 			continue
@@ -508,20 +492,17 @@ func exportAreas(spec *eventspec.Spec, zones []any) []any {
 			points = append(points, xy(x, y))
 			middle = position{middle.X + x/float64(len(s.Points)), middle.Y + y/float64(len(s.Points))}
 		}
-		areas = append(
-			areas,
-			object{
-				"shape":        "polygon",
-				"position":     xy(0, 0),
-				"rotation":     0,
-				"color":        "#dddddd",
-				"border_color": "#888888",
-				"polygon": object{
-					"points": points,
-				},
-				"text": object{"text": s.Text, "color": "#333333", "position": xy(middle.X, middle.Y)},
+		areas = append(areas, object{
+			"shape":        "polygon",
+			"position":     xy(0, 0),
+			"rotation":     0,
+			"color":        "#dddddd",
+			"border_color": "#888888",
+			"polygon": object{
+				"points": points,
 			},
-		)
+			"text": object{"text": s.Text, "color": "#333333", "position": xy(middle.X, middle.Y)},
+		})
 	}
 	return append(zones, object{"name": "Areas", "position": xy(0, 0), "rows": []any{}, "areas": areas})
 }

@@ -80,10 +80,8 @@ func findAisles(out *eventfile.PlanWriter, section, row string, seats []eventspe
 	usual numbering) {
 	var distances []float64 // between seat i and the next
 	for i := 1; i < len(points); i++ {
-		distances = append(
-			distances,
-			math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y)),
-		)
+		distances = append(distances,
+			math.Hypot(float64(points[i].X-points[i-1].X), float64(points[i].Y-points[i-1].Y)))
 	}
 	median := 0.0
 	if len(distances) > 0 {

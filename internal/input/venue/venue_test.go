@@ -22,9 +22,7 @@ func must(t testing.TB, err error) {
 }
 
 func importPretix(
-	t *testing.T,
-	text string,
-	access map[string]eventspec.SeatAccess,
+	t *testing.T, text string, access map[string]eventspec.SeatAccess,
 ) (file []byte, plan *eventfile.Plan) {
 	t.Helper()
 	var out bytes.Buffer
@@ -46,11 +44,8 @@ func parsed(t *testing.T, text []byte) (v any) {
 func TestPlansSurviveTheWayThroughHoldfast(t *testing.T) {
 	original, err := os.ReadFile("testdata/theatre.json")
 	must(t, err)
-	file, plan := importPretix(
-		t,
-		string(original),
-		map[string]eventspec.SeatAccess{"Rollstuhl": eventspec.WheelchairSpace},
-	)
+	file, plan := importPretix(t, string(original),
+		map[string]eventspec.SeatAccess{"Rollstuhl": eventspec.WheelchairSpace})
 	var exported bytes.Buffer
 	if general, err := ExportPretix(plan, &exported); err != nil || len(general) > 0 {
 		t.Fatal(general, err)
@@ -92,10 +87,7 @@ func TestPretixPlansWithoutClearSeatNames(t *testing.T) {
 	seat := `{"seat_number": "1", "position": {"x": %d, "y": 0}, "category": "A"}`
 	row := `{"row_number": "1", "seats": [` + seat + `]}`
 	text := fmt.Sprintf(
-		`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`,
-		0,
-		500,
-	)
+		`{"name": "x", "categories": [{"name": "A"}], "zones": [{"name": "Hall", "rows": [`+row+`, `+row+`]}]}`, 0, 500)
 	err := ImportPretix(strings.NewReader(text), nil, eventfile.NewPlanWriter(io.Discard))
 	if err == nil || !strings.Contains(err.Error(), `zone "Hall", row "1": there is another seat "1"`) {
 		t.Error(err)
@@ -137,14 +129,8 @@ func TestOnlyNeighboursAreSoldAsNeighbours(t *testing.T) {
 		for i, row := range strings.Split(want, "/") {
 			for seat := range strings.FieldsSeq(strings.ReplaceAll(row, "|", "")) {
 				label, x, _ := strings.Cut(seat, "@")
-				list += fmt.Sprintf(
-					"102,R%d,%s,%s,%s,%s\n",
-					i,
-					label,
-					x,
-					"0"[:min(len(x), 1)],
-					strings.Repeat("long", 20),
-				)
+				list += fmt.Sprintf("102,R%d,%s,%s,%s,%s\n",
+					i, label, x, "0"[:min(len(x), 1)], strings.Repeat("long", 20))
 			}
 		}
 		var out bytes.Buffer
@@ -194,10 +180,7 @@ func TestCSVErrorsNameTheLine(t *testing.T) {
 		"section,row,seat\nS,A,1\nS,A\n":             "line 3",
 		"section,row,seat\n":                         "the plan has no seats",
 	} {
-		err := ImportCSV(
-			strings.NewReader(lines),
-			eventfile.NewPlanWriter(io.Discard),
-		)
+		err := ImportCSV(strings.NewReader(lines), eventfile.NewPlanWriter(io.Discard))
 		if err == nil ||
 			!strings.Contains(err.Error(), want) {
 			t.Errorf("%q: want %s, got %v", lines, want, err)
@@ -221,21 +204,11 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	row := func(number, id string, x int, seats ...string) string {
 		for i, label := range seats {
 			seats[i] = fmt.Sprintf(
-				`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`,
-				label,
-				id,
-				i,
-				25*i,
-			)
+				`{"seat_number": %q, "seat_guid": "%s-%d", "position": {"x": %d, "y": 0}, "category": "A"}`, label, id,
+				i, 25*i)
 		}
-		return fmt.Sprintf(
-			`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`,
-			number,
-			id,
-			x,
-			number,
-			strings.Join(seats, ","),
-		)
+		return fmt.Sprintf(`{"row_number": %q, "uuid": %q, "position": {"x": %d, "y": %s0}, "seats": [%s]}`, number, id,
+			x, number, strings.Join(seats, ","))
 	}
 	rows := []string{
 		row("1", "left", 0, "1", "2"),
@@ -247,10 +220,7 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 		"zones": [{"name": "Hall", "position": {"x": 5, "y": 5}, "rows": [` + strings.Join(rows, ",") + `]}]}`
 	file, plan := importPretix(t, text, nil)
 	var exported bytes.Buffer
-	_, err := ExportPretix(
-		plan,
-		&exported,
-	)
+	_, err := ExportPretix(plan, &exported)
 	if err != nil ||
 		!reflect.DeepEqual(parsed(t, exported.Bytes()), parsed(t, []byte(text))) {
 		t.Errorf("%v, exported:\n%s\nfrom:\n%s", err, exported.Bytes(), file)
@@ -261,15 +231,8 @@ func TestRowsInSeveralPartsSurvive(t *testing.T) {
 	if _, err := ExportPretix(plan, &exported); err != nil {
 		t.Fatal(err)
 	}
-	_, again := importPretix(
-		t,
-		exported.String(),
-		nil,
-	)
-	if !reflect.DeepEqual(
-		again.Spec.Sections,
-		plan.Spec.Sections,
-	) {
+	_, again := importPretix(t, exported.String(), nil)
+	if !reflect.DeepEqual(again.Spec.Sections, plan.Spec.Sections) {
 		t.Errorf("after a row was removed:\n%s", exported.Bytes())
 	}
 }

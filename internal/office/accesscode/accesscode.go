@@ -36,11 +36,7 @@ func Random(count int) []string {
 // Put stores codes with the given scope, and returns how many it stored. It skips revoked codes, so that importing an
 // updated list does not make a stolen code valid again.
 func Put(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	scope eventspec.CodeScope,
-	codes []string,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, scope eventspec.CodeScope, codes []string,
 ) (int, error) {
 	revoked := map[holdfast.AccessCode]bool{}
 	for code, err := range conn.Items(ctx, c, event, query.Codes, query.None{}) {

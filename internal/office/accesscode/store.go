@@ -128,10 +128,9 @@ func Revoke(ctx context.Context, c *client.Client, event holdfast.EventRef, code
 		if i > 0 && errors.Is(err, holdfast.CodeInvalid) { // this date has only some of the codes
 			var has map[holdfast.AccessCode]bool
 			if has, err = codeSet(ctx, c, e.EventRef); err == nil {
-				known := slices.DeleteFunc(
-					slices.Clone(codes),
-					func(code holdfast.AccessCode) bool { return !has[code] },
-				)
+				known := slices.DeleteFunc(slices.Clone(codes), func(code holdfast.AccessCode) bool {
+					return !has[code]
+				})
 				err = putCodes(ctx, c, e.EventRef, revoked, known)
 			}
 		}

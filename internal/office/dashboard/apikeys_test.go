@@ -40,8 +40,8 @@ func TestOwnersCreateAndRevokeAPIKeys(t *testing.T) {
 			t.Fatalf("request %d: %s", sent, r.Status)
 		}
 	}
-	owner.post("/dashboard/api-keys", "organization", "acme", "revoke", "web-shop").
-		want(200, "revoked", "There are no keys")
+	owner.post("/dashboard/api-keys", "organization", "acme", "revoke", "web-shop").want(200, "revoked",
+		"There are no keys")
 	if got := status(organizer.Path+"/events/gala", "Authorization", "Bearer "+key).StatusCode; got != 401 {
 		t.Errorf("a revoked key gets %d", got)
 	}

@@ -103,10 +103,8 @@ func (d *Dashboard) cancel(req *request) error {
 	}
 	confirmed := req.PostForm.Has("confirm")
 	if confirmed && strings.TrimSpace(req.PostFormValue("confirm")) != req.Event.Name {
-		return req.redirectWithError(
-			"/date",
-			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name),
-		)
+		return req.redirectWithError("/date",
+			apierror.Invalid("confirm", "type %s; nothing was cancelled", req.Event.Name))
 	}
 	page := announcePage{Path: "cancel", Question: "Cancel the event?", Button: "Cancel and refund all orders"}
 	return announce(req, page, confirmed, organizer.PreviewCancellation, organizer.CancelEvent, in,

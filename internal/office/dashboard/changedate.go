@@ -36,10 +36,7 @@ func (req *request) MoveLink(move holdfast.DateMove) (link struct{ Path, Code, W
 	for _, date := range req.Dates {
 		if date.Event.ID == move.Event {
 			link.Path = date.Base() + "/orders/" + move.Order.String()
-			link.When = eventinfo.When(
-				&date.Event.Spec,
-				locale.English,
-			)
+			link.When = eventinfo.When(&date.Event.Spec, locale.English)
 		}
 	}
 	return link

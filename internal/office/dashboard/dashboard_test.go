@@ -153,8 +153,8 @@ func TestSignInByMail(t *testing.T) {
 	b.get("/dashboard/signin/" + state).want(403)
 	b.get(gala).want(401)
 	code := regexp.MustCompile(`\w{5}-\w{5}`).FindString(s.mails.String())
-	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).
-		want(200, "Tickets sold", anna.Mail).find(`name="csrf" value="([^"]+)"`)
+	b.csrf = b.post("/dashboard/signin/code", "state", state, "code", strings.ToLower(code)).want(200,
+		"Tickets sold", anna.Mail).find(`name="csrf" value="([^"]+)"`)
 	b.post("/dashboard/signout").want(401)
 }
 
@@ -209,13 +209,7 @@ func TestControls(t *testing.T) {
 	} {
 		b.post(gala+step.path, step.field, step.value).want(200, step.says)
 		q, err := s.client.Queue(t.Context(), s.event)
-		got := fmt.Sprintf(
-			"%s %t %d %q",
-			s.current().Sale,
-			q.Paused,
-			q.Rate,
-			q.Message,
-		)
+		got := fmt.Sprintf("%s %t %d %q", s.current().Sale, q.Paused, q.Rate, q.Message)
 		if err != nil ||
 			got != step.state {
 			t.Errorf("after %+v: %s, %v", step, got, err)
@@ -227,8 +221,8 @@ func TestBlockingIsAllOrNothing(t *testing.T) {
 	s := newSite(t)
 	s.sell(2)
 	b := s.as(holdfast.RoleBoxOffice)
-	b.post(gala+"/block", "seats", "Stalls/B\nStalls/C/1").
-		want(200, `"Stalls/C/1": there is no such seat`, ">0 blocked")
+	b.post(gala+"/block", "seats", "Stalls/B\nStalls/C/1").want(200, `"Stalls/C/1": there is no such seat`,
+		">0 blocked")
 	b.post(gala+"/block", "seats", "Stalls/A").want(200, "row A, seat 3 is held or sold", ">0 blocked")
 	b.post(gala+"/block", "seats", "Stalls/B\r\n Stalls/A/1 \r\n").want(200, ">11 blocked")
 	b.post(gala+"/block", "seats", "Stalls/B/4", "unblock", "yes").want(200, ">10 blocked")
@@ -262,8 +256,8 @@ func TestNamesAreOnlyInReports(t *testing.T) {
 	s := newSite(t)
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
-	file := b.get(gala+"/reports/tickets.csv").
-		want(200, "Jürgen Großmann,juergen@example.org,", "-2,ticket,valid,Stalls,A,2,")
+	file := b.get(gala+"/reports/tickets.csv").want(200, "Jürgen Großmann,juergen@example.org,",
+		"-2,ticket,valid,Stalls,A,2,")
 	if got := file.Header.Get("Content-Disposition"); got != "attachment; filename=gala-tickets.csv" {
 		t.Error(got)
 	}
@@ -303,10 +297,11 @@ func TestHeatMap(t *testing.T) {
 		s := newSite(t, func(e *eventspec.Spec) {
 			e.Sections[0].Rows = []eventspec.Row{{Label: "A", First: 1, Seats: 3,
 				Points: []eventspec.Point{{X: 0, Y: 1000}, {X: 250, Y: 1000}, {X: 500, Y: 1000}}}}
-			e.Sections = append(
-				e.Sections,
-				eventspec.Section{Name: "Field", Tier: eventspec.TierOf(0), Capacity: standing},
-			)
+			e.Sections = append(e.Sections, eventspec.Section{
+				Name:     "Field",
+				Tier:     eventspec.TierOf(0),
+				Capacity: standing,
+			})
 		})
 		s.sell(2)
 		s.sell(0)

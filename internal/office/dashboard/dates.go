@@ -81,10 +81,7 @@ func (d *Dashboard) datesPage(req *request) error {
 				}
 				revenue.AmountMinor = sales.Total.RevenueMinor
 			}
-			page.Revenue = append(
-				page.Revenue,
-				revenue,
-			)
+			page.Revenue = append(page.Revenue, revenue)
 			if page.Total != nil &&
 				revenue.Currency == page.Total.Currency {
 				page.Total.AmountMinor += revenue.AmountMinor

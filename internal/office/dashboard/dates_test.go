@@ -16,9 +16,9 @@ const secondDate = "gala-2041-03-13-1930"
 
 // addDates gives the site's event a start and two further dates, and publishes them.
 func addDates(owner *browser) {
-	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").send("add", "dates").
-		send("starts", "2041-03-12T19:30", "venue.name", "Hall", "venue.time_zone", "Europe/Berlin",
-			"dates[#1].starts", "2041-03-14T15:00", "dates[#2].starts", "2041-03-13T19:30").confirm()
+	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").send("add",
+		"dates").send("starts", "2041-03-12T19:30", "venue.name", "Hall", "venue.time_zone", "Europe/Berlin",
+		"dates[#1].starts", "2041-03-14T15:00", "dates[#2].starts", "2041-03-13T19:30").confirm()
 	owner.get("/dashboard/events/gala/edit/publish").want(200, "Publish 2 dates")
 	owner.post("/dashboard/events/gala/edit/publish", "open", "yes").want(200, "published and on sale")
 }
@@ -45,12 +45,12 @@ func TestAShowIsEditedOnceAndListedOnce(t *testing.T) {
 
 	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].starts", "2041-03-13T18:00").
 		wrong("dates["+secondDate+"].starts", "in order")
-	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].remove", "on").
-		is(422, "buyers may have seen the date "+secondDate)
+	owner.form("/dashboard/events/gala/edit/details").send("dates["+secondDate+"].remove", "on").is(422,
+		"buyers may have seen the date "+secondDate)
 
 	// A new date is a draft until it is published, and can be removed again, even on its own page.
-	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").
-		send("dates[#1].starts", "2041-03-15T19:30").confirm()
+	owner.form("/dashboard/events/gala/edit/details").send("add", "dates").send("dates[#1].starts",
+		"2041-03-15T19:30").confirm()
 	const draft = "gala-2041-03-15-1930"
 	owner.form("/dashboard/events/"+draft+"/edit/details").send("dates["+draft+"].remove", "on").confirm()
 	owner.get("/dashboard/events/gala/dates").want(200, "3 dates")

@@ -29,11 +29,10 @@ func (d *Dashboard) doorPage(req *request) (err error) {
 	if page.Attendance, err = organizer.GetAttendance.Call(ctx, caller, organizer.EventRef{Event: event}); err != nil {
 		return err
 	}
-	page.Latest, err = organizer.ListScans.Call(
-		ctx,
-		caller,
-		organizer.ScansRequest{EventRef: organizer.EventRef{Event: event}, Limit: 12},
-	)
+	page.Latest, err = organizer.ListScans.Call(ctx, caller, organizer.ScansRequest{
+		EventRef: organizer.EventRef{Event: event},
+		Limit:    12,
+	})
 	if err != nil {
 		return err
 	}
@@ -65,8 +64,7 @@ func (req *request) Clock(t time.Time) string {
 var scannerFiles embed.FS
 
 var scannerTemplate = template.Must(
-	template.New("page.html").Funcs(functions).ParseFS(scannerFiles, "scanner/page.html"),
-)
+	template.New("page.html").Funcs(functions).ParseFS(scannerFiles, "scanner/page.html"))
 
 // scannerPage is the only page that may use the camera and WebAssembly. Phones store it, so it has no personal data and
 // nothing of the session.

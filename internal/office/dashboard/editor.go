@@ -79,15 +79,8 @@ func (req *request) IsDraft() bool {
 }
 
 func (d *Dashboard) editStep(req *request) error {
-	steps := append(
-		slices.Clip(eventform.Steps),
-		eventform.ReplaceHall,
-		eventform.Website,
-	)
-	path := cmp.Or(
-		req.PathValue("step"),
-		"details",
-	)
+	steps := append(slices.Clip(eventform.Steps), eventform.ReplaceHall, eventform.Website)
+	path := cmp.Or(req.PathValue("step"), "details")
 	at := slices.IndexFunc(steps, func(s *eventform.Step) bool { return s.Path == path })
 	if at < 0 {
 		return apierror.NotFound("page of the editor")
@@ -129,8 +122,8 @@ func (d *Dashboard) editStep(req *request) error {
 
 func (req *request) renderForm(name string, page any, failed bool) error {
 	// A picture that is not saved yet is shown from a data: address.
-	req.w.Header().
-		Set("Content-Security-Policy", req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data:")
+	req.w.Header().Set("Content-Security-Policy",
+		req.w.Header().Get("Content-Security-Policy")+"; img-src 'self' data:")
 	if failed {
 		return req.renderStatus(http.StatusUnprocessableEntity, name, page)
 	}
@@ -176,8 +169,7 @@ func (e *editor) submit(req *request) (saved bool) {
 	if e.Step == eventform.ReplaceHall {
 		e.Hall = previewHall(&file.Spec)
 		e.surprises = slices.Compact(
-			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))),
-		)
+			slices.Sorted(slices.Values(append(e.surprises, eventfile.Surprises(&file.Spec)...))))
 	}
 	e.Review, err = req.apply(file, e.version, e.Step == eventform.ReplaceHall)
 	if err != nil {
@@ -244,16 +236,12 @@ func (req *request) apply(file eventfile.File, version uint32, always bool) (*re
 		r.listChanges(plan.Changes)
 		return r, nil
 	}
-	updated, err := organizer.UpdateEvent.Call(
-		req.Context(),
-		req.caller(),
-		organizer.EventUpdate{
-			EventAction: organizer.EventAction{Event: req.Event.Name},
-			EventFile:   in,
-			Version:     plan.Version,
-			Confirm:     len(plan.Impacts) > 0,
-		},
-	)
+	updated, err := organizer.UpdateEvent.Call(req.Context(), req.caller(), organizer.EventUpdate{
+		EventAction: organizer.EventAction{Event: req.Event.Name},
+		EventFile:   in,
+		Version:     plan.Version,
+		Confirm:     len(plan.Impacts) > 0,
+	})
 	if errors.Is(err, holdfast.EventChanged) {
 		return nil, errSameMoment
 	}
@@ -289,8 +277,7 @@ func (req *request) refusalOf(plan *organizer.Plan) error {
 
 // detail matches the fields that are too many and too small to list one by one.
 var detail = regexp.MustCompile(
-	`^(shapes|picture|sections\[.*?\]\.rows|allocations\[.*?\]\.seats|checkout\.promos)[.\[].*`,
-)
+	`^(shapes|picture|sections\[.*?\]\.rows|allocations\[.*?\]\.seats|checkout\.promos)[.\[].*`)
 
 func (r *review) listChanges(all []organizer.Difference) {
 	const (

@@ -58,10 +58,10 @@ func (b *browser) file(name string) page {
 
 func TestAnEventFromNothingToPublished(t *testing.T) {
 	b := newHamlet(t)
-	f := b.form(hamlet+"/edit/details").attach("picture", "photo.png", pngOf(3400, 1700)).
-		send("description", "The *Danish* play.\r\n\r\nLong.", "performers", "Ann\r\n\r\nBob").saved()
-	f = f.is(200, "The hall: 456 places").send("add", "sections").
-		send("sections[#1].name", "Gallery", "sections[#1].tier", "Balcony", "sections[#1].capacity", "40").saved()
+	f := b.form(hamlet+"/edit/details").attach("picture", "photo.png", pngOf(3400, 1700)).send("description",
+		"The *Danish* play.\r\n\r\nLong.", "performers", "Ann\r\n\r\nBob").saved()
+	f = f.is(200, "The hall: 456 places").send("add", "sections").send("sections[#1].name", "Gallery",
+		"sections[#1].tier", "Balcony", "sections[#1].capacity", "40").saved()
 	f = f.send("add", "price_types").send("tiers[Stalls].prices.#2", "19,50", "tiers[Balcony].name", "Upper circle",
 		"checkout.fees.per_seat", "1", "checkout.tax.percent", "7,5", "checkout.tax.included", "yes").saved()
 	f = f.send("add", "allocations").set("allocations[#1].name", "Press", "allocations[#1].standing:Gallery", "5")
@@ -71,8 +71,8 @@ func TestAnEventFromNothingToPublished(t *testing.T) {
 		"phases[#1].name", "General sale", "phases[#1].opens", "2041-01-20T10:00", "phases[#1].waiting_room", "yes",
 		"phases[#1].join_before", "45", "phases[#2].name", "Presale", "phases[#2].opens", "2041-01-10T10:00",
 		"phases[#2].audience", "codes", "phases[#2].allocations", "Press").saved()
-	b.form(hamlet+"/edit/publish").
-		is(200, `hase "Presale" needs an access code`, "Go to Codes", "Sun 20 Jan 2041, 09:15")
+	b.form(hamlet+"/edit/publish").is(200, `hase "Presale" needs an access code`, "Go to Codes",
+		"Sun 20 Jan 2041, 09:15")
 	f = f.send("access.count", "3", "access.own", "MEMBER-17", "access.phase", "Presale").is(200, "created: 4.")
 	code := f.find(`readonly>([A-Z0-9-]+)`)
 	f = f.send("access.revoke", "member17").is(200, "revoked: 1.")
@@ -205,15 +205,8 @@ func TestWebsiteAndItsSnippet(t *testing.T) {
 	b.file("hamlet").want(200, "embed: - https://www.theatre.example - http://old.example:81 ")
 	b.form(hamlet+"/edit/website").send("embed", "any").saved()
 	for _, path := range []string{"", "/edit", "/preview", "/scanner"} {
-		policy := b.get(
-			hamlet + path,
-		).Header.Get(
-			"Content-Security-Policy",
-		)
-		if !strings.Contains(
-			policy,
-			"frame-ancestors 'none'",
-		) {
+		policy := b.get(hamlet + path).Header.Get("Content-Security-Policy")
+		if !strings.Contains(policy, "frame-ancestors 'none'") {
 			t.Errorf("%s can be framed: %s", path, policy)
 		}
 	}
@@ -229,10 +222,10 @@ func TestEarlyPrices(t *testing.T) {
 	f.send("price_steps[#1].price", "15", "price_steps[#2].tier", "Stalls").saved()
 	b.file("hamlet").want(200, `steps: - name: Early price: "30.00" until: 2041-01-01 10:00 - name: Rear stalls`,
 		`name: Circle price: "25.00" steps: - name: Early price: "15.00" prices: Child: "5.00" seats: 20`)
-	b.form(hamlet+"/edit/prices").send("price_steps[Circle:Early].seats", "").
-		wrong("price_steps[Circle:Early].until", "")
-	b.form(hamlet+"/edit/prices").
-		send("price_steps[Stalls:Early].remove", "on", "price_steps[Circle:Early].tier", "Stalls").saved()
+	b.form(hamlet+"/edit/prices").send("price_steps[Circle:Early].seats", "").wrong("price_steps[Circle:Early].until",
+		"")
+	b.form(hamlet+"/edit/prices").send("price_steps[Stalls:Early].remove", "on",
+		"price_steps[Circle:Early].tier", "Stalls").saved()
 	b.file("hamlet").want(200, `seats: 20 - name: Rear stalls`).lacks("until")
 }
 
@@ -269,8 +262,8 @@ func TestChangesForBuyersAreShownAndConfirmed(t *testing.T) {
 	s := newSite(t, func(e *eventspec.Spec) { e.Details.Venue.Name = "Old Hall" })
 	s.sell(0, 1)
 	b := s.as(holdfast.RoleOwner)
-	f := b.form(gala+"/edit/details").send("venue.name", "New Hall").
-		is(200, "People have tickets: 1 order.", "Every buyer gets a mail", `<td>Venue<td class="note">Old Hall<td>New Hall`)
+	f := b.form(gala+"/edit/details").send("venue.name", "New Hall").is(200, "People have tickets: 1 order.",
+		"Every buyer gets a mail", `<td>Venue<td class="note">Old Hall<td>New Hall`)
 	// A confirmation holds only for what was shown.
 	f = f.send("venue.name", "Other Hall", "confirm", f.token()).is(200, "<td>Other Hall")
 	if s.current().Version != 1 {
@@ -289,14 +282,10 @@ func TestUploads(t *testing.T) {
 		return b.form(hamlet+"/edit/plan").attach("hall.plan", name, []byte(text)).send("hall.template", "own")
 	}
 	plan("a.csv", "section,row\n").wrong("hall.plan", `"seat" is missing`)
-	plan(
-		"a.yaml",
-		"tiers: [a]\nsections: [{name: S, tier: a, at: [0, 0], rows: 1-60000 x 4000}]",
-	).wrong("hall.plan", "seats in total")
-	plan(
-		"a.csv",
-		"section;row;seat;tier\nPit;A;01;Balcony\nPit;A;02;Gold\n",
-	).is(200, "Gold: 1 at €45.00", "<td>Places").
+	plan("a.yaml",
+		"tiers: [a]\nsections: [{name: S, tier: a, at: [0, 0], rows: 1-60000 x 4000}]").wrong("hall.plan", "seats in total")
+	plan("a.csv",
+		"section;row;seat;tier\nPit;A;01;Balcony\nPit;A;02;Gold\n").is(200, "Gold: 1 at €45.00", "<td>Places").
 		confirm()
 	b.file("hamlet").want(200, `tiers: - name: Balcony price: "25.00" - name: Gold`, "01-02")
 
@@ -314,11 +303,9 @@ func TestUploads(t *testing.T) {
 	b.get(hamlet + "/picture").want(200)
 
 	// The connection may close before the whole body is sent, so the client need not see the answer.
-	r, err := b.http.Post(b.url+hamlet+"/edit/details", "multipart/form-data; boundary=x", bytes.NewReader(
-		append(
-			[]byte("--x\r\nContent-Disposition: form-data; name=picture; filename=a\r\n\r\n"),
-			make([]byte, 24<<20)...),
-	))
+	r, err := b.http.Post(b.url+hamlet+"/edit/details", "multipart/form-data; boundary=x", bytes.NewReader(append(
+		[]byte("--x\r\nContent-Disposition: form-data; name=picture; filename=a\r\n\r\n"),
+		make([]byte, 24<<20)...)))
 	if err == nil {
 		b.read(r, nil).want(http.StatusRequestEntityTooLarge, "more than 24 MB")
 	}
@@ -341,8 +328,7 @@ func TestOnlyOwnersCreateEvents(t *testing.T) {
 	}
 	// This person only looks on at acme, but owns another organization.
 	s.must(
-		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner}}),
-	)
+		conn.Of(s.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: "viewer@example.org", Role: holdfast.RoleOwner}}))
 	viewer.form("/dashboard/new/file").send("text", file+"name: mine\norganization: acme").is(422, "not an owner")
 	viewer.form("/dashboard/new/file").send("text", file+"name: gala").is(422, "nother event has")
 	viewer.form("/dashboard/new").send("title", "Mine").saved()

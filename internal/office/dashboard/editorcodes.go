@@ -84,11 +84,7 @@ func (e *editor) revokeCodes(req *request) {
 	if len(codes) == 0 {
 		return
 	}
-	err := call(
-		req,
-		organizer.RevokeCodes,
-		organizer.CodeRevocation{EventRef: req.eventRef(), Codes: codes},
-	)
+	err := call(req, organizer.RevokeCodes, organizer.CodeRevocation{EventRef: req.eventRef(), Codes: codes})
 	if err != nil {
 		e.Fail("access.revoke", req.explain(err).Message)
 		return

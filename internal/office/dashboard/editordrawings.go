@@ -41,10 +41,8 @@ func previewHall(spec *eventspec.Spec) *hallPreview {
 	for i, t := range spec.Tiers {
 		if !t.Extra {
 			price := locale.English.Money(holdfast.Money{AmountMinor: t.PriceMinor, Currency: spec.Currency})
-			p.Legend = append(
-				p.Legend,
-				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(places[i]), price)},
-			)
+			p.Legend = append(p.Legend,
+				legendEntry{classOf(i), fmt.Sprintf("%s: %s at %s", t.Name, count(places[i]), price)})
 		}
 	}
 	return p
@@ -80,10 +78,8 @@ type milestone struct{ Class, When, Title, Note string }
 func timeline(spec *eventspec.Spec) (all []milestone) {
 	add := func(ms int64, class, title, note string) {
 		if ms != 0 {
-			all = append(
-				all,
-				milestone{class, timezone.In(ms, spec.TimeZone.Name).Format("Mon 2 Jan 2006, 15:04"), title, note},
-			)
+			all = append(all,
+				milestone{class, timezone.In(ms, spec.TimeZone.Name).Format("Mon 2 Jan 2006, 15:04"), title, note})
 		}
 	}
 	add(spec.Queue.OpensMs, "wait", "Waiting room", "")

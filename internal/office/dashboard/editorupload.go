@@ -47,12 +47,8 @@ func (req *request) receive() (free func(), err error) {
 	control := http.NewResponseController(req.w)
 	deadline := time.Now().Add(uploadTimeout)
 	// Else the usual ones stay.
-	_ = control.SetReadDeadline(
-		deadline,
-	)
-	_ = control.SetWriteDeadline(
-		deadline.Add(time.Minute),
-	)
+	_ = control.SetReadDeadline(deadline)
+	_ = control.SetWriteDeadline(deadline.Add(time.Minute))
 	req.Body = http.MaxBytesReader(req.w, req.Body, uploadBytesMax)
 	if err = req.ParseForm(); err == nil {
 		err = req.ParseMultipartForm(uploadBytesMax)
@@ -64,8 +60,7 @@ func (req *request) receive() (free func(), err error) {
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return nil, apierror.New(http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf(
 			"the files have more than %d MB; nothing was changed: go back, and choose smaller ones",
-			uploadBytesMax>>20,
-		))
+			uploadBytesMax>>20))
 	}
 	return nil, apierror.Invalid("form", "it did not arrive whole; nothing was changed: go back, and send it again")
 }

@@ -119,8 +119,7 @@ func (p *filePage) submit(req *request) bool {
 	}
 	if loaded := req.PostFormValue("version"); loaded != "" && loaded != strconv.Itoa(int(p.Version)) {
 		p.fail(
-			"a colleague has changed the event since you opened this page; review again to see what your file would undo",
-		)
+			"a colleague has changed the event since you opened this page; review again to see what your file would undo")
 	}
 	if p.Mistakes != nil {
 		return false

@@ -99,11 +99,8 @@ func standingGrid(s *floorplan.Section, pitch int) (grid []image.Point) {
 	}
 	box := s.Bounds()
 	dots := min(len(s.Places), sampleMax)
-	pitch = max(
-		pitch,
-		int(math.Sqrt(float64(box.Dx())*float64(box.Dy())/float64(dots))),
-		max(box.Dx(), box.Dy())/sampleMax,
-	)
+	pitch = max(pitch, int(math.Sqrt(float64(box.Dx())*float64(box.Dy())/float64(dots))),
+		max(box.Dx(), box.Dy())/sampleMax)
 	first := func(length int) int { return (length - (max(length/pitch, 1)-1)*pitch) / 2 }
 	for y := box.Min.Y + first(box.Dy()); y < box.Max.Y; y += pitch {
 		for x := box.Min.X + first(box.Dx()); x < box.Max.X; x += pitch {

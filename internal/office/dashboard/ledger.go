@@ -73,12 +73,9 @@ func (req *request) LedgerOrganizations() (names []string) {
 
 func (d *Dashboard) ledgerPage(req *request) error {
 	page := ledgerView{
-		Year: cmp.Or(req.FormValue("year"), strconv.Itoa(d.Staff.Now().Year())),
-		Show: req.FormValue("show"),
-		Organization: cmp.Or(
-			req.FormValue("organization"),
-			req.User.Organization,
-		),
+		Year:          cmp.Or(req.FormValue("year"), strconv.Itoa(d.Staff.Now().Year())),
+		Show:          req.FormValue("show"),
+		Organization:  cmp.Or(req.FormValue("organization"), req.User.Organization),
 		Organizations: req.LedgerOrganizations(),
 	}
 	ledger, err := organizer.GetLedger.Call(req.Context(), req.callerFor(page.Organization),
@@ -93,15 +90,12 @@ func (d *Dashboard) ledgerPage(req *request) error {
 	for _, m := range slices.Backward(ledger.Months) {
 		first, _ := time.Parse(holdfast.MonthLayout, m.Month)
 		if len(m.Totals) > 0 {
-			page.Months = append(
-				page.Months,
-				ledgerMonth{
-					Month:  m.Month,
-					Name:   first.Format("January 2006"),
-					Closed: m.Closed,
-					Tables: ledgerTables(m.Totals),
-				},
-			)
+			page.Months = append(page.Months, ledgerMonth{
+				Month:  m.Month,
+				Name:   first.Format("January 2006"),
+				Closed: m.Closed,
+				Tables: ledgerTables(m.Totals),
+			})
 		}
 	}
 	return req.render("ledger", page)

@@ -59,10 +59,8 @@ func TestAClosedMonthNeverChanges(t *testing.T) {
 	}
 	totals := func(query string, want ...string) {
 		t.Helper()
-		got := strings.Split(
-			strings.TrimSpace(auditor.get("/dashboard/ledger/totals.csv?"+query).want(200).text),
-			"\r\n",
-		)
+		got := strings.Split(strings.TrimSpace(auditor.get("/dashboard/ledger/totals.csv?"+query).want(200).text),
+			"\r\n")
 		if strings.Join(got[1:], "\n") != strings.Join(want, "\n") {
 			t.Errorf("%s:\n%s\nwant\n%s", query, strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}

@@ -121,14 +121,11 @@ func changeBuyer(req *request, id holdfast.OrderID) (string, error) {
 
 func recallTicket(req *request, id holdfast.OrderID) (string, error) {
 	number, _ := strconv.Atoi(req.PostFormValue("ticket")) // the operation refuses 0
-	return "The buyer has the ticket again, with a new code.", call(
-		req,
-		organizer.RecallTicket,
+	return "The buyer has the ticket again, with a new code.", call(req, organizer.RecallTicket,
 		organizer.RecallRequest{
 			OrderAction: req.orderAction(id),
 			Ticket:      number,
-		},
-	)
+		})
 }
 
 func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
@@ -148,10 +145,7 @@ func resolveFailedRefund(req *request, _ holdfast.OrderID) (string, error) {
 
 // AuthorName returns who has made a change, for the staff of the order's organization.
 func (req *request) AuthorName(author string) string {
-	role, _, _ := strings.Cut(
-		author,
-		"/",
-	)
+	role, _, _ := strings.Cut(author, "/")
 	if role != req.User.Organization &&
 		(role == "frontend" || role == "settlement") {
 		return "the buyer"

@@ -24,11 +24,11 @@ func TestSupportHelpsABuyer(t *testing.T) {
 	b.get(gala+"/orders?state=refunded").want(200, "No order was found")
 	b.get(order+"/move").want(200, `value="1" class="own"`, `name="ticket" value="2" checked`)
 	b.post(order+"/move", "ticket", "2", "seat", "5").want(200, "seat 6 is sold")
-	b.post(order+"/move", "ticket", "1", "ticket", "2", "seat", "10").
-		want(200, "one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
+	b.post(order+"/move", "ticket", "1", "ticket", "2", "seat", "10").want(200,
+		"one seat for each chosen ticket (2), not 1", `row B, seat 1: stalls" checked`)
 	for range 2 { // a double click
-		b.post(order+"/move", "key", "k", "ticket", "2", "seat", "10", "block", "on").
-			want(200, "were moved", "Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
+		b.post(order+"/move", "key", "k", "ticket", "2", "seat", "10", "block", "on").want(200, "were moved",
+			"Moved from Stalls, row A, seat 2 to Stalls, row B, seat 1")
 	}
 	b.post(order+"/refund", "resell", "on").want(200, "choose at least one")
 	b.post(order+"/refund", "ticket", "1").want(200, "refunded, not on sale")
@@ -69,8 +69,8 @@ func TestSearchCoversTheEventsOfOneOrganization(t *testing.T) {
 	b := s.as(holdfast.RoleSupport)
 	b.get("/dashboard/orders").want(200, "Search all events").lacks("No order was found")
 	for _, query := range []string{"GROSSMANN", "juergen@example.org", "Jurgen Grosman"} {
-		b.post("/dashboard/orders", "query", query, "organization", "rival").
-			want(200, first, second, "Winter Gala", "The ball").lacks(ofRival, "rave")
+		b.post("/dashboard/orders", "query", query, "organization", "rival").want(200, first, second,
+			"Winter Gala", "The ball").lacks(ofRival, "rave")
 	}
 	b.post("/dashboard/orders", "query", "Grosman").want(200, ">Similar<")
 	b.post("/dashboard/orders", "query", "b3").want(200, second).lacks(first, ">Similar<")
@@ -96,8 +96,8 @@ func TestMailsToAllBuyersAreShownFirst(t *testing.T) {
 		find(`name="key" value="([^"]+)"`)
 	b.post(gala+"/date/venue", "name", "Old Barn").want(200, "New venue for Winter Gala", "Old Barn")
 	b.post(gala+"/date/cancel").want(200, "Winter Gala is cancelled", "return by hand<td><strong>€50.00")
-	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").
-		want(200, "Doors: ", `value="2098-09-18T20:00"`)
+	b.post(gala+"/date/postpone", "starts", "2098-09-18T20:00", "doors", "soon").want(200, "Doors: ",
+		`value="2098-09-18T20:00"`)
 	if s.cluster.Commands(1) != before {
 		t.Error("a preview has sent a command")
 	}
@@ -172,24 +172,25 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	h, err := s.client.Hold(ctx, client.HoldRequest{Event: s.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0}}})
 	s.must(err)
-	_, err = s.client.BeginPayment(
-		ctx,
-		client.PaymentRequest{Event: s.event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-	)
+	_, err = s.client.BeginPayment(ctx, client.PaymentRequest{
+		Event:   s.event,
+		Buyer:   h.Buyer,
+		Hold:    h.ID,
+		Attempt: 1,
+		Amount:  h.Amount,
+	})
 	s.must(err)
-	_, err = s.client.Sell(
-		ctx,
+	_, err = s.client.Sell(ctx,
 		client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByPayment, Attempt: 1,
-			Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"},
-	)
+			Amount: h.Amount, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_test"})
 	s.must(err)
 	answer := func(effect holdfast.EffectID, result holdfast.EffectResult) {
-		s.must(
-			s.client.ReportEffect(
-				ctx,
-				client.EffectReport{Event: s.event, Effect: effect, Result: result, Amount: h.Amount},
-			),
-		)
+		s.must(s.client.ReportEffect(ctx, client.EffectReport{
+			Event:  s.event,
+			Effect: effect,
+			Result: result,
+			Amount: h.Amount,
+		}))
 	}
 	answer(1, holdfast.EffectDone)
 	order := gala + "/orders/" + h.ID.Order().String()
@@ -203,8 +204,8 @@ func TestFailedRefundIsReturnedByHand(t *testing.T) {
 	b.post(order+"/failed-refund", "effect", "eff_2", "retry", "1").want(200, "Refund pending")
 	answer(2, holdfast.EffectFailed)
 	b.get(order).want(200, "The refund of €25.00 failed")
-	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").
-		want(200, "€25.00 returned by hand: transfer 7")
+	b.post(order+"/failed-refund", "effect", "eff_2", "reference", "transfer 7").want(200,
+		"€25.00 returned by hand: transfer 7")
 	b.get(gala+"/date").want(200, ">Done<", "Orders refunded<td>1")
 }
 
@@ -215,10 +216,10 @@ func TestRefundIsReviewedFirst(t *testing.T) {
 	for amount, why := range map[string]string{"4.5": "2 decimals", "0": "more than 0", "50.01": "more than"} {
 		b.post(order+"/refund/preview", "amount", amount).want(200, why).lacks("confirm-refund", "New total")
 	}
-	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").
-		want(200, "seat 2<td>€25.00", "Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
-	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").
-		want(200, "Refund €5.00", "does not change")
+	b.post(order+"/refund/preview", "ticket", "2", "amount", "20.00", "resell", "on").want(200, "seat 2<td>€25.00",
+		"Kept fees<td>−€5.00", "The buyer gets<td>€20.00", `name="ticket" value="2"`)
+	review := b.post(order+"/refund/preview", "amount", "5", "resell", "on").want(200, "Refund €5.00",
+		"does not change")
 	b.get(order).want(200).lacks("New total")
 	for range 2 { // a double click
 		b.post(order+"/refund", "amount", "5", "resell", "on", "key", review.find(`name="key" value="([^"]+)"`)).

@@ -85,9 +85,7 @@ func TestOwnersGiveTheirShopItsLook(t *testing.T) {
 	visitor.get(s.secrets.OrderPath(s.event.ID, s.sell(1), 0)).want(200, append(legal, "Come early.")...)
 	event := visitor.get("/e/gala").want(200, legal...)
 	visitor.get(event.find(`href="(/static/brand[^"]+)"`)).want(200, "--brand:#ffff00")
-	size, err := png.DecodeConfig(
-		visitor.body(event.find(`src="(/static/logos/[^"]+)"`)),
-	)
+	size, err := png.DecodeConfig(visitor.body(event.find(`src="(/static/logos/[^"]+)"`)))
 	if err != nil ||
 		size.Width != 360 {
 		t.Errorf("the logo is %+v, %v", size, err)
@@ -134,8 +132,8 @@ func TestBuyersReadTheOrganizersTranslations(t *testing.T) {
 	owner.get(form).want(200, "Winter Gala", "Price category", "Stalls")
 	typed := []string{"original.0", "Winter Gala", "text.0", "Winterball", "original.1", "One\r\n\r\n*night*.",
 		"text.1", "Eine\r\n\r\n*Nacht*.", "original.2", "Stalls", "text.2"}
-	owner.post(form, append(typed, strings.Repeat("Parkett", 40))...).
-		want(422, `value="Winterball"`, `aria-invalid="true"`, "too long")
+	owner.post(form, append(typed, strings.Repeat("Parkett", 40))...).want(422, `value="Winterball"`,
+		`aria-invalid="true"`, "too long")
 	owner.post(form, append(typed, "Parkett")...).want(200, "Saved", `value="Parkett"`)
 
 	order := s.secrets.OrderPath(s.event.ID, s.sell(1), 0)
@@ -260,8 +258,8 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	eve := s.rival()
 	owner.post(hooks, "action", "save", "url", "ftp://shop", "topics", "paid", "topics", "sold").
 		want(422, "these 2 things", `value="ftp://shop"`, `value="paid" checked`)
-	created := owner.post(hooks, "action", "save", "url", receiver.URL).
-		want(200, "whsec_", "do not send to webhooks yet")
+	created := owner.post(hooks, "action", "save", "url", receiver.URL).want(200, "whsec_",
+		"do not send to webhooks yet")
 	hook := hooks + "?webhook=" + created.find(`webhook=(wh_\w+)`)
 	owner.post(hooks, "action", "notify", "event", "fair").want(422, "no such event")
 	owner.post(hooks, "action", "notify", "event", "gala").want(200, "now send").lacks("whsec_", "do not send")
@@ -283,10 +281,10 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 	delivery := shown.find(`name="delivery" value="(\w+)"`)
 	eve.post(hook, "action", "resend", "delivery", delivery).want(404)
 	eve.post(hook, "action", "delete").want(422).lacks(receiver.URL)
-	owner.post(hook, "action", "resend", "delivery", delivery).
-		want(200, "Your server answered 200", "2 tries", "Delivered")
-	owner.post(hook, "action", "save", "url", receiver.URL+"/new", "topics", "refunded").
-		want(200, "Saved", `value="refunded" checked`, "2 tries")
+	owner.post(hook, "action", "resend", "delivery", delivery).want(200, "Your server answered 200",
+		"2 tries", "Delivered")
+	owner.post(hook, "action", "save", "url", receiver.URL+"/new", "topics", "refunded").want(200, "Saved",
+		`value="refunded" checked`, "2 tries")
 	owner.post(hook, "action", "delete").want(200, "There are no webhooks")
 	if requests.Load() != 2 {
 		t.Errorf("%d requests", requests.Load())

@@ -73,10 +73,8 @@ func (d *Dashboard) profilePage(req *request) error {
 		in.Value = typed
 		*f.update = &typed
 		if f.stored != before && f.stored != typed {
-			page.refuse(
-				in.Name,
-				fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it", f.stored),
-			)
+			page.refuse(in.Name,
+				fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it", f.stored))
 		}
 	}
 	if req.Method == http.MethodPost {
@@ -174,12 +172,8 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	}
 	typed := map[string]string{} // by original, because the list may have changed since the form was loaded
 	for i := 0; req.PostForm.Has(fmt.Sprint("original.", i)); i++ {
-		text := unixLines(
-			req.PostFormValue(fmt.Sprint("text.", i)),
-		)
-		if text != unixLines(
-			req.PostFormValue(fmt.Sprint("before.", i)),
-		) {
+		text := unixLines(req.PostFormValue(fmt.Sprint("text.", i)))
+		if text != unixLines(req.PostFormValue(fmt.Sprint("before.", i))) {
 			typed[unixLines(req.PostFormValue(fmt.Sprint("original.", i)))] = text
 		}
 	}
@@ -200,13 +194,8 @@ func (d *Dashboard) translationsPage(req *request) (err error) {
 	}
 	if req.Method == http.MethodPost {
 		if err = call(req, organizer.UpdateTranslations, update); err == nil {
-			return req.saved(
-				"Saved. Buyers now read these translations.",
-				"language",
-				page.Language.Tag,
-				"event",
-				page.Event,
-			)
+			return req.saved("Saved. Buyers now read these translations.", "language", page.Language.Tag,
+				"event", page.Event)
 		}
 		page.explain(req, err)
 	}

@@ -67,8 +67,8 @@ var parsePages = sync.OnceValue(func() map[string]*template.Template {
 		if file.IsDir() {
 			continue
 		}
-		page, err := template.New("frame.html").Funcs(functions).
-			ParseFS(files, "templates/frame.html", "templates/parts/*.html", "templates/"+file.Name())
+		page, err := template.New("frame.html").Funcs(functions).ParseFS(files, "templates/frame.html",
+			"templates/parts/*.html", "templates/"+file.Name())
 		pages[strings.TrimSuffix(file.Name(), ".html")] = template.Must(page, err)
 	}
 	return pages

@@ -138,10 +138,9 @@ func (req *request) Base() string { return Path + "/events/" + url.PathEscape(re
 
 // Tabs returns the event's dashboard pages that the signed-in user may open.
 func (req *request) Tabs() []tab {
-	return slices.DeleteFunc(
-		slices.Clone(tabs),
-		func(t tab) bool { return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow() },
-	)
+	return slices.DeleteFunc(slices.Clone(tabs), func(t tab) bool {
+		return !req.hasRole(t.roles) || t.Path == "/dates" && !req.IsShow()
+	})
 }
 
 // Home returns the path of the event's first dashboard tab that the user's role may open, or of the editor for a draft.

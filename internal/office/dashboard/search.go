@@ -40,13 +40,8 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 		if req.Event != nil || !slices.Contains(orderReaders, u.Role) {
 			continue
 		}
-		page.Organizations = append(
-			page.Organizations,
-			u.Organization,
-		)
-		if u.Organization == req.FormValue(
-			"organization",
-		) {
+		page.Organizations = append(page.Organizations, u.Organization)
+		if u.Organization == req.FormValue("organization") {
 			req.User = u
 		}
 	}
@@ -65,11 +60,7 @@ func (d *Dashboard) ordersPage(req *request) (err error) {
 	}
 	page.Searched = strings.TrimSpace(page.Query)+page.State+page.Event != ""
 	if page.Searched {
-		page.FoundOrders, err = organizer.FindOrders.Call(
-			req.Context(),
-			req.caller(),
-			page.FindRequest,
-		)
+		page.FoundOrders, err = organizer.FindOrders.Call(req.Context(), req.caller(), page.FindRequest)
 		if err != nil {
 			return err
 		}

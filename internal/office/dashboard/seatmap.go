@@ -54,9 +54,7 @@ type hallRow struct {
 
 // newSeatMap draws the hall, or the part that the request names. It has no Rows if the hall has only standing room.
 func (req *request) newSeatMap(
-	spec *eventspec.Spec,
-	layout *eventspec.Layout,
-	look func(holdfast.SeatIndex) seatLook,
+	spec *eventspec.Spec, layout *eventspec.Layout, look func(holdfast.SeatIndex) seatLook,
 ) *seatMap {
 	plan := floorplan.New(spec, layout)
 	m := &seatMap{}

@@ -282,10 +282,8 @@ func (req *request) basketRequest(h *holdfast.Hold) (change organizer.BoxOfficeH
 		if (!onMap[seat] || slices.Contains(marked, seat)) && !slices.Contains(seats, seat) &&
 			req.PostFormValue("remove") != name {
 			seats = append(seats, seat)
-			change.PriceTypes = append(
-				change.PriceTypes,
-				cmp.Or(req.PostFormValue("type."+name), req.PostFormValue("type")),
-			)
+			change.PriceTypes = append(change.PriceTypes,
+				cmp.Or(req.PostFormValue("type."+name), req.PostFormValue("type")))
 		}
 		if len(seats) > holdfast.UnitsPerHoldMax {
 			return change, apierror.Invalid("seat", "an order has at most %d tickets", holdfast.UnitsPerHoldMax)
@@ -345,8 +343,7 @@ func (d *Dashboard) completeSale(req *request) error {
 		given, err := holdfast.ParseMoney(strings.Replace(text, ",", ".", 1), req.Event.Spec.Currency)
 		if err != nil || given.AmountMinor < total {
 			return req.renderSell(
-				apierror.Invalid("cash", "the cash is no amount, or less than the total; nothing was sold"),
-			)
+				apierror.Invalid("cash", "the cash is no amount, or less than the total; nothing was sold"))
 		}
 		next.Set("given", strconv.FormatInt(given.AmountMinor, 10))
 	}

@@ -66,10 +66,11 @@ func TestCashierSellsOnceAndPaysOut(t *testing.T) {
 func TestCashierSellsExtrasAndAsksQuestions(t *testing.T) {
 	s := newSite(t, func(spec *eventspec.Spec) {
 		spec.Tiers = append(spec.Tiers, eventspec.Tier{Name: "parking", PriceMinor: 6_00, Extra: true, PerOrderMax: 2})
-		spec.Sections = append(
-			spec.Sections,
-			eventspec.Section{Name: "parking", Tier: eventspec.TierOf(1), Capacity: 3},
-		)
+		spec.Sections = append(spec.Sections, eventspec.Section{
+			Name:     "parking",
+			Tier:     eventspec.TierOf(1),
+			Capacity: 3,
+		})
 		spec.Questions = []eventspec.Question{
 			{
 				Name:      "meal",

@@ -57,11 +57,8 @@ func (d *Dashboard) publishExample(req *request) error {
 	return nil
 }
 
-var errMailPage = apierror.New(
-	http.StatusForbidden,
-	"denied",
-	"the mails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them",
-)
+var errMailPage = apierror.New(http.StatusForbidden, "denied",
+	"the mails hold the tickets and sign-in codes of all organizations, so only a person who owns all of them may read them")
 
 // letter is a kept mail, with its text split so that the page can show links.
 type letter struct {

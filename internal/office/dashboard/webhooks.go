@@ -60,13 +60,11 @@ func (d *Dashboard) webhooksPage(req *request) (err error) {
 	page.Webhooks = list.Items
 	if at := slices.IndexFunc(list.Items, func(w organizer.Webhook) bool { return w.ID == id }); at >= 0 {
 		w := &list.Items[at]
-		page.fill(
-			url.Values{
-				"url":           {w.URL},
-				"topics":        w.Topics,
-				"personal_data": {map[bool]string{true: "yes"}[w.PersonalData]},
-			},
-		)
+		page.fill(url.Values{
+			"url":           {w.URL},
+			"topics":        w.Topics,
+			"personal_data": {map[bool]string{true: "yes"}[w.PersonalData]},
+		})
 		deliveries, err := organizer.ListDeliveries.Call(req.Context(), req.caller(), organizer.WebhookRef{Webhook: id})
 		if err != nil {
 			return err
@@ -91,12 +89,8 @@ func (d *Dashboard) changeWebhooks(req *request, page *webhooksPage) (notice, er
 	switch req.PostFormValue("action") {
 	case "delete":
 		return notice{
-				Text: "The webhook is deleted.",
-			}, call(
-				req,
-				organizer.DeleteWebhook,
-				organizer.WebhookRef{Webhook: id},
-			)
+			Text: "The webhook is deleted.",
+		}, call(req, organizer.DeleteWebhook, organizer.WebhookRef{Webhook: id})
 	case "resend":
 		sent, err := organizer.Redeliver.Call(req.Context(), req.caller(),
 			organizer.DeliveryRef{Webhook: id, Delivery: req.PostFormValue("delivery")})

@@ -35,12 +35,7 @@ type Result struct {
 // Run checks whether an event is ready for sale. It reads the cluster's status from the members at the given endpoints.
 // If a mail sender is given, it also signs in to the mail server. It skips the checks that it may not make.
 func Run(
-	ctx context.Context,
-	c *client.Client,
-	e *view.Event,
-	endpoints []string,
-	sender mail.Sender,
-	now time.Time,
+	ctx context.Context, c *client.Client, e *view.Event, endpoints []string, sender mail.Sender, now time.Time,
 ) []Result {
 	return []Result{
 		{Check: "description", Problem: checkDescription(&e.Spec)},
@@ -116,14 +111,10 @@ func Payable(s *eventspec.Spec, accounts []holdfast.PaymentAccount, requireFront
 		problem = fmt.Sprintf("is %s in mode %s", wanted.Name, wanted.Mode)
 	}
 	return &holdfast.Error{
-		Kind:  holdfast.Invalid,
-		Op:    "event",
-		Field: field,
-		Message: fmt.Sprintf(
-			"%s, but %s, so buyers could not pay: correct the event's checkout",
-			problem,
-			served,
-		),
+		Kind:    holdfast.Invalid,
+		Op:      "event",
+		Field:   field,
+		Message: fmt.Sprintf("%s, but %s, so buyers could not pay: correct the event's checkout", problem, served),
 	}
 }
 
@@ -178,11 +169,8 @@ func checkPrinting(s *eventspec.Spec) string {
 	if len(missing) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(
-		"PDF tickets show boxes for %d characters, such as %q: add the text in Latin letters",
-		len(missing),
-		string(missing[:min(len(missing), 10)]),
-	)
+	return fmt.Sprintf("PDF tickets show boxes for %d characters, such as %q: add the text in Latin letters",
+		len(missing), string(missing[:min(len(missing), 10)]))
 }
 
 // MailServer checks that the mail server is reachable and accepts the password.
@@ -232,10 +220,8 @@ func checkFailedMails(ctx context.Context, c *client.Client, e *view.Event) Resu
 func checkEnd(s *eventspec.Spec, now time.Time) string {
 	end := timezone.In(s.EndMs(), s.TimeZone.Name).Format("2006-01-02 15:04")
 	if s.IsOver(now.UnixMilli()) {
-		return fmt.Sprintf(
-			"the event has been over since %s, so nothing is on sale: correct its date, or postpone it",
-			end,
-		)
+		return fmt.Sprintf("the event has been over since %s, so nothing is on sale: correct its date, or postpone it",
+			end)
 	}
 	if s.IsOver(max(s.Queue.OpensMs, s.Queue.DrawMs, s.Queue.SaleMs)) {
 		return fmt.Sprintf("the sale ends with the event at %s, before its queue lets buyers in", end)
@@ -262,11 +248,7 @@ func checkLocalTimes(s *eventspec.Spec) string {
 		if recomputed.UnixMs != *f.UnixMs {
 			return fmt.Sprintf(
 				"%s is %s in the event's file, but would happen at %s, because the rules of %s have changed: apply the file again",
-				f.Field,
-				*f.Local,
-				timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"),
-				s.TimeZone.Name,
-			)
+				f.Field, *f.Local, timezone.In(*f.UnixMs, s.TimeZone.Name).Format("15:04"), s.TimeZone.Name)
 		}
 	}
 	return ""

@@ -206,13 +206,8 @@ func TestOrganizerIsToldADayAndAnHourBefore(t *testing.T) {
 			w.Sender = &sent
 		}
 		if err := w.Tick(t.Context()); err != nil || len(sent) != want {
-			t.Errorf(
-				"%v before: %d mails, want %d, %v",
-				time.UnixMilli(spec.Queue.SaleMs).Sub(now),
-				len(sent),
-				want,
-				err,
-			)
+			t.Errorf("%v before: %d mails, want %d, %v",
+				time.UnixMilli(spec.Queue.SaleMs).Sub(now), len(sent), want, err)
 		}
 		now = now.Add(2 * time.Hour)
 	}

@@ -144,17 +144,8 @@ func (w *Watcher) alert(ctx context.Context, e *view.Event, o opening, key strin
 		}
 	}
 	for _, p := range problems {
-		w.Logger.Error(
-			"an event has a problem before it opens",
-			"event",
-			e.Name,
-			"opens",
-			at,
-			"check",
-			p.Check,
-			"problem",
-			p.Problem,
-		)
+		w.Logger.Error("an event has a problem before it opens", "event", e.Name, "opens", at, "check", p.Check,
+			"problem", p.Problem)
 		letter.Paragraphs = append(letter.Paragraphs, "• "+p.Problem)
 	}
 	contact := e.Spec.Details.Contact

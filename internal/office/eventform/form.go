@@ -215,10 +215,8 @@ func (f *Form) readRow(r row, posted url.Values, loaded map[string]string) (chan
 			if x.kind == picture || x.kind == paragraphs {
 				f.Fail(name, "a colleague has just changed this; save again to replace it with yours")
 			} else {
-				f.Fail(
-					name,
-					fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it with yours", now),
-				)
+				f.Fail(name,
+					fmt.Sprintf("a colleague has just changed this to “%s”; save again to replace it with yours", now))
 			}
 		}
 	}

@@ -103,12 +103,7 @@ func rectangle(text string, left, top, right, bottom int) eventfile.Shape {
 // seatedSection returns a section whose rows have the tier front, and from row number split on the tier back. The first row of
 // each tier has a wheelchair space with three seats beside it.
 func seatedSection(
-	name string,
-	x, y int,
-	rows int,
-	seats eventfile.Labels,
-	front, back string,
-	split int,
+	name string, x, y int, rows int, seats eventfile.Labels, front, back string, split int,
 ) eventfile.Section {
 	s := eventfile.Section{Name: name, Tier: front, At: &eventfile.Point{float64(x), float64(y)}}
 	for i := range rows {
@@ -134,10 +129,8 @@ func theatre(rows, seats, balcony int) eventfile.Event {
 	}
 	if balcony > 0 {
 		hall.Tiers = append(hall.Tiers, eventfile.Tier{Name: "Balcony", Price: "25"})
-		hall.Sections = append(
-			hall.Sections,
-			seatedSection("Balcony", 0, 170+30*rows, balcony, labels, "Balcony", "", balcony),
-		)
+		hall.Sections = append(hall.Sections,
+			seatedSection("Balcony", 0, 170+30*rows, balcony, labels, "Balcony", "", balcony))
 	}
 	return hall
 }

@@ -57,14 +57,11 @@ func movedTimes(before, after *eventspec.Spec) (changes []Difference) {
 	}
 	for _, f := range after.TimeFields() {
 		if old, ok := olds[f.Field]; ok && *f.Local != "" && *old.Local == *f.Local && *old.UnixMs != *f.UnixMs {
-			changes = append(
-				changes,
-				Difference{
-					Field:  f.Field,
-					Before: text(old, before.TimeZone.Name),
-					After:  text(f, after.TimeZone.Name),
-				},
-			)
+			changes = append(changes, Difference{
+				Field:  f.Field,
+				Before: text(old, before.TimeZone.Name),
+				After:  text(f, after.TimeZone.Name),
+			})
 		}
 	}
 	return changes

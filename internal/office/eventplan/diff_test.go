@@ -16,11 +16,9 @@ func TestDiffNamesWhatChanges(t *testing.T) {
 	if changes, err := Diff(&before, &before); err != nil || len(changes) > 0 {
 		t.Errorf("no difference: %v, %v", changes, err)
 	}
-	after := read(
-		t,
+	after := read(t,
 		strings.NewReplacer("price: 49}", "price: 52}\n  - {name: two, price: 10}", "title: Old\n", "rules: {hold_ttl: 90s}\n").
-			Replace(text),
-	)
+			Replace(text))
 	changes, err := Diff(&before, &after)
 	if want := []Difference{
 		{Field: "rules.hold_ttl", Before: "", After: "1m30s"},

@@ -80,20 +80,14 @@ func Warnings(p *view.Plan) (warnings []string) {
 	if p.RevokedCodes > 0 {
 		warnings = append(warnings, fmt.Sprintf(
 			"access codes are revoked, because their phase, allocation, price type or seat is gone: %d",
-			p.RevokedCodes,
-		))
+			p.RevokedCodes))
 	}
 	return warnings
 }
 
 // Apply creates the event of a file without dates as a draft, or changes it; an existing event keeps its status. It
 // uploads the file's picture unless the cluster has it. It is safe to repeat after an error.
-func Apply(
-	ctx context.Context,
-	c *client.Client,
-	f eventfile.File,
-	opts ...Option,
-) (Applied, error) {
+func Apply(ctx context.Context, c *client.Client, f eventfile.File, opts ...Option) (Applied, error) {
 	if len(f.Dates) > 0 {
 		return Applied{}, &holdfast.Error{Kind: holdfast.Invalid, Op: "event", Field: "dates",
 			Message: "this takes the file of a single event; nothing was changed"}

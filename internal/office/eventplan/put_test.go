@@ -136,10 +136,7 @@ func TestCapacityGoesDownAndUpDuringTheSale(t *testing.T) {
 	}
 	free(23)
 	var refused *holdfast.Refusal
-	err := apply(
-		1,
-		4,
-	)
+	err := apply(1, 4)
 	if !errors.As(err, &refused) || refused.Field != "sections" ||
 		!slices.Equal(refused.Unavailable, []holdfast.SeatIndex{3}) {
 		t.Errorf("removing a row with a held seat: %v", err)
@@ -204,11 +201,7 @@ var (
 )
 
 func hold(
-	t *testing.T,
-	c *client.Client,
-	event holdfast.EventRef,
-	buyer holdfast.BuyerID,
-	seats ...holdfast.SeatIndex,
+	t *testing.T, c *client.Client, event holdfast.EventRef, buyer holdfast.BuyerID, seats ...holdfast.SeatIndex,
 ) holdfast.Hold {
 	t.Helper()
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: event, Buyer: buyer, Selections: wantSeats(seats...)})

@@ -98,10 +98,8 @@ func removal(e view.Event) Step {
 			Op:      "plan event",
 			Outcome: holdfast.EventConflict,
 			Field:   "dates",
-			Reason: fmt.Sprintf(
-				"buyers may have seen the date %s: cancel it, or keep it in the list under this name",
-				e.Name,
-			),
+			Reason: fmt.Sprintf("buyers may have seen the date %s: cancel it, or keep it in the list under this name",
+				e.Name),
 		}
 	}
 	return step

@@ -182,10 +182,10 @@ func findGuests(c *Call, in *organizer.GuestSearch) (out organizer.Guests, _ err
 		if out.More || err != nil {
 			return out, err
 		}
-		out.Guests = append(
-			out.Guests,
-			organizer.Guest{Name: guest.Name, DoorTicket: newDoorTicket(c.Event, guest.Ticket)},
-		)
+		out.Guests = append(out.Guests, organizer.Guest{
+			Name:       guest.Name,
+			DoorTicket: newDoorTicket(c.Event, guest.Ticket),
+		})
 	}
 	return out, nil
 }

@@ -62,15 +62,12 @@ func NewEvent(e view.Event) organizer.Event {
 		if e.Spec.Tiers[sec.Tier.Index()].Extra || n == (holdfast.Counts{}) {
 			continue
 		}
-		o.Sections = append(
-			o.Sections,
-			organizer.SectionCounts{
-				Name:    sec.Name,
-				Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
-				General: sec.General(),
-				Counts:  organizer.CountsOf(n),
-			},
-		)
+		o.Sections = append(o.Sections, organizer.SectionCounts{
+			Name:    sec.Name,
+			Tier:    e.Spec.Tiers[sec.Tier.Index()].Name,
+			General: sec.General(),
+			Counts:  organizer.CountsOf(n),
+		})
 	}
 	for i, n := range e.Tiers {
 		t := e.Spec.Tiers[i]
@@ -81,14 +78,11 @@ func NewEvent(e view.Event) organizer.Event {
 		if t.Extra {
 			list = &o.Extras
 		}
-		*list = append(
-			*list,
-			organizer.TierCounts{
-				Name:   t.Name,
-				Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
-				Counts: organizer.CountsOf(n),
-			},
-		)
+		*list = append(*list, organizer.TierCounts{
+			Name:   t.Name,
+			Price:  holdfast.Money{AmountMinor: e.Price(holdfast.TierIndex(i), 0), Currency: e.Spec.Currency},
+			Counts: organizer.CountsOf(n),
+		})
 	}
 	for i, n := range e.Allocations {
 		name := e.Spec.AllocationName(holdfast.AllocationIndex(i))

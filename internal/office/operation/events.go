@@ -127,18 +127,15 @@ func listEvents(c *Call, in *organizer.ListRequest) (organizer.EventList, error)
 		func(e holdfast.EventSummary) string { return fmt.Sprintf("%010d", uint32(e.ID)) })
 	list := organizer.EventList{Items: []organizer.EventSummary{}, Paging: paging}
 	for _, e := range events {
-		list.Items = append(
-			list.Items,
-			organizer.EventSummary{
-				Event:        e.ID.String(),
-				Name:         e.Name,
-				Title:        e.Title,
-				Organization: e.Organization,
-				Show:         e.Show,
-				Published:    e.Published,
-				Shard:        e.Shard,
-			},
-		)
+		list.Items = append(list.Items, organizer.EventSummary{
+			Event:        e.ID.String(),
+			Name:         e.Name,
+			Title:        e.Title,
+			Organization: e.Organization,
+			Show:         e.Show,
+			Published:    e.Published,
+			Shard:        e.Shard,
+		})
 	}
 	return list, err
 }

@@ -47,8 +47,8 @@ func (a *attachment) begin() {
 	if !a.begun {
 		a.begun = true
 		a.w.Header().Set("Content-Type", a.contentType)
-		a.w.Header().
-			Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
+		a.w.Header().Set("Content-Disposition",
+			mime.FormatMediaType("attachment", map[string]string{"filename": a.name}))
 	}
 }
 

@@ -57,10 +57,11 @@ func moveTickets(c *Call, in *organizer.MoveRequest) error {
 		err = c.send(cmd)
 	}
 	if err != nil { // if the move has happened after all, this is refused; if it fails, the hold expires
-		_ = c.DataClient.Release(
-			context.WithoutCancel(c),
-			client.HoldRef{Event: date.EventRef, Hold: h.ID, Buyer: h.Buyer},
-		)
+		_ = c.DataClient.Release(context.WithoutCancel(c), client.HoldRef{
+			Event: date.EventRef,
+			Hold:  h.ID,
+			Buyer: h.Buyer,
+		})
 	}
 	if refusal, ok := errors.AsType[*holdfast.Refusal](err); ok && refusal.Outcome == holdfast.OrderNotPaid {
 		refusal.Reason = "tickets can move only when their order is paid" // the outcome's text is about refunds
@@ -78,20 +79,16 @@ func ticketsToMove(o *holdfast.Order, names []string) (tickets []holdfast.Ticket
 		case !t.Valid():
 			return nil, invalidOrder("tickets", "ticket %s is not valid, but %s; nothing was moved", name, t.Status)
 		case !t.Holder.IsZero():
-			return nil, invalidOrder(
-				"tickets",
-				"a friend has ticket %s: give it back to the buyer first; nothing was moved",
-				name,
-			)
+			return nil, invalidOrder("tickets",
+				"a friend has ticket %s: give it back to the buyer first; nothing was moved", name)
 		case !slices.Contains(tickets, t):
 			tickets = append(tickets, t)
 		}
 	}
 	if len(names) == 0 {
-		tickets = slices.DeleteFunc(
-			slices.Clone(o.Tickets),
-			func(t holdfast.Ticket) bool { return !t.Valid() || !t.Holder.IsZero() },
-		)
+		tickets = slices.DeleteFunc(slices.Clone(o.Tickets), func(t holdfast.Ticket) bool {
+			return !t.Valid() || !t.Holder.IsZero()
+		})
 	}
 	if !slices.ContainsFunc(tickets, func(t holdfast.Ticket) bool { return !t.Extra }) {
 		return nil, invalidOrder("tickets", "choose at least one valid ticket; extras move only with one; nothing was moved")
@@ -122,12 +119,8 @@ func (c *Call) holdInPlaceOf(from *view.Event, tickets []holdfast.Ticket,
 	if len(seats) == 0 {
 		seats = same
 	} else if len(seats) != len(same) {
-		return h, nil, invalidOrder(
-			"seats",
-			"give one seat for each ticket (%d), not %d; nothing was moved",
-			len(same),
-			len(seats),
-		)
+		return h, nil, invalidOrder("seats", "give one seat for each ticket (%d), not %d; nothing was moved",
+			len(same), len(seats))
 	}
 	units, err := c.freeSeats(seats)
 	if err != nil {
@@ -156,11 +149,9 @@ func (c *Call) freeSeats(names []string) ([]holdfast.SeatIndex, error) {
 	if err != nil {
 		return nil, err
 	}
-	units, err := c.findSeats(
-		"seats",
-		names,
-		func(unit holdfast.SeatIndex, _ string) bool { return states.States[unit] == holdfast.Free },
-	)
+	units, err := c.findSeats("seats", names, func(unit holdfast.SeatIndex, _ string) bool {
+		return states.States[unit] == holdfast.Free
+	})
 	for _, unit := range units {
 		if state := states.States[unit]; state != holdfast.Free {
 			return nil, invalidOrder("seats", "%s is %s on that date: choose another seat; nothing was moved",

@@ -218,14 +218,11 @@ func TestInterruptedChangesOfAnEventHappenOnce(t *testing.T) {
 	s.interrupt(stepOf(organizer.BlockSeats, row), stepOf(organizer.UnblockSeats, row))
 	s.interrupt(stepOf(organizer.UnblockSeats, row), stepOf(organizer.BlockSeats, row))
 	allocate := func(to string) step {
-		return stepOf(
-			organizer.AllocateSeats,
-			organizer.AllocateRequest{
-				EventAction: organizer.EventAction{Event: "gala"},
-				Seats:       []string{"Stalls/B"},
-				To:          to,
-			},
-		)
+		return stepOf(organizer.AllocateSeats, organizer.AllocateRequest{
+			EventAction: organizer.EventAction{Event: "gala"},
+			Seats:       []string{"Stalls/B"},
+			To:          to,
+		})
 	}
 	s.interrupt(allocate("press"), allocate("public"))
 

@@ -70,11 +70,7 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	}
 	persons := make([]person.Person, len(page.Orders))
 	if c.Vault != nil {
-		persons, err = c.Vault.DecryptPage(
-			c,
-			c.DataClient,
-			query.OrderPage{Orders: page.Orders, Persons: page.Persons},
-		)
+		persons, err = c.Vault.DecryptPage(c, c.DataClient, query.OrderPage{Orders: page.Orders, Persons: page.Persons})
 		if err != nil {
 			return list, 0, err
 		}
@@ -82,10 +78,7 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 	list.Items = []organizer.Order{}
 	list.HasMore = page.More
 	for i, o := range page.Orders {
-		list.Items = append(
-			list.Items,
-			c.ShowOrder(report.Order{Order: o, Person: persons[i]}),
-		)
+		list.Items = append(list.Items, c.ShowOrder(report.Order{Order: o, Person: persons[i]}))
 		lastChange = page.Changes[i]
 	}
 	return list, lastChange, nil
@@ -94,12 +87,8 @@ func (c *Call) orderPage(q query.FeedRequest, limit int) (list organizer.OrderLi
 // beginSearch checks the state that a search asks for, and takes a permit.
 func (c *Call) beginSearch(state string) (free func(), err error) {
 	if state != "" && !slices.Contains(organizer.OrderStates, state) {
-		return nil, apierror.Invalid(
-			"state",
-			"there is no state %q%s",
-			state,
-			suggest.DidYouMean(state, organizer.OrderStates),
-		)
+		return nil, apierror.Invalid("state", "there is no state %q%s",
+			state, suggest.DidYouMean(state, organizer.OrderStates))
 	}
 	return c.Searches.Acquire(c.User.Organization, "searches")
 }

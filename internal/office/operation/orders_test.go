@@ -102,13 +102,12 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 				c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
 					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}),
 			)
-			must(
-				0,
-				c.AttachPayment(
-					ctx,
-					client.AttemptRef{Event: event, Hold: h.ID, Attempt: sale.Attempt, Payment: sale.Payment},
-				),
-			)
+			must(0, c.AttachPayment(ctx, client.AttemptRef{
+				Event:   event,
+				Hold:    h.ID,
+				Attempt: sale.Attempt,
+				Payment: sale.Payment,
+			}))
 		}
 		orders = append(orders, must(c.Sell(ctx, sale)).ID)
 		promo = holdfast.PromoCode{}
@@ -199,11 +198,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	}
 	must(0, d.reseatFirst(ctx, orders[0], "Stalls/A/5"))
 	o := must(d.Order(ctx, orders[0]))
-	got := fmt.Sprint(
-		o.Person.Name,
-		o.Seats,
-		o.Person.Answers.List(o.Seats),
-	)
+	got := fmt.Sprint(o.Person.Name, o.Seats, o.Person.Answers.List(o.Seats))
 	if got != "Jürgen Großmann[4] [{meal 4 fish}]" {
 		t.Error(got)
 	}
@@ -237,14 +232,8 @@ func TestOnlyANewAddressRevokesTickets(t *testing.T) {
 			t.Helper()
 			must(0, d.changeBuyer(ctx, id, name, mail))
 			if o := must(d.Order(ctx, id)); o.TicketVersion != ticketVersion || o.Person.Language != "de" {
-				t.Errorf(
-					"%s, %s: ticketVersion %d, want %d; language %s",
-					e.Name,
-					mail,
-					o.TicketVersion,
-					ticketVersion,
-					o.Person.Language,
-				)
+				t.Errorf("%s, %s: ticketVersion %d, want %d; language %s",
+					e.Name, mail, o.TicketVersion, ticketVersion, o.Person.Language)
 			}
 		}
 		send("", "a@example.org", 0)

@@ -99,16 +99,8 @@ func shifted(t, oldStart eventspec.LocalTime, newStart time.Time, zone string) t
 	}
 	distance := onTheWall(to).Sub(onTheWall(from))
 	wall := onTheWall(newStart).Add(distance)
-	moved := time.Date(
-		wall.Year(),
-		wall.Month(),
-		wall.Day(),
-		wall.Hour(),
-		wall.Minute(),
-		wall.Second(),
-		wall.Nanosecond(),
-		newStart.Location(),
-	)
+	moved := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(),
+		wall.Nanosecond(), newStart.Location())
 	if moved.Compare(newStart) != to.Compare(from) { // both are within the hour that a clock change skips or repeats
 		return newStart.Add(to.Sub(from))
 	}

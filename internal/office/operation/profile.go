@@ -218,10 +218,11 @@ func listTranslations(c *Call, in *organizer.TranslationsRequest) (list organize
 	for _, t := range texts {
 		if original := *t.Value; !seen[original] {
 			seen[original] = true
-			list.Items = append(
-				list.Items,
-				organizer.Translation{Original: original, Text: translated[original], Use: t.Use},
-			)
+			list.Items = append(list.Items, organizer.Translation{
+				Original: original,
+				Text:     translated[original],
+				Use:      t.Use,
+			})
 		}
 	}
 	return list, nil

@@ -80,14 +80,8 @@ func TestASearchStopsAtItsBudget(t *testing.T) {
 	}
 	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")
 	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
-	if _, err := organizer.FindOrders.Call(
-		t.Context(),
-		s.owner,
-		organizer.FindRequest{},
-	); !errors.Is(
-		err,
-		holdfast.Invalid,
-	) {
+	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, organizer.FindRequest{}); !errors.Is(err,
+		holdfast.Invalid) {
 		t.Errorf("a search for nothing: %v", err)
 	}
 }

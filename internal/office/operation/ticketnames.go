@@ -18,10 +18,9 @@ func (c *Call) seatsNamed(o *holdfast.Order, field string, names []string) ([]ho
 	layout := c.Event.Layout
 	var untyped []holdfast.Ticket // chosen by a name without a price type
 	seats, err := c.findSeats(field, names, func(unit holdfast.SeatIndex, priceType string) bool {
-		i := slices.IndexFunc(
-			o.Tickets,
-			func(t holdfast.Ticket) bool { return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved },
-		)
+		i := slices.IndexFunc(o.Tickets, func(t holdfast.Ticket) bool {
+			return t.Seat == unit && !t.Refunded && t.Status != holdfast.TicketMoved
+		})
 		if i >= 0 && priceType == "" {
 			untyped = append(untyped, o.Tickets[i])
 		}
@@ -52,11 +51,8 @@ func seatsOfTickets(o *holdfast.Order, names []string) (seats []holdfast.SeatInd
 		case err != nil:
 			return nil, err
 		case t.Status == holdfast.TicketMoved:
-			return nil, invalidOrder(
-				"ticket",
-				"ticket %s has moved to another date: use its new order; nothing was changed",
-				name,
-			)
+			return nil, invalidOrder("ticket",
+				"ticket %s has moved to another date: use its new order; nothing was changed", name)
 		case t.SeatReturned && t.Status != holdfast.TicketReturned:
 			return nil, invalidOrder("ticket", "ticket %s is already refunded; nothing was changed", name)
 		}

@@ -21,8 +21,7 @@ func init() {
 // tickets reads an order, and the tickets that its buyer has. If language is not nil, it chooses the language of the
 // organizer's texts.
 func (c *Call) tickets(
-	name string,
-	language func(report.Order) *locale.Locale,
+	name string, language func(report.Order) *locale.Locale,
 ) (o report.Order, set ticket.Set, err error) {
 	signer, err := c.TicketSigner()
 	if err == nil {

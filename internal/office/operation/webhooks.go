@@ -22,8 +22,7 @@ import (
 // This file has the operations on an organization's webhooks. Package webhook sends to them.
 
 func init() {
-	handleOrganization(
-		organizer.CreateWebhook,
+	handleOrganization(organizer.CreateWebhook,
 		func(c *Call, in *organizer.WebhookSettings) (organizer.Webhook, error) {
 			var secret organization.Secret
 			_, _ = rand.Read(secret[:]) // crypto/rand does not fail
@@ -32,8 +31,7 @@ func init() {
 				out.Secret = webhook.SecretText(secret)
 			}
 			return out, err
-		},
-	)
+		})
 	handleOrganization(organizer.UpdateWebhook, func(c *Call, in *organizer.WebhookUpdate) (organizer.Webhook, error) {
 		e, err := c.webhook(in.Webhook)
 		if err != nil {
@@ -51,17 +49,14 @@ func init() {
 		}
 		return list, err
 	})
-	handleOrganization(
-		organizer.DeleteWebhook,
+	handleOrganization(organizer.DeleteWebhook,
 		func(c *Call, in *organizer.WebhookRef) (none organizer.None, err error) {
 			if _, err := c.webhook(in.Webhook); err != nil {
 				return none, err
 			}
 			return none, conn.Of(c.Client).SubmitToDirectory(c, &command.PutWebhook{Organization: c.User.Organization, Webhook: organization.Webhook{ID: in.Webhook}})
-		},
-	)
-	handleOrganization(
-		organizer.ListDeliveries,
+		})
+	handleOrganization(organizer.ListDeliveries,
 		func(c *Call, in *organizer.WebhookRef) (organizer.DeliveryList, error) {
 			e, err := c.webhook(in.Webhook)
 			list := organizer.DeliveryList{Items: []organizer.Delivery{}}
@@ -69,8 +64,7 @@ func init() {
 				list.Items = append(list.Items, deliveryOf(d))
 			}
 			return list, err
-		},
-	)
+		})
 	handleOrganization(organizer.Redeliver, redeliver)
 }
 

@@ -38,10 +38,7 @@ type Order struct {
 // and c must have the settlement or operator role. An error ends the sequence early. The iterator sleeps at intervals,
 // so that a large report does not slow down buyers' requests (see package pace).
 func Orders(
-	ctx context.Context,
-	c *client.Client,
-	vault *person.Vault,
-	event holdfast.EventRef,
+	ctx context.Context, c *client.Client, vault *person.Vault, event holdfast.EventRef,
 ) iter.Seq2[Order, error] {
 	return func(yield func(Order, error) bool) {
 		var pacer pace.Pacer
@@ -177,19 +174,9 @@ func TicketTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 			if t.SeatReturned {
 				seats = nil
 			}
-			cells := o.row(
-				e,
-				t.Amounts,
-				o.booked(holdfast.PartTicket, t.Number),
-				ordersummary.TicketName(o.Code, t.Number),
-				kind,
-				t.Status.String(),
-				name.Section,
-				name.Row,
-				name.Number,
-				e.Spec.Tiers[t.Tier].Name,
-				priceType,
-			)
+			cells := o.row(e, t.Amounts, o.booked(holdfast.PartTicket, t.Number),
+				ordersummary.TicketName(o.Code, t.Number), kind, t.Status.String(), name.Section, name.Row, name.Number,
+				e.Spec.Tiers[t.Tier].Name, priceType)
 			rows = append(rows, o.appendAnswers(append(cells, o.holderCells(t)...), e, seats))
 		}
 		for _, kind := range []holdfast.LedgerPartKind{holdfast.PartOrderFee, holdfast.PartKeptFees, holdfast.PartCredit} {
@@ -294,10 +281,8 @@ var errGuests = &holdfast.Error{Kind: holdfast.Invalid, Op: "report",
 func GuestTable(e *view.Event, orders iter.Seq2[Order, error]) sheet.Table {
 	unsorted := rowsOf(e, orders, func(o *Order) (rows [][]any) {
 		add := func(name string, seats ...holdfast.SeatIndex) {
-			rows = append(
-				rows,
-				[]any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()},
-			)
+			rows = append(rows,
+				[]any{name, len(e.Layout.Tickets(seats)), e.Layout.Labels(seats), o.ID.String(), o.Code.String()})
 		}
 		var seats []holdfast.SeatIndex
 		for _, t := range o.Tickets {

@@ -171,25 +171,19 @@ func alerts(s *view.Sales) []organizer.Alert {
 		})
 	}
 	if rules.Enabled() && s.Event.Sale == holdfast.SaleOpen && !connected {
-		all = append(
-			all,
-			organizer.Alert{
-				Title: "Payments are not connected",
-				Text: "No frontend has lately reported for the payment account " +
-					account.Name + ". If this lasts, buyers cannot pay: tell the operator.",
-			},
-		)
+		all = append(all, organizer.Alert{
+			Title: "Payments are not connected",
+			Text: "No frontend has lately reported for the payment account " +
+				account.Name + ". If this lasts, buyers cannot pay: tell the operator.",
+		})
 	}
 	if p.RecentUnpaid >= unpaidAtLeast && p.RecentUnpaid > p.RecentPaid {
-		all = append(
-			all,
-			organizer.Alert{
-				Title: "Payments are failing",
-				Text: fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
-					"completed. Check the payment provider, and consider a pause.",
-					p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid),
-			},
-		)
+		all = append(all, organizer.Alert{
+			Title: "Payments are failing",
+			Text: fmt.Sprintf("%d of %d payments in the last 30 minutes were not "+
+				"completed. Check the payment provider, and consider a pause.",
+				p.RecentUnpaid, p.RecentUnpaid+p.RecentPaid),
+		})
 	}
 	add := func(p view.Problem, title, text string) {
 		if p.Count > 0 {
@@ -198,11 +192,8 @@ func alerts(s *view.Sales) []organizer.Alert {
 	}
 	add(p.StuckPayments, "Payments stuck", "The payment provider refuses them or does not answer. Tell the operator.")
 	add(p.StuckRefunds, "Refunds stuck", "These buyers do not have their money yet. Try again, or return it by hand.")
-	add(
-		p.StuckMails,
-		"Mails refused",
-		"These buyers may lack their tickets. Correct the addresses and send them again.",
-	)
+	add(p.StuckMails, "Mails refused",
+		"These buyers may lack their tickets. Correct the addresses and send them again.")
 	add(p.StuckWebhooks, "Webhooks refused", "Your own system has not been told of these orders.")
 	add(p.UnpaidOrders, "Orders unpaid", "The money could not be captured. The buyers are asked to pay again.")
 	add(p.Disputes, "Payments disputed", "The tickets are suspended. Answer the disputes at the payment provider.")

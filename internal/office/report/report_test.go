@@ -98,22 +98,18 @@ func (s *theatre) beginPayment(h client.HoldRef, how holdfast.CaptureMethod) hol
 func (s *theatre) buy(h client.HoldRef, name string, answers ...person.Answer) holdfast.OrderID {
 	p := person.Person{Name: name, Mail: fmt.Sprint("b", s.buyers, "@example.org")}
 	p.Answers, _ = person.NewAnswers(answers)
-	must(
-		0,
-		person.StoreOf(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))),
-	)
-	return must(
-		s.client.Sell(s.Context(), client.SellRequest{
-			Event:    s.event,
-			Hold:     h.Hold,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   s.beginPayment(h, holdfast.CaptureAutomatic).Amount,
-			Payment:  fmt.Sprint("pi_", s.buyers),
-			Mode:     holdfast.ModeTest,
-			Account:  "acct",
-		}),
-	).ID
+	must(0,
+		person.StoreOf(s.client).PutPerson(s.Context(), s.event, h.Hold, must(s.vault.Encrypt(s.Context(), s.event.ID, h.Hold, p))))
+	return must(s.client.Sell(s.Context(), client.SellRequest{
+		Event:    s.event,
+		Hold:     h.Hold,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   s.beginPayment(h, holdfast.CaptureAutomatic).Amount,
+		Payment:  fmt.Sprint("pi_", s.buyers),
+		Mode:     holdfast.ModeTest,
+		Account:  "acct",
+	})).ID
 }
 
 func (s *theatre) invoice(h client.HoldRef) {
@@ -155,8 +151,7 @@ func TestReportsOfASale(t *testing.T) {
 	friends := s.buy(s.hold(client.SeatIndexes{2, 3, 4}), "Ärzte")
 	for seat, back := range map[holdfast.SeatIndex]bool{3: false, 4: true} {
 		must(
-			conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: friends, Seats: []holdfast.SeatIndex{seat}, ReturnSeats: back, Reason: holdfast.RefundBuyer}),
-		)
+			conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: friends, Seats: []holdfast.SeatIndex{seat}, ReturnSeats: back, Reason: holdfast.RefundBuyer}))
 	}
 	must(person.StoreOf(s.client).ErasePersons(ctx, []holdfast.HoldID{s.buy(s.hold(pit), "Erased").Hold()}))
 	s.invoice(s.hold(pit))
@@ -240,8 +235,7 @@ func TestOrdersAreFromOneState(t *testing.T) {
 		if count == 1 {
 			s.invoice(s.hold(pit))
 			must(
-				conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: last, Reason: holdfast.RefundBuyer}),
-			)
+				conn.Of(s.client).Submit(t.Context(), s.event, &command.Refund{Order: last, Reason: holdfast.RefundBuyer}))
 		}
 		if err != nil || o.State != holdfast.OrderPaid || o.Person.Name != strings.TrimPrefix(o.Payment, "press") {
 			t.Fatal(count, o.State, o.Person.Name, err)
@@ -265,16 +259,10 @@ func TestDropOutsAndAlerts(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	refund := must(
-		conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer}),
-	)
-	must(
-		0,
-		s.client.ReportEffect(
-			ctx,
-			client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
-				Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}},
-		),
-	)
+		conn.Of(s.client).Submit(ctx, s.event, &command.Refund{Order: order, Reason: holdfast.RefundOrganizer}))
+	must(0, s.client.ReportEffect(ctx,
+		client.EffectReport{Event: s.event, Effect: refund.Effect, Result: holdfast.EffectFailed,
+			Amount: holdfast.Money{AmountMinor: 26_40, Currency: "eur"}}))
 	// Abandon ten holds. Five of them have a payment in progress; four of those expire and one is released. Of the
 	// other five, three expire and two are released.
 	for i := range 10 {
@@ -296,15 +284,8 @@ func TestDropOutsAndAlerts(t *testing.T) {
 	for _, a := range o.Alerts {
 		titles = append(titles, a.Title)
 	}
-	got := fmt.Sprintf(
-		"%+v\n%v\n%q\n%d %d %d",
-		o.DropOuts,
-		o.Funnel,
-		titles,
-		o.Total.Held,
-		o.Phases[0].Held,
-		o.SoldLastMinute,
-	)
+	got := fmt.Sprintf("%+v\n%v\n%q\n%d %d %d",
+		o.DropOuts, o.Funnel, titles, o.Total.Held, o.Phases[0].Held, o.SoldLastMinute)
 	if got != `{Released:2 Expired:3 Cancelled:1 NotPaid:4}
 [{held seats 12} {checked out 6} {bought 1}]
 ["Payments are not connected" "Payments are failing" "Refunds stuck: 1"]
@@ -326,10 +307,12 @@ func TestWaitingTimes(t *testing.T) {
 	s.AtMs = drawMs + 100_000
 	s.QueueHistory = []view.Sample{{AtMs: 1, Tail: 3000}}
 	for second := uint32(0); second <= 100; second += 20 {
-		s.QueueHistory = append(
-			s.QueueHistory,
-			view.Sample{AtMs: drawMs + 1000*int64(second), Tail: 3000, Called: 10 * second, Admitted: 9 * second},
-		)
+		s.QueueHistory = append(s.QueueHistory, view.Sample{
+			AtMs:     drawMs + 1000*int64(second),
+			Tail:     3000,
+			Called:   10 * second,
+			Admitted: 9 * second,
+		})
 	}
 	want := organizer.QueueFigures{Waiting: 2000, Admitted: 900, AdmittedLastMinute: 540, Pace: limitedByTexts[0], WaitMeanMs: 50_500,
 		WaitLongestMs: 100_000, WaitExpectedMs: 200_000}

@@ -17,11 +17,7 @@ import (
 // OpenShow is like Open for all dates of the event's show, one after the other. Each row begins with the name and the
 // start of its date. The sales report ends with the sums, under the date "all". The dates are not read at one moment.
 func OpenShow(
-	ctx context.Context,
-	c *client.Client,
-	vault *person.Vault,
-	e *view.Event,
-	kind string,
+	ctx context.Context, c *client.Client, vault *person.Vault, e *view.Event, kind string,
 ) (sheet.Table, error) {
 	dates, err := c.Dates(ctx, e)
 	if err != nil {

@@ -29,11 +29,8 @@ var errProvider = &apierror.Error{
 	Message:    "the sign-in provider does not answer, or does not allow programs to sign in people (device flow); sign in with a code by mail",
 }
 
-var errOnlyMail = apierror.New(
-	http.StatusNotFound,
-	"login_unavailable",
-	"this site has no sign-in provider, and signs you in with a code by mail: add --mail with your address",
-)
+var errOnlyMail = apierror.New(http.StatusNotFound, "login_unavailable",
+	"this site has no sign-in provider, and signs you in with a code by mail: add --mail with your address")
 
 // BeginDevice starts an OAuth device-flow sign-in at the provider.
 func (s *Service) BeginDevice(ctx context.Context, _ *struct{}) (DeviceResponse, error) {
@@ -68,11 +65,8 @@ func deviceAuth(ctx context.Context, provider *oauth2.Config) (*oauth2.DeviceAut
 	if provider.ClientSecret == "" {
 		return provider.DeviceAuth(ctx)
 	}
-	inHeader := context.WithValue(
-		ctx,
-		oauth2.HTTPClient,
-		&http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}},
-	)
+	inHeader := context.WithValue(ctx, oauth2.HTTPClient,
+		&http.Client{Transport: basicAuth{provider.ClientID, provider.ClientSecret}})
 	inBody := oauth2.SetAuthURLParam("client_secret", provider.ClientSecret)
 	device, err := provider.DeviceAuth(inHeader, inBody)
 	if _, refused := errors.AsType[*oauth2.RetrieveError](err); refused {
@@ -105,16 +99,10 @@ var (
 		Message:    "the sign-in is not confirmed yet; ask again",
 		RetryAfter: time.Second,
 	}
-	errDevice = apierror.New(
-		http.StatusForbidden,
-		"sign_in_failed",
-		"the sign-in was refused, or was begun too long ago; begin it again",
-	)
-	errMailUnverified = apierror.New(
-		http.StatusForbidden,
-		"mail_unverified",
-		"the sign-in provider has not verified your mail address; sign in with a code by mail",
-	)
+	errDevice = apierror.New(http.StatusForbidden, "sign_in_failed",
+		"the sign-in was refused, or was begun too long ago; begin it again")
+	errMailUnverified = apierror.New(http.StatusForbidden, "mail_unverified",
+		"the sign-in provider has not verified your mail address; sign in with a code by mail")
 )
 
 // FinishDevice waits up to pollTimeout for the user to confirm the sign-in on the identity provider's page, and returns

@@ -130,11 +130,8 @@ func (p *provider) service(t *testing.T) *Service {
 		t.Fatal(err)
 	}
 	keys := mac.Keys{[]byte("key")}
-	verifier := oidc.NewVerifier(
-		p.URL,
-		&oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}},
-		&oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}},
-	)
+	verifier := oidc.NewVerifier(p.URL, &oidc.StaticKeySet{PublicKeys: []crypto.PublicKey{p.key.Public()}},
+		&oidc.Config{ClientID: clientID, SupportedSigningAlgs: []string{"ES256"}})
 	return New(Config{Client: c, Now: time.Now,
 		AddMAC:   func(purpose string, body []byte) []byte { return keys.Append(body, []byte(purpose), body) },
 		CheckMAC: func(purpose string, signed []byte) ([]byte, bool) { return keys.Cut(signed, purpose) },

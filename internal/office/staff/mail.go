@@ -21,11 +21,8 @@ type MailResponse struct {
 	State string `json:"state"` // to send back with the code
 }
 
-var errOnlyProvider = apierror.New(
-	http.StatusNotFound,
-	"login_unavailable",
-	"this site has no mail server, and signs you in with a browser: leave out --mail",
-)
+var errOnlyProvider = apierror.New(http.StatusNotFound, "login_unavailable",
+	"this site has no mail server, and signs you in with a browser: leave out --mail")
 
 // BeginMail mails a code if the address belongs to staff of an organization, or is invited. Other addresses get no
 // mail, but the response is the same.
@@ -67,11 +64,8 @@ type CodeRequest struct {
 	Code  string `json:"code"`
 }
 
-var errCode = apierror.New(
-	http.StatusForbidden,
-	"code_wrong",
-	"this code is wrong or too old; check it, or ask for a new one",
-)
+var errCode = apierror.New(http.StatusForbidden, "code_wrong",
+	"this code is wrong or too old; check it, or ask for a new one")
 
 // FinishMail verifies a mailed code and returns a session.
 func (s *Service) FinishMail(ctx context.Context, req *CodeRequest) (Session, error) {

@@ -69,11 +69,8 @@ const (
 
 func New(c Config) *Service { return &Service{Config: c} }
 
-var errNotConfigured = apierror.New(
-	http.StatusNotFound,
-	"login_unavailable",
-	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server",
-)
+var errNotConfigured = apierror.New(http.StatusNotFound, "login_unavailable",
+	"sign-in is not configured on this frontend: use a settlement frontend with --identity, and configure a sign-in provider or a mail server")
 
 // Available returns an error if this frontend cannot give out user tokens. s may be nil.
 func (s *Service) Available() error {
@@ -128,11 +125,8 @@ type Session struct {
 	Roles     []holdfast.User `json:"roles"` // one for each organization
 }
 
-var errNoRole = apierror.New(
-	http.StatusForbidden,
-	"no_role",
-	"this address works for no organization here; ask an owner to add it",
-)
+var errNoRole = apierror.New(http.StatusForbidden, "no_role",
+	"this address works for no organization here; ask an owner to add it")
 
 // NewSession returns a session for a person whose mail address is verified.
 func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) {
@@ -148,11 +142,8 @@ func (s *Service) NewSession(ctx context.Context, mail string) (Session, error) 
 	return Session{Session: session, ExpiresMs: s.Now().Add(sessionLifetime).UnixMilli(), Mail: mail, Roles: roles}, err
 }
 
-var errSession = apierror.New(
-	http.StatusUnauthorized,
-	"session_expired",
-	"you are not signed in any more: sign in again",
-)
+var errSession = apierror.New(http.StatusUnauthorized, "session_expired",
+	"you are not signed in any more: sign in again")
 
 // Roles returns the current roles of a session's user, one per organization.
 func (s *Service) Roles(ctx context.Context, session string) ([]holdfast.User, error) {

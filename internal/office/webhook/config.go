@@ -93,13 +93,8 @@ var topics = []holdfast.NotificationReason{
 // loadEndpoints validates the configured webhook endpoints and reads their secrets.
 func (c Config) loadEndpoints() (all []endpoint, err error) {
 	if len(c.Endpoints) > endpointsMax {
-		return nil, invalidEndpoint(
-			0,
-			"endpoints",
-			"%d endpoints, at most %d are allowed",
-			len(c.Endpoints),
-			endpointsMax,
-		)
+		return nil, invalidEndpoint(0, "endpoints", "%d endpoints, at most %d are allowed",
+			len(c.Endpoints), endpointsMax)
 	}
 	for i, given := range c.Endpoints {
 		e := endpoint{Endpoint: given}
@@ -161,8 +156,7 @@ func readSecret(file string) ([]byte, error) {
 	secret, err := base64.StdEncoding.DecodeString(encoded)
 	if !ok || err != nil || len(secret) < 24 || len(secret) > 64 {
 		return nil, errors.New(
-			"the file must contain whsec_ and 24 to 64 bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)",
-		)
+			"the file must contain whsec_ and 24 to 64 bytes in base64; create one with: echo whsec_$(openssl rand -base64 32)")
 	}
 	return secret, nil
 }
@@ -174,10 +168,9 @@ func findEndpoint(all []endpoint, event *eventspec.Spec, topic holdfast.Notifica
 		return e.Organization == event.Organization && slices.Contains(e.Events, event.Name)
 	})
 	if at < 0 {
-		at = slices.IndexFunc(
-			all,
-			func(e endpoint) bool { return e.Organization == event.Organization && len(e.Events) == 0 },
-		)
+		at = slices.IndexFunc(all, func(e endpoint) bool {
+			return e.Organization == event.Organization && len(e.Events) == 0
+		})
 	}
 	if at < 0 || len(all[at].topics) > 0 && !slices.Contains(all[at].topics, topic) {
 		return endpoint{}, false

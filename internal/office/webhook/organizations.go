@@ -68,10 +68,9 @@ func (w *Webhooks) sendToOrganization(ctx context.Context, n ordersummary.Notifi
 	id := messageID(n)
 	all = slices.DeleteFunc(all, func(e organization.Endpoint) bool {
 		return !e.Webhook.Wants(n.Reason) ||
-			slices.ContainsFunc(
-				e.Deliveries,
-				func(d organization.Delivery) bool { return d.Message == id && d.Delivered },
-			)
+			slices.ContainsFunc(e.Deliveries, func(d organization.Delivery) bool {
+				return d.Message == id && d.Delivered
+			})
 	})
 	errs := make([]error, len(all))
 	var sending sync.WaitGroup // at once, so that a slow receiver does not use up the time of the others

@@ -23,10 +23,8 @@ const (
 func sign(secrets [][]byte, id string, at time.Time, body []byte) string {
 	var all []string
 	for _, secret := range secrets {
-		all = append(
-			all,
-			"v1,"+base64.StdEncoding.EncodeToString(signature(secret, id, strconv.FormatInt(at.Unix(), 10), body)),
-		)
+		all = append(all,
+			"v1,"+base64.StdEncoding.EncodeToString(signature(secret, id, strconv.FormatInt(at.Unix(), 10), body)))
 	}
 	return strings.Join(all, " ")
 }

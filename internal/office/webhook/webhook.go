@@ -193,11 +193,8 @@ func (w *Webhooks) send(ctx context.Context, e endpoint, id string, n ordersumma
 	case response.StatusCode == http.StatusTooManyRequests:
 		return "", sendError(payment.RateLimited, code, "the endpoint limits the rate of notifications")
 	case response.StatusCode >= 300 && response.StatusCode < 400:
-		return "", sendError(
-			payment.ResultUnknown,
-			code,
-			"the endpoint responded with a redirect; redirects are not followed",
-		)
+		return "", sendError(payment.ResultUnknown, code,
+			"the endpoint responded with a redirect; redirects are not followed")
 	}
 	return "", sendError(payment.ResultUnknown, code, "the endpoint refused the notification")
 }
@@ -208,11 +205,8 @@ func classifyError(err error) error {
 	var certificate *tls.CertificateVerificationError
 	switch {
 	case errors.Is(err, errPrivate):
-		return sendError(
-			payment.Invalid,
-			"private",
-			"the endpoint's name resolves to a private address, and allow_private is not set",
-		)
+		return sendError(payment.Invalid, "private",
+			"the endpoint's name resolves to a private address, and allow_private is not set")
 	case errors.As(err, &netErr) && netErr.Timeout():
 		return sendError(payment.ResultUnknown, "timeout", "the endpoint did not respond in time")
 	case errors.As(err, &certificate):

@@ -96,27 +96,28 @@ func newShop(t *testing.T) *shop {
 	cluster := testcluster.New(t, testcluster.Config{})
 	c := cluster.Client()
 	ctx := t.Context()
-	event := cluster.LoadEvent(
-		eventspec.Spec{
-			Name:     "concert",
-			Title:    "Spring Concert",
-			Currency: "eur",
-			Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
-			Sections: []eventspec.Section{
-				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
-			},
+	event := cluster.LoadEvent(eventspec.Spec{
+		Name:     "concert",
+		Title:    "Spring Concert",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "seat", PriceMinor: 0}},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "A", First: 1, Seats: 10}}},
 		},
-	)
+	})
 	buyer := holdfast.BuyerID{1}
-	hold, err := c.Hold(
-		ctx,
-		client.HoldRequest{Event: event, Buyer: buyer, Selections: []client.Selection{client.SeatIndexes{2, 3}}},
-	)
+	hold, err := c.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      buyer,
+		Selections: []client.Selection{client.SeatIndexes{2, 3}},
+	})
 	must(t, err)
-	if _, err := c.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: hold.ID, SaleKind: holdfast.SoldWithoutCharge, Amount: hold.Amount},
-	); err != nil {
+	if _, err := c.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     hold.ID,
+		SaleKind: holdfast.SoldWithoutCharge,
+		Amount:   hold.Amount,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	s := &shop{
@@ -130,12 +131,10 @@ func newShop(t *testing.T) *shop {
 		Order:  hold.ID.Order(),
 		Reason: holdfast.NotificationPaid,
 	}
-	s.people[hold.ID], err = s.vault.Encrypt(
-		ctx,
-		event.ID,
-		hold.ID,
-		person.Person{Mail: "anna@example.org", Name: "Anna"},
-	)
+	s.people[hold.ID], err = s.vault.Encrypt(ctx, event.ID, hold.ID, person.Person{
+		Mail: "anna@example.org",
+		Name: "Anna",
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,15 +143,13 @@ func newShop(t *testing.T) *shop {
 
 func (s *shop) webhooks(t *testing.T, logger *slog.Logger, endpoints ...Endpoint) *Webhooks {
 	t.Helper()
-	w, err := New(
-		Options{
-			Config:       Config{Endpoints: endpoints, Timeout: 2 * time.Second},
-			Orders:       s.book,
-			PersonalData: s.people,
-			Vault:        s.vault,
-			Logger:       logger,
-		},
-	)
+	w, err := New(Options{
+		Config:       Config{Endpoints: endpoints, Timeout: 2 * time.Second},
+		Orders:       s.book,
+		PersonalData: s.people,
+		Vault:        s.vault,
+		Logger:       logger,
+	})
 	must(t, err)
 	t.Cleanup(w.Close)
 	return w
@@ -172,11 +169,11 @@ func secretFile(t *testing.T, b byte) string {
 func TestNotificationIsSigned(t *testing.T) {
 	s := newShop(t)
 	o := newOrganizer(t)
-	w := s.webhooks(
-		t,
-		nil,
-		Endpoint{URL: o.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1), secretFile(t, 2)}},
-	)
+	w := s.webhooks(t, nil, Endpoint{
+		URL:          o.URL,
+		AllowPrivate: true,
+		SecretFiles:  []string{secretFile(t, 1), secretFile(t, 2)},
+	})
 	for range 2 {
 		must(t, w.Send(t.Context(), s.cause))
 	}
@@ -188,11 +185,8 @@ func TestNotificationIsSigned(t *testing.T) {
 		}
 	}
 	if first.header.Get(headerID) != n.header.Get(headerID) || !strings.HasPrefix(n.header.Get(headerID), "msg_") {
-		t.Errorf(
-			"the repeated notification has the ID %q, the first had %q",
-			n.header.Get(headerID),
-			first.header.Get(headerID),
-		)
+		t.Errorf("the repeated notification has the ID %q, the first had %q",
+			n.header.Get(headerID), first.header.Get(headerID))
 	}
 	var p organizerapi.WebhookMessage
 	must(t, json.Unmarshal(n.body, &p))
@@ -243,12 +237,8 @@ func TestStandardWebhooksSignature(t *testing.T) {
 	header.Set(headerID, "msg_p5jXN8AQM9LWM0D4loKWxJek")
 	header.Set(headerTimestamp, "1614265330")
 	header.Set(headerSignature, "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=")
-	_, err := Verify(
-		"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
-		header,
-		[]byte(`{"test": 2432232314}`),
-		time.Unix(1614265330, 0),
-	)
+	_, err := Verify("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", header, []byte(`{"test": 2432232314}`),
+		time.Unix(1614265330, 0))
 	if err != nil {
 		t.Error(err)
 	}
@@ -271,21 +261,19 @@ func TestPersonalDataNeedsConfiguration(t *testing.T) {
 	if err := w.Send(t.Context(), s.cause); err != nil || bytes.Contains(o.last(t).body, []byte(`"mail"`)) {
 		t.Errorf("without personal data: %v, %s", err, o.last(t).body)
 	}
-	_, err := New(
-		Options{
-			Config: Config{
-				Endpoints: []Endpoint{
-					{
-						URL:                 o.URL,
-						AllowPrivate:        true,
-						IncludePersonalData: true,
-						SecretFiles:         []string{secretFile(t, 1)},
-					},
+	_, err := New(Options{
+		Config: Config{
+			Endpoints: []Endpoint{
+				{
+					URL:                 o.URL,
+					AllowPrivate:        true,
+					IncludePersonalData: true,
+					SecretFiles:         []string{secretFile(t, 1)},
 				},
 			},
-			Orders: s.book,
 		},
-	)
+		Orders: s.book,
+	})
 	if err == nil {
 		t.Error("an endpoint with personal data was accepted without a key to decrypt them")
 	}
@@ -318,17 +306,15 @@ func TestTimeout(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-stuck }))
 	defer server.Close()
 	defer close(stuck)
-	w, err := New(
-		Options{
-			Config: Config{
-				Timeout: 50 * time.Millisecond,
-				Endpoints: []Endpoint{
-					{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
-				},
+	w, err := New(Options{
+		Config: Config{
+			Timeout: 50 * time.Millisecond,
+			Endpoints: []Endpoint{
+				{URL: server.URL + "/?token=hush", AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
 			},
-			Orders: s.book,
 		},
-	)
+		Orders: s.book,
+	})
 	must(t, err)
 	defer w.Close()
 	began := time.Now()
@@ -373,18 +359,14 @@ func TestEndpointOfEventIsPreferred(t *testing.T) {
 	s := newShop(t)
 	all := newOrganizer(t)
 	own := newOrganizer(t)
-	w := s.webhooks(
-		t,
-		nil,
-		Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
+	w := s.webhooks(t, nil, Endpoint{URL: all.URL, AllowPrivate: true, SecretFiles: []string{secretFile(t, 1)}},
 		Endpoint{
 			URL:          own.URL,
 			AllowPrivate: true,
 			SecretFiles:  []string{secretFile(t, 2)},
 			Events:       []string{"concert"},
 			Topics:       []string{"refunded"},
-		},
-	)
+		})
 	must(t, w.Send(t.Context(), s.cause))
 	if len(all.got)+len(own.got) != 0 {
 		t.Error("a notification was sent for a reason that the endpoint did not select")
@@ -448,11 +430,7 @@ func TestEndpointsGetOnlyTheEventsOfTheirOrganization(t *testing.T) {
 		{Endpoint: Endpoint{URL: "acme", Organization: "acme"}},
 	}
 	for organization, want := range map[string]string{"acme": "acme", "rival": "rival", "": "operator", "third": ""} {
-		e, _ := findEndpoint(
-			all,
-			&eventspec.Spec{Name: "gala", Organization: organization},
-			holdfast.NotificationPaid,
-		)
+		e, _ := findEndpoint(all, &eventspec.Spec{Name: "gala", Organization: organization}, holdfast.NotificationPaid)
 		if e.URL != want {
 			t.Errorf("an event of %q goes to %q", organization, e.URL)
 		}

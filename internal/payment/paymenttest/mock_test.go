@@ -35,10 +35,12 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	now := time.Now()
 	act := payment.Operation{Payment: "pi_3Mt", Key: key, Amount: eur(10_00), Effect: 3, FirstSentAt: now}
 	for _, capture := range []holdfast.CaptureMethod{holdfast.CaptureManual, holdfast.CaptureAutomatic} {
-		_, _ = client.Create(
-			ctx,
-			payment.CreateRequest{Key: key, Amount: act.Amount, CaptureMethod: capture, FirstSentAt: now},
-		)
+		_, _ = client.Create(ctx, payment.CreateRequest{
+			Key:           key,
+			Amount:        act.Amount,
+			CaptureMethod: capture,
+			FirstSentAt:   now,
+		})
 	}
 	_, _ = client.Account(ctx)
 	_, _ = client.Fetch(ctx, act.Payment)
@@ -67,12 +69,8 @@ func TestStripeMockAcceptsEveryRequest(t *testing.T) {
 	_, _ = client.Refund(ctx, act)
 
 	// Make sure that stripe-mock really validates requests: it must refuse this invalid one.
-	wrong, err := http.NewRequestWithContext(
-		ctx,
-		http.MethodPost,
-		mock+"/v1/payment_intents",
-		strings.NewReader("amount=1000&currency=eur&capture_method=seashells"),
-	)
+	wrong, err := http.NewRequestWithContext(ctx, http.MethodPost, mock+"/v1/payment_intents",
+		strings.NewReader("amount=1000&currency=eur&capture_method=seashells"))
 	must(t, err)
 	wrong.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	wrong.Header.Set("Authorization", "Bearer sk_test_123")

@@ -59,10 +59,12 @@ func eur(amount int64) holdfast.Money {
 
 func (f Fixture) create(t *testing.T, amount holdfast.Money, capture holdfast.CaptureMethod) payment.Payment {
 	t.Helper()
-	p, err := f.Provider.Create(
-		t.Context(),
-		payment.CreateRequest{Key: NewKey(), Amount: amount, CaptureMethod: capture, FirstSentAt: f.Now()},
-	)
+	p, err := f.Provider.Create(t.Context(), payment.CreateRequest{
+		Key:           NewKey(),
+		Amount:        amount,
+		CaptureMethod: capture,
+		FirstSentAt:   f.Now(),
+	})
 	must(t, err)
 	if p.Status != payment.StatusOpen || p.Amount != amount || p.CaptureMethod != capture ||
 		p.Mode != f.Provider.Mode() ||
@@ -83,25 +85,14 @@ func (f Fixture) operation(p payment.Payment) payment.Operation {
 
 // wantPayment fetches a payment and checks its state and amounts.
 func (f Fixture) wantPayment(
-	t *testing.T,
-	ref payment.Ref,
-	status payment.Status,
-	captured, refunded int64,
+	t *testing.T, ref payment.Ref, status payment.Status, captured, refunded int64,
 ) payment.Payment {
 	t.Helper()
 	p, err := f.Provider.Fetch(t.Context(), ref)
 	must(t, err)
 	if p.Status != status || p.CapturedMinor != captured || p.RefundedMinor != refunded {
-		t.Fatalf(
-			"%s is %s, captured %d, refunded %d; want %s, %d, %d",
-			ref,
-			p.Status,
-			p.CapturedMinor,
-			p.RefundedMinor,
-			status,
-			captured,
-			refunded,
-		)
+		t.Fatalf("%s is %s, captured %d, refunded %d; want %s, %d, %d",
+			ref, p.Status, p.CapturedMinor, p.RefundedMinor, status, captured, refunded)
 	}
 	return p
 }
@@ -184,10 +175,13 @@ func testVoid(t *testing.T, f Fixture) {
 		if e := wantError(t, err, payment.WrongState); e.Payment == nil || e.Payment.Status != payment.StatusCancelled {
 			t.Errorf("the error does not show the payment: %v", err)
 		}
-		_, err = f.Provider.Refund(
-			t.Context(),
-			payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, FirstSentAt: f.Now()},
-		)
+		_, err = f.Provider.Refund(t.Context(), payment.Operation{
+			Payment:     p.Ref,
+			Key:         p.Key,
+			Amount:      p.Amount,
+			Effect:      1,
+			FirstSentAt: f.Now(),
+		})
 		if kind := payment.KindOf(err); kind != payment.WrongState && kind != payment.Invalid {
 			t.Errorf("the refund of a void payment: %v", err)
 		}
@@ -266,10 +260,11 @@ func testRefused(t *testing.T, f Fixture) {
 	wantError(t, err, payment.NotFound)
 	_, err = f.Provider.Fetch(t.Context(), "pi_/../refunds")
 	wantError(t, err, payment.Invalid)
-	_, err = f.Provider.Void(
-		t.Context(),
-		payment.Operation{Payment: "pi_3AAAAAAAAAAAAAAAAAAAAAAA", Key: NewKey(), FirstSentAt: f.Now()},
-	)
+	_, err = f.Provider.Void(t.Context(), payment.Operation{
+		Payment:     "pi_3AAAAAAAAAAAAAAAAAAAAAAA",
+		Key:         NewKey(),
+		FirstSentAt: f.Now(),
+	})
 	wantError(t, err, payment.NotFound)
 	for name, in := range map[string]payment.CreateRequest{
 		"below the minimum":             {Key: NewKey(), Amount: eur(49), CaptureMethod: holdfast.CaptureManual, FirstSentAt: f.Now()},
@@ -287,10 +282,13 @@ func testRefused(t *testing.T, f Fixture) {
 	}
 	p := f.create(t, eur(10_00), holdfast.CaptureManual)
 	f.pay(t, p, "pm_card_visa")
-	_, err = f.Provider.Refund(
-		t.Context(),
-		payment.Operation{Payment: p.Ref, Key: p.Key, Amount: p.Amount, Effect: 1, FirstSentAt: f.Now()},
-	)
+	_, err = f.Provider.Refund(t.Context(), payment.Operation{
+		Payment:     p.Ref,
+		Key:         p.Key,
+		Amount:      p.Amount,
+		Effect:      1,
+		FirstSentAt: f.Now(),
+	})
 	if err == nil {
 		t.Error("a payment that was not captured was refunded")
 	}
@@ -309,10 +307,13 @@ func testCurrencies(t *testing.T, f Fixture) {
 		}
 		half := amount
 		half.AmountMinor = amount.AmountMinor / 20 * 10
-		r, err := f.Provider.Refund(
-			t.Context(),
-			payment.Operation{Payment: p.Ref, Key: p.Key, Amount: half, Effect: 1, FirstSentAt: f.Now()},
-		)
+		r, err := f.Provider.Refund(t.Context(), payment.Operation{
+			Payment:     p.Ref,
+			Key:         p.Key,
+			Amount:      half,
+			Effect:      1,
+			FirstSentAt: f.Now(),
+		})
 		must(t, err)
 		if r.Amount != half {
 			t.Errorf("refunded %v, want %v", r.Amount, half)
@@ -325,15 +326,12 @@ func testCurrencies(t *testing.T, f Fixture) {
 // have forgotten its idempotency key.
 func testOldOperations(t *testing.T, f Fixture) {
 	p := f.create(t, eur(40_00), holdfast.CaptureManual)
-	again, err := f.Provider.Create(
-		t.Context(),
-		payment.CreateRequest{
-			Key:           p.Key,
-			Amount:        p.Amount,
-			CaptureMethod: p.CaptureMethod,
-			FirstSentAt:   f.Now().Add(-payment.IdempotencyKeyValidFor),
-		},
-	)
+	again, err := f.Provider.Create(t.Context(), payment.CreateRequest{
+		Key:           p.Key,
+		Amount:        p.Amount,
+		CaptureMethod: p.CaptureMethod,
+		FirstSentAt:   f.Now().Add(-payment.IdempotencyKeyValidFor),
+	})
 	must(t, err)
 	if again.Ref != p.Ref {
 		t.Errorf("an old create made a second payment %s beside %s", again.Ref, p.Ref)
@@ -363,10 +361,13 @@ func testRefundOnce(t *testing.T, f Fixture) {
 	_, err := f.Provider.Capture(t.Context(), f.operation(p))
 	must(t, err)
 	refund := func(effect holdfast.EffectID, amount int64) (payment.Refund, error) {
-		return f.Provider.Refund(
-			t.Context(),
-			payment.Operation{Payment: p.Ref, Key: p.Key, Amount: eur(amount), Effect: effect, FirstSentAt: f.Now()},
-		)
+		return f.Provider.Refund(t.Context(), payment.Operation{
+			Payment:     p.Ref,
+			Key:         p.Key,
+			Amount:      eur(amount),
+			Effect:      effect,
+			FirstSentAt: f.Now(),
+		})
 	}
 	first, err := refund(1, 20_00)
 	must(t, err)

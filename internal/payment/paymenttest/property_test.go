@@ -35,17 +35,22 @@ type attempt struct {
 // must be charged at most once, and each requested refund must be made at most once.
 func TestPaymentsConvergeUnderFaults(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		s, err := sandbox.New(
-			sandbox.Config{Seed: rapid.Uint64().Draw(rt, "seed"), ReadsPerSecond: 100_000, WritesPerSecond: 100_000},
-		)
+		s, err := sandbox.New(sandbox.Config{
+			Seed:            rapid.Uint64().Draw(rt, "seed"),
+			ReadsPerSecond:  100_000,
+			WritesPerSecond: 100_000,
+		})
 		if err != nil {
 			rt.Fatal(err)
 		}
 		defer s.Close()
 		secret, _ := s.Keys()
-		client, err := stripe.New(
-			stripe.Config{APIKey: secret, BaseURL: "http://sandbox", Transport: s.Transport(), Now: s.Now},
-		)
+		client, err := stripe.New(stripe.Config{
+			APIKey:    secret,
+			BaseURL:   "http://sandbox",
+			Transport: s.Transport(),
+			Now:       s.Now,
+		})
 		if err != nil {
 			rt.Fatal(err)
 		}
@@ -74,10 +79,8 @@ func TestPaymentsConvergeUnderFaults(t *testing.T) {
 			"refund":     w.refund,
 			"clerk":      w.clerk,
 			"time passes": func(rt *rapid.T) {
-				s.Advance(
-					rapid.SampledFrom([]time.Duration{time.Minute, time.Hour, 19 * time.Hour, 25 * time.Hour}).
-						Draw(rt, "for"),
-				)
+				s.Advance(rapid.SampledFrom([]time.Duration{time.Minute, time.Hour, 19 * time.Hour, 25 * time.Hour}).
+					Draw(rt, "for"))
 			},
 			"": func(*rapid.T) { w.check() },
 		})
@@ -91,13 +94,8 @@ func (w *world) one(rt *rapid.T) *attempt { return rapid.SampledFrom(w.keys).Dra
 // faults makes the sandbox inject up to four random faults into the next requests.
 func (w *world) faults(rt *rapid.T) {
 	meet := rapid.SliceOfN(rapid.SampledFrom([]sandbox.FaultKind{
-		sandbox.Down,
-		sandbox.Unavailable,
-		sandbox.ErrorBefore,
-		sandbox.ErrorAfter,
-		sandbox.DropAfter,
-		sandbox.RateLimit,
-		sandbox.Busy,
+		sandbox.Down, sandbox.Unavailable, sandbox.ErrorBefore, sandbox.ErrorAfter, sandbox.DropAfter,
+		sandbox.RateLimit, sandbox.Busy,
 	}), 0, 4).Draw(rt, "faults")
 	var list []sandbox.Fault
 	for _, do := range meet {
@@ -140,9 +138,7 @@ func (w *world) createOnce(a *attempt) error {
 		w.Fatalf("the key created %s and %s", a.ref, p.Ref)
 	}
 	a.ref = p.Ref
-	e := w.entry(
-		p.Ref,
-	)
+	e := w.entry(p.Ref)
 	if e.Status != words[p.Status] && p.Status != payment.StatusOpen ||
 		e.CapturedMinor != p.CapturedMinor {
 		w.Fatalf("Create returned %+v, the sandbox has %+v", p, e)
@@ -249,10 +245,7 @@ func (w *world) refund(rt *rapid.T) {
 	if a.refunds[effect] == 0 {
 		a.refunds[effect] = int64(rapid.IntRange(1, 60).Draw(rt, "amount")) * 100
 	}
-	err := w.tries(
-		rt,
-		func() error { return w.refundOnce(a, effect) },
-	)
+	err := w.tries(rt, func() error { return w.refundOnce(a, effect) })
 	if err != nil &&
 		!payment.KindOf(err).Retryable() {
 		w.refusedRefund(a, effect, err)
@@ -282,9 +275,7 @@ func (w *world) refusedRefund(a *attempt, effect holdfast.EffectID, err error) {
 	if a.done[effect] != "" {
 		w.Fatalf("the refund %s of effect %d was made, but the answer was a refusal: %v", a.done[effect], effect, err)
 	}
-	kind := payment.KindOf(
-		err,
-	)
+	kind := payment.KindOf(err)
 	if kind != payment.WrongState && kind != payment.Invalid ||
 		e.CapturedMinor-e.RefundedMinor >= a.refunds[effect] && e.DisputedMinor == 0 {
 		w.Fatalf("refund of %d: %v, the sandbox has %+v", a.refunds[effect], err, e)

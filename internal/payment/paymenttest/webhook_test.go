@@ -37,20 +37,19 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 	defer bank.Close()
 	secret, _ := s.Keys()
 	var err error
-	client, err = stripe.New(
-		stripe.Config{
-			APIKey:         secret,
-			BaseURL:        bank.URL,
-			WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)},
-		},
-	)
+	client, err = stripe.New(stripe.Config{
+		APIKey:         secret,
+		BaseURL:        bank.URL,
+		WebhookSecrets: []payment.Secret{payment.NewSecret(secretText)},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if err := s.AddEndpoint(
-		sandbox.Endpoint{URL: shop.URL + "/webhooks/stripe", Secret: payment.NewSecret(secretText)},
-	); err != nil {
+	if err := s.AddEndpoint(sandbox.Endpoint{
+		URL:    shop.URL + "/webhooks/stripe",
+		Secret: payment.NewSecret(secretText),
+	}); err != nil {
 		t.Fatal(err)
 	}
 	in := payment.CreateRequest{Key: NewKey(), Amount: eur(80_00), FirstSentAt: s.Now()}
@@ -67,10 +66,12 @@ func TestSaleFromPaymentToCapture(t *testing.T) {
 			break
 		}
 	}
-	done, err := client.Capture(
-		t.Context(),
-		payment.Operation{Payment: p.Ref, Key: in.Key, Amount: in.Amount, FirstSentAt: s.Now()},
-	)
+	done, err := client.Capture(t.Context(), payment.Operation{
+		Payment:     p.Ref,
+		Key:         in.Key,
+		Amount:      in.Amount,
+		FirstSentAt: s.Now(),
+	})
 	if err != nil || done.Status != payment.StatusCaptured {
 		t.Fatalf("captured %+v, %v", done, err)
 	}

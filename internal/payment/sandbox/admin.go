@@ -99,9 +99,7 @@ func (s *Server) adminEndpoint(r *http.Request) (any, error) {
 	if err := readJSON(r, &in); err != nil {
 		return nil, err
 	}
-	to, err := url.Parse(
-		in.URL,
-	)
+	to, err := url.Parse(in.URL)
 	if err != nil || to.Scheme != "http" && to.Scheme != "https" || to.Host == "" ||
 		in.Secret == "" {
 		return nil, invalidError("an endpoint needs a URL and a secret")

@@ -54,9 +54,13 @@ func TestAdminAPI(t *testing.T) {
 		}
 		return object
 	}
-	b.client, err = stripe.New(
-		stripe.Config{APIKey: secret, BaseURL: address, Transport: transport, Now: s.Now, Timeout: 2 * time.Second},
-	)
+	b.client, err = stripe.New(stripe.Config{
+		APIKey:    secret,
+		BaseURL:   address,
+		Transport: transport,
+		Now:       s.Now,
+		Timeout:   2 * time.Second,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,11 +141,7 @@ func TestPaymentFormWithoutScriptsRedirects(t *testing.T) {
 			t.Errorf("%s: %d to %q", method, status, to)
 		}
 	}
-	status, to := confirm(
-		"pm_card_authenticationRequired",
-		browser,
-		shop,
-	)
+	status, to := confirm("pm_card_authenticationRequired", browser, shop)
 	if status != http.StatusSeeOther ||
 		!strings.HasPrefix(to, "http://sandbox/sandbox/authenticate/") {
 		t.Errorf("authentication: %d to %q", status, to)

@@ -37,11 +37,8 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 	}
 	capture := map[string]holdfast.CaptureMethod{"manual": holdfast.CaptureManual, "automatic": holdfast.CaptureAutomatic}[method]
 	if !slices.Equal(payment.Methods(types).Usable(holdfast.Currency(currency), capture), types) {
-		return nil, invalid(
-			"",
-			"payment_method_types",
-			"A payment method type is invalid, or does not support the currency or the capture_method.",
-		)
+		return nil, invalid("", "payment_method_types",
+			"A payment method type is invalid, or does not support the currency or the capture_method.")
 	}
 	if refused := checkMetadata(metadata); refused != nil {
 		return nil, refused
@@ -50,9 +47,7 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 		return nil, errUnavailable
 	}
 	in := &intent{
-		ID: s.data.newID(
-			"pi",
-		),
+		ID:                 s.data.newID("pi"),
 		Object:             "payment_intent",
 		Amount:             amount,
 		CaptureMethod:      method,
@@ -73,11 +68,8 @@ func (s *Server) createIntent(r *request) (any, *apiError) {
 func checkAmount(amount int64, currency string) *apiError {
 	m := holdfast.MoneyFromProvider(amount, holdfast.Currency(currency))
 	if m.ProviderAmount() != amount {
-		return invalid(
-			"invalid_charge_amount_no_decimal_compatible",
-			"amount",
-			"Amounts in this currency must be divisible by 100.",
-		)
+		return invalid("invalid_charge_amount_no_decimal_compatible", "amount",
+			"Amounts in this currency must be divisible by 100.")
 	}
 	if payment.CheckAmount(m) == nil {
 		return nil
@@ -259,11 +251,8 @@ func (s *Server) listIntents(r *request) (any, *apiError) {
 		case op == "lte":
 			to = n
 		default:
-			return nil, invalid(
-				"parameter_unknown",
-				"created",
-				"The sandbox supports created[gte] and created[lte] only.",
-			)
+			return nil, invalid("parameter_unknown", "created",
+				"The sandbox supports created[gte] and created[lte] only.")
 		}
 	}
 	at := len(s.data.intentsByAge)

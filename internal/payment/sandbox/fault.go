@@ -23,16 +23,7 @@ const (
 )
 
 var faultKinds = []FaultKind{
-	Down,
-	Unavailable,
-	ErrorBefore,
-	ErrorAfter,
-	DropAfter,
-	Slow,
-	RateLimit,
-	Busy,
-	BankTimeout,
-	Silent,
+	Down, Unavailable, ErrorBefore, ErrorAfter, DropAfter, Slow, RateLimit, Busy, BankTimeout, Silent,
 }
 
 func (d FaultKind) valid() bool { return slices.Contains(faultKinds, d) }

@@ -36,10 +36,7 @@ func TestIdempotencyKeysMatchStripe(t *testing.T) {
 	if status, replayed, again := b.raw("k1", "1000"); status != http.StatusOK || !replayed || again != first {
 		t.Errorf("repeated: %d, replayed %v", status, replayed)
 	}
-	if status, _, body := b.raw(
-		"k1",
-		"1001",
-	); status != http.StatusBadRequest ||
+	if status, _, body := b.raw("k1", "1001"); status != http.StatusBadRequest ||
 		!strings.Contains(body, "idempotency_error") {
 		t.Errorf("with other parameters: %d %s", status, body)
 	}
@@ -169,10 +166,7 @@ func TestRequestedFaults(t *testing.T) {
 
 		// The client's timeout is 20 s and the answer takes 30 s, but the capture is executed.
 		b.must(b.SetFaults(sandbox.Fault{Kind: sandbox.Slow, Op: "capture", Count: 1}))
-		_, err := b.client.Capture(
-			t.Context(),
-			b.act(p),
-		)
+		_, err := b.client.Capture(t.Context(), b.act(p))
 		if payment.KindOf(err) != payment.ResultUnknown ||
 			!errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("a slow capture: %v", err)
@@ -293,14 +287,11 @@ func TestPaymentWithLaterCreationTimeIsFound(t *testing.T) {
 
 func TestRandomFaultsAreReproducible(t *testing.T) {
 	course := func(seed uint64) (statuses []int) {
-		b := open(
-			t,
-			sandbox.Config{
-				Seed:            seed,
-				WritesPerSecond: 10_000,
-				FaultsPerMille:  map[sandbox.FaultKind]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100},
-			},
-		)
+		b := open(t, sandbox.Config{
+			Seed:            seed,
+			WritesPerSecond: 10_000,
+			FaultsPerMille:  map[sandbox.FaultKind]uint32{sandbox.ErrorAfter: 200, sandbox.RateLimit: 100},
+		})
 		for i := range 200 {
 			status, _, _ := b.raw(string(rune('a'+i)), "1000")
 			statuses = append(statuses, status)
@@ -326,12 +317,9 @@ func TestRandomFaultsAreReproducible(t *testing.T) {
 
 func TestLatencyDistribution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := open(
-			t,
-			sandbox.Config{
-				Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 100 * time.Millisecond, Max: time.Second},
-			},
-		)
+		b := open(t, sandbox.Config{
+			Latency: sandbox.Latency{Base: 50 * time.Millisecond, Mean: 100 * time.Millisecond, Max: time.Second},
+		})
 		p := b.create(b.intent(10_00))
 		var sum, most time.Duration
 		for range 200 {
@@ -365,12 +353,8 @@ func TestCardWithDelayedAnswer(t *testing.T) {
 		})
 		began := time.Now()
 		header := http.Header{"Authorization": {"Bearer " + secret.Reveal()}}
-		answer, body := b.send(
-			http.MethodPost,
-			actionURL(p, "confirm"),
-			url.Values{"payment_method": {"pm_sandbox_hang"}},
-			header,
-		)
+		answer, body := b.send(http.MethodPost, actionURL(p, "confirm"),
+			url.Values{"payment_method": {"pm_sandbox_hang"}}, header)
 		if answer.StatusCode != http.StatusOK || time.Since(began) != 90*time.Second {
 			t.Errorf("answered after %v: %s", time.Since(began), body)
 		}

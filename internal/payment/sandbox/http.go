@@ -134,14 +134,11 @@ func (s *Server) routes() http.Handler {
 		w.WriteHeader(http.StatusNoContent)
 	})
 	mux.HandleFunc("/v1/", func(w http.ResponseWriter, r *http.Request) {
-		writeError(
-			w,
-			&apiError{
-				Type:    "invalid_request_error",
-				Message: "Unrecognized request URL: the sandbox does not implement it.",
-				status:  http.StatusNotFound,
-			},
-		)
+		writeError(w, &apiError{
+			Type:    "invalid_request_error",
+			Message: "Unrecognized request URL: the sandbox does not implement it.",
+			status:  http.StatusNotFound,
+		})
 	})
 	s.routeAdmin(mux)
 	return mux
@@ -207,10 +204,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 
 // admit checks the rate limit, and picks the fault and the latency to simulate for the request.
 func (s *Server) admit(
-	w http.ResponseWriter,
-	r *http.Request,
-	e endpoint,
-	req *request,
+	w http.ResponseWriter, r *http.Request, e endpoint, req *request,
 ) (fault requestFault, refused *apiError) {
 	s.withLock(func() {
 		s.counts.Requests++
@@ -248,11 +242,7 @@ type requestFault struct {
 // executeOnce executes the request or, if its idempotency key was used before, returns the stored answer. The key stays
 // reserved during the simulated latency, so a concurrent retry finds the key in use.
 func (s *Server) executeOnce(
-	w http.ResponseWriter,
-	r *http.Request,
-	e endpoint,
-	req *request,
-	fault requestFault,
+	w http.ResponseWriter, r *http.Request, e endpoint, req *request, fault requestFault,
 ) (status int, body []byte) {
 	key := ""
 	if r.Method == http.MethodPost && !req.fromBrowser {
@@ -302,8 +292,7 @@ func (s *Server) executeOnce(
 
 // reserveKey reserves an idempotency key for a request, or returns the answer stored under it.
 func (s *Server) reserveKey(
-	w http.ResponseWriter,
-	key, requestHash string,
+	w http.ResponseWriter, key, requestHash string,
 ) (reserved *storedAnswer, status int, body []byte) {
 	existing, reserved := s.idempotencyKeys.reserve(key, requestHash, s.now())
 	switch {

@@ -47,9 +47,7 @@ func (k *keyStore) deleteOld(now time.Time) {
 
 // reserve returns the answer stored under an idempotency key. If there is none, it reserves the key for the caller.
 func (k *keyStore) reserve(
-	key string,
-	requestHash string,
-	now time.Time,
+	key string, requestHash string, now time.Time,
 ) (existing *storedAnswer, reserved *storedAnswer) {
 	k.deleteOld(now)
 	if existing = k.answers[key]; existing != nil {

@@ -16,17 +16,8 @@ func TestReferenceListsEverySettingAndMethod(t *testing.T) {
 	}
 	page := string(raw)
 	for _, m := range sandbox.Methods() {
-		row := fmt.Sprintf(
-			"| `%s` | %s | %s | %s |\n",
-			m.ID,
-			m.Number,
-			m.Type,
-			m.Description,
-		)
-		if !strings.Contains(
-			page,
-			row,
-		) {
+		row := fmt.Sprintf("| `%s` | %s | %s | %s |\n", m.ID, m.Number, m.Type, m.Description)
+		if !strings.Contains(page, row) {
 			t.Errorf("docs/reference/sandbox.md lacks the row\n%s", row)
 		}
 	}

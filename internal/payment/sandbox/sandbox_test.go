@@ -330,11 +330,8 @@ func TestListsArePaginated(t *testing.T) {
 	if len(seen) < 250 || pages != 3 || seen[0] != made[249] || seen[249] != made[0] {
 		t.Errorf("%d payments in %d pages, from %s to %s", len(seen), pages, seen[0], seen[len(seen)-1])
 	}
-	page, err := b.client.List(
-		t.Context(),
-		payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)},
-		"",
-	)
+	page, err := b.client.List(t.Context(),
+		payment.TimeRange{From: from.Add(100 * time.Second), To: from.Add(109 * time.Second)}, "")
 	b.must(err)
 	if len(page.Payments) < 9 || len(page.Payments) > 11 {
 		t.Errorf("%d payments in ten seconds", len(page.Payments))
@@ -343,10 +340,7 @@ func TestListsArePaginated(t *testing.T) {
 
 func TestStateSurvivesRestart(t *testing.T) {
 	cfg := sandbox.Config{
-		Journal: filepath.Join(
-			t.TempDir(),
-			"books.jsonl",
-		),
+		Journal:        filepath.Join(t.TempDir(), "books.jsonl"),
 		SecretKey:      payment.NewSecret("sk_test_1"),
 		PublishableKey: payment.NewSecret("pk_test_1"),
 	}

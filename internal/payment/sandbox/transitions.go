@@ -15,18 +15,12 @@ func (s *Server) confirm(in *intent, m Method, returnURL, baseURL string) *apiEr
 		return unexpectedState(in, "confirmed")
 	}
 	if !slices.Contains(in.PaymentMethodTypes, m.Type) {
-		return invalid(
-			"payment_intent_incompatible_payment_method",
-			"payment_method",
-			"the payment does not accept methods of type "+m.Type,
-		)
+		return invalid("payment_intent_incompatible_payment_method", "payment_method",
+			"the payment does not accept methods of type "+m.Type)
 	}
 	if m.Type != "card" && in.CaptureMethod == "manual" {
-		return invalid(
-			"payment_intent_incompatible_payment_method",
-			"payment_method",
-			m.Type+" cannot be authorised without being captured",
-		)
+		return invalid("payment_intent_incompatible_payment_method", "payment_method",
+			m.Type+" cannot be authorised without being captured")
 	}
 	in.PaymentMethod = new(m.ID)
 	in.LastPaymentError = nil
@@ -72,9 +66,7 @@ func (s *Server) authenticate(in *intent, ok bool) *apiError {
 func (s *Server) applyBankAnswer(in *intent, m Method) *apiError {
 	in.private.DueMs = 0
 	c := &charge{
-		ID: s.data.newID(
-			"ch",
-		),
+		ID:                   s.data.newID("ch"),
 		Object:               "charge",
 		Amount:               in.Amount,
 		Created:              s.now().Unix(),
@@ -228,9 +220,7 @@ func (s *Server) refund(in *intent, amount int64, reason string, metadata map[st
 	}
 	m, _ := methodByID(in.private.Method)
 	r := &refund{
-		ID: s.data.newID(
-			"re",
-		),
+		ID:            s.data.newID("re"),
 		Object:        "refund",
 		Amount:        amount,
 		Charge:        c.ID,
@@ -279,9 +269,7 @@ func (s *Server) openDispute(in *intent) *apiError {
 	}
 	c.Disputed = true
 	d := &dispute{
-		ID: s.data.newID(
-			"dp",
-		),
+		ID:            s.data.newID("dp"),
 		Object:        "dispute",
 		Amount:        c.AmountCaptured - c.AmountRefunded,
 		Charge:        c.ID,

@@ -78,9 +78,7 @@ func (a *answer) Write(p []byte) (int, error) {
 
 func (a *answer) response(r *http.Request) *http.Response {
 	return &http.Response{
-		Status: http.StatusText(
-			a.status,
-		),
+		Status:        http.StatusText(a.status),
 		StatusCode:    a.status,
 		Proto:         "HTTP/1.1",
 		ProtoMajor:    1,

@@ -31,19 +31,15 @@ func (s *Server) emitWebhook(kind string, object any) {
 		return
 	}
 	raw, err := json.Marshal(map[string]any{
-		"id": s.data.newID(
-			"evt",
-		),
-		"object":      "event",
-		"api_version": apiVersion,
-		"created":     s.now().Unix(),
-		"type":        kind,
-		"livemode":    false,
-		"pending_webhooks": len(
-			s.endpoints,
-		),
-		"request": map[string]any{"id": nil, "idempotency_key": nil},
-		"data":    map[string]any{"object": object},
+		"id":               s.data.newID("evt"),
+		"object":           "event",
+		"api_version":      apiVersion,
+		"created":          s.now().Unix(),
+		"type":             kind,
+		"livemode":         false,
+		"pending_webhooks": len(s.endpoints),
+		"request":          map[string]any{"id": nil, "idempotency_key": nil},
+		"data":             map[string]any{"object": object},
 	})
 	if err != nil {
 		panic(err) // the sandbox's own types always encode as JSON

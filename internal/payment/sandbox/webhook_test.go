@@ -102,11 +102,8 @@ func TestWebhooksReportChanges(t *testing.T) {
 		void := b.create(b.intent(10_00))
 		_, err = b.client.Void(t.Context(), b.act(void))
 		b.must(err)
-		if err := b.Act(
-			b.create(b.intent(10_00)).Ref,
-			sandbox.ActConfirm,
-			sandbox.ActArguments{Method: "pm_card_visa_chargeDeclined"},
-		); err == nil {
+		if err := b.Act(b.create(b.intent(10_00)).Ref, sandbox.ActConfirm,
+			sandbox.ActArguments{Method: "pm_card_visa_chargeDeclined"}); err == nil {
 			t.Error("a declined card was charged")
 		}
 		time.Sleep(time.Second)
@@ -155,10 +152,12 @@ func TestWebhooksAreRetriedUntilAccepted(t *testing.T) {
 
 func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, in := openWithInbox(
-			t,
-			sandbox.Webhooks{Delay: time.Second, Spread: time.Minute, DuplicatesPerMille: 300, LostPerMille: 100},
-		)
+		b, in := openWithInbox(t, sandbox.Webhooks{
+			Delay:              time.Second,
+			Spread:             time.Minute,
+			DuplicatesPerMille: 300,
+			LostPerMille:       100,
+		})
 		const made = 60
 		for range made {
 			b.create(b.intent(10_00))
@@ -181,13 +180,8 @@ func TestWebhooksCanBeDuplicatedDelayedAndReordered(t *testing.T) {
 			}
 		}
 		if twice < 5 || backwards < 5 || len(times) == made || len(times) < made/2 {
-			t.Errorf(
-				"%d of %d events arrived, %d twice, and %d times a later one came first",
-				len(times),
-				made,
-				twice,
-				backwards,
-			)
+			t.Errorf("%d of %d events arrived, %d twice, and %d times a later one came first",
+				len(times), made, twice, backwards)
 		}
 	})
 }

@@ -67,11 +67,9 @@ func TestBacklogDrainsAtRateLimit(t *testing.T) {
 		var running sync.WaitGroup
 		var all []*settlement.Worker
 		for i := range workers {
-			w, err := settlement.New(
-				ctx,
+			w, err := settlement.New(ctx,
 				settlement.Config{Client: c, Provider: bank, Name: fmt.Sprint("w", i), ReconcileEvery: -1,
-					RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}},
-			)
+					RateLimits: payment.RateLimits{ReadsPerSecond: rate, WritesPerSecond: rate}})
 			if err != nil {
 				t.Fatal(err)
 			}

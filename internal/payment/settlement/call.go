@@ -27,10 +27,7 @@ var errPostponed = errors.New("the provider's rate limit is spent on more urgent
 // applies a timeout, and records the result in the statistics. After a 429 it slows the cluster down and repeats the
 // request. step names the request, so that a test can simulate a crash there with Config.CrashPoint.
 func (w *Worker) CallProvider(
-	ctx context.Context,
-	class payment.PriorityClass,
-	step string,
-	call func(context.Context) error,
+	ctx context.Context, class payment.PriorityClass, step string, call func(context.Context) error,
 ) (err error) {
 	if err := w.cfg.CrashPoint(ctx, "before "+step); err != nil {
 		return err

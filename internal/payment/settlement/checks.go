@@ -36,9 +36,7 @@ const (
 // run calls check when no other check of the payment is running. If one that it waited for found the order, it returns
 // that result instead. Any other result may be older than the caller's news, so it is not shared.
 func (c *SharedChecks) run(
-	ctx context.Context,
-	ref payment.Ref,
-	check func() (CheckResult, error),
+	ctx context.Context, ref payment.Ref, check func() (CheckResult, error),
 ) (CheckResult, error) {
 	if c == nil {
 		return check()

@@ -48,12 +48,8 @@ var repairAdvice = map[DifferenceKind]string{
 // repairable lists the differences that can be repaired by reading the payment from the provider and reporting its
 // state to the shard.
 var repairable = []DifferenceKind{
-	ChargedWithoutRecord,
-	AuthorisedWithoutRecord,
-	ChargedAfterAttemptEnded,
-	AuthorisedAfterAttemptEnded,
-	DisputeDiffers,
-	RefundMissingAtProvider,
+	ChargedWithoutRecord, AuthorisedWithoutRecord, ChargedAfterAttemptEnded, AuthorisedAfterAttemptEnded,
+	DisputeDiffers, RefundMissingAtProvider,
 }
 
 // Difference describes a payment on which the payment provider's records and the cluster's disagree.
@@ -77,16 +73,12 @@ type Difference struct {
 func newDifference(kind DifferenceKind, recorded *holdfast.Payment, p *payment.Payment) Difference {
 	d := Difference{Kind: kind, RepairAdvice: repairAdvice[kind]}
 	if recorded != nil {
-		d.Payment = payment.Ref(
-			recorded.Ref,
-		)
+		d.Payment = payment.Ref(recorded.Ref)
 		d.Hold = recorded.Hold
 		d.Attempt = recorded.Attempt
 		d.ShardState = recorded.State
 		d.shardCapturedMinor = recorded.Ledger.Captured
-		d.ShardMinor = recorded.Ledger.Captured - refundedByProvider(
-			recorded,
-		)
+		d.ShardMinor = recorded.Ledger.Captured - refundedByProvider(recorded)
 		d.Currency = recorded.Amount.Currency
 		d.Effect = recorded.Effect
 	}

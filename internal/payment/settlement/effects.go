@@ -67,25 +67,17 @@ func (x *Executor) checkAtDeadline(ctx context.Context, effect holdfast.Effect, 
 		// The buyer has not paid in time. Do not void the payment here, because the buyer may be paying right now.
 		// Report a failure instead, and let the shard decide: it schedules a void, unless a Sell command for this
 		// payment has arrived first.
-		return x.ack(
-			ctx,
-			effect,
-			client.EffectReport{
-				Result:  holdfast.EffectFailed,
-				Payment: string(result.Payment.Ref),
-				Code:    result.Payment.Status.String(),
-			},
-		)
+		return x.ack(ctx, effect, client.EffectReport{
+			Result:  holdfast.EffectFailed,
+			Payment: string(result.Payment.Ref),
+			Code:    result.Payment.Status.String(),
+		})
 	case result.Pending:
-		return x.ack(
-			ctx,
-			effect,
-			client.EffectReport{
-				Result:  holdfast.EffectRetry,
-				Payment: string(result.Payment.Ref),
-				Code:    result.Payment.Status.String(),
-			},
-		)
+		return x.ack(ctx, effect, client.EffectReport{
+			Result:  holdfast.EffectRetry,
+			Payment: string(result.Payment.Ref),
+			Code:    result.Payment.Status.String(),
+		})
 	case result.Order != nil, result.Failed, result.Unmatched:
 		// The seats are sold, or the payment has failed, or the money came too late and will be returned. checkAttempt
 		// has already reported this result to the shard, and that report also completes the effect.
@@ -125,10 +117,7 @@ func (x *Executor) capture(ctx context.Context, effect holdfast.Effect, attempt 
 // voidAfterDecline cancels a payment whose capture was declined, which releases the buyer's money. It then reports the
 // failed capture to the shard. If the worker crashes in between, the retry will find the payment already cancelled.
 func (x *Executor) voidAfterDecline(
-	ctx context.Context,
-	effect holdfast.Effect,
-	attempt paymentAttempt,
-	code string,
+	ctx context.Context, effect holdfast.Effect, attempt paymentAttempt, code string,
 ) error {
 	err := x.CallProvider(ctx, payment.PriorityUrgentVoid, "void", func(ctx context.Context) error {
 		_, err := x.Provider.Void(ctx, attempt.operation(effect))
@@ -169,11 +158,11 @@ func (x *Executor) void(ctx context.Context, effect holdfast.Effect, attempt pay
 		if seatsAwaitResult && p.Status == payment.StatusProcessing {
 			// The buyer paid in time with a slow method, such as direct debit. The seats stay reserved until the
 			// provider reports whether the payment succeeded.
-			return x.ack(
-				ctx,
-				effect,
-				client.EffectReport{Result: holdfast.EffectInProgress, Payment: string(p.Ref), Code: p.Status.String()},
-			)
+			return x.ack(ctx, effect, client.EffectReport{
+				Result:  holdfast.EffectInProgress,
+				Payment: string(p.Ref),
+				Code:    p.Status.String(),
+			})
 		}
 	}
 	class := payment.PriorityVoid
@@ -246,9 +235,7 @@ const stepFindRefund = "refunds"
 // that refund; otherwise it is zero. refundedByOrganizer is true if the organizer has already refunded the amount
 // directly at the provider, so that no further refund is needed.
 func (x *Executor) findRefund(
-	ctx context.Context,
-	effect holdfast.Effect,
-	attempt paymentAttempt,
+	ctx context.Context, effect holdfast.Effect, attempt paymentAttempt,
 ) (ownRefund payment.Refund, refundedByOrganizer bool, err error) {
 	var all []payment.Refund
 	err = x.CallProvider(ctx, payment.PriorityRefund, stepFindRefund, func(ctx context.Context) (err error) {
@@ -286,23 +273,9 @@ func (x *Executor) ackDone(ctx context.Context, effect holdfast.Effect, d ackDet
 
 // ackFailed tells the shard that a background task (effect) failed, and that retrying would not help.
 func (x *Executor) ackFailed(ctx context.Context, effect holdfast.Effect, d ackDetails, code string) error {
-	x.Log.Warn(
-		"an effect did not succeed; the shard decides what follows",
-		"event",
-		effect.Event.ID.String(),
-		"shard",
-		uint32(effect.Event.Shard),
-		"effect",
-		effect.ID.String(),
-		"kind",
-		effect.Kind.String(),
-		"hold",
-		effect.Hold.String(),
-		"payment",
-		effect.Payment,
-		"code",
-		code,
-	)
+	x.Log.Warn("an effect did not succeed; the shard decides what follows", "event", effect.Event.ID.String(), "shard",
+		uint32(effect.Event.Shard), "effect", effect.ID.String(), "kind", effect.Kind.String(), "hold",
+		effect.Hold.String(), "payment", effect.Payment, "code", code)
 	return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectFailed, Payment: string(d.ref),
 		Amount: holdfast.Money{AmountMinor: d.amountMinor}, Code: code})
 }
@@ -321,11 +294,9 @@ func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report clien
 	report.Effect = effect.ID
 	report.Event = effect.Event
 	report.Amount.Currency = effect.Amount.Currency
-	err := x.SendCommand(
-		ctx,
-		"ack "+report.Result.String(),
-		func(ctx context.Context) error { return x.Cluster.ReportEffect(ctx, report) },
-	)
+	err := x.SendCommand(ctx, "ack "+report.Result.String(), func(ctx context.Context) error {
+		return x.Cluster.ReportEffect(ctx, report)
+	})
 	switch {
 	case errors.Is(err, holdfast.EffectNotFound):
 		return nil
@@ -334,21 +305,9 @@ func (x *Executor) ack(ctx context.Context, effect holdfast.Effect, report clien
 		// Ask for a retry instead. If the problem persists, the shard eventually dead-letters the effect.
 		var refused *holdfast.Refusal
 		errors.As(err, &refused)
-		x.Log.Error(
-			"the provider did something else than requested",
-			"event",
-			effect.Event.ID.String(),
-			"shard",
-			uint32(effect.Event.Shard),
-			"effect",
-			effect.ID.String(),
-			"kind",
-			effect.Kind.String(),
-			"payment",
-			effect.Payment,
-			"refused",
-			refused.Outcome.String(),
-		)
+		x.Log.Error("the provider did something else than requested", "event", effect.Event.ID.String(), "shard",
+			uint32(effect.Event.Shard), "effect", effect.ID.String(), "kind", effect.Kind.String(), "payment",
+			effect.Payment, "refused", refused.Outcome.String())
 		return x.ack(ctx, effect, client.EffectReport{Result: holdfast.EffectRetry, Code: refused.Outcome.String()})
 	}
 	x.Stats.countAck(report.Result, err)

@@ -48,10 +48,7 @@ type Cluster interface {
 	// Locate looks up which shard stores the event, and returns the reference with its Shard set.
 	Locate(ctx context.Context, event holdfast.EventRef) (holdfast.EventRef, error)
 	GetOrder(
-		ctx context.Context,
-		event holdfast.EventRef,
-		id holdfast.OrderID,
-		opts ...client.ReadOption,
+		ctx context.Context, event holdfast.EventRef, id holdfast.OrderID, opts ...client.ReadOption,
 	) (holdfast.Order, error)
 	Sell(ctx context.Context, request client.SellRequest) (holdfast.Order, error)
 	ReportPaymentFailure(ctx context.Context, request client.AttemptRef) error

@@ -84,20 +84,17 @@ func (w *world) startIn(fault sandbox.Fault) {
 	}
 	w.settled(10 * time.Minute)
 
-	strange, err := stripe.New(
-		stripe.Config{
-			APIKey:    payment.NewSecret("sk_test_another"),
-			BaseURL:   "http://bank",
-			Transport: w.bank.Transport(),
-		},
-	)
+	strange, err := stripe.New(stripe.Config{
+		APIKey:    payment.NewSecret("sk_test_another"),
+		BaseURL:   "http://bank",
+		Transport: w.bank.Transport(),
+	})
 	w.must(err)
-	if _, err := settlement.New(
-		w.ctx,
-		settlement.Config{Client: w.client, Provider: strange, Name: "strange"},
-	); payment.KindOf(
-		err,
-	) != payment.WrongAccount {
+	if _, err := settlement.New(w.ctx, settlement.Config{
+		Client:   w.client,
+		Provider: strange,
+		Name:     "strange",
+	}); payment.KindOf(err) != payment.WrongAccount {
 		t.Errorf("keys of an unknown account: %v", err)
 	}
 }
@@ -265,26 +262,16 @@ type plan struct {
 
 func drawBuyer(r *rand.Rand, buyer byte) plan {
 	methods := []string{
-		"",
-		"pm_card_visa",
-		"pm_card_visa",
-		"pm_card_visa",
-		"pm_card_visa_chargeDeclined",
-		"pm_sandbox_late",
-		"pm_sandbox_lateDecline",
-		"pm_sandbox_captureFail",
-		"pm_card_pendingRefund",
-		"pm_sandbox_shortAuthorisation",
+		"", "pm_card_visa", "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_sandbox_late",
+		"pm_sandbox_lateDecline", "pm_sandbox_captureFail", "pm_card_pendingRefund", "pm_sandbox_shortAuthorisation",
 		"pm_sandbox_hang",
 	}
 	p := plan{
-		buyer:   buyer,
-		places:  uint8(1 + r.IntN(3)),
-		capture: manual,
-		comes:   time.Duration(r.IntN(120)) * time.Second,
-		thinks: time.Duration(
-			r.IntN(60),
-		) * time.Second,
+		buyer:    buyer,
+		places:   uint8(1 + r.IntN(3)),
+		capture:  manual,
+		comes:    time.Duration(r.IntN(120)) * time.Second,
+		thinks:   time.Duration(r.IntN(60)) * time.Second,
 		method:   methods[r.IntN(len(methods))],
 		attempts: 1,
 		returns:  r.IntN(2) == 0,
@@ -350,8 +337,7 @@ func (w *world) trouble(ctx context.Context, r *rand.Rand) {
 			dos := sandbox.FaultKinds()
 			_ = w.bank.SetFaults(
 				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
-				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)},
-			)
+				sandbox.Fault{Kind: dos[r.IntN(len(dos))], Op: ops[r.IntN(len(ops))], Count: 1 + r.IntN(4)})
 		case 3:
 			_ = w.bank.SetFaults(sandbox.Fault{Kind: sandbox.Down, ForMs: int64(1+r.IntN(60)) * 1000})
 		case 4:

@@ -46,23 +46,15 @@ func TestPendingRefundIsFollowed(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				began := time.Now()
-				w.await(
-					"the bank has the refund",
-					time.Minute,
-					func() bool { return w.bank.Payments()[0].Refunds == 1 },
-				)
+				w.await("the bank has the refund", time.Minute, func() bool {
+					return w.bank.Payments()[0].Refunds == 1
+				})
 				for hour := 0; time.Since(began) < pending+time.Hour; hour++ {
-					o := w.order(
-						b,
-					)
+					o := w.order(b)
 					if time.Since(began) < pending &&
 						(o.Ledger.Owed != 5150 || o.Ledger.Refunded != 0 || w.deadLettered() != 0) {
-						t.Fatalf(
-							"after %v the order is %+v, and %d effects are dead-lettered",
-							time.Since(began),
-							o,
-							w.deadLettered(),
-						)
+						t.Fatalf("after %v the order is %+v, and %d effects are dead-lettered",
+							time.Since(began), o, w.deadLettered())
 					}
 					w.halt()
 					w.leap(time.Hour)
@@ -135,14 +127,8 @@ func TestDirectDebitKeepsItsSeatsForDays(t *testing.T) {
 			for began := time.Now(); time.Since(began) < takes+2*time.Hour; {
 				e, err := w.client.Event(w.ctx, w.event)
 				if err != nil || w.deadLettered() != 0 || time.Since(began) < takes && e.Total.Paying != 2 {
-					t.Fatalf(
-						"%s after %v: %+v, %d alarms, %v",
-						method,
-						time.Since(began),
-						e.Total,
-						w.deadLettered(),
-						err,
-					)
+					t.Fatalf("%s after %v: %+v, %d alarms, %v",
+						method, time.Since(began), e.Total, w.deadLettered(), err)
 				}
 				w.halt()
 				w.leap(time.Hour)

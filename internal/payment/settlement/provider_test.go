@@ -82,26 +82,18 @@ func TestWebhookResponses(t *testing.T) {
 			{Cluster: paid.quote.Cluster, RestoreEpoch: 7, Event: w.event.ID, Hold: holdfast.HoldID{7}, Attempt: 1},
 			{Cluster: paid.quote.Cluster, Event: 77, Hold: holdfast.HoldID{7}, Attempt: 1}} {
 			foreign := stats.WebhooksForeign.Load()
-			p, err := w.provider.Create(
-				t.Context(),
-				payment.CreateRequest{
-					Key:           key,
-					Amount:        paid.quote.Total,
-					CaptureMethod: manual,
-					FirstSentAt:   time.Now(),
-				},
-			)
+			p, err := w.provider.Create(t.Context(), payment.CreateRequest{
+				Key:           key,
+				Amount:        paid.quote.Total,
+				CaptureMethod: manual,
+				FirstSentAt:   time.Now(),
+			})
 			w.must(err)
 			w.pay(begun{paying: p}, "pm_card_visa")
-			w.await(
-				"the payment counts as foreign",
-				time.Minute,
-				func() bool { return stats.WebhooksForeign.Load() > foreign },
-			)
-			if current, err := w.provider.Fetch(
-				t.Context(),
-				p.Ref,
-			); err != nil ||
+			w.await("the payment counts as foreign", time.Minute, func() bool {
+				return stats.WebhooksForeign.Load() > foreign
+			})
+			if current, err := w.provider.Fetch(t.Context(), p.Ref); err != nil ||
 				current.Status != payment.StatusAuthorised {
 				t.Errorf("a payment of another cluster was changed: %+v, %v", current, err)
 			}
@@ -109,11 +101,7 @@ func TestWebhookResponses(t *testing.T) {
 
 		// A wrong signature is refused.
 		var failure *payment.Error
-		err := w.worker.HandleWebhook(
-			t.Context(),
-			[]byte(`{"id":"evt_1"}`),
-			"t=1,v1=00",
-		)
+		err := w.worker.HandleWebhook(t.Context(), []byte(`{"id":"evt_1"}`), "t=1,v1=00")
 		if !errors.As(err, &failure) ||
 			failure.Kind != payment.Forged {
 			t.Errorf("a forged webhook returned %v", err)
@@ -136,15 +124,12 @@ func TestFindPaymentWithoutReference(t *testing.T) {
 			inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 				b := w.beginWithoutPayment()
 				key := payment.Key{Cluster: b.quote.Cluster, Event: w.event.ID, Hold: b.hold.ID, Attempt: 1}
-				p, err := w.provider.Create(
-					t.Context(),
-					payment.CreateRequest{
-						Key:           key,
-						Amount:        b.quote.Total,
-						CaptureMethod: manual,
-						FirstSentAt:   time.Now(),
-					},
-				)
+				p, err := w.provider.Create(t.Context(), payment.CreateRequest{
+					Key:           key,
+					Amount:        b.quote.Total,
+					CaptureMethod: manual,
+					FirstSentAt:   time.Now(),
+				})
 				w.must(err)
 				if late > 0 {
 					w.halt() // stop the worker, so that the payment stays unprocessed during the leap below
@@ -179,13 +164,8 @@ func TestEffectsOfOtherAccountsAreIgnored(t *testing.T) {
 		owed := 0
 		w.cluster.Machine(w.event.Shard, func(m *fsm.Machine) { owed = m.Stats().Effects })
 		if stats := w.worker.Stats(); owed != 1 || stats.Done.Load()+stats.Failed.Load()+stats.Retried.Load() != 0 {
-			t.Errorf(
-				"%d effects are pending, and the other account's worker acknowledged %d, %d, %d",
-				owed,
-				stats.Done.Load(),
-				stats.Failed.Load(),
-				stats.Retried.Load(),
-			)
+			t.Errorf("%d effects are pending, and the other account's worker acknowledged %d, %d, %d",
+				owed, stats.Done.Load(), stats.Failed.Load(), stats.Retried.Load())
 		}
 	})
 }
@@ -204,15 +184,12 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 	stranger := func(w *world, status string, hold holdfast.HoldID) {
 		q := w.begin(2, 1, manual).quote
 		w.offline()
-		p, err := w.provider.Create(
-			w.ctx,
-			payment.CreateRequest{
-				Key:           payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: hold, Attempt: 1},
-				Amount:        q.Total,
-				CaptureMethod: manual,
-				FirstSentAt:   time.Now(),
-			},
-		)
+		p, err := w.provider.Create(w.ctx, payment.CreateRequest{
+			Key:           payment.Key{Cluster: q.Cluster, Event: w.event.ID, Hold: hold, Attempt: 1},
+			Amount:        q.Total,
+			CaptureMethod: manual,
+			FirstSentAt:   time.Now(),
+		})
 		w.must(err)
 		w.pay(begun{paying: p}, "pm_card_visa")
 		if status == "captured" {
@@ -259,11 +236,7 @@ func TestReconcileFindsEveryDifference(t *testing.T) {
 				span := reconcileOptions
 				span.Repair = kind != "refunded_outside"
 				span.AcceptRefunds = kind == "refunded_outside"
-				r, err = w.worker.Reconcile(
-					ctx,
-					w.event,
-					span,
-				)
+				r, err = w.worker.Reconcile(ctx, w.event, span)
 				if err != nil || len(r.Differences) != 1 ||
 					!r.Differences[0].Repaired {
 					t.Fatalf("the repair returned %+v, %v", r.Differences, err)
@@ -292,15 +265,11 @@ func TestRefundThatFailsLater(t *testing.T) {
 		b := w.buy(2, "pm_card_refundFail")
 		w.refundOne(b)
 		w.await("the refund is recorded", 20*time.Second, func() bool { return w.order(b).Ledger.Refunded == 5150 })
-		w.await(
-			"the order says that the refund failed",
-			time.Minute,
-			func() bool { return len(w.order(b).FailedRefunds) > 0 },
-		)
+		w.await("the order says that the refund failed", time.Minute, func() bool {
+			return len(w.order(b).FailedRefunds) > 0
+		})
 		failed := w.order(b).FailedRefunds[0]
-		o := w.order(
-			b,
-		)
+		o := w.order(b)
 		if o.Ledger.Refunded != 0 || o.Ledger.Owed != 5150 || failed.AmountMinor != 5150 ||
 			failed.Code != "lost_or_stolen_card" {
 			t.Errorf("the order is %+v", o)
@@ -313,8 +282,7 @@ func TestRefundThatFailsLater(t *testing.T) {
 		}
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if o := w.order(
-			b,
-		); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.Ledger.Owed != 0 || o.Ledger.Refunded != 2*5150 ||
+			b); err != nil || len(r.Differences) != 0 || r.ManuallyRefundedMinor != 2*5150 || o.Ledger.Owed != 0 || o.Ledger.Refunded != 2*5150 ||
 			len(o.ManualRefunds) != 2 || o.ManualRefunds[0].Reference != "SEPA 7" ||
 			o.ManualRefunds[0].At.IsZero() {
 			t.Errorf("the reconciliation returned %+v, %v; the order is %+v", r, err, o)
@@ -331,23 +299,16 @@ func TestRunReconcilesPeriodically(t *testing.T) {
 		b := w.begin(1, 1, manual)
 		w.fail(b)
 		w.pay(b, "pm_card_visa")
-		w.await(
-			"the payment is voided",
-			20*time.Minute,
-			func() bool { return w.bank.Payments()[0].Status == "canceled" },
-		)
+		w.await("the payment is voided", 20*time.Minute, func() bool {
+			return w.bank.Payments()[0].Status == "canceled"
+		})
 		stats := w.worker.Stats()
-		w.await(
-			"a reconciliation finds no difference",
-			40*time.Minute,
-			func() bool { return stats.LastReconciledUnixMs.Load() > 0 && stats.Differences.Load() == 0 },
-		)
+		w.await("a reconciliation finds no difference", 40*time.Minute, func() bool {
+			return stats.LastReconciledUnixMs.Load() > 0 && stats.Differences.Load() == 0
+		})
 		if stats.UnmatchedPayments.Load() != 1 || stats.ReconcileFailures.Load() != 0 {
-			t.Errorf(
-				"%d unmatched payments, %d failures",
-				stats.UnmatchedPayments.Load(),
-				stats.ReconcileFailures.Load(),
-			)
+			t.Errorf("%d unmatched payments, %d failures",
+				stats.UnmatchedPayments.Load(), stats.ReconcileFailures.Load())
 		}
 		w.settled(10 * time.Minute)
 		registry := prometheus.NewPedanticRegistry()
@@ -372,11 +333,7 @@ func TestWaitingPaymentsAreMeasured(t *testing.T) {
 		w.await("the metric shows a payment that has waited for long", 4*time.Hour, func() bool {
 			return int(stats.OldestWaitSeconds.Load()) > soak.Pick(900, 7200)
 		})
-		h, err := w.client.GetHold(
-			w.ctx,
-			w.event,
-			b.hold.ID,
-		)
+		h, err := w.client.GetHold(w.ctx, w.event, b.hold.ID)
 		if err != nil || h.State != holdfast.HoldCancelling ||
 			stats.Differences.Load() != 0 {
 			t.Errorf("the hold is %s, %v, and there are %d differences", h.State, err, stats.Differences.Load())

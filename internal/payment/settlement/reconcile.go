@@ -76,10 +76,7 @@ type providerPayments struct {
 // reconcile compares the provider's and the shard's records of one event's payments. To avoid fetching the provider's
 // payments again for each event, the caller may pass them as the last argument.
 func (w *Worker) reconcile(
-	ctx context.Context,
-	event holdfast.EventRef,
-	options ReconcileOptions,
-	listed *providerPayments,
+	ctx context.Context, event holdfast.EventRef, options ReconcileOptions, listed *providerPayments,
 ) (Report, error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -158,9 +155,7 @@ func (w *Worker) readShardRecords(ctx context.Context, event holdfast.EventRef) 
 // to include the shard's oldest payment with a margin of clockSkewMax.
 func (records *shardRecords) listingStart(since time.Time) time.Time {
 	for i := range records.Payments {
-		begun := records.Payments[i].StartedAt.Add(
-			-clockSkewMax,
-		)
+		begun := records.Payments[i].StartedAt.Add(-clockSkewMax)
 		if !records.Payments[i].StartedAt.IsZero() &&
 			begun.Before(since) {
 			since = begun
@@ -200,10 +195,8 @@ func (w *Worker) listProviderPayments(ctx context.Context, cluster string, from 
 			return nil, &holdfast.Error{
 				Kind: holdfast.Overloaded,
 				Op:   "reconcile",
-				Message: fmt.Sprintf(
-					"the provider lists more than %d payments: choose a shorter period",
-					listedPaymentsMax,
-				),
+				Message: fmt.Sprintf("the provider lists more than %d payments: choose a shorter period",
+					listedPaymentsMax),
 			}
 		}
 		if after = page.Next; after == "" {
@@ -262,18 +255,15 @@ func (records *shardRecords) compare(listed []payment.Payment, r *Report) (found
 		}
 	}
 	for _, o := range records.ordersWithoutPayment {
-		found = append(
-			found,
-			Difference{
-				Kind:         OrderWithoutPayment,
-				Hold:         o.ID.Hold(),
-				Attempt:      o.Attempt,
-				Payment:      payment.Ref(o.Payment),
-				ShardMinor:   o.Amount.AmountMinor,
-				Currency:     o.Amount.Currency,
-				RepairAdvice: repairAdvice[OrderWithoutPayment],
-			},
-		)
+		found = append(found, Difference{
+			Kind:         OrderWithoutPayment,
+			Hold:         o.ID.Hold(),
+			Attempt:      o.Attempt,
+			Payment:      payment.Ref(o.Payment),
+			ShardMinor:   o.Amount.AmountMinor,
+			Currency:     o.Amount.Currency,
+			RepairAdvice: repairAdvice[OrderWithoutPayment],
+		})
 	}
 	return found
 }
@@ -304,9 +294,7 @@ func appendDifference(found []Difference, recorded *holdfast.Payment, p *payment
 // recheck reads the payments with suspected differences again, from both the shard and the provider, and returns the
 // differences that persist.
 func (w *Worker) recheck(
-	ctx context.Context,
-	event holdfast.EventRef,
-	suspected []Difference,
+	ctx context.Context, event holdfast.EventRef, suspected []Difference,
 ) (found []Difference, err error) {
 	records, err := w.readShardRecords(ctx, event)
 	if err != nil {
@@ -317,10 +305,9 @@ func (w *Worker) recheck(
 			return append(found, suspected[i:]...), nil
 		}
 		if d.Kind == OrderWithoutPayment {
-			if slices.ContainsFunc(
-				records.ordersWithoutPayment,
-				func(o holdfast.Order) bool { return o.ID.Hold() == d.Hold },
-			) {
+			if slices.ContainsFunc(records.ordersWithoutPayment, func(o holdfast.Order) bool {
+				return o.ID.Hold() == d.Hold
+			}) {
 				found = append(found, d)
 			}
 			continue
@@ -381,15 +368,8 @@ func (w *Worker) repair(ctx context.Context, event holdfast.EventRef, found []Di
 		}
 		d.Repaired = err == nil
 		if err != nil {
-			w.log.Warn(
-				"a difference could not be repaired",
-				"payment",
-				string(d.Payment),
-				"kind",
-				string(d.Kind),
-				"error",
-				err,
-			)
+			w.log.Warn("a difference could not be repaired", "payment", string(d.Payment), "kind", string(d.Kind),
+				"error", err)
 		}
 	}
 }
@@ -411,11 +391,8 @@ func (w *Worker) reconcilePeriodically(ctx context.Context) {
 		w.stats.LastReconciledUnixMs.Store(time.Now().UnixMilli())
 		w.stats.Differences.Store(int64(differences))
 		if differences > 0 {
-			w.log.Error(
-				"payments differ between the provider and the shards: run holdfast payments reconcile",
-				"differences",
-				differences,
-			)
+			w.log.Error("payments differ between the provider and the shards: run holdfast payments reconcile",
+				"differences", differences)
 		}
 	}
 }
@@ -466,23 +443,9 @@ func (w *Worker) ReconcileAll(ctx context.Context) (differences int, err error) 
 			oldest = r.OldestWaitingSince
 		}
 		for _, d := range r.Differences {
-			w.log.Warn(
-				"a payment differs between the provider and the shard",
-				"event",
-				event.Name,
-				"kind",
-				string(d.Kind),
-				"payment",
-				string(d.Payment),
-				"hold",
-				d.Hold.String(),
-				"shard_minor",
-				d.ShardMinor,
-				"provider_minor",
-				d.ProviderMinor,
-				"repaired",
-				d.Repaired,
-			)
+			w.log.Warn("a payment differs between the provider and the shard", "event", event.Name, "kind",
+				string(d.Kind), "payment", string(d.Payment), "hold", d.Hold.String(), "shard_minor", d.ShardMinor,
+				"provider_minor", d.ProviderMinor, "repaired", d.Repaired)
 			if !d.Repaired {
 				differences++
 			}

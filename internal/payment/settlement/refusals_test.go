@@ -113,11 +113,9 @@ func TestSilentServiceDoesNotDelayCaptures(t *testing.T) {
 			w.pay(b, "pm_card_visa")
 			w.awaitPaid(b, 3*time.Second)
 		}
-		w.await(
-			"all notifications that the worker may send are silent",
-			3*time.Second,
-			func() bool { return silent.Load() == 16 },
-		)
+		w.await("all notifications that the worker may send are silent", 3*time.Second, func() bool {
+			return silent.Load() == 16
+		})
 	})
 }
 

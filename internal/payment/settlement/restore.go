@@ -48,9 +48,7 @@ type Recovery struct {
 // only at events whose sales are suspended, and must be given all events of the cluster. lookBack is as in
 // ReconcileOptions. It can be repeated; after an error, the result has what was done so far.
 func (w *Worker) RecoverPayments(
-	ctx context.Context,
-	events []view.Event,
-	lookBack time.Duration,
+	ctx context.Context, events []view.Event, lookBack time.Duration,
 ) (r Recovery, err error) {
 	account, err := w.providerAccountID(ctx)
 	if err != nil {
@@ -100,10 +98,7 @@ func hasMoney(p *payment.Payment) bool {
 
 // recoverEvent reports the payments of one event that have money and no order. listed is sorted newest first.
 func (w *Worker) recoverEvent(
-	ctx context.Context,
-	event holdfast.EventRef,
-	records *shardRecords,
-	listed []payment.Payment,
+	ctx context.Context, event holdfast.EventRef, records *shardRecords, listed []payment.Payment,
 ) (recovered []RecoveredPayment, err error) {
 	// Payments whose holds still have their seats come first. Among the others, the newest gets a seat that two have
 	// paid for: the older one can only have given it back.
@@ -155,10 +150,8 @@ func (listed *providerPayments) ofLostEvents(events []view.Event) (lost []Recove
 		}
 		for _, p := range listed.byEvent[id] {
 			if hasMoney(&p) {
-				lost = append(
-					lost,
-					RecoveredPayment{holdfast.EventRef{ID: id}, p.Key.Hold.Order(), p.Ref, p.Amount, EventLost},
-				)
+				lost = append(lost,
+					RecoveredPayment{holdfast.EventRef{ID: id}, p.Key.Hold.Order(), p.Ref, p.Amount, EventLost})
 			}
 		}
 	}

@@ -68,12 +68,7 @@ func TestRushUsesTheProvidersLimits(t *testing.T) {
 				limited := w.bank.Counts().Limited
 				t.Logf(
 					"%.1f orders a second, %.0f %% of what the limits allow; %d of %d captured in the rush; %d times 429",
-					got,
-					100*got/allowed,
-					captured,
-					r.orders(),
-					limited,
-				)
+					got, 100*got/allowed, captured, r.orders(), limited)
 				if got < c.share*allowed {
 					t.Errorf("want %.0f %% of %.1f orders a second", 100*c.share, allowed)
 				}

@@ -47,11 +47,7 @@ func TestStatusCheckAtDeadlineSellsWithoutWebhook(t *testing.T) {
 func TestReturningBuyerGetsOrder(t *testing.T) {
 	inWorld(t, sandbox.Config{Webhooks: sandbox.Webhooks{LostPerMille: 1000}}, func(t *testing.T, w *world) {
 		b := w.begin(1, 1, manual)
-		if v, err := w.worker.CheckStatus(
-			t.Context(),
-			b.paying.Ref,
-			b.quote.ClusterIdentity,
-		); err != nil ||
+		if v, err := w.worker.CheckStatus(t.Context(), b.paying.Ref, b.quote.ClusterIdentity); err != nil ||
 			!v.Pending {
 			t.Errorf("before the payment CheckStatus returned %+v, %v", v, err)
 		}
@@ -79,11 +75,9 @@ func TestAbandonedPaymentReleasesSeats(t *testing.T) {
 		if took := time.Since(began); took < 180*time.Second || took > 180*time.Second+2*time.Second {
 			t.Errorf("the seats were released after %v", took)
 		}
-		w.await(
-			"the payment is cancelled",
-			time.Minute,
-			func() bool { return w.bank.Payments()[0].Status == "canceled" },
-		)
+		w.await("the payment is cancelled", time.Minute, func() bool {
+			return w.bank.Payments()[0].Status == "canceled"
+		})
 		w.wantOrder(b, 0)
 		w.settled(time.Minute)
 	})
@@ -187,9 +181,7 @@ func TestRefunds(t *testing.T) {
 				b := w.buy(2, method)
 				w.refundOne(b)
 				w.settled(10 * time.Minute)
-				o := w.order(
-					b,
-				)
+				o := w.order(b)
 				if o.State != holdfast.OrderPaid || o.Ledger.Refunded != 5150 ||
 					o.Ledger.Captured != 2*5150 {
 					t.Errorf("after the first refund the order is %+v", o)
@@ -225,11 +217,9 @@ func TestFailedRefundIsDeadLettered(t *testing.T) {
 		// must now record the refund.
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActRefund, sandbox.ActArguments{AmountMinor: 5150}))
 		w.must(conn.Of(w.client).Send(t.Context(), w.event, &command.RetryEffect{Effect: deadLettered.ID}))
-		w.await(
-			"the shard has booked the refund",
-			time.Minute,
-			func() bool { return w.order(b).Ledger.Refunded == 5150 },
-		)
+		w.await("the shard has booked the refund", time.Minute, func() bool {
+			return w.order(b).Ledger.Refunded == 5150
+		})
 		if payments := w.bank.Payments()[0]; payments.CapturedMinor != 5150 || payments.Refunds > 2 {
 			t.Errorf("the sandbox has %+v", payments)
 		}
@@ -242,11 +232,9 @@ func TestDisputeReachesOrder(t *testing.T) {
 		w.pay(b, "pm_card_createDispute")
 		w.await("the order is disputed", 5*time.Minute, func() bool { return w.order(b).Disputed })
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await(
-			"the disputed amount is charged back",
-			5*time.Minute,
-			func() bool { return w.order(b).Ledger.ChargedBack == 5150 },
-		)
+		w.await("the disputed amount is charged back", 5*time.Minute, func() bool {
+			return w.order(b).Ledger.ChargedBack == 5150
+		})
 		r, err := w.worker.Reconcile(t.Context(), w.event, reconcileOptions)
 		if err != nil || len(r.Differences) != 0 {
 			t.Errorf("the reconciliation returned %+v, %v", r.Differences, err)
@@ -272,11 +260,9 @@ func TestDisputeBeforeCaptureIsAcknowledged(t *testing.T) {
 		w.start()
 		time.Sleep(3 * time.Second) // wait until the sandbox has opened the dispute
 		w.must(w.bank.Act(b.paying.Ref, sandbox.ActLoseDispute, sandbox.ActArguments{}))
-		w.await(
-			"the disputed amount is charged back",
-			30*time.Minute,
-			func() bool { return w.order(b).Ledger.ChargedBack == 5150 },
-		)
+		w.await("the disputed amount is charged back", 30*time.Minute, func() bool {
+			return w.order(b).Ledger.ChargedBack == 5150
+		})
 	})
 }
 

@@ -65,17 +65,13 @@ type CheckResult struct {
 // CheckStatus reads a payment from the provider and reports its state to the shard. It returns ErrForeignPayment if the
 // payment belongs to another cluster.
 func (x *Executor) CheckStatus(
-	ctx context.Context,
-	ref payment.Ref,
-	cluster holdfast.ClusterIdentity,
+	ctx context.Context, ref payment.Ref, cluster holdfast.ClusterIdentity,
 ) (CheckResult, error) {
 	return x.Checks.run(ctx, ref, func() (CheckResult, error) { return x.checkStatus(ctx, ref, cluster) })
 }
 
 func (x *Executor) checkStatus(
-	ctx context.Context,
-	ref payment.Ref,
-	cluster holdfast.ClusterIdentity,
+	ctx context.Context, ref payment.Ref, cluster holdfast.ClusterIdentity,
 ) (CheckResult, error) {
 	p, err := x.fetchOrCreatePayment(ctx, paymentAttempt{Ref: ref})
 	if err != nil {
@@ -131,28 +127,21 @@ func (x *Executor) fetchOrCreatePayment(ctx context.Context, attempt paymentAtte
 		})
 	case !payment.IdempotencyKeyMayHaveExpired(attempt.StartedAt, x.Now()):
 		err = x.CallProvider(ctx, payment.PriorityCreate, "create", func(ctx context.Context) (err error) {
-			p, err = x.Provider.Create(
-				ctx,
-				payment.CreateRequest{
-					Key:           attempt.Key,
-					Amount:        attempt.Total,
-					CaptureMethod: attempt.CaptureMethod,
-					FirstSentAt:   attempt.StartedAt,
-				},
-			)
+			p, err = x.Provider.Create(ctx, payment.CreateRequest{
+				Key:           attempt.Key,
+				Amount:        attempt.Total,
+				CaptureMethod: attempt.CaptureMethod,
+				FirstSentAt:   attempt.StartedAt,
+			})
 			return err
 		})
 	default:
 		var found []payment.Payment
 		err = x.CallProvider(ctx, payment.PriorityFetch, "find", func(ctx context.Context) (err error) {
-			found, err = x.Provider.Find(
-				ctx,
-				attempt.Key,
-				payment.TimeRange{
-					From: attempt.StartedAt.Add(-clockSkewMax),
-					To:   attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax),
-				},
-			)
+			found, err = x.Provider.Find(ctx, attempt.Key, payment.TimeRange{
+				From: attempt.StartedAt.Add(-clockSkewMax),
+				To:   attempt.StartedAt.Add(payment.IdempotencyKeyValidFor + clockSkewMax),
+			})
 			return err
 		})
 		if err == nil && len(found) == 0 {
@@ -206,11 +195,7 @@ func (x *Executor) reportPayment(ctx context.Context, attempt paymentAttempt, p 
 // sell asks the shard to sell the held seats for this payment. If the shard refuses, sell reports the payment as
 // unmatched, that is, paid but without an order.
 func (x *Executor) sell(
-	ctx context.Context,
-	attempt paymentAttempt,
-	paid holdfast.Money,
-	p payment.Payment,
-	result CheckResult,
+	ctx context.Context, attempt paymentAttempt, paid holdfast.Money, p payment.Payment, result CheckResult,
 ) (CheckResult, error) {
 	// A captured payment usually has its order already. For an authorised one, looking costs as much as a repeated Sell.
 	if p.Status == payment.StatusCaptured {
@@ -224,20 +209,17 @@ func (x *Executor) sell(
 		return result, err
 	}
 	err = x.SendCommand(ctx, "sell", func(ctx context.Context) error {
-		order, err := x.Cluster.Sell(
-			ctx,
-			client.SellRequest{
-				Event:         attempt.Event,
-				Hold:          attempt.Key.Hold,
-				SaleKind:      holdfast.SoldByPayment,
-				Attempt:       attempt.Key.Attempt,
-				Amount:        paid,
-				Payment:       string(attempt.Ref),
-				Mode:          p.Mode,
-				Account:       account,
-				CaptureBefore: p.CaptureBefore,
-			},
-		)
+		order, err := x.Cluster.Sell(ctx, client.SellRequest{
+			Event:         attempt.Event,
+			Hold:          attempt.Key.Hold,
+			SaleKind:      holdfast.SoldByPayment,
+			Attempt:       attempt.Key.Attempt,
+			Amount:        paid,
+			Payment:       string(attempt.Ref),
+			Mode:          p.Mode,
+			Account:       account,
+			CaptureBefore: p.CaptureBefore,
+		})
 		if err == nil {
 			result.Order = &order
 		}
@@ -249,47 +231,27 @@ func (x *Executor) sell(
 	}
 	result.RefusalReason = refused.Outcome
 	err = x.SendCommand(ctx, "unmatched", func(ctx context.Context) error {
-		return x.Cluster.ReportUnmatchedPayment(
-			ctx,
+		return x.Cluster.ReportUnmatchedPayment(ctx,
 			client.UnmatchedPayment{AttemptRef: attempt.attemptRef(), Amount: paid,
 				Captured: p.Status == payment.StatusCaptured, Mode: p.Mode, Account: account,
-				Purchase: []byte(p.Purchase)},
-		)
+				Purchase: []byte(p.Purchase)})
 	})
 	switch {
 	case err == nil:
 		result.Unmatched = true
 		x.Stats.UnmatchedPayments.Add(1)
-		x.Log.Warn(
-			"a payment has no order; it is refunded unless the seats can still be sold",
-			"payment",
-			string(attempt.Ref),
-			"event",
-			attempt.Key.Event.String(),
-			"hold",
-			attempt.Key.Hold.String(),
-			"refused",
-			result.RefusalReason.String(),
-			"captured",
-			p.Status == payment.StatusCaptured,
-		)
+		x.Log.Warn("a payment has no order; it is refunded unless the seats can still be sold", "payment",
+			string(attempt.Ref), "event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused",
+			result.RefusalReason.String(), "captured", p.Status == payment.StatusCaptured)
 	case errors.Is(err, holdfast.PaymentInUse): // not an error: the payment belongs to an order after all
 		err = nil
 	case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome]:
 		// The shard refuses to record the unmatched payment. Reconciliation keeps listing the payment until an operator
 		// has dealt with it.
 		x.Stats.UnreportedPayments.Add(1)
-		x.Log.Error(
-			"a payment has no order, and the shard refuses the report: refund it at the provider",
-			"payment",
-			string(attempt.Ref),
-			"event",
-			attempt.Key.Event.String(),
-			"hold",
-			attempt.Key.Hold.String(),
-			"refused",
-			refused.Outcome.String(),
-		)
+		x.Log.Error("a payment has no order, and the shard refuses the report: refund it at the provider", "payment",
+			string(attempt.Ref), "event", attempt.Key.Event.String(), "hold", attempt.Key.Hold.String(), "refused",
+			refused.Outcome.String())
 		err = nil
 	}
 	return result, err
@@ -355,12 +317,10 @@ func (x *Executor) failAttempt(ctx context.Context, attempt paymentAttempt, resu
 func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p payment.Payment) error {
 	for knownWon := false; ; {
 		err := x.SendCommand(ctx, "dispute", func(ctx context.Context) error {
-			return x.Cluster.ReportDispute(
-				ctx,
+			return x.Cluster.ReportDispute(ctx,
 				client.DisputeRequest{Event: attempt.Event, Payment: string(attempt.Ref), State: p.Dispute.State,
 					Amount:    holdfast.Money{AmountMinor: p.Dispute.AmountMinor, Currency: p.Amount.Currency},
-					UnlessWon: !knownWon},
-			)
+					UnlessWon: !knownWon})
 		})
 		var refused *holdfast.Refusal
 		reported := p.Dispute
@@ -368,13 +328,8 @@ func (x *Executor) reportDispute(ctx context.Context, attempt paymentAttempt, p 
 		case knownWon:
 			reported = payment.Dispute{}
 		case errors.As(err, &refused) && !temporaryRefusals[refused.Outcome] && refused.Outcome != holdfast.OrderNotPaid:
-			x.Log.Warn(
-				"the shard refused the state of a dispute",
-				"payment",
-				string(attempt.Ref),
-				"refused",
-				refused.Outcome.String(),
-			)
+			x.Log.Warn("the shard refused the state of a dispute", "payment", string(attempt.Ref), "refused",
+				refused.Outcome.String())
 			return nil
 		case err != nil, p.Dispute.State == holdfast.DisputeLost: // a lost dispute is final, so skip the re-read
 			return err
@@ -468,10 +423,7 @@ func (x *Executor) checkRefunds(ctx context.Context, attempt paymentAttempt, p p
 	}
 	// Fetch the payment again before concluding that a refund has failed. p was read before the order was, so p may
 	// simply be too old to show the order's latest refund.
-	p, err = x.fetchOrCreatePayment(
-		ctx,
-		attempt,
-	)
+	p, err = x.fetchOrCreatePayment(ctx, attempt)
 	if err != nil ||
 		refundedSinceRecorded(p, order.Ledger.Captured) >= shardRefundedMinor {
 		return err
@@ -491,10 +443,7 @@ func refundedSinceRecorded(p payment.Payment, shardCapturedMinor int64) int64 {
 // shardRefundedMinor from the shard before it fetches p. Otherwise the shard's figures could include a refund that p
 // does not show yet, and that refund would appear to have failed.
 func (x *Executor) reportRefunds(
-	ctx context.Context,
-	event holdfast.EventRef,
-	p payment.Payment,
-	shardCapturedMinor, shardRefundedMinor int64,
+	ctx context.Context, event holdfast.EventRef, p payment.Payment, shardCapturedMinor, shardRefundedMinor int64,
 ) error {
 	report := client.RefundReport{
 		Event:   event,
@@ -515,10 +464,9 @@ func (x *Executor) reportRefunds(
 			return err
 		}
 		report.Code = "refund_failed"
-		i := slices.IndexFunc(
-			refunds,
-			func(r payment.Refund) bool { return r.Status == payment.RefundFailed && r.FailureReason != "" },
-		)
+		i := slices.IndexFunc(refunds, func(r payment.Refund) bool {
+			return r.Status == payment.RefundFailed && r.FailureReason != ""
+		})
 		if i >= 0 {
 			report.Code = refunds[i].FailureReason
 		}
@@ -526,11 +474,9 @@ func (x *Executor) reportRefunds(
 	x.Log.Warn("the provider has refunded another amount than the shard has recorded", "payment", report.Payment,
 		"event", p.Key.Event.String(), "hold", p.Key.Hold.String(),
 		"refunded", report.Refunded.String(), "recorded_minor", shardRefundedMinor, "code", report.Code)
-	return x.SendCommand(
-		ctx,
-		"report refunds",
-		func(ctx context.Context) error { return x.Cluster.ReportRefunds(ctx, report) },
-	)
+	return x.SendCommand(ctx, "report refunds", func(ctx context.Context) error {
+		return x.Cluster.ReportRefunds(ctx, report)
+	})
 }
 
 // resolveEvent returns the event that a payment key refers to. It returns ErrForeignPayment if the key was made by

@@ -42,17 +42,8 @@ func (w *Worker) HandleWebhook(ctx context.Context, body []byte, signature strin
 		return nil
 	case err != nil:
 		w.stats.WebhooksDeferred.Add(1)
-		w.log.Info(
-			"a webhook could not be handled yet; the provider sends it again",
-			"webhook",
-			webhook.ID,
-			"type",
-			webhook.Type,
-			"payment",
-			string(webhook.Payment),
-			"error",
-			err,
-		)
+		w.log.Info("a webhook could not be handled yet; the provider sends it again", "webhook", webhook.ID, "type",
+			webhook.Type, "payment", string(webhook.Payment), "error", err)
 		return err
 	}
 	w.stats.WebhooksHandled.Add(1)
@@ -65,10 +56,7 @@ const findPaidOrderTimeout = 500 * time.Millisecond
 // findPaidOrder returns the order that the payment has already paid for, or nil if it finds none. If the read
 // fails, the caller checks the payment and sends the Sell command again, which is harmless.
 func (w *Worker) findPaidOrder(
-	ctx context.Context,
-	event holdfast.EventRef,
-	key payment.Key,
-	ref payment.Ref,
+	ctx context.Context, event holdfast.EventRef, key payment.Key, ref payment.Ref,
 ) *holdfast.Order {
 	ctx, cancel := context.WithTimeout(ctx, findPaidOrderTimeout)
 	defer cancel()

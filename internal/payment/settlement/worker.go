@@ -391,11 +391,7 @@ func (w *Worker) leasesPerShardMax() int {
 // If one of those effects finishes during the poll, lease cancels the request and returns an empty lease. Otherwise the
 // outdated list would delay a retry of that effect.
 func (w *Worker) lease(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	service externalService,
-	inFlight *inFlightEffects,
-	free int,
+	ctx context.Context, shard holdfast.ShardID, service externalService, inFlight *inFlightEffects, free int,
 ) (query.Lease, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaseRequestTimeout)
 	defer cancel()
@@ -437,31 +433,13 @@ func (w *Worker) releaseLeases(shard holdfast.ShardID, service externalService, 
 // runEffect executes one effect. If no result could be reported to the shard, it pauses before removing the effect from
 // inFlight. Without the pause, the shard would hand the effect out again at once, causing a tight retry loop.
 func (w *Worker) runEffect(
-	ctx context.Context,
-	service externalService,
-	inFlight *inFlightEffects,
-	e holdfast.Effect,
-	lease query.Lease,
+	ctx context.Context, service externalService, inFlight *inFlightEffects, e holdfast.Effect, lease query.Lease,
 ) {
 	defer inFlight.remove(e.ID)
 	if err := w.executeWithinLease(ctx, service, e, lease); err != nil && !errors.Is(err, errPostponed) {
-		w.log.Warn(
-			"an effect was not acknowledged; it is repeated",
-			"event",
-			e.Event.ID.String(),
-			"shard",
-			uint32(e.Event.Shard),
-			"effect",
-			e.ID.String(),
-			"kind",
-			e.Kind.String(),
-			"hold",
-			e.Hold.String(),
-			"payment",
-			e.Payment,
-			"error",
-			err,
-		)
+		w.log.Warn("an effect was not acknowledged; it is repeated", "event", e.Event.ID.String(), "shard",
+			uint32(e.Event.Shard), "effect", e.ID.String(), "kind", e.Kind.String(), "hold", e.Hold.String(), "payment",
+			e.Payment, "error", err)
 		timing.Sleep(ctx, errorPause)
 	}
 }
@@ -469,10 +447,7 @@ func (w *Worker) runEffect(
 // executeWithinLease executes one effect, with the lease's duration as its timeout. It ignores the cancellation of ctx,
 // so that running effects can finish during a shutdown.
 func (w *Worker) executeWithinLease(
-	ctx context.Context,
-	service externalService,
-	e holdfast.Effect,
-	lease query.Lease,
+	ctx context.Context, service externalService, e holdfast.Effect, lease query.Lease,
 ) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lease.ValidFor)
 	defer cancel()

@@ -65,9 +65,7 @@ func inWorld(t *testing.T, cfg sandbox.Config, test func(t *testing.T, w *world)
 		w.client = w.cluster.Client()
 		w.openBank(cfg)
 		defer w.bank.Close()
-		w.event = w.cluster.LoadEvent(
-			concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true }),
-		)
+		w.event = w.cluster.LoadEvent(concert(func(s *eventspec.Spec) { s.PaymentRules.KeepFees = true }))
 		w.capacity = 40
 		ticking, done := context.WithCancel(context.Background())
 		var ticker sync.WaitGroup
@@ -122,14 +120,12 @@ func (w *world) openBank(cfg sandbox.Config) {
 	bank, err := sandbox.New(cfg)
 	w.must(err)
 	secret, _ := bank.Keys()
-	provider, err := stripe.New(
-		stripe.Config{
-			APIKey:         secret,
-			BaseURL:        "http://bank",
-			Transport:      bank.Transport(),
-			WebhookSecrets: []payment.Secret{hook},
-		},
-	)
+	provider, err := stripe.New(stripe.Config{
+		APIKey:         secret,
+		BaseURL:        "http://bank",
+		Transport:      bank.Transport(),
+		WebhookSecrets: []payment.Secret{hook},
+	})
 	w.must(err)
 	w.bank = bank
 	w.provider = provider
@@ -200,28 +196,25 @@ func (h hookTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func (w *world) start() {
 	w.t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	worker, err := settlement.New(
-		ctx,
-		settlement.Config{
-			Client:               w.client,
-			Provider:             w.provider,
-			Name:                 "w" + time.Now().Format("150405.000000"),
-			ConcurrentEffectsMax: 16,
-			RateLimits:           w.limits,
-			Handlers:             w.handlers,
-			Logger:               testLog(),
-			ReconcileEvery:       w.reconcileEvery,
-			CrashPoint: func(ctx context.Context, step string) error {
-				w.mu.Lock()
-				hook := w.step
-				w.mu.Unlock()
-				if hook == nil {
-					return ctx.Err()
-				}
-				return hook(ctx, step)
-			},
+	worker, err := settlement.New(ctx, settlement.Config{
+		Client:               w.client,
+		Provider:             w.provider,
+		Name:                 "w" + time.Now().Format("150405.000000"),
+		ConcurrentEffectsMax: 16,
+		RateLimits:           w.limits,
+		Handlers:             w.handlers,
+		Logger:               testLog(),
+		ReconcileEvery:       w.reconcileEvery,
+		CrashPoint: func(ctx context.Context, step string) error {
+			w.mu.Lock()
+			hook := w.step
+			w.mu.Unlock()
+			if hook == nil {
+				return ctx.Err()
+			}
+			return hook(ctx, step)
 		},
-	)
+	})
 	w.must(err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = worker.Run(ctx) })
@@ -288,26 +281,20 @@ func (w *world) tryBegin(buyer byte, count uint8, capture holdfast.CaptureMethod
 }
 
 func (w *world) attempt(
-	ctx context.Context,
-	b *begun,
-	number holdfast.Attempt,
-	capture holdfast.CaptureMethod,
+	ctx context.Context, b *begun, number holdfast.Attempt, capture holdfast.CaptureMethod,
 ) (err error) {
 	if b.quote, err = w.client.Quote(ctx, w.event, b.hold.ID, holdfast.PromoCode{}); err != nil {
 		return err
 	}
 	since := time.Now()
-	if _, err := w.client.BeginPayment(
-		ctx,
-		client.PaymentRequest{
-			Event:         w.event,
-			Buyer:         b.hold.Buyer,
-			Hold:          b.hold.ID,
-			Attempt:       number,
-			Amount:        b.quote.Total,
-			CaptureMethod: capture,
-		},
-	); err != nil {
+	if _, err := w.client.BeginPayment(ctx, client.PaymentRequest{
+		Event:         w.event,
+		Buyer:         b.hold.Buyer,
+		Hold:          b.hold.ID,
+		Attempt:       number,
+		Amount:        b.quote.Total,
+		CaptureMethod: capture,
+	}); err != nil {
 		return err
 	}
 	key := payment.Key{
@@ -318,18 +305,14 @@ func (w *world) attempt(
 		Attempt:      number,
 	}
 	for try := 0; try < 5; try++ {
-		b.paying, err = w.provider.Create(
-			ctx,
-			payment.CreateRequest{
-				Key:           key,
-				Amount:        b.quote.Total,
-				CaptureMethod: capture,
-				FirstSentAt:   since,
-				Methods:       w.methods,
-			},
-		)
-		if !payment.KindOf(err).
-			Retryable() {
+		b.paying, err = w.provider.Create(ctx, payment.CreateRequest{
+			Key:           key,
+			Amount:        b.quote.Total,
+			CaptureMethod: capture,
+			FirstSentAt:   since,
+			Methods:       w.methods,
+		})
+		if !payment.KindOf(err).Retryable() {
 			break
 		}
 		time.Sleep(time.Second)
@@ -337,10 +320,12 @@ func (w *world) attempt(
 	if err != nil {
 		return err
 	}
-	return w.client.AttachPayment(
-		ctx,
-		client.AttemptRef{Event: w.event, Hold: b.hold.ID, Attempt: number, Payment: string(b.paying.Ref)},
-	)
+	return w.client.AttachPayment(ctx, client.AttemptRef{
+		Event:   w.event,
+		Hold:    b.hold.ID,
+		Attempt: number,
+		Payment: string(b.paying.Ref),
+	})
 }
 
 // offline waits for the webhooks in transit to arrive, and then blocks further ones.
@@ -362,10 +347,11 @@ func (w *world) must(err error) {
 // payment at the provider.
 func (w *world) beginWithoutPayment() begun {
 	w.t.Helper()
-	h, err := w.client.Hold(
-		w.ctx,
-		client.HoldRequest{Event: w.event, Buyer: holdfast.BuyerID{1}, Selections: places(1)},
-	)
+	h, err := w.client.Hold(w.ctx, client.HoldRequest{
+		Event:      w.event,
+		Buyer:      holdfast.BuyerID{1},
+		Selections: places(1),
+	})
 	w.must(err)
 	q, err := w.client.Quote(w.ctx, w.event, h.ID, holdfast.PromoCode{})
 	w.must(err)

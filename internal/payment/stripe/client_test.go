@@ -38,22 +38,14 @@ func TestKeyDeterminesMode(t *testing.T) {
 
 func TestLiveKeyIsSentToStripeOnly(t *testing.T) {
 	for _, backend := range []string{"http://127.0.0.1:1", "https://api.stripe.com.example", "http://api.stripe.com"} {
-		_, err := New(
-			Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend},
-		)
-		if payment.KindOf(
-			err,
-		) != payment.Invalid {
+		_, err := New(Config{APIKey: payment.NewSecret("sk_live_1"), BaseURL: backend})
+		if payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}
 	for _, backend := range []string{"127.0.0.1:1", "ftp://h", "https://user:word@h"} {
-		_, err := New(
-			Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend},
-		)
-		if payment.KindOf(
-			err,
-		) != payment.Invalid {
+		_, err := New(Config{APIKey: payment.NewSecret("sk_test_1"), BaseURL: backend})
+		if payment.KindOf(err) != payment.Invalid {
 			t.Errorf("%s: %v", backend, err)
 		}
 	}

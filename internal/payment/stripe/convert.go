@@ -40,10 +40,8 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 	}
 	status, known := statuses[intent.Status]
 	if !known {
-		return payment.Payment{}, invalidError(
-			op,
-			"this version does not know the payment's state: "+strconv.Quote(string(intent.Status)),
-		)
+		return payment.Payment{}, invalidError(op,
+			"this version does not know the payment's state: "+strconv.Quote(string(intent.Status)))
 	}
 	key, _ := payment.ParseKey(intent.Metadata[MetadataKey])
 	purchase, err := base64.RawURLEncoding.DecodeString(intent.Metadata[MetadataPurchase])
@@ -57,10 +55,7 @@ func (c *Client) paymentOf(op string, intent *api.PaymentIntent) (payment.Paymen
 		Mode:          c.mode,
 		Status:        status,
 		CaptureMethod: holdfast.CaptureAutomatic,
-		Amount: fromStripe(
-			intent.Amount,
-			intent.Currency,
-		),
+		Amount:        fromStripe(intent.Amount, intent.Currency),
 		CapturedMinor: fromStripe(intent.AmountReceived, intent.Currency).AmountMinor,
 		Created:       time.Unix(intent.Created, 0).UTC(),
 		ClientSecret:  payment.NewSecret(intent.ClientSecret),
@@ -125,9 +120,6 @@ func compareByProgress(a, b payment.Payment) int {
 		payment.StatusRequiresAction: 2,
 		payment.StatusOpen:           1,
 	}
-	return cmp.Or(
-		cmp.Compare(weight[b.Status], weight[a.Status]),
-		a.Created.Compare(b.Created),
-		cmp.Compare(a.Ref, b.Ref),
-	)
+	return cmp.Or(cmp.Compare(weight[b.Status], weight[a.Status]), a.Created.Compare(b.Created),
+		cmp.Compare(a.Ref, b.Ref))
 }

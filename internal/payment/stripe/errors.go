@@ -45,9 +45,7 @@ func (c *Client) classify(ctx context.Context, op string, err error) apiError {
 		}
 	}
 	e := &payment.Error{
-		Kind: kindOf(
-			stripeErr,
-		),
+		Kind:        kindOf(stripeErr),
 		Op:          op,
 		Code:        string(stripeErr.Code),
 		DeclineCode: string(stripeErr.DeclineCode),

@@ -69,10 +69,7 @@ func (c *Client) List(ctx context.Context, period payment.TimeRange, after payme
 }
 
 func (c *Client) list(
-	ctx context.Context,
-	op string,
-	period payment.TimeRange,
-	after payment.Cursor,
+	ctx context.Context, op string, period payment.TimeRange, after payment.Cursor,
 ) (payment.Page, error) {
 	if period.From.IsZero() || period.To.Before(period.From) {
 		return payment.Page{}, invalidError(op, "the span needs a start, and an end that is not before it")
@@ -120,10 +117,7 @@ func (c *Client) Find(ctx context.Context, key payment.Key, period payment.TimeR
 }
 
 func (c *Client) find(
-	ctx context.Context,
-	op string,
-	key payment.Key,
-	period payment.TimeRange,
+	ctx context.Context, op string, key payment.Key, period payment.TimeRange,
 ) ([]payment.Payment, error) {
 	if err := key.Check(); err != nil {
 		return nil, err

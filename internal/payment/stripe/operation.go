@@ -110,17 +110,12 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 	default:
 		return payment.Payment{}, invalidError(op, "the capture method is neither manual nor at once")
 	}
-	result, err := runOnce(
-		ctx,
-		c,
-		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Payment]{
 			name: op, idempotencyKey: request.Key.String(),
 			send: func(ctx context.Context, key string) (payment.Payment, bool, error) {
 				params := &api.PaymentIntentParams{
-					Amount: toStripe(
-						request.Amount,
-					),
+					Amount:             toStripe(request.Amount),
 					Currency:           api.String(string(request.Amount.Currency)),
 					CaptureMethod:      api.String(string(captureMethod)),
 					PaymentMethodTypes: api.StringSlice(methods.Usable(request.Amount.Currency, request.CaptureMethod)),
@@ -128,10 +123,9 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 				params.AddMetadata(MetadataKey, request.Key.String())
 				params.Context = ctx
 				params.IdempotencyKey = api.String(key)
-				return c.callAndConvert(
-					op,
-					func() (*api.PaymentIntent, error) { return c.callIntent(http.MethodPost, "", params) },
-				)
+				return c.callAndConvert(op, func() (*api.PaymentIntent, error) {
+					return c.callIntent(http.MethodPost, "", params)
+				})
 			},
 			checkDone: func(ctx context.Context) (payment.Payment, bool, error) {
 				found, err := c.find(ctx, op, request.Key, c.searchRange(request.FirstSentAt))
@@ -143,8 +137,7 @@ func (c *Client) Create(ctx context.Context, request payment.CreateRequest) (pay
 			reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
 				return c.fetch(ctx, op, result.Ref)
 			},
-		},
-	)
+		})
 	if err == nil &&
 		(result.Amount != request.Amount || result.CaptureMethod != request.CaptureMethod || result.Key != request.Key) {
 		return payment.Payment{}, &payment.Error{
@@ -173,12 +166,7 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 	if request.Amount.AmountMinor <= 0 {
 		return payment.Payment{}, invalidError(op, "the amount is required")
 	}
-	captured, err := c.captureOrVoid(
-		ctx,
-		op,
-		request,
-		payment.StatusCaptured,
-		payment.StatusAuthorised,
+	captured, err := c.captureOrVoid(ctx, op, request, payment.StatusCaptured, payment.StatusAuthorised,
 		func(key string) (*api.PaymentIntent, error) {
 			params := &api.PaymentIntentCaptureParams{AmountToCapture: toStripe(request.Amount)}
 			if len(request.Purchase) > 0 {
@@ -191,8 +179,7 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 			params.Context = ctx
 			params.IdempotencyKey = api.String(key)
 			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/capture", params)
-		},
-	)
+		})
 	if err == nil &&
 		(captured.CapturedMinor != request.Amount.AmountMinor || captured.Amount.Currency != request.Amount.Currency) {
 		return captured, &payment.Error{
@@ -208,12 +195,7 @@ func (c *Client) Capture(ctx context.Context, request payment.Operation) (paymen
 
 // Void cancels a payment that was not captured.
 func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.Payment, error) {
-	return c.captureOrVoid(
-		ctx,
-		"void",
-		request,
-		payment.StatusCancelled,
-		0,
+	return c.captureOrVoid(ctx, "void", request, payment.StatusCancelled, 0,
 		func(key string) (*api.PaymentIntent, error) {
 			params := &api.PaymentIntentCancelParams{
 				CancellationReason: api.String(string(api.PaymentIntentCancellationReasonAbandoned)),
@@ -222,17 +204,13 @@ func (c *Client) Void(ctx context.Context, request payment.Operation) (payment.P
 			params.Context = ctx
 			params.IdempotencyKey = api.String(key)
 			return c.callIntent(http.MethodPost, "/"+string(request.Payment)+"/cancel", params)
-		},
-	)
+		})
 }
 
 // captureOrVoid implements Capture and Void. It uses the callback to move a payment from the status "from" to the final
 // status "to". If "from" is 0, the payment may start in any status except captured, cancelled or processing.
 func (c *Client) captureOrVoid(
-	ctx context.Context,
-	op string,
-	request payment.Operation,
-	to, from payment.Status,
+	ctx context.Context, op string, request payment.Operation, to, from payment.Status,
 	call func(key string) (*api.PaymentIntent, error),
 ) (payment.Payment, error) {
 	if err := checkRef(op, request.Payment); err != nil {
@@ -241,10 +219,7 @@ func (c *Client) captureOrVoid(
 	if err := request.Key.Check(); err != nil {
 		return payment.Payment{}, err
 	}
-	result, err := runOnce(
-		ctx,
-		c,
-		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Payment]{
 			name: op, idempotencyKey: request.Key.String() + ":" + op,
 			send: func(_ context.Context, key string) (payment.Payment, bool, error) {
@@ -264,8 +239,7 @@ func (c *Client) captureOrVoid(
 			reload: func(ctx context.Context, result payment.Payment) (payment.Payment, error) {
 				return c.fetch(ctx, op, result.Ref)
 			},
-		},
-	)
+		})
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		// Stripe said that the payment's state forbids the call, yet the state that we read afterwards allows it. The
 		// state must have changed in between, so return an error that the caller will retry.
@@ -287,19 +261,14 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 		return payment.Refund{}, invalidError(op, "the amount and the effect are required")
 	}
 	effect := request.Effect.String()
-	result, err := runOnce(
-		ctx,
-		c,
-		payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
+	result, err := runOnce(ctx, c, payment.IdempotencyKeyMayHaveExpired(request.FirstSentAt, c.cfg.Now()),
 		operation[payment.Refund]{
 			name: op, idempotencyKey: request.Key.String() + ":" + op + ":" + effect,
 			send: func(ctx context.Context, key string) (payment.Refund, bool, error) {
 				params := &api.RefundParams{
-					PaymentIntent: api.String(
-						string(request.Payment),
-					),
-					Amount: toStripe(request.Amount),
-					Reason: api.String(string(api.RefundReasonRequestedByCustomer)),
+					PaymentIntent: api.String(string(request.Payment)),
+					Amount:        toStripe(request.Amount),
+					Reason:        api.String(string(api.RefundReasonRequestedByCustomer)),
 				}
 				params.AddMetadata(MetadataKey, request.Key.String())
 				params.AddMetadata(MetadataEffect, effect)
@@ -323,8 +292,7 @@ func (c *Client) Refund(ctx context.Context, request payment.Operation) (payment
 			reload: func(ctx context.Context, result payment.Refund) (payment.Refund, error) {
 				return c.fetchRefund(ctx, op, result.Ref)
 			},
-		},
-	)
+		})
 	if e, ok := errors.AsType[*payment.Error](err); ok && e.Kind == payment.WrongState && e.Payment == nil {
 		current, fetchErr := c.fetch(ctx, op, request.Payment)
 		if fetchErr != nil {

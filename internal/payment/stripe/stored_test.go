@@ -49,12 +49,10 @@ func TestMetadataKeysStoredAtStripe(t *testing.T) {
 		}},
 	} {
 		a := answers{status: 200, body: c.answer}
-		got, err := c.call(
-			newClient(t, func(cfg *Config) {
-				cfg.Transport = &a
-				cfg.Now = func() time.Time { return now }
-			}),
-		)
+		got, err := c.call(newClient(t, func(cfg *Config) {
+			cfg.Transport = &a
+			cfg.Now = func() time.Time { return now }
+		}))
 		if err != nil || got != key || len(a.asked) != 1 {
 			t.Errorf("%s: %v %v after %d requests", c.idempotencyKey, got, err, len(a.asked))
 			continue

@@ -85,12 +85,7 @@ func (c *Client) ParseWebhook(body []byte, signature string) (payment.WebhookEve
 // verify returns nil if any of the secrets validates the signature. Otherwise it returns the last error.
 func (c *Client) verify(body []byte, signature string, secrets []payment.Secret) (err error) {
 	for _, secret := range secrets {
-		err = webhook.ValidatePayloadWithTolerance(
-			body,
-			signature,
-			secret.Reveal(),
-			webhook.DefaultTolerance,
-		)
+		err = webhook.ValidatePayloadWithTolerance(body, signature, secret.Reveal(), webhook.DefaultTolerance)
 		if err == nil {
 			return nil
 		}

@@ -34,9 +34,11 @@ func newClient(t testing.TB, change func(*Config)) *Client {
 }
 
 func signed(body []byte, secret string, at time.Time) string {
-	return webhook.GenerateTestSignedPayload(
-		&webhook.UnsignedPayload{Payload: body, Secret: secret, Timestamp: at},
-	).Header
+	return webhook.GenerateTestSignedPayload(&webhook.UnsignedPayload{
+		Payload:   body,
+		Secret:    secret,
+		Timestamp: at,
+	}).Header
 }
 
 func fixture(t *testing.T, name string) []byte {
@@ -116,17 +118,13 @@ func TestStripeObjectsAreParsed(t *testing.T) {
 		}
 	}
 	charge := objectOf[chargeAnswer](t, "charge.refunded")
-	p, err := c.paymentOf(
-		"test",
-		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: *charge}).intent(),
-	)
+	p, err := c.paymentOf("test",
+		(&intentAnswer{ID: "pi_1", Status: api.PaymentIntentStatusSucceeded, Currency: "eur", LatestCharge: *charge}).intent())
 	if err != nil || p.RefundedMinor != 2500 || p.CaptureBefore.Unix() != 1712145000 {
 		t.Errorf("with its charge: %+v, %v", p, err)
 	}
 	failed := objectOf[api.Refund](t, "charge.refund.updated")
-	r := refundOf(
-		failed,
-	)
+	r := refundOf(failed)
 	if r.Status != payment.RefundFailed || r.Effect != 9 || r.Key.Event != 7 || r.FailureReason == "" ||
 		r.Payment != "pi_3OyG2hKZ6o1Qx9aB1ZfM0abc" {
 		t.Errorf("the failed refund is %+v", r)
@@ -195,12 +193,8 @@ func TestForeignWebhookEventsAreIgnored(t *testing.T) {
 		}
 	}
 	body := []byte(
-		`{"id":"evt_1","api_version":"2023-10-16","type":"charge.captured","data":{"object":{"id":"ch_1","payment_intent":{"id":"pi_9"}}}}`,
-	)
-	h, err := c.ParseWebhook(
-		body,
-		signed(body, webhookSecret, time.Now()),
-	)
+		`{"id":"evt_1","api_version":"2023-10-16","type":"charge.captured","data":{"object":{"id":"ch_1","payment_intent":{"id":"pi_9"}}}}`)
+	h, err := c.ParseWebhook(body, signed(body, webhookSecret, time.Now()))
 	if err != nil || h.Kind != payment.WebhookPayment ||
 		h.Payment != "pi_9" {
 		t.Errorf("an expanded intent became %+v, %v", h, err)

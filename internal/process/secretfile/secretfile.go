@@ -74,10 +74,8 @@ func Parse(data []byte) (*Set, error) {
 		secret, ok := decode(text)
 		switch {
 		case !ok:
-			return nil, fmt.Errorf(
-				"line %d is not 32 bytes in hex or base64; make a secret with: openssl rand -hex 32",
-				number+1,
-			)
+			return nil, fmt.Errorf("line %d is not 32 bytes in hex or base64; make a secret with: openssl rand -hex 32",
+				number+1)
 		case slices.Contains(s.Secrets, secret):
 			return nil, fmt.Errorf("line %d repeats an earlier secret", number+1)
 		case len(s.Secrets) == secretsMax:
@@ -152,10 +150,8 @@ func readPrivate(path string) (data []byte, changedAt time.Time, err error) {
 	case err != nil:
 		return nil, changedAt, err
 	case filemode.Exposed(info):
-		return nil, changedAt, fmt.Errorf(
-			"other users can read it (mode %04o); run: chmod 600 FILE",
-			info.Mode().Perm(),
-		)
+		return nil, changedAt, fmt.Errorf("other users can read it (mode %04o); run: chmod 600 FILE",
+			info.Mode().Perm())
 	case info.Size() > fileBytesMax:
 		return nil, changedAt, fmt.Errorf("it has %d bytes, at most %d: check the path", info.Size(), fileBytesMax)
 	}

@@ -17,15 +17,7 @@ func line(b byte) string { return strings.Repeat(fmt.Sprintf("%02x", b), SecretB
 
 func TestSecretIsNotPrinted(t *testing.T) {
 	s := &Set{Secrets: []Secret{{77, 77, 77}}}
-	shown := fmt.Sprintf(
-		"%v %+v %#v %s %x %d",
-		s,
-		s,
-		s,
-		s.Secrets[0],
-		s.Secrets[0],
-		s.Secrets,
-	)
+	shown := fmt.Sprintf("%v %+v %#v %s %x %d", s, s, s, s.Secrets[0], s.Secrets[0], s.Secrets)
 	if strings.Contains(shown, "77") ||
 		strings.Contains(shown, "4d4d") {
 		t.Errorf("the secret is printed: %s", shown)
@@ -39,9 +31,7 @@ func TestParse(t *testing.T) {
 		t.Fatalf("%d secrets, %v", len(s.Secrets), err)
 	}
 	for bad, says := range map[string]string{"": "no secret", line(1) + "\n" + line(1): "line 2", line(1) + "\n" + line(2)[1:]: "line 2", "short": "line 1"} {
-		_, err := Parse(
-			[]byte(bad),
-		)
+		_, err := Parse([]byte(bad))
 		if err == nil || !strings.Contains(err.Error(), says) ||
 			strings.Contains(err.Error(), "0101") {
 			t.Errorf("%.70q: %v", bad, err)
@@ -60,13 +50,8 @@ func TestNewestSecretWaits(t *testing.T) {
 		want    int
 	}{{one, now, 0}, {two, now, 0}, {two, now.Add(-PropagationDelay + time.Second), 0}, {two, now.Add(-PropagationDelay), 1}, {two, time.Time{}, 1}} {
 		if got := (&Set{Secrets: c.secrets, ChangedAt: c.changed}).ActiveIndex(now); got != c.want {
-			t.Errorf(
-				"%d secrets, changed %v ago: number %d signs, want %d",
-				len(c.secrets),
-				now.Sub(c.changed),
-				got,
-				c.want,
-			)
+			t.Errorf("%d secrets, changed %v ago: number %d signs, want %d",
+				len(c.secrets), now.Sub(c.changed), got, c.want)
 		}
 	}
 }
@@ -82,12 +67,8 @@ func TestOpenFollowsTheFile(t *testing.T) {
 	}
 	write(0o644, line(1))
 	var refused *holdfast.Error
-	if _, err := Open(
-		path,
-		"",
-		"secret-file",
-		slog.Default(),
-	); !errors.As(err, &refused) || refused.Field != "secret-file" ||
+	if _, err := Open(path, "", "secret-file",
+		slog.Default()); !errors.As(err, &refused) || refused.Field != "secret-file" ||
 		!strings.Contains(err.Error(), "chmod 600") {
 		t.Errorf("a file that others can read: %v", err)
 	}
@@ -108,13 +89,10 @@ func TestOpenFollowsTheFile(t *testing.T) {
 	write(0o600, line(1), line(2))
 	wait("a secret was added", func() bool { return len(get().Secrets) == 2 })
 	write(0o600, line(3))
-	wait(
-		"the secret in use is missing",
-		func() bool {
-			get()
-			return strings.Contains(output.String(), "lacks the secret")
-		},
-	)
+	wait("the secret in use is missing", func() bool {
+		get()
+		return strings.Contains(output.String(), "lacks the secret")
+	})
 	if len(get().Secrets) != 2 {
 		t.Error("the secrets in use were dropped")
 	}

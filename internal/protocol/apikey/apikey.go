@@ -20,8 +20,7 @@ var (
 	namePattern    = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
 	keyPattern     = regexp.MustCompile(`^hf_([a-z0-9-]+)_([a-z0-9-]{1,40})_[A-Z2-7]{26,}$`)
 	addressPattern = regexp.MustCompile(
-		`^([a-z0-9-]{1,40})\.([a-z2-7]{6})[a-z2-7]{20}` + regexp.QuoteMeta(domain) + `$`,
-	)
+		`^([a-z0-9-]{1,40})\.([a-z2-7]{6})[a-z2-7]{20}` + regexp.QuoteMeta(domain) + `$`)
 )
 
 // IsName reports whether a key can have this name.

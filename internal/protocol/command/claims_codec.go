@@ -187,11 +187,6 @@ func BuyerAndFirstSeatOf(cmd []byte) (buyer holdfast.BuyerID, unit holdfast.Seat
 	if len(cmd) < selection+6 || KindOf(cmd) != KindHold {
 		return buyer, 0, false
 	}
-	return holdfast.BuyerID(
-			cmd[body:],
-		), holdfast.SeatIndex(
-			binary.LittleEndian.Uint32(cmd[selection+2:]),
-		), SelectionKind(
-			cmd[selection],
-		) == SelectSeats
+	return holdfast.BuyerID(cmd[body:]), holdfast.SeatIndex(
+		binary.LittleEndian.Uint32(cmd[selection+2:])), SelectionKind(cmd[selection]) == SelectSeats
 }

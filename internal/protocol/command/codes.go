@@ -23,10 +23,8 @@ func (c *PutCodes) Validate() error {
 	if c.Revoked && (c.PriceType != 0 || c.UsesMax != 0 || c.Phase != 0 || c.Allocation != 0 || len(c.Seats) > 0) {
 		return malformed("revoked", "a revocation has no other terms")
 	}
-	return cmp.Or(
-		validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),
-		inRange("codes", len(c.Codes), 1, CodesPerCommandMax),
-	)
+	return cmp.Or(validSeats(c.Seats, 0, holdfast.UnitsPerHoldMax),
+		inRange("codes", len(c.Codes), 1, CodesPerCommandMax))
 }
 
 // CodesPerCommandMax is the number of codes that fit in one command.

@@ -39,10 +39,7 @@ type Header struct {
 //
 // Never change this computation: a request that is repeated after an upgrade must have the same key.
 func NewIdempotencyKey(
-	text string,
-	kind Kind,
-	buyer holdfast.BuyerID,
-	hold holdfast.HoldID,
+	text string, kind Kind, buyer holdfast.BuyerID, hold holdfast.HoldID,
 ) (key holdfast.IdempotencyKey) {
 	if text == "" {
 		return key

@@ -20,11 +20,9 @@ func TestSelectionAndSaleKindsKeepTheirNumbers(t *testing.T) {
 		command.SelectSeats,
 		command.SelectBest,
 		command.SelectGeneral,
-		fmt.Sprintf(
-			" %d ",
+		fmt.Sprintf(" %d ",
 			[]holdfast.SaleKind{holdfast.SoldByPayment, holdfast.SoldWithoutCharge, holdfast.SoldByInvoice,
-				holdfast.SoldForCash, holdfast.SoldByCard, holdfast.SoldComplimentary},
-		),
+				holdfast.SoldForCash, holdfast.SoldByCard, holdfast.SoldComplimentary}),
 		holdfast.AnySection,
 		holdfast.AnyTier,
 		command.EntryFormat,
@@ -113,13 +111,8 @@ func TestCommandsSurviveTheRoundTrip(t *testing.T) {
 			}
 			h := *want.Head()
 			if command.KindOf(cmd) != h.Kind || command.IDOf(cmd) != h.ID || command.EventOf(cmd) != h.Event {
-				t.Fatalf(
-					"header %v, but IDOf, EventOf or KindOf returned %v %v %v",
-					h,
-					command.KindOf(cmd),
-					command.IDOf(cmd),
-					command.EventOf(cmd),
-				)
+				t.Fatalf("header %v, but IDOf, EventOf or KindOf returned %v %v %v",
+					h, command.KindOf(cmd), command.IDOf(cmd), command.EventOf(cmd))
 			}
 			rest = after
 		}
@@ -234,25 +227,19 @@ func TestDecodedCommandsShareNoMemory(t *testing.T) {
 func TestDecodingClaimsAllocatesNothingOnceGrown(t *testing.T) {
 	var d command.Decoder
 	var batch []byte
-	batch = command.Append(
-		batch,
-		&command.Hold{
-			Selections: []command.SeatSelection{
-				{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, 60)},
-				{Kind: command.SelectBest, Count: 2},
-			},
+	batch = command.Append(batch, &command.Hold{
+		Selections: []command.SeatSelection{
+			{Kind: command.SelectSeats, Seats: make([]holdfast.SeatIndex, 60)},
+			{Kind: command.SelectBest, Count: 2},
 		},
-	)
+	})
 	batch = command.Append(batch, &command.BeginPayment{Attempt: 1, Amount: holdfast.Money{Currency: "eur"}})
-	batch = command.Append(
-		batch,
-		&command.Sell{
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   holdfast.Money{Currency: "eur"},
-			Payment:  "pi_1",
-		},
-	)
+	batch = command.Append(batch, &command.Sell{
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   holdfast.Money{Currency: "eur"},
+		Payment:  "pi_1",
+	})
 	if n := testing.AllocsPerRun(100, func() {
 		if _, err := d.CheckBatch(batch); err != nil {
 			t.Fatal(err)

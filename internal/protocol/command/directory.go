@@ -117,16 +117,11 @@ type AddShard struct {
 }
 
 func (c *AddShard) Validate() error {
-	err := cmp.Or(
-		inRange("shard", c.Shard, 2, holdfast.ShardsMax),
-		inRange("members", len(c.Members), 1, holdfast.MembersMax),
-	)
+	err := cmp.Or(inRange("shard", c.Shard, 2, holdfast.ShardsMax),
+		inRange("members", len(c.Members), 1, holdfast.MembersMax))
 	for _, m := range c.Members {
-		err = cmp.Or(
-			err,
-			validText("members", m.ID, 1, addressBytesMax),
-			validText("members", m.Address, 1, addressBytesMax),
-		)
+		err = cmp.Or(err, validText("members", m.ID, 1, addressBytesMax),
+			validText("members", m.Address, 1, addressBytesMax))
 	}
 	return err
 }

@@ -126,12 +126,8 @@ func OpenEntry(b []byte) (Entry, error) {
 	body := b[:len(b)-4]
 	sum := binary.LittleEndian.Uint32(b[len(b)-4:])
 	if body[0] != EntryFormat {
-		return Entry{}, malformed(
-			"entry",
-			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
-			body[0],
-			EntryFormat,
-		)
+		return Entry{}, malformed("entry",
+			"format %d, but this build reads only format %d: see docs/operating/upgrades.md", body[0], EntryFormat)
 	}
 	if crc32.Checksum(body, castagnoli) != sum {
 		return Entry{}, malformed("entry", "checksum differs: the log is damaged")
@@ -144,12 +140,8 @@ func OpenEntry(b []byte) (Entry, error) {
 		Commands:         body[entryHeaderBytes:],
 	}
 	if e.ClusterVersion > ClusterVersion {
-		return Entry{}, malformed(
-			"entry",
-			"cluster version %d, this build knows %d: upgrade this node",
-			e.ClusterVersion,
-			ClusterVersion,
-		)
+		return Entry{}, malformed("entry", "cluster version %d, this build knows %d: upgrade this node",
+			e.ClusterVersion, ClusterVersion)
 	}
 	if body[1] > 1 || body[3] != 0 {
 		return Entry{}, malformed("entry", "reserved bytes %x are in use: upgrade this node", body[1:4])

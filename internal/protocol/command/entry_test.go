@@ -25,13 +25,10 @@ func TestEntriesSurviveTheRoundTrip(t *testing.T) {
 		want.Count = len(cmds)
 		for slot := range want.Count {
 			if rapid.Bool().Draw(t, "authored") {
-				want.Authors = append(
-					want.Authors,
-					command.AuthorRange{
-						FirstCommand: uint32(slot),
-						Author:       rapid.StringN(-1, -1, command.AuthorBytesMax).Draw(t, "author"),
-					},
-				)
+				want.Authors = append(want.Authors, command.AuthorRange{
+					FirstCommand: uint32(slot),
+					Author:       rapid.StringN(-1, -1, command.AuthorBytesMax).Draw(t, "author"),
+				})
 			}
 		}
 		buffer = command.AppendAuthors(buffer, want.Authors)

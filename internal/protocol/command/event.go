@@ -96,10 +96,8 @@ type Allocate struct {
 const AllocateSeatsMax = 50_000
 
 func (c *Allocate) Validate() error {
-	return cmp.Or(
-		validText("allocation", c.Allocation, 1, holdfast.NameBytesMax),
-		validSeats(c.Seats, 1, AllocateSeatsMax),
-	)
+	return cmp.Or(validText("allocation", c.Allocation, 1, holdfast.NameBytesMax),
+		validSeats(c.Seats, 1, AllocateSeatsMax))
 }
 
 // PutPicture stores the image whose hash is in the event's Details.Picture. Events with the same image share one copy.

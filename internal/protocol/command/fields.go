@@ -199,9 +199,7 @@ func appendSelections(b []byte, selections []SeatSelection) []byte {
 // selections decodes a list of seat selections, appending to the two given buffers. The Seats field of each selection
 // points into the second buffer. A wish is stored in the third argument.
 func (r *reader) selections(
-	selections []SeatSelection,
-	seats []holdfast.SeatIndex,
-	wish *Wish,
+	selections []SeatSelection, seats []holdfast.SeatIndex, wish *Wish,
 ) ([]SeatSelection, []holdfast.SeatIndex) {
 	n := int(r.u8() &^ specVersionFlag)
 	if r.err == nil && (n == 0 || n > SelectionsMax) {
@@ -222,12 +220,8 @@ func (r *reader) selections(
 			seats = r.seats(seats, int(selection.Count))
 			selection.Seats = seats[from:len(seats):len(seats)]
 		case SelectBest, SelectWheelchair:
-			selection.Section = holdfast.SectionIndex(
-				r.u16(),
-			)
-			selection.Tier = holdfast.TierIndex(
-				r.u8(),
-			)
+			selection.Section = holdfast.SectionIndex(r.u16())
+			selection.Tier = holdfast.TierIndex(r.u8())
 			selection.Count = r.u8()
 			selection.Adjacent = r.bool()
 		case SelectGeneral, SelectExtra:

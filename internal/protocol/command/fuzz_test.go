@@ -105,14 +105,9 @@ func FuzzOpenEntry(f *testing.F) {
 	for _, seed := range seedCommands() {
 		b := append(command.BeginEntry(nil), seed...)
 		f.Add(command.FinishEntry(b, 1000, 2000, 1))
-		f.Add(
-			command.FinishEntry(
-				command.AppendAuthors(slices.Clone(b), []command.AuthorRange{{Author: "operator/anna"}}),
-				1000,
-				2000,
-				1,
-			),
-		)
+		f.Add(command.FinishEntry(
+			command.AppendAuthors(slices.Clone(b), []command.AuthorRange{{Author: "operator/anna"}}), 1000, 2000,
+			1))
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -125,10 +120,8 @@ func FuzzOpenEntry(f *testing.F) {
 				}
 				continue
 			}
-			again := command.AppendAuthors(
-				append(command.BeginEntryAtVersion(nil, e.ClusterVersion), e.Commands...),
-				e.Authors,
-			)
+			again := command.AppendAuthors(append(command.BeginEntryAtVersion(nil, e.ClusterVersion), e.Commands...),
+				e.Authors)
 			again = command.FinishEntry(again, e.ClockDeltaMicros, e.WallMs, e.Count)
 			if !bytes.Equal(again, b) {
 				t.Fatalf("finished again:\n%x\n%x", again, b)

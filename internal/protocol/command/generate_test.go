@@ -42,29 +42,21 @@ func anyCommand(t *rapid.T) command.Command {
 func result(t *rapid.T) command.Result {
 	maybe := func(label string) bool { return rapid.Bool().Draw(t, label) }
 	r := command.Result{
-		Outcome:  rapid.SampledFrom(holdfast.Outcomes()).Draw(t, "outcome"),
-		Repeated: maybe("repeated"),
-		Deadline: holdfast.Clock(
-			rapid.Uint64().Draw(t, "deadline"),
-		),
-		Attempt:        holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
-		RemainingLimit: rapid.Uint16().Draw(t, "allowance"),
-		RetryAfterMs:   rapid.Uint32().Draw(t, "retry after"),
-		Event: holdfast.EventID(
-			rapid.Uint32().Draw(t, "event"),
-		),
-		Shard:       holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
-		Version:     rapid.Uint32().Draw(t, "version"),
-		QueueNumber: holdfast.QueueNumber(rapid.Uint32().Draw(t, "place")),
-		Position: holdfast.QueuePosition(
-			rapid.Uint32().Draw(t, "position"),
-		),
+		Outcome:         rapid.SampledFrom(holdfast.Outcomes()).Draw(t, "outcome"),
+		Repeated:        maybe("repeated"),
+		Deadline:        holdfast.Clock(rapid.Uint64().Draw(t, "deadline")),
+		Attempt:         holdfast.Attempt(rapid.Uint32().Draw(t, "attempt")),
+		RemainingLimit:  rapid.Uint16().Draw(t, "allowance"),
+		RetryAfterMs:    rapid.Uint32().Draw(t, "retry after"),
+		Event:           holdfast.EventID(rapid.Uint32().Draw(t, "event")),
+		Shard:           holdfast.ShardID(rapid.Uint32().Draw(t, "shard")),
+		Version:         rapid.Uint32().Draw(t, "version"),
+		QueueNumber:     holdfast.QueueNumber(rapid.Uint32().Draw(t, "place")),
+		Position:        holdfast.QueuePosition(rapid.Uint32().Draw(t, "position")),
 		CalledUpTo:      holdfast.QueuePosition(rapid.Uint32().Draw(t, "served")),
 		SessionDeadline: holdfast.Clock(rapid.Uint64().Draw(t, "session")),
-		OrderState: holdfast.OrderState(
-			rapid.Uint8().Draw(t, "order state"),
-		),
-		Effect: holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
+		OrderState:      holdfast.OrderState(rapid.Uint8().Draw(t, "order state")),
+		Effect:          holdfast.EffectID(rapid.Uint64().Draw(t, "effect")),
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "entries") {
 		e := command.JoinedEntry{
@@ -107,29 +99,24 @@ func result(t *rapid.T) command.Result {
 	}
 	for i, seat := range seats(t, 0, command.ResultSeatsMax) {
 		r.OrderFee = holdfast.Amounts{FeesMinor: money(t).AmountMinor, TaxMinor: 1, TaxIncludedMinor: 2}
-		r.Tickets = append(
-			r.Tickets,
-			holdfast.Ticket{
-				Number: holdfast.TicketNumber(i + 1),
-				Seat:   seat,
-				Extra:  maybe("extra"),
-				Tier: holdfast.TierIndex(
-					i + 2,
-				),
-				Type:         holdfast.PriceTypeIndex(i),
-				TaxBps:       700,
-				Status:       holdfast.TicketUnpaid,
-				Version:      uint32(seat) + 1,
-				Refunded:     maybe("refunded"),
-				SeatReturned: maybe("returned"),
-				Amounts: holdfast.Amounts{
-					PriceMinor:    money(t).AmountMinor,
-					DiscountMinor: -3,
-					FeesMinor:     4,
-					TaxMinor:      5,
-				},
+		r.Tickets = append(r.Tickets, holdfast.Ticket{
+			Number:       holdfast.TicketNumber(i + 1),
+			Seat:         seat,
+			Extra:        maybe("extra"),
+			Tier:         holdfast.TierIndex(i + 2),
+			Type:         holdfast.PriceTypeIndex(i),
+			TaxBps:       700,
+			Status:       holdfast.TicketUnpaid,
+			Version:      uint32(seat) + 1,
+			Refunded:     maybe("refunded"),
+			SeatReturned: maybe("returned"),
+			Amounts: holdfast.Amounts{
+				PriceMinor:    money(t).AmountMinor,
+				DiscountMinor: -3,
+				FeesMinor:     4,
+				TaxMinor:      5,
 			},
-		)
+		})
 	}
 	return r
 }

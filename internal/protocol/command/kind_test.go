@@ -120,9 +120,7 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 		"":                                       false,
 	} {
 		b, _ := hex.DecodeString(body)
-		_, err := command.Decode(
-			slices.Concat(head[:len(head)-1], b),
-		)
+		_, err := command.Decode(slices.Concat(head[:len(head)-1], b))
 		if ok && err != nil ||
 			!ok && fieldOf(err) != "body" {
 			t.Errorf("%s: %v", body, err)
@@ -133,9 +131,7 @@ func TestOnlyTheCanonicalBodyIsAccepted(t *testing.T) {
 func TestAuditLogShowsFieldsButNoSecrets(t *testing.T) {
 	open := &command.OpenQueue{Secret: holdfast.QueueSecret{1, 2, 3, 4}}
 	kept := command.WithoutSecrets(command.Encode(open))
-	_, err := command.Decode(
-		kept,
-	)
+	_, err := command.Decode(kept)
 	if err != nil || bytes.Contains(kept, open.Secret[:4]) ||
 		len(command.AuditValues(open)) > 0 {
 		t.Errorf("kept %x: %v", kept, err)

@@ -205,9 +205,7 @@ func TestBatchesAreBounded(t *testing.T) {
 		{"the second command truncated", append(repeat(1), mark[:5]...), 0, "length"},
 		{"the second command invalid", append(repeat(1), command.Append(nil, &command.SetSale{})...), 0, "state"},
 	} {
-		n, err := d.CheckBatch(
-			c.b,
-		)
+		n, err := d.CheckBatch(c.b)
 		if n != c.count || c.field == "" && err != nil ||
 			c.field != "" && fieldOf(err) != c.field {
 			t.Errorf("%s: %d commands, %v; want %d and field %q", c.name, n, err, c.count, c.field)

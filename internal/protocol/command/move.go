@@ -30,11 +30,8 @@ func (c *MoveEvent) Validate() error {
 		least = 1
 		most = MovePartBytesMax
 	}
-	return cmp.Or(
-		inRange("step", c.Step, MoveExport, MoveFinish),
-		validMove(c.MoveNumber, c.To),
-		inRange("data", len(c.Data), least, most),
-	)
+	return cmp.Or(inRange("step", c.Step, MoveExport, MoveFinish), validMove(c.MoveNumber, c.To),
+		inRange("data", len(c.Data), least, most))
 }
 
 // The audit log has one record for a move, on the shard that takes the event.

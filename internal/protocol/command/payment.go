@@ -69,13 +69,9 @@ func (c *ReportUnmatchedPayment) Validate() error {
 	if c.Amount.AmountMinor == 0 {
 		return malformed("amount", "an unmatched payment needs an amount")
 	}
-	return cmp.Or(
-		validAttempt(c.Attempt),
-		validMoney(c.Amount),
-		inRange("mode", c.Mode, 0, holdfast.ModeLive),
+	return cmp.Or(validAttempt(c.Attempt), validMoney(c.Amount), inRange("mode", c.Mode, 0, holdfast.ModeLive),
 		validText("account", c.Account, 0, holdfast.NameBytesMax),
-		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax),
-	)
+		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax))
 }
 
 // Dispute reports a chargeback of an order's payment. While the dispute is open, the tickets are suspended and cannot
@@ -91,11 +87,8 @@ type Dispute struct {
 }
 
 func (c *Dispute) Validate() error {
-	return cmp.Or(
-		inRange("state", c.State, holdfast.DisputeOpened, holdfast.DisputeLost),
-		validMoney(c.Amount),
-		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax),
-	)
+	return cmp.Or(inRange("state", c.State, holdfast.DisputeOpened, holdfast.DisputeLost), validMoney(c.Amount),
+		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax))
 }
 
 // ReportRefunds corrects the shard's refunded total for a payment to match the provider's. The two differ if a refund
@@ -113,12 +106,8 @@ type ReportRefunds struct {
 }
 
 func (c *ReportRefunds) Validate() error {
-	return cmp.Or(
-		validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax),
-		validMoney(c.Refunded),
-		inRange("recorded", c.RecordedMinor, 0, math.MaxInt64),
-		validText("code", c.ErrorCode, 0, ErrorCodeBytesMax),
-	)
+	return cmp.Or(validText("payment", c.Payment, 1, holdfast.PaymentRefBytesMax), validMoney(c.Refunded),
+		inRange("recorded", c.RecordedMinor, 0, math.MaxInt64), validText("code", c.ErrorCode, 0, ErrorCodeBytesMax))
 }
 
 // ErrorCodeBytesMax is the maximum length of a payment provider's error code.

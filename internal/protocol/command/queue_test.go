@@ -47,9 +47,7 @@ func TestInvalidQueueCommandsAreRefused(t *testing.T) {
 func TestASecretDoesNotPrint(t *testing.T) {
 	c := command.OpenQueue{Secret: holdfast.QueueSecret{0xAB, 0xCD}}
 	for _, verb := range []string{"%v", "%+v", "%#v", "%s"} {
-		s := strings.ToLower(
-			fmt.Sprintf(verb, c),
-		)
+		s := strings.ToLower(fmt.Sprintf(verb, c))
 		if strings.Contains(s, "ab") && strings.Contains(s, "171") || strings.Contains(s, "abcd") || strings.Contains(s, "0xab") ||
 			strings.Contains(s, "171") {
 			t.Errorf("%s is printed as %s", verb, s)

@@ -299,13 +299,8 @@ func DecodeResult(b []byte, result *Result) (rest []byte, err error) {
 	}
 	r.queueAndOrder(result, fields)
 	if r.err == nil && (result.Outcome == 0 || result.fields() != fields) {
-		r.fail(
-			"result",
-			"outcome %d with fields %#x, of which %#x say something",
-			result.Outcome,
-			fields,
-			result.fields(),
-		)
+		r.fail("result", "outcome %d with fields %#x, of which %#x say something",
+			result.Outcome, fields, result.fields())
 	}
 	return rest, r.done()
 }

@@ -29,13 +29,8 @@ func TestSpecVersionIsNoPartOfARequest(t *testing.T) {
 			cmd := command.Encode(with(version, holdfast.BuyerID{buyer}))
 			back, err := command.Decode(cmd)
 			if err != nil || !bytes.Equal(command.Encode(back), cmd) || command.SpecVersionOf(cmd) != version {
-				t.Fatalf(
-					"%s with version %d has version %d, %v",
-					command.KindOf(cmd),
-					version,
-					command.SpecVersionOf(cmd),
-					err,
-				)
+				t.Fatalf("%s with version %d has version %d, %v",
+					command.KindOf(cmd), version, command.SpecVersionOf(cmd), err)
 			}
 			return cmd
 		}

@@ -12,21 +12,12 @@ import (
 // these keys for a day to recognize retries.
 func TestIdempotencyKeysAreStable(t *testing.T) {
 	const want = "01020304050607085f3686c26440cd2b"
-	key := command.NewIdempotencyKey(
-		"press",
-		command.KindSwap,
-		holdfast.BuyerID{1, 2, 3, 4, 5, 6, 7, 8, 9},
-		holdfast.HoldID{5},
-	)
+	key := command.NewIdempotencyKey("press", command.KindSwap, holdfast.BuyerID{1, 2, 3, 4, 5, 6, 7, 8, 9},
+		holdfast.HoldID{5})
 	if got := hex.EncodeToString(key[:]); got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	none := command.NewIdempotencyKey(
-		"",
-		command.KindSwap,
-		holdfast.BuyerID{1},
-		holdfast.HoldID{5},
-	)
+	none := command.NewIdempotencyKey("", command.KindSwap, holdfast.BuyerID{1}, holdfast.HoldID{5})
 	if none != (holdfast.IdempotencyKey{}) {
 		t.Errorf("no text gives the key %x", none)
 	}

@@ -103,10 +103,7 @@ func TestABusyClientSendsAtIntervalsThatFollowTheRoundTrip(t *testing.T) {
 			if answeredAfter[0] != 10*time.Millisecond || answeredAfter[2] != c.interval {
 				t.Errorf(
 					"with round trips of %v, three requests took %v; want no wait for the first, and %v for the last",
-					c.roundTrip,
-					answeredAfter,
-					c.interval,
-				)
+					c.roundTrip, answeredAfter, c.interval)
 			}
 		}
 	})

@@ -15,10 +15,7 @@ import (
 
 // execute sends the commands to the shard, and decodes the answers into results. The commands must already have ids.
 func (sc *shardConn) execute(
-	ctx context.Context,
-	deadline time.Time,
-	cmds []command.Command,
-	results []Result,
+	ctx context.Context, deadline time.Time, cmds []command.Command, results []Result,
 ) (err error) {
 	call := sc.conn.newCall(deadline)
 	inUse := false
@@ -109,13 +106,8 @@ func (call *call) pack(cmds ...command.Command) error {
 		call.packed = command.Append(call.packed, cmd)
 		kind := cmd.Head().Kind
 		if size := len(call.packed) - before; !kind.MayBeLong() && size > holdfast.CommandBytesMax {
-			return Invalid(
-				"commands",
-				"a %s command of %d bytes; the limit is %d",
-				kind,
-				size,
-				holdfast.CommandBytesMax,
-			)
+			return Invalid("commands", "a %s command of %d bytes; the limit is %d",
+				kind, size, holdfast.CommandBytesMax)
 		}
 		call.priority = call.priority && kind.HasPriority()
 	}

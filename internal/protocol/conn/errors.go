@@ -106,12 +106,8 @@ func ToError(err error) *holdfast.Error {
 		wait, _ := strconv.ParseUint(meta["retry_after_ms"], 10, 32)
 		e.Field = meta["field"]
 		e.Leader = meta["leader"]
-		e.Shard = holdfast.ShardID(
-			shard,
-		)
-		e.RetryAfter = time.Duration(
-			wait,
-		) * time.Millisecond
+		e.Shard = holdfast.ShardID(shard)
+		e.RetryAfter = time.Duration(wait) * time.Millisecond
 	}
 	return e
 }

@@ -32,13 +32,10 @@ func ExampleConn_SubmitBatch() {
 
 	var cmds []command.Command
 	for buyer := range byte(3) {
-		cmds = append(
-			cmds,
-			&command.Hold{
-				Buyer:      holdfast.BuyerID{buyer},
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}},
-			},
-		)
+		cmds = append(cmds, &command.Hold{
+			Buyer:      holdfast.BuyerID{buyer},
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}},
+		})
 	}
 	results, err := conn.Of(c).SubmitBatch(context.Background(), event, cmds, nil)
 	if err != nil {

@@ -10,10 +10,7 @@ import (
 
 // GetHold reads a hold: see client.Client.GetHold.
 func (c *Conn) GetHold(
-	ctx context.Context,
-	event holdfast.EventRef,
-	id holdfast.HoldID,
-	opts []ReadOption,
+	ctx context.Context, event holdfast.EventRef, id holdfast.HoldID, opts []ReadOption,
 ) (holdfast.Hold, error) {
 	a, err := Ask(ctx, c, event, query.Hold, query.HoldRequest{Hold: id}, opts...)
 	if a.Ended != 0 {
@@ -31,11 +28,7 @@ func (c *Conn) GetHold(
 // have changed since the first execution. In that case HoldFromResult returns the hold as it is now, or an error if it
 // has ended.
 func (c *Conn) HoldFromResult(
-	ctx context.Context,
-	result *EventResult,
-	err error,
-	buyer holdfast.BuyerID,
-	state holdfast.HoldState,
+	ctx context.Context, result *EventResult, err error, buyer holdfast.BuyerID, state holdfast.HoldState,
 ) (holdfast.Hold, error) {
 	hold := result.AsHold(buyer, state)
 	if err != nil || !result.Repeated {
@@ -79,18 +72,16 @@ func (result *EventResult) AsHold(buyer holdfast.BuyerID, state holdfast.HoldSta
 		return holdfast.Hold{}
 	}
 	return holdfast.Hold{
-		ID:       result.Hold,
-		Event:    result.Ref,
-		Buyer:    buyer,
-		State:    state,
-		Seats:    result.Seats,
-		Tickets:  result.Tickets,
-		OrderFee: result.OrderFee,
-		Amount:   result.Amount,
-		Deadline: result.Deadline,
-		Remaining: result.LogPosition.Clock.Until(
-			result.Deadline,
-		),
+		ID:             result.Hold,
+		Event:          result.Ref,
+		Buyer:          buyer,
+		State:          state,
+		Seats:          result.Seats,
+		Tickets:        result.Tickets,
+		OrderFee:       result.OrderFee,
+		Amount:         result.Amount,
+		Deadline:       result.Deadline,
+		Remaining:      result.LogPosition.Clock.Until(result.Deadline),
 		Attempt:        result.Attempt,
 		RemainingLimit: int(result.RemainingLimit),
 		Repeated:       result.Repeated,

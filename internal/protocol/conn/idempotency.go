@@ -91,11 +91,7 @@ func (c *Conn) ProbeKey(ctx context.Context, event holdfast.EventRef,
 
 // BuyerHeader returns a command's header with the idempotency key that a buyer's key has for this kind and hold.
 func BuyerHeader(
-	id holdfast.CommandID,
-	key string,
-	kind command.Kind,
-	buyer holdfast.BuyerID,
-	hold holdfast.HoldID,
+	id holdfast.CommandID, key string, kind command.Kind, buyer holdfast.BuyerID, hold holdfast.HoldID,
 ) command.Header {
 	return command.Header{ID: id, IdempotencyKey: command.NewIdempotencyKey(key, kind, buyer, hold)}
 }

@@ -42,9 +42,7 @@ type MemberAnswer[T any] struct {
 // AskAll sends a request to all members concurrently, and returns a buffered channel that receives one answer per
 // member. The requests keep running after the caller stops waiting, so that writes also reach slow members.
 func AskAll[T any](
-	c *Conn,
-	members []*api.Member,
-	question func(context.Context, *grpc.ClientConn) (T, error),
+	c *Conn, members []*api.Member, question func(context.Context, *grpc.ClientConn) (T, error),
 ) <-chan MemberAnswer[T] {
 	answers := make(chan MemberAnswer[T], len(members))
 	for i, m := range members {
@@ -99,9 +97,7 @@ func Counting(members []*api.Member) int {
 
 // AskMajority asks all members, repeatedly if necessary, until a majority has answered.
 func AskMajority[T any](
-	ctx context.Context,
-	c *Conn,
-	question func(context.Context, *grpc.ClientConn) (T, error),
+	ctx context.Context, c *Conn, question func(context.Context, *grpc.ClientConn) (T, error),
 ) ([]T, error) {
 	deadline := c.Deadline(ctx)
 	within, cancel := context.WithDeadline(ctx, deadline)
@@ -130,9 +126,7 @@ func AskMajority[T any](
 // awaitMajority collects answers until a majority of the members has succeeded, or so many have failed that a majority
 // is impossible.
 func awaitMajority[T any](
-	ctx context.Context,
-	all []*api.Member,
-	asked <-chan MemberAnswer[T],
+	ctx context.Context, all []*api.Member, asked <-chan MemberAnswer[T],
 ) (answers []T, err error) {
 	for failed, members := 0, Counting(all); ; {
 		select {

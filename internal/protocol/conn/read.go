@@ -79,9 +79,7 @@ func (c *Conn) newRead(ctx context.Context, shard holdfast.ShardID, opts []ReadO
 // newEventRead prepares a read from the shard that stores the event. It fills in the event's ID and Shard. If a try
 // finds that the event has moved, event.Shard is updated before the next try.
 func (c *Conn) newEventRead(
-	ctx context.Context,
-	event *holdfast.EventRef,
-	opts []ReadOption,
+	ctx context.Context, event *holdfast.EventRef, opts []ReadOption,
 ) (r *readState, err error) {
 	if *event, err = c.Resolve(ctx, *event); err != nil {
 		return nil, err
@@ -128,11 +126,7 @@ func (r *readState) tryContext(ctx context.Context, address string) (context.Con
 // cancelOnLeaderChange calls cancel if the member at address stops being the shard's leader. It checks in the
 // background, first after the given delay and then periodically until ctx ends.
 func (c *Conn) cancelOnLeaderChange(
-	ctx context.Context,
-	cancel context.CancelFunc,
-	shard holdfast.ShardID,
-	address string,
-	after time.Duration,
+	ctx context.Context, cancel context.CancelFunc, shard holdfast.ShardID, address string, after time.Duration,
 ) *time.Timer {
 	return time.AfterFunc(after, func() {
 		switch leader, _ := c.routes.leader(shard); {
@@ -181,12 +175,7 @@ type question[T any] func(ctx context.Context, conn *grpc.ClientConn, consistenc
 // Read sends a read request to a shard. It retries, possibly with other members, until it succeeds, fails with an error
 // that cannot be retried, or the deadline passes. op names the operation in errors.
 func Read[T any](
-	ctx context.Context,
-	c *Conn,
-	op string,
-	shard holdfast.ShardID,
-	opts []ReadOption,
-	ask question[T],
+	ctx context.Context, c *Conn, op string, shard holdfast.ShardID, opts []ReadOption, ask question[T],
 ) (T, error) {
 	return askWithRetries(ctx, c.newRead(ctx, shard, opts), op, ask)
 }
@@ -225,11 +214,7 @@ func askMember[T any](ctx context.Context, r *readState, ask question[T]) (answe
 // receive returns the next message of a stream. It cancels the stream if the member is silent for longer than limit,
 // because the connection to a failed member may stay open.
 func receive[T any](
-	r *readState,
-	address string,
-	limit time.Duration,
-	cancel context.CancelFunc,
-	next func() (T, error),
+	r *readState, address string, limit time.Duration, cancel context.CancelFunc, next func() (T, error),
 ) (T, error) {
 	silence := time.AfterFunc(limit, func() {
 		r.c.routes.markUnresponsive(address)

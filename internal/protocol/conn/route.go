@@ -72,9 +72,7 @@ func (r *routes) leader(shard holdfast.ShardID) (address string, ok bool) {
 
 // awaitLeader returns the client address of the shard's leader. If the leader is not known, it asks the members first.
 func (r *routes) awaitLeader(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	deadline time.Time,
+	ctx context.Context, shard holdfast.ShardID, deadline time.Time,
 ) (address string, err error) {
 	if address, ok := r.leader(shard); ok {
 		return address, nil
@@ -136,10 +134,9 @@ func (r *routes) currentMember() string {
 func (r *routes) markUnresponsive(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(
-		r.unresponsiveAt,
-		func(_ string, at time.Time) bool { return time.Since(at) >= avoidUnresponsiveFor },
-	)
+	maps.DeleteFunc(r.unresponsiveAt, func(_ string, at time.Time) bool {
+		return time.Since(at) >= avoidUnresponsiveFor
+	})
 	r.unresponsiveAt[address] = time.Now()
 }
 

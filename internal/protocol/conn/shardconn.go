@@ -324,17 +324,8 @@ func (sc *shardConn) streamEnded(stream *leaderStream, err error) {
 	stream.inFlight = nil
 	sc.mu.Unlock()
 	if len(batches) > 0 {
-		sc.conn.log.Warn(
-			"stream to leader ended",
-			"shard",
-			sc.shard,
-			"leader",
-			stream.address,
-			"in flight",
-			len(batches),
-			"err",
-			err,
-		)
+		sc.conn.log.Warn("stream to leader ended", "shard", sc.shard, "leader", stream.address, "in flight",
+			len(batches), "err", err)
 		sc.conn.routes.refresh()
 	}
 	if refused := ToError(err); refused.Kind == holdfast.Denied {

@@ -90,10 +90,7 @@ func TestAbandonedCallsAreDropped(t *testing.T) {
 	k := &leaderStream{inFlight: map[uint64]*batch{}}
 	for range 3 {
 		gone, _ := sc.add(t, 1, 60, false)
-		inUse, err := sc.abandon(
-			gone,
-			context.Canceled,
-		)
+		inUse, err := sc.abandon(gone, context.Canceled)
 		if !errors.Is(err, holdfast.Unavailable) || !inUse ||
 			!errors.Is(err, context.Canceled) {
 			t.Errorf("a call that was not sent ended as %v", err)

@@ -114,10 +114,7 @@ func (c *Conn) SubmitBatch(ctx context.Context, event holdfast.EventRef, cmds []
 // has moved, it resends them to the new shard with new command ids. If the caller chose the ids, they cannot be
 // replaced, so the commands get the outcome holdfast.EventMoved instead.
 func (c *Conn) sendToEvent(
-	ctx context.Context,
-	event *holdfast.EventRef,
-	cmds []command.Command,
-	results []Result,
+	ctx context.Context, event *holdfast.EventRef, cmds []command.Command, results []Result,
 ) (err error) {
 	if *event, err = c.Resolve(ctx, *event); err != nil {
 		return err
@@ -153,11 +150,7 @@ func (c *Conn) sendToEvent(
 // them. Ids contain an expiry time; if the shard rejects that time as too early or too late, sendToShard retries once
 // with new ids.
 func (c *Conn) sendToShard(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	deadline time.Time,
-	cmds []command.Command,
-	results []Result,
+	ctx context.Context, shard holdfast.ShardID, deadline time.Time, cmds []command.Command, results []Result,
 ) error {
 	conn, err := c.shardConn(shard)
 	if err != nil {

@@ -20,9 +20,7 @@ const watchStaleMax = 1500 * time.Millisecond
 
 // Watch streams the changes to an event from one member after another: see client.Client.Watch.
 func (c *Conn) Watch(
-	ctx context.Context,
-	event holdfast.EventRef,
-	from holdfast.Revision,
+	ctx context.Context, event holdfast.EventRef, from holdfast.Revision,
 ) iter.Seq2[holdfast.Changes, error] {
 	const op = "watch"
 	return func(yield func(holdfast.Changes, error) bool) {
@@ -45,15 +43,12 @@ func (c *Conn) Watch(
 				return
 			}
 			if ctx.Err() != nil {
-				yield(
-					holdfast.Changes{},
-					&holdfast.Error{
-						Kind:    holdfast.Unavailable,
-						Op:      op,
-						Message: "the watch was cancelled",
-						Err:     ctx.Err(),
-					},
-				)
+				yield(holdfast.Changes{}, &holdfast.Error{
+					Kind:    holdfast.Unavailable,
+					Op:      op,
+					Message: "the watch was cancelled",
+					Err:     ctx.Err(),
+				})
 				return
 			}
 			if errors.Is(err, holdfast.NotFound) && w.stale {

@@ -135,10 +135,7 @@ func CheckEvent(caller Caller, organization string) error {
 // CheckBatch returns an error if the batch contains a command that the caller may not send. The organizationOf callback
 // looks up the owner of an event. The batch must be well-formed, as checked by command.Decoder.CheckBatch.
 func CheckBatch(
-	caller Caller,
-	d *command.Decoder,
-	batch []byte,
-	organizationOf func(holdfast.EventID) (string, error),
+	caller Caller, d *command.Decoder, batch []byte, organizationOf func(holdfast.EventID) (string, error),
 ) error {
 	has := caller.Role()
 	for len(batch) > 0 {
@@ -180,10 +177,7 @@ func checkSale(caller Caller, kind holdfast.SaleKind) error {
 
 // checkOrganization returns an error if a user's command changes something that belongs to another organization.
 func checkOrganization(
-	caller Caller,
-	d *command.Decoder,
-	cmd []byte,
-	organizationOf func(holdfast.EventID) (string, error),
+	caller Caller, d *command.Decoder, cmd []byte, organizationOf func(holdfast.EventID) (string, error),
 ) error {
 	if command.KindOf(cmd).ForDirectory() {
 		c, err := d.Decode(cmd)

@@ -93,26 +93,20 @@ func kindNamed(t *testing.T, name string) command.Kind {
 func TestUsersStayInTheirOrganization(t *testing.T) {
 	var d command.Decoder
 	put := func(organization string) []byte {
-		return command.Append(
-			nil,
-			&command.PutUser{
-				User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner},
-			},
-		)
+		return command.Append(nil, &command.PutUser{
+			User: holdfast.User{Organization: organization, Mail: "ben@example.org", Role: holdfast.RoleOwner},
+		})
 	}
 	assign := func(organization string) []byte {
-		return command.Append(
-			nil,
-			&command.AssignEvent{
-				Spec: eventspec.Spec{
-					Name:         "x",
-					Currency:     "eur",
-					Organization: organization,
-					Tiers:        []eventspec.Tier{{Name: "t"}},
-					Sections:     []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}},
-				},
+		return command.Append(nil, &command.AssignEvent{
+			Spec: eventspec.Spec{
+				Name:         "x",
+				Currency:     "eur",
+				Organization: organization,
+				Tiers:        []eventspec.Tier{{Name: "t"}},
+				Sections:     []eventspec.Section{{Name: "s", Tier: eventspec.TierOf(0), Capacity: 1}},
 			},
-		)
+		})
 	}
 	for _, c := range []struct {
 		caller Caller
@@ -216,8 +210,7 @@ func writeTable(b *strings.Builder, title string, rows []Row) {
 		fmt.Fprintf(b, "| `%s` |", strings.TrimPrefix(row.Name, "/"))
 		for _, c := range columns {
 			b.WriteString(
-				map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.ProgramRoles, row.UserRoles...), c.name)],
-			)
+				map[bool]string{true: " yes |", false: " |"}[slices.Contains(append(row.ProgramRoles, row.UserRoles...), c.name)])
 		}
 		b.WriteString("\n")
 	}

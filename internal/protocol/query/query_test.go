@@ -89,15 +89,10 @@ func TestPagesAreFullAndNeverMissing(t *testing.T) {
 		{[]int{5, 1, 2, 1}, func(n int) int { return n }, "[5][1 2][1]"},
 	} {
 		got := ""
-		err := InPages(
-			slices.Values(c.items),
-			3,
-			c.size,
-			func(page []int) error {
-				got += fmt.Sprint(page)
-				return nil
-			},
-		)
+		err := InPages(slices.Values(c.items), 3, c.size, func(page []int) error {
+			got += fmt.Sprint(page)
+			return nil
+		})
 		if err != nil || got != c.want {
 			t.Errorf("%v gave %s, %v, want %s", c.items, got, err, c.want)
 		}

@@ -103,9 +103,7 @@ const (
 // NextAction decides what the client does after a try. timeLeft returns the time until the call's deadline.
 // random(d) returns a duration in [0, d).
 func (c *Call) NextAction(
-	result TryResult,
-	timeLeft func() time.Duration,
-	random func(time.Duration) time.Duration,
+	result TryResult, timeLeft func() time.Duration, random func(time.Duration) time.Duration,
 ) Action {
 	err := result.Err
 	expired := false

@@ -113,11 +113,7 @@ func TestNextAction(t *testing.T) {
 	}
 	call := Call{}
 	over := TryResult{Err: &holdfast.Error{Kind: holdfast.Overloaded, RetryAfter: time.Second}}
-	next := call.NextAction(
-		over,
-		func() time.Duration { return long },
-		least,
-	)
+	next := call.NextAction(over, func() time.Duration { return long }, least)
 	if next.Kind != ActionRetryLater ||
 		next.Delay != time.Second {
 		t.Errorf("with RetryAfter the action is %+v", next)
@@ -131,9 +127,7 @@ func TestShardClockExpires(t *testing.T) {
 	}
 	c.Observe(1000, time.Hour)
 	c.Observe(10, time.Hour+time.Second) // an older reading that arrives late must not move the clock back
-	until, ok := c.ValidUntil(
-		time.Hour + time.Second + clockAgeMax,
-	)
+	until, ok := c.ValidUntil(time.Hour + time.Second + clockAgeMax)
 	if !ok ||
 		until != holdfast.Clock(1000).Add(Validity) {
 		t.Errorf("valid until %d, %v", until, ok)

@@ -157,18 +157,9 @@ func (l *Log) Write(f *frame.Writer) {
 func (l *Log) Read(f *frame.Reader) {
 	for range f.Count("audit records", AllBytesMax/recordBytesMin) {
 		r := &Record{Index: f.U64(), WallMs: int64(f.U64()), Outcome: holdfast.Outcome(f.U8())}
-		author := f.Count(
-			"bytes of an author",
-			authorBytesMax,
-		)
-		command := f.Count(
-			"bytes of a command",
-			BytesMax,
-		)
-		before := f.Count(
-			"bytes of a command",
-			BytesMax,
-		)
+		author := f.Count("bytes of an author", authorBytesMax)
+		command := f.Count("bytes of a command", BytesMax)
+		before := f.Count("bytes of a command", BytesMax)
 		r.Author = string(f.Long(author))
 		r.Command = f.Long(command)
 		r.Before = f.Long(before)

@@ -16,12 +16,8 @@ func TestIndexAgainstAMap(t *testing.T) {
 		x := Index{pool: &Pool[uint64]{}}
 		hashes := map[uint32]uint64{} // the model: the hash of each slot that should be in the index
 		next := uint32(1)
-		draw := rapid.OneOf(
-			rapid.Uint64(),
-			rapid.Uint64Range(0, 3<<32),
-			rapid.Uint64Range(1<<64-1-3<<32, 1<<64-1),
-			rapid.Map(rapid.Uint64Range(0, 30), func(v uint64) uint64 { return v << 59 }),
-		)
+		draw := rapid.OneOf(rapid.Uint64(), rapid.Uint64Range(0, 3<<32), rapid.Uint64Range(1<<64-1-3<<32, 1<<64-1),
+			rapid.Map(rapid.Uint64Range(0, 30), func(v uint64) uint64 { return v << 59 }))
 		add := func(hash uint64) {
 			x.Add(hash, next)
 			hashes[next] = hash
@@ -93,11 +89,7 @@ func TestIndexGrowsInSteps(t *testing.T) {
 		if x.old.size > 0 && x.old.size == old {
 			most = max(most, x.moved-moved)
 		}
-		if load := uint64(
-			x.Len(),
-		) * 100 / uint64(
-			x.current.size,
-		); x.current.size > tableSizeMin &&
+		if load := uint64(x.Len()) * 100 / uint64(x.current.size); x.current.size > tableSizeMin &&
 			(load < 53 || load > 81) {
 			t.Fatalf("with %d slots the table is %d %% full", x.Len(), load)
 		}

@@ -51,13 +51,8 @@ func (m *Machine) Check() []Violation {
 		}
 		names[a.Spec.Name] = names[a.Spec.Name] || !deleted
 		if (m.byName[a.Spec.Name] == a.Event) == deleted {
-			broken(
-				ruleNames,
-				"the name %q leads to event %d, but belongs to event %d",
-				a.Spec.Name,
-				m.byName[a.Spec.Name],
-				a.Event,
-			)
+			broken(ruleNames, "the name %q leads to event %d, but belongs to event %d",
+				a.Spec.Name, m.byName[a.Spec.Name], a.Event)
 		}
 		if err := a.Spec.Validate(); err != nil {
 			broken(ruleDescriptions, "event %d: %v", a.Event, err)

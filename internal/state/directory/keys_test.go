@@ -57,9 +57,7 @@ func TestKeysAreLimited(t *testing.T) {
 			t.Fatalf("key %d: %s", i, o)
 		}
 	}
-	o := d.putKey(
-		frontendKey(200, 0, 1_000_000),
-	)
+	o := d.putKey(frontendKey(200, 0, 1_000_000))
 	if o != holdfast.KeysFull ||
 		len(d.m.Keys()) != holdfast.FrontendKeysMax {
 		t.Errorf("one key too many: %s", o)

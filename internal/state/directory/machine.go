@@ -103,18 +103,16 @@ func (m *Machine) Apply(index uint64, entry []byte, out *command.Output) {
 		}
 		result := m.execute(cmd, author)
 		if audited {
-			m.audit.Add(
-				&auditlog.Record{
-					Index:   index,
-					WallMs:  m.wallMs,
-					Author:  author,
-					Outcome: result.Outcome,
-					Command: command.WithoutSecrets(cmd),
-					Before:  before,
+			m.audit.Add(&auditlog.Record{
+				Index:   index,
+				WallMs:  m.wallMs,
+				Author:  author,
+				Outcome: result.Outcome,
+				Command: command.WithoutSecrets(cmd),
+				Before:  before,
 
-					Organization: organization,
-				},
-			)
+				Organization: organization,
+			})
 		}
 		if out.WantResults {
 			out.Add(&result)

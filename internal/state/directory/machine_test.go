@@ -37,12 +37,8 @@ func (d *driver) apply(cmds ...command.Command) []command.Result {
 	for _, c := range cmds {
 		packed = command.Append(packed, c)
 	}
-	entry := command.FinishEntry(
-		append(command.BeginEntry(nil), packed...),
-		1000,
-		1_700_000_000_000+int64(len(d.entries)),
-		len(cmds),
-	)
+	entry := command.FinishEntry(append(command.BeginEntry(nil), packed...), 1000,
+		1_700_000_000_000+int64(len(d.entries)), len(cmds))
 	d.entries = append(d.entries, entry)
 	out := command.Output{WantResults: true}
 	d.m.Apply(d.m.Index()+1, entry, &out)
@@ -97,16 +93,8 @@ func TestEventsSpreadOverTheShardsAndKeepTheirNumbers(t *testing.T) {
 	}{{"a", 1, 1}, {"b", 2, 2}, {"c", 3, 3}, {"d", 4, 1}, {"b", 2, 2}, {"e", 5, 2}, {"a", 1, 1}} {
 		got := d.assign(spec(want.name, 10))
 		if got.Outcome != holdfast.OK || got.Event != want.event || got.Shard != want.shard {
-			t.Errorf(
-				"step %d: %q got %s %s on shard %s, want %s on shard %s",
-				i,
-				want.name,
-				got.Outcome,
-				got.Event,
-				got.Shard,
-				want.event,
-				want.shard,
-			)
+			t.Errorf("step %d: %q got %s %s on shard %s, want %s on shard %s",
+				i, want.name, got.Outcome, got.Event, got.Shard, want.event, want.shard)
 		}
 	}
 	if a, ok := d.m.Assignment("c"); !ok || a.Event != 3 || a.Spec.Title != "The c" {
@@ -236,10 +224,8 @@ func TestASnapshotIsTheState(t *testing.T) {
 				var cmds []command.Command
 				for range rapid.IntRange(0, 3).Draw(rt, "commands") {
 					name := rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(rt, "name")
-					cmds = append(
-						cmds,
-						&command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))},
-					)
+					cmds = append(cmds,
+						&command.AssignEvent{Spec: spec(name, rapid.Uint32Range(1, 2).Draw(rt, "places"))})
 				}
 				shard := created + rapid.IntRange(1, 3).Draw(rt, "add")
 				if rapid.Bool().Draw(rt, "adds") {

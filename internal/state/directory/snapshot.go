@@ -119,11 +119,9 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 			}
 		}
 	}
-	tables := codec.Append(
-		nil,
+	tables := codec.Append(nil,
 		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
-			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records},
-	)
+			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records})
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
 		return total, err
@@ -147,11 +145,8 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 	u32 := binary.LittleEndian.Uint32
 	u64 := binary.LittleEndian.Uint64
 	if format := u32(b[4:]); format != snapshotFormat {
-		return nil, damaged(
-			"format %d, but this build reads only format %d: see docs/operating/upgrades.md",
-			format,
-			snapshotFormat,
-		)
+		return nil, damaged("format %d, but this build reads only format %d: see docs/operating/upgrades.md",
+			format, snapshotFormat)
 	}
 	shards := u32(b[8:])
 	if int(shards) < cfg.Shards || shards > holdfast.ShardsMax {
@@ -170,11 +165,8 @@ func Restore(cfg Config, r io.Reader) (*Machine, error) {
 		return nil, err
 	}
 	if created := m.shardCount - len(m.addedShards); created != cfg.Shards {
-		return nil, damaged(
-			"it is of a cluster that was created with %d shards, and this node is told of %d",
-			created,
-			cfg.Shards,
-		)
+		return nil, damaged("it is of a cluster that was created with %d shards, and this node is told of %d",
+			created, cfg.Shards)
 	}
 	sum := in.sum
 	if b, err = in.take(4); err != nil {
@@ -194,15 +186,9 @@ func (m *Machine) restoreAssignment(in *checksumReader) error {
 	if err != nil {
 		return err
 	}
-	shard := binary.LittleEndian.Uint16(
-		b,
-	)
-	moves := binary.LittleEndian.Uint16(
-		b[2:],
-	)
-	size := binary.LittleEndian.Uint32(
-		b[4:],
-	)
+	shard := binary.LittleEndian.Uint16(b)
+	moves := binary.LittleEndian.Uint16(b[2:])
+	size := binary.LittleEndian.Uint32(b[4:])
 	if shard < 1 || int(shard) > m.shardCount || size > holdfast.SpecBytesMax {
 		return damaged("shard %d, %d bytes", shard, size)
 	}

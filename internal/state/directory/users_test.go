@@ -38,14 +38,11 @@ func TestUsersAreAddedChangedAndRemoved(t *testing.T) {
 func TestUsersAreLimited(t *testing.T) {
 	m := New(Config{Shards: 1})
 	for i := range holdfast.UsersMax {
-		m.users = append(
-			m.users,
-			holdfast.User{
-				Organization: "acme",
-				Mail:         string(rune('a'+i%26)) + "@example.org",
-				Role:         holdfast.RoleViewer,
-			},
-		)
+		m.users = append(m.users, holdfast.User{
+			Organization: "acme",
+			Mail:         string(rune('a'+i%26)) + "@example.org",
+			Role:         holdfast.RoleViewer,
+		})
 	}
 	u := holdfast.User{Organization: "zoo", Mail: "new@example.org", Role: holdfast.RoleViewer}
 	if r := m.putUser(u); r.Outcome != holdfast.UsersFull || len(m.Users()) != holdfast.UsersMax {
@@ -57,10 +54,8 @@ func TestChangesOfUsersAreAudited(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	put := func(role holdfast.UserRole) {
 		c := &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "a@example.org", Role: role}}
-		b := command.AppendAuthors(
-			command.Append(command.BeginEntry(nil), c),
-			[]command.AuthorRange{{Author: "operator/anna"}},
-		)
+		b := command.AppendAuthors(command.Append(command.BeginEntry(nil), c),
+			[]command.AuthorRange{{Author: "operator/anna"}})
 		d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 1), &command.Output{})
 	}
 	put(holdfast.RoleOwner)
@@ -83,10 +78,8 @@ func TestRemovedOwnerCannotUndoTheRemoval(t *testing.T) {
 	d := driver{t: t, m: New(Config{Shards: 1})}
 	anna := holdfast.User{Organization: "acme", Mail: "a@example.org", Role: holdfast.RoleOwner}
 	d.putUser(anna.Organization, anna.Mail, anna.Role)
-	b := command.Append(
-		command.BeginEntry(nil),
-		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: anna.Mail}},
-	)
+	b := command.Append(command.BeginEntry(nil),
+		&command.PutUser{User: holdfast.User{Organization: "acme", Mail: anna.Mail}})
 	b = command.AppendAuthors(command.Append(b, &command.PutUser{User: anna}),
 		[]command.AuthorRange{{Author: "operator/ben"}, {FirstCommand: 1, Author: "acme/a@example.org"}})
 	d.m.Apply(d.m.Index()+1, command.FinishEntry(b, 0, 7, 2), &command.Output{})

@@ -159,8 +159,7 @@ func (f *Reader) Fail(format string, args ...any) {
 				format,
 				args...) + fmt.Sprintf(
 				" (in the frame before byte %d); do not use this snapshot: take another one, or the snapshot of another member",
-				f.read,
-			),
+				f.read),
 		}
 	}
 }

@@ -88,10 +88,7 @@ const anySpaces = 0
 // the match with the fewest wheelchair spaces; on a tie, the one nearest the front. Unless spaces is anySpaces, a
 // match has exactly that many.
 func (inv *Inventory) pickWheelchair(
-	units []holdfast.SeatIndex,
-	req *Request,
-	sel *command.SeatSelection,
-	spaces uint32,
+	units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection, spaces uint32,
 ) []holdfast.SeatIndex {
 	g := inv.geometry
 	count := uint32(sel.Count)

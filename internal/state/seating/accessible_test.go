@@ -76,15 +76,12 @@ func TestWheelchairSpacesComeWithCompanionsBesideThem(t *testing.T) {
 			putInState(inv, u, holdfast.Sold, 1)
 		}
 		var p Picker
-		o := p.Pick(
-			inv,
-			&Request{
-				Allocation: 1,
-				Selections: []command.SeatSelection{
-					{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count},
-				},
+		o := p.Pick(inv, &Request{
+			Allocation: 1,
+			Selections: []command.SeatSelection{
+				{Kind: command.SelectWheelchair, Section: c.section, Tier: holdfast.AnyTier, Count: c.count},
 			},
-		)
+		})
 		if (o == holdfast.OK) != (c.want != nil) || !slices.Equal(p.Units, c.want) {
 			t.Errorf("%s: %s %v, want %v", c.what, o, p.Units, c.want)
 		}
@@ -103,14 +100,11 @@ func TestAccessibleSeatsAreReleasedWhenTheScopeIsSold(t *testing.T) {
 		}
 		pick := func() []holdfast.SeatIndex {
 			var p Picker
-			p.Pick(
-				inv,
-				&Request{
-					Selections: []command.SeatSelection{
-						{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true},
-					},
+			p.Pick(inv, &Request{
+				Selections: []command.SeatSelection{
+					{Kind: command.SelectBest, Tier: holdfast.AnyTier, Count: 2, Adjacent: true},
 				},
-			)
+			})
 			return p.Units
 		}
 		putInState(inv, 7, holdfast.Held, 1)
@@ -160,13 +154,8 @@ func TestNobodyElseGetsAccessibleSeats(t *testing.T) {
 				isGone := inv.State(u) == holdfast.Sold || inv.State(u) == holdfast.Blocked
 				if !slices.Contains(accessibleUnits, u) && inScope && !isGone ||
 					release == eventspec.ReleaseNever {
-					t.Fatalf(
-						"release %d: a buyer got the accessible seat %d while seat %d is %s",
-						release,
-						got,
-						u,
-						inv.State(u),
-					)
+					t.Fatalf("release %d: a buyer got the accessible seat %d while seat %d is %s",
+						release, got, u, inv.State(u))
 				}
 			}
 		}

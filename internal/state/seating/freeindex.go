@@ -127,10 +127,8 @@ func (inv *Inventory) raiseBounds(s uint32, length uint8) {
 
 // computeBounds measures the longest run of adjacent free seats in row segment s, and records it in the search index.
 func (inv *Inventory) computeBounds(s uint32) {
-	inv.raiseBounds(
-		s,
-		uint8(inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), runLengthMax)),
-	)
+	inv.raiseBounds(s,
+		uint8(inv.free.longestRun(inv.geometry.segments[s].first, inv.geometry.segmentEnd(s), runLengthMax)))
 }
 
 // resyncFreeBit updates the bitmap of free seats to match the stored state of seat u.

@@ -274,10 +274,11 @@ func (g *geometry) splitRows(spec *eventspec.Spec, allocation []holdfast.Allocat
 				seatRanges = seatRanges[1:]
 			}
 			if split {
-				g.segments = append(
-					g.segments,
-					segment{first: u, row: uint32(r), zone: zoneKey(allocation[u], row.section, tier)},
-				)
+				g.segments = append(g.segments, segment{
+					first: u,
+					row:   uint32(r),
+					zone:  zoneKey(allocation[u], row.section, tier),
+				})
 			}
 			if u%unitsPerHint == 0 {
 				g.segmentHints = append(g.segmentHints, uint32(len(g.segments)-1))

@@ -98,10 +98,7 @@ func TestGeneralAdmissionIsDividedIntoRows(t *testing.T) {
 		unitsPerGeneralRow - 1,
 		unitsPerGeneralRow,
 		unitsPerGeneralRow + 1,
-	}; !slices.Equal(
-		crew,
-		want,
-	) {
+	}; !slices.Equal(crew, want) {
 		t.Errorf("units %v are allocated to the crew, want %v", crew, want)
 	}
 }

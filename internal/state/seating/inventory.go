@@ -157,14 +157,8 @@ func (inv *Inventory) AppendStates(b []byte) []byte {
 // twice.
 func (inv *Inventory) Transition(u holdfast.SeatIndex, from, to holdfast.SeatState, owner uint32) {
 	if current := inv.units.At(uint32(u)).stateAndOwner; current != pack(from, owner) {
-		invariant.Fail(
-			"unit %d is %s with owner %d, expected %s with owner %d",
-			u,
-			holdfast.SeatState(current&stateMask),
-			current>>stateBits,
-			from,
-			owner,
-		)
+		invariant.Fail("unit %d is %s with owner %d, expected %s with owner %d",
+			u, holdfast.SeatState(current&stateMask), current>>stateBits, from, owner)
 	}
 	if allowedTransitions[from]>>to&1 == 0 {
 		invariant.Fail("unit %d cannot change from %s to %s", u, from, to)
@@ -357,8 +351,7 @@ func (inv *Inventory) Check() (problems []string) {
 				report("unit %d is %s, but its bit in the index of free units is wrong", u, state)
 			}
 			if owned := inv.Owner(
-				holdfast.SeatIndex(u),
-			) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
+				holdfast.SeatIndex(u)) != 0; owned == (state == holdfast.Free || state == holdfast.Blocked) {
 				report("unit %d is %s with owner %d", u, state, inv.Owner(holdfast.SeatIndex(u)))
 			} else if !owned &&
 				inv.units.At(u).next != 0 {
@@ -370,14 +363,8 @@ func (inv *Inventory) Check() (problems []string) {
 		if segmentBound, groupBound, zoneBound := inv.free.segmentBounds[seg.searchPosition], inv.free.groupBounds[z.group(seg.searchPosition)], inv.free.zoneBounds[seg.zone]; segmentBound < longest ||
 			groupBound < segmentBound ||
 			zoneBound < groupBound {
-			report(
-				"segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d",
-				s,
-				longest,
-				segmentBound,
-				groupBound,
-				zoneBound,
-			)
+			report("segment %d has %d adjacent free units; the bounds of segment, group and zone are %d, %d and %d",
+				s, longest, segmentBound, groupBound, zoneBound)
 		}
 	}
 	for zoneIndex := range counts {

@@ -81,18 +81,9 @@ func TestCountersEqualARecount(t *testing.T) {
 			changeRandomStates(t, inv, h)
 		}
 		var total Counts
-		sections := make(
-			[]Counts,
-			len(spec.Sections),
-		)
-		tiers := make(
-			[]Counts,
-			len(spec.Tiers),
-		)
-		allocations := make(
-			[]Counts,
-			1+len(spec.Allocations),
-		)
+		sections := make([]Counts, len(spec.Sections))
+		tiers := make([]Counts, len(spec.Tiers))
+		allocations := make([]Counts, 1+len(spec.Allocations))
 		for u, at := range h.units {
 			s := h.state[u]
 			total[s]++
@@ -102,17 +93,8 @@ func TestCountersEqualARecount(t *testing.T) {
 		}
 		if inv.Total() != total || !slices.Equal(inv.BySection(), sections) || !slices.Equal(inv.ByTier(), tiers) ||
 			!slices.Equal(inv.ByAllocation(), allocations) {
-			t.Fatalf(
-				"%v %v %v %v; recounted %v %v %v %v",
-				inv.Total(),
-				inv.BySection(),
-				inv.ByTier(),
-				inv.ByAllocation(),
-				total,
-				sections,
-				tiers,
-				allocations,
-			)
+			t.Fatalf("%v %v %v %v; recounted %v %v %v %v",
+				inv.Total(), inv.BySection(), inv.ByTier(), inv.ByAllocation(), total, sections, tiers, allocations)
 		}
 	})
 }
@@ -193,10 +175,12 @@ func TestAMillionUnitsFitIn20MB(t *testing.T) {
 	sponsor := eventspec.Allocation{Name: "sponsor"}
 	for s := range spec.Sections {
 		for r := range uint16(1000) {
-			sponsor.Spans = append(
-				sponsor.Spans,
-				eventspec.Span{Section: holdfast.SectionIndex(s), Row: r, First: 4, Last: 9},
-			)
+			sponsor.Spans = append(sponsor.Spans, eventspec.Span{
+				Section: holdfast.SectionIndex(s),
+				Row:     r,
+				First:   4,
+				Last:    9,
+			})
 		}
 	}
 	spec.Allocations = append(spec.Allocations, sponsor)

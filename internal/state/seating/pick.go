@@ -187,9 +187,7 @@ func (p *Picker) pickByQuantity(inv *Inventory, req *Request, sel *command.SeatS
 // pickBestOnSale is like pickBest. If no public seats match the request, it tries the accessible seats that have gone on
 // general sale.
 func (inv *Inventory) pickBestOnSale(
-	units []holdfast.SeatIndex,
-	req *Request,
-	sel *command.SeatSelection,
+	units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection,
 ) []holdfast.SeatIndex {
 	before := len(units)
 	accessible := inv.geometry.accessible.Allocation
@@ -206,9 +204,7 @@ func (inv *Inventory) pickBestOnSale(
 // the selection could succeed once other buyers' holds end, and otherwise SoldOut. The picked argument lists the units
 // already picked for this request.
 func (inv *Inventory) shortageOutcome(
-	req *Request,
-	sel *command.SeatSelection,
-	picked []holdfast.SeatIndex,
+	req *Request, sel *command.SeatSelection, picked []holdfast.SeatIndex,
 ) holdfast.Outcome {
 	var obtainable, heldByOthers int
 	from, to := inv.geometry.zonesFor(req.Allocation, sel.Section)
@@ -251,10 +247,7 @@ func (z *zone) matches(sel *command.SeatSelection) bool {
 
 // pickGeneral appends up to count free standing places of section s to units.
 func (inv *Inventory) pickGeneral(
-	units []holdfast.SeatIndex,
-	a holdfast.AllocationIndex,
-	s holdfast.SectionIndex,
-	count uint32,
+	units []holdfast.SeatIndex, a holdfast.AllocationIndex, s holdfast.SectionIndex, count uint32,
 ) []holdfast.SeatIndex {
 	from, to := inv.geometry.zonesFor(a, s)
 	for from < to && count > 0 {
@@ -276,9 +269,7 @@ func (inv *Inventory) pickGeneral(
 // pickBest appends the best available seats for sel to units. If too few are available, it appends fewer than
 // requested.
 func (inv *Inventory) pickBest(
-	units []holdfast.SeatIndex,
-	req *Request,
-	sel *command.SeatSelection,
+	units []holdfast.SeatIndex, req *Request, sel *command.SeatSelection,
 ) []holdfast.SeatIndex {
 	for left := uint32(sel.Count); left > 0; {
 		minLength := uint32(1)
@@ -290,17 +281,14 @@ func (inv *Inventory) pickBest(
 			break
 		}
 		r := &inv.geometry.rows[row]
-		run := inv.bestRunInRow(
-			r,
-			runTarget{
-				allocation:      req.Allocation,
-				tier:            sel.Tier,
-				skippedTiers:    req.SkippedTiers,
-				count:           n,
-				doubledMidpoint: r.doubledMidpoint(),
-				noOrphans:       req.NoOrphans,
-			},
-		)
+		run := inv.bestRunInRow(r, runTarget{
+			allocation:      req.Allocation,
+			tier:            sel.Tier,
+			skippedTiers:    req.SkippedTiers,
+			count:           n,
+			doubledMidpoint: r.doubledMidpoint(),
+			noOrphans:       req.NoOrphans,
+		})
 		invariant.Require(run.found, "the bounds promised a run of free seats that the row does not have")
 		for u := run.first; u < run.first+n; u++ {
 			inv.free.clear(u)
@@ -314,9 +302,7 @@ func (inv *Inventory) pickBest(
 // bestRow finds the longest run of adjacent free seats for a selection, and returns its length and the first row that
 // has such a run. Runs shorter than minLength are ignored, and runs longer than maxLength count as maxLength.
 func (inv *Inventory) bestRow(
-	req *Request,
-	sel *command.SeatSelection,
-	minLength, maxLength uint32,
+	req *Request, sel *command.SeatSelection, minLength, maxLength uint32,
 ) (length, row uint32) {
 	zones := inv.geometry.zones
 	segments := inv.geometry.segments
@@ -432,17 +418,8 @@ func (p *Picker) suggestNear(inv *Inventory, req *Request, u holdfast.SeatIndex)
 	}
 	r := g.rowOf(u)
 	if g.isGeneralAdmission[r.section] {
-		p.Alternatives = inv.pickGeneral(
-			p.Alternatives,
-			req.Allocation,
-			r.section,
-			count,
-		)
-		if len(
-			p.Alternatives,
-		) < int(
-			count,
-		) {
+		p.Alternatives = inv.pickGeneral(p.Alternatives, req.Allocation, r.section, count)
+		if len(p.Alternatives) < int(count) {
 			inv.resyncFreeBits(p.Alternatives)
 			p.Alternatives = p.Alternatives[:0]
 		}

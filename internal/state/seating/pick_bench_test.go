@@ -84,16 +84,14 @@ func BenchmarkBest(b *testing.B) {
 		inv := newInventory(b, stadium(1, 5000))
 		inv.hold(house.taken)
 		for _, req := range []*Request{bestOf(2, true), bestOf(4, true), bestOf(4, false)} {
-			b.Run(
-				fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent),
+			b.Run(fmt.Sprintf("%s/k=%d/adjacent=%v", house.name, req.Selections[0].Count, req.Selections[0].Adjacent),
 				func(b *testing.B) {
 					b.ReportAllocs()
 					var c Picker
 					for b.Loop() {
 						c.Pick(inv, req)
 					}
-				},
-			)
+				})
 		}
 	}
 }

@@ -39,10 +39,10 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	for _, line := range lines {
 		section := &d.spec.Sections[len(d.spec.Sections)-1]
 		if line == "" {
-			d.spec.Sections = append(
-				d.spec.Sections,
-				eventspec.Section{Name: fmt.Sprint("section ", len(d.spec.Sections)), Tier: eventspec.TierOf(0)},
-			)
+			d.spec.Sections = append(d.spec.Sections, eventspec.Section{
+				Name: fmt.Sprint("section ", len(d.spec.Sections)),
+				Tier: eventspec.TierOf(0),
+			})
 			continue
 		}
 		seats := strings.TrimPrefix(line, "2")
@@ -52,15 +52,12 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 		}
 		for i, mark := range seats {
 			if mark == 'a' {
-				apart.Spans = append(
-					apart.Spans,
-					eventspec.Span{
-						Section: holdfast.SectionIndex(len(d.spec.Sections) - 1),
-						Row:     uint16(len(section.Rows)),
-						First:   uint32(i),
-						Last:    uint32(i),
-					},
-				)
+				apart.Spans = append(apart.Spans, eventspec.Span{
+					Section: holdfast.SectionIndex(len(d.spec.Sections) - 1),
+					Row:     uint16(len(section.Rows)),
+					First:   uint32(i),
+					Last:    uint32(i),
+				})
 			}
 		}
 		section.Rows = append(section.Rows, row)
@@ -69,12 +66,8 @@ func inventoryFromDrawing(tb testing.TB, lines ...string) *drawn {
 	d.inv = newInventory(tb, d.spec)
 	for u, mark := range d.marks() {
 		if i := strings.IndexRune("hpsb", mark); i >= 0 {
-			putInState(
-				d.inv,
-				holdfast.SeatIndex(u),
-				[]holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i],
-				7,
-			)
+			putInState(d.inv, holdfast.SeatIndex(u),
+				[]holdfast.SeatState{holdfast.Held, holdfast.Paying, holdfast.Sold, holdfast.Blocked}[i], 7)
 		}
 		if mark == 'o' {
 			putInState(d.inv, holdfast.SeatIndex(u), holdfast.Held, 8)
@@ -246,16 +239,13 @@ func TestSelectionsDoNotOverlap(t *testing.T) {
 		Adjacent: true,
 	}
 	var got Picker
-	o := got.Pick(
-		d.inv,
-		&Request{
-			Selections: []command.SeatSelection{
-				best,
-				{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}},
-				best,
-			},
+	o := got.Pick(d.inv, &Request{
+		Selections: []command.SeatSelection{
+			best,
+			{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{3}},
+			best,
 		},
-	)
+	})
 	if want := []holdfast.SeatIndex{3, 1, 2, 4, 5}; o != holdfast.OK || !slices.Equal(got.Units, want) {
 		t.Errorf("%s, %v; want %v", o, got.Units, want)
 	}
@@ -300,13 +290,10 @@ func TestPickAllocatesNothing(t *testing.T) {
 	inv.hold(scattered(3))
 	asks := []*Request{bestOf(2, true), bestOf(7, false), bestOf(64, true), wishFor(3, 2, 0), wishFor(20, 1, 2)}
 	for u := range holdfast.SeatIndex(100) {
-		asks = append(
-			asks,
-			&Request{
-				NoOrphans:  true,
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{u, u + 1}}},
-			},
-		)
+		asks = append(asks, &Request{
+			NoOrphans:  true,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{u, u + 1}}},
+		})
 	}
 	var c Picker
 	all := func() {

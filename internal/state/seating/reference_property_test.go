@@ -80,16 +80,8 @@ func compare(t *rapid.T, inv *Inventory, h *referenceInventory, p *Picker, req *
 	}
 	p.Explain(inv, req, got)
 	if !sameUnits(p.Unavailable, taken) || !sameUnits(p.Alternatives, near) {
-		t.Fatalf(
-			"%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s",
-			req,
-			got,
-			p.Unavailable,
-			p.Alternatives,
-			taken,
-			near,
-			h.drawn(),
-		)
+		t.Fatalf("%+v: %s, unavailable %v, alternatives %v; in the reference unavailable %v, alternatives %v%s",
+			req, got, p.Unavailable, p.Alternatives, taken, near, h.drawn())
 	}
 }
 
@@ -196,15 +188,12 @@ func drawAllocations(t *rapid.T, spec *eventspec.Spec) {
 			first := rapid.IntRange(next, seats-1).Draw(t, "from")
 			last := rapid.IntRange(first, seats-1).Draw(t, "to")
 			a := &spec.Allocations[rapid.IntRange(0, len(spec.Allocations)-1).Draw(t, "for")]
-			a.Spans = append(
-				a.Spans,
-				eventspec.Span{
-					Section: holdfast.SectionIndex(s),
-					Row:     uint16(r),
-					First:   uint32(first),
-					Last:    uint32(last),
-				},
-			)
+			a.Spans = append(a.Spans, eventspec.Span{
+				Section: holdfast.SectionIndex(s),
+				Row:     uint16(r),
+				First:   uint32(first),
+				Last:    uint32(last),
+			})
 			next = last + 1
 		}
 	}
@@ -239,19 +228,12 @@ func drawRequest(t *rapid.T, spec *eventspec.Spec, h *referenceInventory, own []
 			sel.Count = uint8(len(sel.Seats))
 		case spec.Sections[s].General():
 			sel.Kind = command.SelectGeneral
-			sel.Section = holdfast.SectionIndex(
-				s,
-			)
-			sel.Count = uint8(
-				rapid.IntRange(1, 9).Draw(t, "places"),
-			)
+			sel.Section = holdfast.SectionIndex(s)
+			sel.Count = uint8(rapid.IntRange(1, 9).Draw(t, "places"))
 		default:
 			sel.Kind = command.SelectBest
-			sel.Adjacent = rapid.Bool().
-				Draw(t, "adjacent")
-			sel.Count = uint8(
-				rapid.IntRange(1, 9).Draw(t, "seats"),
-			)
+			sel.Adjacent = rapid.Bool().Draw(t, "adjacent")
+			sel.Count = uint8(rapid.IntRange(1, 9).Draw(t, "seats"))
 			if rapid.IntRange(0, 9).Draw(t, "group") == 0 {
 				sel.Count = uint8(rapid.IntRange(30, holdfast.UnitsPerHoldMax).Draw(t, "many"))
 			}

@@ -124,10 +124,7 @@ func (h *referenceInventory) createsOrphan(row []int, take []int) bool {
 // bestRun returns the n adjacent free seats of the given tier that are closest to a target position in the row, or nil.
 // The argument `middle` is twice that position, so that the target can lie between two seats.
 func (h *referenceInventory) bestRun(
-	row []int,
-	req *Request,
-	tier holdfast.TierIndex,
-	n, middle int,
+	row []int, req *Request, tier holdfast.TierIndex, n, middle int,
 ) (best []int, orphans bool) {
 	bestFar := 0
 	for first := 0; first+n <= len(row); first++ {
@@ -303,13 +300,7 @@ func (h *referenceInventory) breaksOrphanRule(req *Request, named []int) (near [
 			}
 			if !h.units[row[0]].general && h.createsOrphan(row, chosen) {
 				middle := h.units[chosen[0]].position + h.units[chosen[len(chosen)-1]].position
-				instead, orphans := h.bestRun(
-					row,
-					req,
-					holdfast.AnyTier,
-					len(chosen),
-					middle,
-				)
+				instead, orphans := h.bestRun(row, req, holdfast.AnyTier, len(chosen), middle)
 				if instead != nil &&
 					!orphans {
 					chosen = instead
@@ -329,14 +320,11 @@ func (h *referenceInventory) suggestNear(req *Request, named []int, missed int) 
 	n := len(named)
 	section := h.rows[at.section]
 	if at.general {
-		got := h.pickByQuantity(
-			req,
-			&command.SeatSelection{
-				Kind:    command.SelectGeneral,
-				Section: holdfast.SectionIndex(at.section),
-				Count:   uint8(n),
-			},
-		)
+		got := h.pickByQuantity(req, &command.SeatSelection{
+			Kind:    command.SelectGeneral,
+			Section: holdfast.SectionIndex(at.section),
+			Count:   uint8(n),
+		})
 		clear(h.picked)
 		if len(got) < n {
 			return nil

@@ -99,10 +99,7 @@ func (p *Picker) pickAccessible(inv *Inventory, req *Request, sel command.SeatSe
 // pickApart appends wheelchair spaces of one section to units, each with a companion seat while the party has people
 // left, and then ordinary seats for the others. It stops at the first that it cannot find.
 func (inv *Inventory) pickApart(
-	units []holdfast.SeatIndex,
-	req *Request,
-	sel command.SeatSelection,
-	spaces uint8,
+	units []holdfast.SeatIndex, req *Request, sel command.SeatSelection, spaces uint8,
 ) []holdfast.SeatIndex {
 	others := sel.Count - spaces
 	for range spaces {

@@ -77,27 +77,21 @@ func newSale(seed uint64, entries int) *sale {
 			buyer := holdfast.BuyerID{byte(random.IntN(50))}
 			switch pick := random.IntN(4); {
 			case pick == 0 && len(holds) > 0:
-				cmds = append(
-					cmds,
-					&command.Sell{
-						Hold:     holds[random.IntN(len(holds))],
-						SaleKind: holdfast.SoldByInvoice,
-						Amount:   holdfast.Money{AmountMinor: 5000, Currency: "eur"},
-					},
-				)
+				cmds = append(cmds, &command.Sell{
+					Hold:     holds[random.IntN(len(holds))],
+					SaleKind: holdfast.SoldByInvoice,
+					Amount:   holdfast.Money{AmountMinor: 5000, Currency: "eur"},
+				})
 			default:
-				cmds = append(
-					cmds,
-					&command.Hold{
-						Buyer: buyer,
-						Selections: []command.SeatSelection{
-							{
-								Kind:  command.SelectSeats,
-								Seats: []holdfast.SeatIndex{holdfast.SeatIndex(random.IntN(500))},
-							},
+				cmds = append(cmds, &command.Hold{
+					Buyer: buyer,
+					Selections: []command.SeatSelection{
+						{
+							Kind:  command.SelectSeats,
+							Seats: []holdfast.SeatIndex{holdfast.SeatIndex(random.IntN(500))},
 						},
 					},
-				)
+				})
 			}
 		}
 		add(uint32(random.IntN(200)), cmds...)
@@ -145,13 +139,8 @@ func (s *sale) check(t testing.TB, r archive.Report, n int) {
 	t.Helper()
 	m := s.machine(n)
 	if stateView := m.StateView(); r.Digest != stateView.Digest() || r.Index != m.Index() || r.Clock != m.Clock() {
-		t.Errorf(
-			"the replay ends at %d with clock %d, want %d and %d, with the same digest",
-			r.Index,
-			r.Clock,
-			m.Index(),
-			m.Clock(),
-		)
+		t.Errorf("the replay ends at %d with clock %d, want %d and %d, with the same digest",
+			r.Index, r.Clock, m.Index(), m.Clock())
 	}
 	view, _ := m.Event(saleEvent)
 	if r.Sold != uint64(view.Total.Sold) || r.Sold == 0 {
@@ -467,9 +456,7 @@ func TestVerifyDirectoryArchive(t *testing.T) {
 	m := directory.New(directory.Config{Shards: 3})
 	for i := uint64(1); i <= 9; i++ {
 		assign := command.AssignEvent{Spec: eventspec.Spec{
-			Name: "event-" + string(
-				rune('a'+i),
-			),
+			Name:     "event-" + string(rune('a'+i)),
 			Title:    "T",
 			Currency: "eur",
 			Tiers:    []eventspec.Tier{{Name: "t"}},

@@ -54,10 +54,8 @@ func (v *verifier) checkTime(entry command.Entry) error {
 			Kind:  holdfast.NotFound,
 			Op:    "replay",
 			Shard: v.report.Shard,
-			Message: fmt.Sprintf(
-				"there are no entries of that time; the next one is of %s",
-				at.UTC().Format(time.RFC3339),
-			),
+			Message: fmt.Sprintf("there are no entries of that time; the next one is of %s",
+				at.UTC().Format(time.RFC3339)),
 		}
 	}
 	return errTimeReached

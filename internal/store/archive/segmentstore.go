@@ -122,10 +122,8 @@ func (s *segmentStore) reopenLast() error {
 	case err != nil:
 		return errors.Join(err, f.Close())
 	case r.head.Shard != s.shard || r.head.Before != s.segments[n].index:
-		return errors.Join(
-			fmt.Errorf("%s is a segment of shard %d after %d", name, r.head.Shard, r.head.Before),
-			f.Close(),
-		)
+		return errors.Join(fmt.Errorf("%s is a segment of shard %d after %d", name, r.head.Shard, r.head.Before),
+			f.Close())
 	}
 	for err == nil {
 		_, err = r.next()

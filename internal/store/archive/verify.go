@@ -228,11 +228,8 @@ func (v *verifier) finish() error {
 	// A saved state (checkpoint) is written only after the log entries before it have been synced. So if one of those
 	// entries is incomplete, a crash cannot explain it: the file is damaged.
 	if v.report.TornTail > 0 {
-		return damagedError(
-			v.machine.Index(),
-			"the checkpoint at entry %d exists, but the entries before it are damaged",
-			v.files.checkpoints[n-1],
-		)
+		return damagedError(v.machine.Index(),
+			"the checkpoint at entry %d exists, but the entries before it are damaged", v.files.checkpoints[n-1])
 	}
 	return v.skipTo(v.files.checkpoints[n-1])
 }
@@ -303,12 +300,8 @@ func (v *verifier) checkContinuity(head segmentHead) error {
 	}
 	switch {
 	case head.Shard != v.report.Shard:
-		return damagedError(
-			head.Before,
-			"the archive of shard %[2]d contains a segment of shard %[1]d",
-			head.Shard,
-			v.report.Shard,
-		)
+		return damagedError(head.Before, "the archive of shard %[2]d contains a segment of shard %[1]d",
+			head.Shard, v.report.Shard)
 	case first && head.Before == 0:
 		return v.startMachine(nil)
 	case first:
@@ -321,11 +314,8 @@ func (v *verifier) checkContinuity(head segmentHead) error {
 		}
 		return v.skipTo(head.Before)
 	}
-	return damagedError(
-		v.lastIndex,
-		"the next segment continues after entry %d: a file is missing or was changed",
-		head.Before,
-	)
+	return damagedError(v.lastIndex,
+		"the next segment continues after entry %d: a file is missing or was changed", head.Before)
 }
 
 // startAtCheckpoint starts the replay from the oldest checkpoint whose following entries are all in the archive.
@@ -452,10 +442,9 @@ func (v *verifier) locateViolation() error {
 		// The starting state violates an invariant before any entry is applied.
 		return &VerifyError{Index: v.machine.Index(), CommandIndex: -1, Violations: broken}
 	}
-	n := 1 + sort.Search(
-		len(v.recordsSinceCheck)-1,
-		func(i int) bool { return len(v.violationsAfter(v.recordsSinceCheck, i+1)) > 0 },
-	)
+	n := 1 + sort.Search(len(v.recordsSinceCheck)-1, func(i int) bool {
+		return len(v.violationsAfter(v.recordsSinceCheck, i+1)) > 0
+	})
 	rec := v.recordsSinceCheck[n-1]
 	entry, err := command.OpenEntry(rec.Entry)
 	if err != nil {
@@ -463,8 +452,7 @@ func (v *verifier) locateViolation() error {
 	}
 	slots := sort.Search(entry.Count, func(i int) bool {
 		return len(
-			v.violationsAfter(append(slices.Clone(v.recordsSinceCheck[:n-1]), truncateEntry(rec, entry, i)), n),
-		) > 0
+			v.violationsAfter(append(slices.Clone(v.recordsSinceCheck[:n-1]), truncateEntry(rec, entry, i)), n)) > 0
 	})
 	return &VerifyError{
 		Index:        rec.Index,
@@ -501,10 +489,9 @@ func truncateEntry(rec Record, entry command.Entry, n int) Record {
 	b := append(
 		command.BeginEntryAtVersion(nil, entry.ClusterVersion),
 		entry.Commands[:len(entry.Commands)-len(rest)]...)
-	authors := slices.DeleteFunc(
-		slices.Clone(entry.Authors),
-		func(a command.AuthorRange) bool { return int(a.FirstCommand) >= n },
-	)
+	authors := slices.DeleteFunc(slices.Clone(entry.Authors), func(a command.AuthorRange) bool {
+		return int(a.FirstCommand) >= n
+	})
 	rec.Entry = command.FinishEntry(command.AppendAuthors(b, authors), entry.ClockDeltaMicros, entry.WallMs, n)
 	return rec
 }

@@ -110,11 +110,7 @@ func TestVerifyKeepsNoMoreThanWhatIsBetweenTwoChecks(t *testing.T) {
 		}
 	}
 	if v.report.Checks != 2 || len(v.recordsSinceCheck) != 0 {
-		t.Errorf(
-			"after %d empty entries: %d checks, %d entries kept",
-			commandsPerCheck,
-			v.report.Checks,
-			len(v.recordsSinceCheck),
-		)
+		t.Errorf("after %d empty entries: %d checks, %d entries kept",
+			commandsPerCheck, v.report.Checks, len(v.recordsSinceCheck))
 	}
 }

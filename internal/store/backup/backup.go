@@ -150,19 +150,12 @@ func parseManifest(name string, content []byte) (m Manifest, err error) {
 	err = json.Unmarshal(content, &m)
 	switch {
 	case err == nil && m.Format != manifestFormat && m.Format != 0:
-		return m, invalid(
-			"location",
+		return m, invalid("location",
 			"%s has format %d, but this build reads only format %d: use the build that wrote it",
-			manifestPath(name),
-			m.Format,
-			manifestFormat,
-		)
+			manifestPath(name), m.Format, manifestFormat)
 	case err != nil || m.Name != name || !m.hasAllShards():
-		return m, invalid(
-			"location",
-			"%s is damaged, so this backup cannot be restored: copy it again, or delete its folder",
-			manifestPath(name),
-		)
+		return m, invalid("location",
+			"%s is damaged, so this backup cannot be restored: copy it again, or delete its folder", manifestPath(name))
 	}
 	return m, nil
 }

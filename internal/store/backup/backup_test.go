@@ -93,25 +93,19 @@ func (s server) sell(t testing.TB, buyer byte, seat holdfast.SeatIndex) holdfast
 	t.Helper()
 	event := client.Named("hall")
 	ctx := t.Context()
-	hold, err := s.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      event,
-			Buyer:      holdfast.BuyerID{buyer},
-			Selections: []client.Selection{client.SeatIndexes{seat}},
-		},
-	)
+	hold, err := s.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      holdfast.BuyerID{buyer},
+		Selections: []client.Selection{client.SeatIndexes{seat}},
+	})
 	must(t, err)
-	if _, err := s.Sell(
-		ctx,
-		client.SellRequest{
-			Event:    event,
-			Hold:     hold.ID,
-			SaleKind: holdfast.SoldByInvoice,
-			Amount:   hold.Amount,
-			Payment:  "invoice " + string('a'+rune(buyer)),
-		},
-	); err != nil {
+	if _, err := s.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     hold.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   hold.Amount,
+		Payment:  "invoice " + string('a'+rune(buyer)),
+	}); err != nil {
 		t.Fatal(err)
 	}
 	must(t, person.StoreOf(s.Client).PutPersonKey(ctx, keyOf(hold.ID)))
@@ -152,10 +146,8 @@ func newBucket(t testing.TB) (*storage, string) {
 	s := &storage{Handler: gofakes3.New(backend).Server()}
 	listening := httptest.NewServer(s)
 	t.Cleanup(listening.Close)
-	return s, "s3://backups/tickets?insecure=true&region=us-east-1&endpoint=" + strings.TrimPrefix(
-		listening.URL,
-		"http://",
-	)
+	return s, "s3://backups/tickets?insecure=true&region=us-east-1&endpoint=" + strings.TrimPrefix(listening.URL,
+		"http://")
 }
 
 func newKey(t testing.TB) *age.X25519Identity {
@@ -386,19 +378,13 @@ func TestOldBackupsAreDeleted(t *testing.T) {
 		must(t, to.Put(t.Context(), left, strings.NewReader("x")))
 	}
 	partial := filepath.Join(dir, "backups", "backups", "20200101T000000Z", ".1.part")
-	must(
-		t,
-		errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))),
-	)
+	must(t,
+		errors.Join(os.WriteFile(partial, nil, 0o600), os.Chtimes(partial, time.Time{}, time.Now().AddDate(0, 0, -2))))
 	var deleted []string
 	for range 3 {
-		_, err := backup.Create(
-			t.Context(),
-			s.Client,
-			to,
+		_, err := backup.Create(t.Context(), s.Client, to,
 			backup.Options{Recipient: key.Recipient(), PersonalRecipient: key.Recipient(), KeepCount: 2,
-				OnDelete: func(what string) { deleted = append(deleted, what) }},
-		)
+				OnDelete: func(what string) { deleted = append(deleted, what) }})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -132,9 +132,7 @@ func (b *coldCopier) copyCurrent(ctx context.Context) error {
 }
 
 func (b *coldCopier) copyFile(
-	ctx context.Context,
-	shard holdfast.ShardID,
-	id query.ColdFileID,
+	ctx context.Context, shard holdfast.ShardID, id query.ColdFileID,
 ) (f coldFile, err error) {
 	parts, err := conn.AllPages(ctx, b.client, holdfast.EventRef{Shard: shard}, query.ColdFile, id)
 	if err != nil {
@@ -170,18 +168,13 @@ func (b *coldCopier) finish(ctx context.Context) error {
 
 // exportReader returns a function that downloads and checks the export of an offloaded event.
 func (l coldList) exportReader(
-	ctx context.Context,
-	from Location,
-	key age.Identity,
+	ctx context.Context, from Location, key age.Identity,
 ) func(*fsm.ColdEvent) ([]byte, error) {
 	return func(cold *fsm.ColdEvent) ([]byte, error) {
 		f, ok := l.Files[coldstore.FileName(cold.Hash)]
 		if !ok {
-			return nil, invalid(
-				"location",
-				"the backup lacks the file of the offloaded %s: use a later moment or backup",
-				cold.Event,
-			)
+			return nil, invalid("location",
+				"the backup lacks the file of the offloaded %s: use a later moment or backup", cold.Event)
 		}
 		d := f.download(ctx, from)
 		content, err := io.ReadAll(d)

@@ -227,8 +227,7 @@ func (s *service) copyOnce(ctx context.Context) (more bool, err error) {
 
 // readEntries asks the leaders for their new entries. It returns those of the other shards even if one fails.
 func (s *service) readEntries(
-	ctx context.Context,
-	routes *api.RoutesResponse,
+	ctx context.Context, routes *api.RoutesResponse,
 ) (all []copiedShard, more bool, err error) {
 	// The directory comes last, so that it lists every event that the other shards' entries name.
 	for _, route := range slices.Backward(routes.GetShards()) {
@@ -244,8 +243,8 @@ func (s *service) readEntries(
 		}
 		after := s.tail.indexes[shard]
 		size := 0
-		entries, failed := admin.Of(s.Client).
-			CopyLog(ctx, route.GetLeaderAddress(), shard, s.tail.backup.RestoreEpoch, after, copyBytesMax)
+		entries, failed := admin.Of(s.Client).CopyLog(ctx, route.GetLeaderAddress(), shard, s.tail.backup.RestoreEpoch,
+			after, copyBytesMax)
 		for _, e := range entries {
 			size += len(e.Data)
 		}
@@ -277,11 +276,7 @@ func (s *service) copyKeys(ctx context.Context, now time.Time) error {
 // store encrypts the output of write, and stores it as the next file in dir. It does not read the file back: the full
 // backup has shown that the location keeps what it gets.
 func (s *service) store(
-	ctx context.Context,
-	dir string,
-	now time.Time,
-	r age.Recipient,
-	write func(io.Writer) error,
+	ctx context.Context, dir string, now time.Time, r age.Recipient, write func(io.Writer) error,
 ) error {
 	var content bytes.Buffer
 	out, err := age.Encrypt(&content, r)

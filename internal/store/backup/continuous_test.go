@@ -24,10 +24,12 @@ func (s server) run(t *testing.T, to backup.Location, options backup.Options) (s
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
-		backup.Run(
-			ctx,
-			backup.Config{Client: s.Client, Location: to, Options: options, CopyEvery: 20 * time.Millisecond},
-		)
+		backup.Run(ctx, backup.Config{
+			Client:    s.Client,
+			Location:  to,
+			Options:   options,
+			CopyEvery: 20 * time.Millisecond,
+		})
 	})
 	t.Cleanup(running.Wait)
 	s.awaitCopy(t)
@@ -191,8 +193,8 @@ func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 	}
 	routes, err := admin.Of(s.Client).Routes(t.Context())
 	must(t, err)
-	_, err = admin.Of(s.Client).
-		CopyLog(t.Context(), routes.GetMembers()[0].GetClientAddress(), 1, m.RestoreEpoch, m.Files[1].Index, 1<<20)
+	_, err = admin.Of(s.Client).CopyLog(t.Context(), routes.GetMembers()[0].GetClientAddress(), 1, m.RestoreEpoch,
+		m.Files[1].Index, 1<<20)
 	if !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the log of the old backup, from the restored cluster: %v", err)
 	}

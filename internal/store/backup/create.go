@@ -56,11 +56,7 @@ func Create(ctx context.Context, c *client.Client, to Location, opts Options) (M
 
 // create makes a backup and deletes nothing. It also returns up to where the backup has the keys and erasures.
 func create(
-	ctx context.Context,
-	c *client.Client,
-	to Location,
-	opts Options,
-	continuous bool,
+	ctx context.Context, c *client.Client, to Location, opts Options, continuous bool,
 ) (m Manifest, keys admin.PersonKeys, err error) {
 	if opts.Recipient == nil || opts.KeepCount < 0 || opts.PersonalRetention < 0 {
 		return m, keys, invalid("options", "a backup needs a recipient, and what it keeps cannot be negative")
@@ -151,11 +147,8 @@ func (m *Manifest) follow(existing Listing) (since map[holdfast.ShardID]uint64, 
 		return nil, invalid("location", "it has a backup of this second")
 	case last.Name > m.Name:
 		// The new backup would count as the oldest, and be the first that is deleted.
-		return nil, invalid(
-			"location",
-			"it has the backup %s, which is later than this machine's clock; nothing was changed",
-			last.Name,
-		)
+		return nil, invalid("location",
+			"it has the backup %s, which is later than this machine's clock; nothing was changed", last.Name)
 	case last.RestoreEpoch != m.RestoreEpoch:
 		return nil, nil // the restored cluster has other entries at the same indexes
 	}
@@ -187,16 +180,8 @@ func copyShards(ctx context.Context, c *client.Client, to Location, name string,
 		return cmp.Or(cmp.Compare(min(b.GetShard(), 1), min(a.GetShard(), 1)), cmp.Compare(a.GetShard(), b.GetShard()))
 	})
 	for _, shard := range shards {
-		f, err := copyShard(
-			ctx,
-			c,
-			to,
-			name,
-			shard,
-			since[holdfast.ShardID(shard.GetShard())],
-			routes.GetMembers(),
-			opts,
-		)
+		f, err := copyShard(ctx, c, to, name, shard, since[holdfast.ShardID(shard.GetShard())],
+			routes.GetMembers(), opts)
 		if err != nil {
 			return nil, err
 		}
@@ -225,11 +210,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 		sources = append(sources, members[i])
 	}
 	for _, m := range sources {
-		f.Bytes, f.SHA256, err = storeEncrypted(
-			ctx,
-			to,
-			shardPath(name, f.Shard),
-			opts.Recipient,
+		f.Bytes, f.SHA256, err = storeEncrypted(ctx, to, shardPath(name, f.Shard), opts.Recipient,
 			func(w io.Writer) error {
 				err := admin.Of(c).BackupShard(ctx, m.GetClientAddress(), f.Shard, since, f.Index, w)
 				// Report the node as skipped only if the download failed. A closed pipe means that storing the file failed.
@@ -237,8 +218,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 					opts.OnMemberSkipped(m.GetName(), err)
 				}
 				return err
-			},
-		)
+			})
 		if err == nil ||
 			ctx.Err() != nil {
 			return f, err
@@ -250,11 +230,7 @@ func copyShard(ctx context.Context, c *client.Client, to Location, name string, 
 // storeEncrypted encrypts the output of the write callback and stores it. Then it reads the file back and compares the
 // checksum.
 func storeEncrypted(
-	ctx context.Context,
-	to Location,
-	name string,
-	r age.Recipient,
-	write func(io.Writer) error,
+	ctx context.Context, to Location, name string, r age.Recipient, write func(io.Writer) error,
 ) (size int64, sum string, err error) {
 	content, pipe := io.Pipe()
 	defer content.Close()

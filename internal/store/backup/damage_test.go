@@ -35,12 +35,8 @@ func TestDamagedUploadIsNoBackup(t *testing.T) {
 	defer s.stop()
 	to, err := backup.Open(filepath.Join(dir, "backups"))
 	must(t, err)
-	if _, err := backup.Create(
-		t.Context(),
-		s.Client,
-		damagedLocation{to},
-		backup.Options{Recipient: newKey(t).Recipient()},
-	); err == nil ||
+	if _, err := backup.Create(t.Context(), s.Client, damagedLocation{to},
+		backup.Options{Recipient: newKey(t).Recipient()}); err == nil ||
 		!strings.Contains(err.Error(), "its content is different") {
 		t.Errorf("a damaged upload: %v", err)
 	}
@@ -65,10 +61,8 @@ func (s server) syncArchives(t testing.TB, shard holdfast.ShardID) {
 	at, err := admin.Of(s.Client).HashState(t.Context(), shard)
 	routes, routesErr := admin.Of(s.Client).Routes(t.Context())
 	for _, m := range routes.GetMembers() {
-		err = errors.Join(
-			err,
-			admin.Of(s.Client).BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard),
-		)
+		err = errors.Join(err,
+			admin.Of(s.Client).BackupShard(t.Context(), m.GetClientAddress(), shard, 0, at.Index, io.Discard))
 	}
 	must(t, errors.Join(err, routesErr))
 }
@@ -84,11 +78,8 @@ func TestDamagedArchiveIsNotBackedUp(t *testing.T) {
 	s.syncArchives(t, 1)
 	flip := func(members ...string) { // a second call repairs the damage
 		for _, member := range members {
-			file, err := os.OpenFile(
-				filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"),
-				os.O_RDWR,
-				0,
-			)
+			file, err := os.OpenFile(filepath.Join(dir, member, "shard-1", "archive", "00000000000000000000.seg"),
+				os.O_RDWR, 0)
 			b := []byte{0}
 			_, readErr := file.ReadAt(b, 100)
 			_, writeErr := file.WriteAt([]byte{^b[0]}, 100)
@@ -176,14 +167,10 @@ func TestFolderObjectsAreNotListed(t *testing.T) {
 	}))
 	defer server.Close()
 	from, err := backup.Open(
-		"s3://bucket/tickets?insecure=true&region=here&endpoint=" + server.Listener.Addr().String(),
-	)
+		"s3://bucket/tickets?insecure=true&region=here&endpoint=" + server.Listener.Addr().String())
 	must(t, err)
 	for _, prefix := range []string{"", "backups/"} {
-		names, err := from.List(
-			t.Context(),
-			prefix,
-		)
+		names, err := from.List(t.Context(), prefix)
 		if !slices.Equal(names, []string{"backups/a/file"}) ||
 			requests > 5 {
 			t.Errorf("%q: %q after %d requests, %v", prefix, names, requests, err)

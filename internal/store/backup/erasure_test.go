@@ -59,10 +59,12 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 			Selections: []client.Selection{client.SeatIndexes{holdfast.SeatIndex(seat)}}})
 		must(t, err)
 		store(organization, mail, h.ID)
-		_, err = s.Sell(
-			ctx,
-			client.SellRequest{Event: event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-		)
+		_, err = s.Sell(ctx, client.SellRequest{
+			Event:    event,
+			Hold:     h.ID,
+			SaleKind: holdfast.SoldByInvoice,
+			Amount:   h.Amount,
+		})
 		must(t, err)
 		return h.ID
 	}
@@ -126,15 +128,8 @@ func TestErasedPeopleStayErasedInEveryBackup(t *testing.T) {
 			if erased[r] && !errors.Is(err, holdfast.ErrErased) || !erased[r] && (err != nil || p.Mail != r.mail) {
 				t.Errorf("%s: %s at %s (erased: %t): %v", name, r.mail, r.organization, erased[r], err)
 			}
-			if _, err := vault.Encrypt(
-				ctx,
-				event,
-				r.hold,
-				person.Person{Mail: r.mail},
-			); errors.Is(
-				err,
-				holdfast.ErrErased,
-			) != erased[r] {
+			if _, err := vault.Encrypt(ctx, event, r.hold, person.Person{Mail: r.mail}); errors.Is(err,
+				holdfast.ErrErased) != erased[r] {
 				t.Errorf("%s: storing %s at %s again (erased: %t): %v", name, r.mail, r.organization, erased[r], err)
 			}
 		}

@@ -178,14 +178,10 @@ func (b *bucket) Put(ctx context.Context, name string, content io.Reader) error 
 	if sized, ok := content.(interface{ Len() int }); ok {
 		size = int64(sized.Len()) // a small file of known size takes one request instead of three
 	}
-	_, err := b.Client.PutObject(
-		ctx,
-		b.name,
-		b.key(name),
-		content,
-		size,
-		minio.PutObjectOptions{PartSize: partBytes, ContentType: "application/octet-stream"},
-	)
+	_, err := b.Client.PutObject(ctx, b.name, b.key(name), content, size, minio.PutObjectOptions{
+		PartSize:    partBytes,
+		ContentType: "application/octet-stream",
+	})
 	return err
 }
 

@@ -65,10 +65,9 @@ func isOnOneShard(assignment directory.Assignment, shards []*fsm.Machine) bool {
 			return false // this shard was copied before the event moved to it
 		case !moved:
 			// This shard has the event. No other shard may have recorded a later move.
-			return !slices.ContainsFunc(
-				shards,
-				func(m *fsm.Machine) bool { return m.Moves().Of(assignment.Event).Number > move.Number },
-			)
+			return !slices.ContainsFunc(shards, func(m *fsm.Machine) bool {
+				return m.Moves().Of(assignment.Event).Number > move.Number
+			})
 		case to == shard:
 			// The event is in the middle of a move between shards. It is safe if this shard is the source, because the
 			// source can send the event's data again.

@@ -45,11 +45,7 @@ func setOf(holds []holdfast.HoldID) map[holdfast.HoldID]bool {
 // readKeys returns the keys of a backup and those that were copied after it. It skips later files that are damaged, and
 // tells warn.
 func readKeys(
-	ctx context.Context,
-	from Location,
-	backup string,
-	personal age.Identity,
-	warn func(error),
+	ctx context.Context, from Location, backup string, personal age.Identity, warn func(error),
 ) ([]holdfast.PersonKey, error) {
 	keys, err := readKeyFile(ctx, from, keysPath(backup), personal)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,10 +74,7 @@ func readKeys(
 }
 
 func readKeyFile(
-	ctx context.Context,
-	from Location,
-	name string,
-	personal age.Identity,
+	ctx context.Context, from Location, name string, personal age.Identity,
 ) (keys []holdfast.PersonKey, err error) {
 	content, err := readAll(ctx, from, name, math.MaxInt64)
 	if err != nil {

@@ -139,11 +139,7 @@ func Restore(ctx context.Context, from Location, m Manifest, opts RestoreOptions
 
 // replay returns the state of each shard, and the moment that the states belong to. It creates dir and deletes it again.
 func replay(
-	ctx context.Context,
-	from Location,
-	m Manifest,
-	opts RestoreOptions,
-	dir string,
+	ctx context.Context, from Location, m Manifest, opts RestoreOptions, dir string,
 ) (states []archive.State, reached time.Time, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, reached, invalid("data-dir", "%v", err)
@@ -187,13 +183,7 @@ func shardDir(dir string, shard holdfast.ShardID) string {
 // unpack writes each shard's archive into its shardDir, and appends the log that was copied after the backup, at least
 // up to the given time unless that is zero. It returns the time up to which the archives are complete.
 func unpack(
-	ctx context.Context,
-	from Location,
-	m Manifest,
-	key age.Identity,
-	dir string,
-	until time.Time,
-	onDamage func(error),
+	ctx context.Context, from Location, m Manifest, key age.Identity, dir string, until time.Time, onDamage func(error),
 ) (reached time.Time, err error) {
 	var archives []*archive.Archive
 	defer func() {

@@ -49,9 +49,7 @@ func Open(dir disk.Dir) (*Store, error) {
 	names, err := dir.Names()
 	s := &Store{dir: dir, writing: make(chan struct{}, 1), stored: map[Hash]bool{}}
 	for _, name := range names {
-		b, _ := hex.DecodeString(
-			strings.TrimSuffix(name, suffix),
-		)
+		b, _ := hex.DecodeString(strings.TrimSuffix(name, suffix))
 		if len(b) == len(Hash{}) &&
 			name == FileName(Hash(b)) {
 			s.stored[Hash(b)] = true

@@ -89,16 +89,14 @@ func openBolt(path string, create bool) (boltStore, error) {
 			return boltStore{}, fmt.Errorf("create %s: %w", path, err)
 		}
 	}
-	opened, err := raftboltdb.New(
-		raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{
-			Timeout: lockTimeout,
-			// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
-			// option, bbolt instead rebuilds the list by scanning the file when it opens it.
-			NoFreelistSync:  true,
-			FreelistType:    bbolt.FreelistMapType,
-			InitialMmapSize: mmapBytes,
-		}},
-	)
+	opened, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{
+		Timeout: lockTimeout,
+		// Writing bbolt's list of free pages on every commit made appends slow after a large truncation. With this
+		// option, bbolt instead rebuilds the list by scanning the file when it opens it.
+		NoFreelistSync:  true,
+		FreelistType:    bbolt.FreelistMapType,
+		InitialMmapSize: mmapBytes,
+	}})
 	if err != nil {
 		return boltStore{}, fmt.Errorf("open %s: %w", path, err)
 	}

@@ -85,11 +85,8 @@ func (m *SpaceMonitor) checkFreeSpace() error {
 	ballast := m.headroom / ballastDivisor
 	switch {
 	case m.hasBallast && free < ballast/2:
-		m.log.Error(
-			"disk nearly full: the ballast file is deleted to make room; free disk space now",
-			"free_bytes",
-			free,
-		)
+		m.log.Error("disk nearly full: the ballast file is deleted to make room; free disk space now",
+			"free_bytes", free)
 		m.hasBallast = false
 		err = m.disk.Reserve(0)
 	case !m.hasBallast && free > m.ballastThreshold():

@@ -36,8 +36,7 @@ func (c *recentChanges) add(hold holdfast.HoldID) {
 // as after, it visits only the holds that have changed since. With 0, or a position that is too old, it visits all.
 // Changes during the call may be missed; the next call has them.
 func (s *Store) Export(
-	after uint64,
-	visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error,
+	after uint64, visit func(keys []holdfast.PersonKey, erased []holdfast.HoldID) error,
 ) (position uint64, err error) {
 	changed, position, known := s.index.changedAfter(after)
 	if !known {

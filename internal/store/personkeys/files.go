@@ -237,11 +237,7 @@ func openRecords(dir disk.Dir, name, magic string, recordBytes int, visit func(r
 // including the file's magic bytes. Invalid data at the end counts as a write that a crash interrupted. If a later
 // write follows the invalid data, the file is reported as damaged.
 func splitRecords(
-	name string,
-	data []byte,
-	magic string,
-	recordBytes int,
-	visit func(record []byte),
+	name string, data []byte, magic string, recordBytes int, visit func(record []byte),
 ) (validBytes int, err error) {
 	if len(data) < magicBytes {
 		return 0, nil
@@ -298,13 +294,8 @@ func (f *keyFiles) nextSegment() error {
 	}
 	f.activeNumber++
 	var err error
-	f.active, f.activeRecords, err = openRecords(
-		f.dir,
-		segmentFileName(f.activeNumber),
-		keyMagic,
-		keyRecordBytes,
-		func([]byte) {},
-	)
+	f.active, f.activeRecords, err = openRecords(f.dir, segmentFileName(f.activeNumber), keyMagic, keyRecordBytes,
+		func([]byte) {})
 	if err != nil {
 		return err
 	}

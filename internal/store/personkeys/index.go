@@ -294,8 +294,7 @@ func (x *keyIndex) erase(hold holdfast.HoldID) (segments []uint32, err error) {
 
 // keysIn returns those keys of a segment that match. It leaves the cache alone, which a scan would only empty.
 func (x *keyIndex) keysIn(
-	number uint32,
-	matches func(*holdfast.PersonKey) bool,
+	number uint32, matches func(*holdfast.PersonKey) bool,
 ) (keys []holdfast.PersonKey, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -348,10 +347,9 @@ func (x *keyIndex) holdsOfEvent(event holdfast.EventID, from uint32) (holds []ho
 		listed := seen[k.Hold]
 		if in := x.slotsOf(&x.segments, k.Hold); !listed && len(in) > 0 && in[0] < segments[i] {
 			all, _, _ := x.find(k.Hold)
-			listed = slices.ContainsFunc(
-				all,
-				func(k storedKey) bool { return k.Event == event && k.segment < segments[i] },
-			)
+			listed = slices.ContainsFunc(all, func(k storedKey) bool {
+				return k.Event == event && k.segment < segments[i]
+			})
 		}
 		seen[k.Hold] = true
 		if !listed {

@@ -11,10 +11,12 @@ import (
 func FuzzSyncBatch(f *testing.F) {
 	var b bytes.Buffer
 	key := holdfast.PersonKey{Event: 1, Hold: holdfast.HoldID{1}, Salt: [8]byte{2}, Wrapped: [64]byte{3}}
-	err := writeSyncBatch(
-		&b,
-		syncBatch{erased: []holdfast.HoldID{{4}}, keys: []holdfast.PersonKey{key}, next: 7, more: true},
-	)
+	err := writeSyncBatch(&b, syncBatch{
+		erased: []holdfast.HoldID{{4}},
+		keys:   []holdfast.PersonKey{key},
+		next:   7,
+		more:   true,
+	})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -185,9 +185,7 @@ func (s *Store) checkKey(k *holdfast.PersonKey, pending int, newKeys *[]holdfast
 		return &holdfast.Error{
 			Kind: holdfast.Overloaded,
 			Message: fmt.Sprintf(
-				"this member stores the maximum of %d keys to personal data: erase buyers of past events",
-				keysMax,
-			),
+				"this member stores the maximum of %d keys to personal data: erase buyers of past events", keysMax),
 		}
 	case s.IsDiskLow():
 		return &holdfast.Error{Kind: holdfast.Overloaded, Message: "the disk is nearly full; the key was not stored"}

@@ -177,14 +177,8 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 			}
 			disktest.Must(t, s.Erase(ctx, []holdfast.HoldID{corrected.Hold}))
 			for number := range uint32(segments + 1) {
-				data, _ := readWhole(
-					s.files.dir,
-					segmentFileName(number+1),
-				)
-				if bytes.Contains(
-					data,
-					corrected.Hold[:],
-				) {
+				data, _ := readWhole(s.files.dir, segmentFileName(number+1))
+				if bytes.Contains(data, corrected.Hold[:]) {
 					t.Errorf("segment %d still has an erased key", number+1)
 				}
 			}
@@ -194,10 +188,7 @@ func TestOldKeysAreReadFromDisk(t *testing.T) {
 				disktest.Must(t, err)
 			}
 			files.Damage("persons/keys-00000001", 100)
-			_, err := s.Get(
-				keys[2].Hold,
-				keys[2].Salt,
-			)
+			_, err := s.Get(keys[2].Hold, keys[2].Salt)
 			if !errors.Is(err, holdfast.Unavailable) ||
 				s.FailStop.Failed() == nil {
 				t.Errorf("a key in a damaged segment: %v", err)

@@ -61,19 +61,11 @@ func loadIdentity(dir disk.Dir, name string, shards int) (Identity, error) {
 	}
 	switch {
 	case id.Shards != shards:
-		return Identity{}, configMismatchError(
-			"shards",
-			"the data of this node has %d shards, but the configuration has %d",
-			id.Shards,
-			shards,
-		)
+		return Identity{}, configMismatchError("shards",
+			"the data of this node has %d shards, but the configuration has %d", id.Shards, shards)
 	case NodeName(id.ID) != name:
-		return Identity{}, configMismatchError(
-			"name",
-			"the data folder belongs to the node %s, but the configuration names the node %s",
-			id.ID,
-			name,
-		)
+		return Identity{}, configMismatchError("name",
+			"the data folder belongs to the node %s, but the configuration names the node %s", id.ID, name)
 	}
 	return id, nil
 }

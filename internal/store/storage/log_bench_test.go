@@ -23,15 +23,13 @@ func benchmarkLog(b *testing.B, store disk.LogStore) {
 		b.Run(map[int]string{1: "64B", 1000: "64kB"}[commands], func(b *testing.B) {
 			disk, err := disk.OpenFolderWith(b.TempDir(), store)
 			must(b, err)
-			s, err := storage.Open(
-				storage.Config{
-					Disk:          disk,
-					Name:          "n1",
-					Shards:        1,
-					HeadroomBytes: 1 << 20,
-					Log:           slog.New(slog.DiscardHandler),
-				},
-			)
+			s, err := storage.Open(storage.Config{
+				Disk:          disk,
+				Name:          "n1",
+				Shards:        1,
+				HeadroomBytes: 1 << 20,
+				Log:           slog.New(slog.DiscardHandler),
+			})
 			must(b, err)
 			one := openShard(b, s, 1)
 			data := append(command.BeginEntry(nil), make([]byte, 64*commands)...)

@@ -165,15 +165,13 @@ func TestCrashDuringTruncationLeavesNoGap(t *testing.T) {
 		memory := memcluster.NewDisk(1, 1<<32)
 		broken := &breakable{memory.Mount(), rapid.IntRange(0, 8).Draw(t, "steps")}
 		open := func(d disk.Disk) *storage.Shard {
-			s, err := storage.Open(
-				storage.Config{
-					Disk:   d,
-					Name:   "n1",
-					Shards: 1,
-					Log:    slog.New(slog.DiscardHandler),
-					Fatal:  func(error) {},
-				},
-			)
+			s, err := storage.Open(storage.Config{
+				Disk:   d,
+				Name:   "n1",
+				Shards: 1,
+				Log:    slog.New(slog.DiscardHandler),
+				Fatal:  func(error) {},
+			})
 			must(t, err)
 			out, err := closeAtEnd(t, s).OpenShard(1)
 			must(t, err)
@@ -249,14 +247,8 @@ func TestCacheMatchesTheLog(t *testing.T) {
 			}
 			for i := uint64(1); i <= last+1; i++ {
 				var a, b raft.Log
-				errA := cached.GetLog(
-					i,
-					&a,
-				)
-				errB := plain.GetLog(
-					i,
-					&b,
-				)
+				errA := cached.GetLog(i, &a)
+				errB := plain.GetLog(i, &b)
 				if !errors.Is(errA, errB) || a.Index != b.Index ||
 					len(a.Data) != len(b.Data) {
 					t.Fatalf("entry %d: %v %v, in the store %v %v", i, a.Index, errA, b.Index, errB)

@@ -182,9 +182,7 @@ func (s *Store) openFiles(shard holdfast.ShardID, raftStore disk.RaftStore) (*Sh
 	}
 	guarded := &logStore{inner: raftStore, failStop: s.failStop, shouldThrottle: func() bool { return false }}
 	return &Shard{
-		Log: newLogCache(
-			guarded,
-		),
+		Log:       newLogCache(guarded),
 		Stable:    &stableStore{inner: raftStore, log: guarded},
 		Snapshots: snapshots,
 		Archive:   archive,
@@ -206,8 +204,7 @@ func (s *Store) openRaftStore(shard holdfast.ShardID) (disk.RaftStore, error) {
 	case listed && errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf(
 			"it is missing, although this node had one: restore it, or move the whole data folder away and start the node again, so that it joins as a new member: %w",
-			err,
-		)
+			err)
 	case err != nil:
 		return nil, err
 	}
@@ -241,8 +238,7 @@ func checkOwner(raftStore disk.RaftStore, owner string, listed bool) error {
 		return fmt.Errorf("it belongs to %s, not to %s", got, owner)
 	case listed:
 		return errors.New(
-			"it is not the store that this node had: restore the original, or move the whole data folder away and start the node again, so that it joins as a new member",
-		)
+			"it is not the store that this node had: restore the original, or move the whole data folder away and start the node again, so that it joins as a new member")
 	case last != 0:
 		return fmt.Errorf("it has %d entries, but %s does not list it", last, identityFile)
 	}

@@ -238,9 +238,13 @@ func TestFileNamesAreStable(t *testing.T) {
 	dir := t.TempDir()
 	disk, err := disk.OpenFolder(dir)
 	must(t, err)
-	s, err := storage.Open(
-		storage.Config{Disk: disk, Name: "n1", Shards: 2, HeadroomBytes: 1 << 20, Log: slog.New(slog.DiscardHandler)},
-	)
+	s, err := storage.Open(storage.Config{
+		Disk:          disk,
+		Name:          "n1",
+		Shards:        2,
+		HeadroomBytes: 1 << 20,
+		Log:           slog.New(slog.DiscardHandler),
+	})
 	must(t, err)
 	closeAll(t, openShard(t, s, 0), s)
 	var got []string
@@ -250,17 +254,8 @@ func TestFileNamesAreStable(t *testing.T) {
 		return err
 	}))
 	want := []string{
-		".",
-		"ballast",
-		"lock",
-		"node.json",
-		"shard-0",
-		"shard-0/archive",
-		"shard-0/cold",
-		"shard-0/snapshots",
-		"shard-0/votes.db",
-		"shard-0/wal",
-		"shard-0/wal/00000000000000000001-0000000000000000.wal",
+		".", "ballast", "lock", "node.json", "shard-0", "shard-0/archive", "shard-0/cold", "shard-0/snapshots",
+		"shard-0/votes.db", "shard-0/wal", "shard-0/wal/00000000000000000001-0000000000000000.wal",
 		"shard-0/wal/last-index",
 	}
 	if !slices.Equal(got, want) {

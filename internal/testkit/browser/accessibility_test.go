@@ -66,10 +66,8 @@ func (v *tab) violations() (found []string) {
 	script, err := os.ReadFile(*axe)
 	must(v.t, err)
 	eval[string](v, string(script)+";''")
-	report := eval[string](
-		v,
-		`axe.run({resultTypes: ['violations'], selectors: false, runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']}).then(r => JSON.stringify(r.violations.map(v => ({id: v.id, impact: v.impact, help: v.help, nodes: v.nodes.map(n => n.html.slice(0, 160) + ' ' + (n.any[0]?.message || ''))}))))`,
-	)
+	report := eval[string](v,
+		`axe.run({resultTypes: ['violations'], selectors: false, runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice']}).then(r => JSON.stringify(r.violations.map(v => ({id: v.id, impact: v.impact, help: v.help, nodes: v.nodes.map(n => n.html.slice(0, 160) + ' ' + (n.any[0]?.message || ''))}))))`)
 	var violations []struct {
 		ID, Impact, Help string
 		Nodes            []string

@@ -23,35 +23,20 @@ import (
 )
 
 var (
-	base = flag.String(
-		"base",
-		os.Getenv("HOLDFAST_BASE"),
-		"test the frontend at this address instead of one in this process (also HOLDFAST_BASE)",
-	)
+	base = flag.String("base", os.Getenv("HOLDFAST_BASE"),
+		"test the frontend at this address instead of one in this process (also HOLDFAST_BASE)")
 	event = flag.String("event", cmp.Or(os.Getenv("HOLDFAST_EVENT"), eventName),
 		"the event to buy tickets for (also HOLDFAST_EVENT)")
-	binary = flag.String(
-		"binary",
-		os.Getenv("HOLDFAST_BINARY"),
-		"holdfast binary: each test starts a cluster with holdfast demo (also HOLDFAST_BINARY)",
-	)
+	binary = flag.String("binary", os.Getenv("HOLDFAST_BINARY"),
+		"holdfast binary: each test starts a cluster with holdfast demo (also HOLDFAST_BINARY)")
 	proxy = flag.String("proxy", "",
 		"nginx, varnish, haproxy, caddy or traefik: put it in front of two frontends in this process, as of two builds")
-	shots = flag.String(
-		"shots",
-		os.Getenv("HOLDFAST_SHOTS"),
-		"write screenshots into this folder (also HOLDFAST_SHOTS)",
-	)
-	axe = flag.String(
-		"axe",
-		os.Getenv("HOLDFAST_AXE"),
-		"path of axe.min.js, for the accessibility checks (also HOLDFAST_AXE)",
-	)
-	stepTimeout = flag.Duration(
-		"step-timeout",
-		time.Minute,
-		"how long one step of a test may take, such as waiting in the queue",
-	)
+	shots = flag.String("shots", os.Getenv("HOLDFAST_SHOTS"),
+		"write screenshots into this folder (also HOLDFAST_SHOTS)")
+	axe = flag.String("axe", os.Getenv("HOLDFAST_AXE"),
+		"path of axe.min.js, for the accessibility checks (also HOLDFAST_AXE)")
+	stepTimeout = flag.Duration("step-timeout", time.Minute,
+		"how long one step of a test may take, such as waiting in the queue")
 
 	// chromium is the context of the browser process that all tests share. Each visitor gets separate cookies.
 	chromium context.Context
@@ -192,33 +177,20 @@ func (v *tab) emulate() {
 		scheme = "dark"
 	}
 	v.do("set up the tab", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		_, err := cdp.Call(
-			ctx,
-			tab,
-			emulation.SetDeviceMetricsOverride,
-			emulation.SetDeviceMetricsOverrideParams{
-				Width:             s.width,
-				Height:            s.height,
-				DeviceScaleFactor: 1,
-				Mobile:            s.mobile,
-			},
-		)
+		_, err := cdp.Call(ctx, tab, emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
+			Width:             s.width,
+			Height:            s.height,
+			DeviceScaleFactor: 1,
+			Mobile:            s.mobile,
+		})
 		if err == nil {
-			_, err = cdp.Call(
-				ctx,
-				tab,
-				emulation.SetEmulatedMedia,
+			_, err = cdp.Call(ctx, tab, emulation.SetEmulatedMedia,
 				emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{
-					{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"}}},
-			)
+					{Name: "prefers-color-scheme", Value: scheme}, {Name: "prefers-reduced-motion", Value: "reduce"}}})
 		}
 		if err == nil {
-			_, err = cdp.Call(
-				ctx,
-				tab,
-				emulation.SetScriptExecutionDisabled,
-				emulation.SetScriptExecutionDisabledParams{Value: s.noScripts},
-			)
+			_, err = cdp.Call(ctx, tab, emulation.SetScriptExecutionDisabled,
+				emulation.SetScriptExecutionDisabledParams{Value: s.noScripts})
 		}
 		return err
 	}))

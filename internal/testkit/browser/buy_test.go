@@ -26,18 +26,12 @@ func TestBuyTicket(t *testing.T) {
 			v.openFirstSection()
 			v.check("buy-4-section")
 			v.do("press an available seat", click(".plan .seat.free"))
-			v.until(
-				"the seat is reserved",
-				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`,
-			)
+			v.until("the seat is reserved",
+				`!document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 1`)
 			v.until("the countdown runs", `/^\d+:\d\d$/.test(document.querySelector('#timer .countdown').textContent)`)
 			v.check("buy-5-hold")
 			v.wellBehaved()
-			v.do(
-				"go to the checkout",
-				click(`#held a[href$="/checkout"]`),
-				whenShown("#pay"),
-			)
+			v.do("go to the checkout", click(`#held a[href$="/checkout"]`), whenShown("#pay"))
 			v.check("buy-6-checkout")
 			v.do("fill in and pay",
 				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
@@ -62,37 +56,17 @@ func TestBuyWithAnExtraAndAnswers(t *testing.T) {
 			{Name: "terms", Label: "I accept the terms", Kind: eventspec.AskConsent, Required: true}}
 	}).URL, phone)
 	v.joinAndWait()
-	v.do(
-		"reserve and fill in",
-		click("#best button"),
-		whenShown("#pay"),
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
-		chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
-		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"),
-		click(`[name="answers.terms"]`),
-	)
-	v.until(
-		"the script runs",
-		`!document.querySelector('#update-prices').offsetParent`,
-	)
-	v.eval(
-		"add parking",
-		`{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`,
-	)
-	v.until(
-		"the total has it",
-		`document.querySelector('#quote').textContent.includes('Parking')`,
-	)
+	v.do("reserve and fill in", click("#best button"), whenShown("#pay"),
+		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"), chromedp.SendKeys(chromedp.CSS("#name"), "Ada"),
+		chromedp.SendKeys(chromedp.CSS(".questions:first-of-type input"), "Ben Vogel"), click(`[name="answers.terms"]`))
+	v.until("the script runs", `!document.querySelector('#update-prices').offsetParent`)
+	v.eval("add parking",
+		`{ const s = document.querySelector('.extras select'); s.value = 1; s.dispatchEvent(new Event('change')); }`)
+	v.until("the total has it", `document.querySelector('#quote').textContent.includes('Parking')`)
 	v.check("extras-checkout")
-	v.do(
-		"pay",
-		click(`#pay button.large`),
-		whenShown(".tickets .ticket"),
-	)
-	v.until(
-		"the tickets have the answer and the voucher",
-		`/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`,
-	)
+	v.do("pay", click(`#pay button.large`), whenShown(".tickets .ticket"))
+	v.until("the tickets have the answer and the voucher",
+		`/Ben Vogel[^]*Parking/.test(document.querySelector('.tickets')?.textContent)`)
 	v.wellBehaved()
 }
 
@@ -141,10 +115,8 @@ func (v *tab) openFirstSection() {
 	v.t.Helper()
 	for _, index := range eval[[]int](v, `[...document.querySelectorAll('.sections a')].map(a => +a.dataset.section)`) {
 		v.openSection(index)
-		if eval[bool](
-			v,
-			`document.querySelector('#unavailable').hidden && !!document.querySelector('.plan .seat.free')`,
-		) {
+		if eval[bool](v,
+			`document.querySelector('#unavailable').hidden && !!document.querySelector('.plan .seat.free')`) {
 			return
 		}
 	}
@@ -182,32 +154,21 @@ func TestBuyTicketWithKeyboard(t *testing.T) {
 	if v.focused() == from {
 		t.Error("the arrow key to the right does not move")
 	}
-	v.do(
-		"go back, down, up",
-		chromedp.KeyEvent(kb.ArrowLeft),
-		chromedp.KeyEvent(kb.ArrowDown),
-		chromedp.KeyEvent(kb.ArrowUp),
-	)
+	v.do("go back, down, up", chromedp.KeyEvent(kb.ArrowLeft), chromedp.KeyEvent(kb.ArrowDown),
+		chromedp.KeyEvent(kb.ArrowUp))
 	if got := v.focused(); got != from {
 		t.Errorf("left, down and up lead to %q, not back to %q", got, from)
 	}
 	v.shoot("keyboard-seat")
 	v.do("hold it", chromedp.KeyEvent(kb.Enter))
-	v.until(
-		"it is held, and the focus stays on it",
-		`document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`,
-	)
+	v.until("it is held, and the focus stays on it",
+		`document.activeElement.matches('.seat.mine[aria-pressed=true]') && !document.querySelector('#held').hidden`)
 	v.until("it is said", `document.querySelector('#announcer').textContent.includes('reserved')`)
 	v.tabTo("the checkout", `document.activeElement.matches('#held a.main')`)
 	v.do("go there", chromedp.KeyEvent(kb.Enter), whenShown("#pay"))
 	v.tabTo("the mail address", `document.activeElement.id === 'mail'`)
-	v.do(
-		"type",
-		chromedp.KeyEvent("ada@example.org"),
-		chromedp.KeyEvent(kb.Tab),
-		chromedp.KeyEvent("Ada Lovelace"),
-		chromedp.KeyEvent(kb.Enter),
-	)
+	v.do("type", chromedp.KeyEvent("ada@example.org"), chromedp.KeyEvent(kb.Tab), chromedp.KeyEvent("Ada Lovelace"),
+		chromedp.KeyEvent(kb.Enter))
 	v.do("the ticket", whenShown(".tickets .ticket"))
 	v.wellBehaved()
 }
@@ -221,12 +182,8 @@ func (v *tab) focused() (label string) {
 func (v *tab) spoken() (text string) {
 	v.t.Helper()
 	v.do("read the accessibility tree", chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
-		focused, err := cdp.Call(
-			ctx,
-			tab,
-			runtime.Evaluate,
-			runtime.EvaluateParams{Expression: "document.activeElement"},
-		)
+		focused, err := cdp.Call(ctx, tab, runtime.Evaluate,
+			runtime.EvaluateParams{Expression: "document.activeElement"})
 		if err != nil {
 			return err
 		}
@@ -265,26 +222,15 @@ func TestBuyTicketWithoutJavaScript(t *testing.T) {
 	v.do("join the queue", click(wayToJoin))
 	v.goIn()
 	v.shoot("no-js-map")
-	v.do(
-		"ask for two",
-		chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""),
-		click("#best button"),
-	)
+	v.do("ask for two", chromedp.SetAttributeValue(chromedp.CSS(`#best-count option[value="2"]`), "selected", ""),
+		click("#best button"))
 	v.do("the checkout", whenShown("#pay"))
 	v.shoot("no-js-checkout")
-	v.do(
-		"say who buys",
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
-		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
-		click("#pay button.large"),
-		whenShown("#pay-again"),
-	)
+	v.do("say who buys", chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
+		chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"), click("#pay button.large"), whenShown("#pay-again"))
 	v.shoot("no-js-pay")
-	v.do(
-		"pay, at the bank's own address, and come back",
-		click("#pay-again button.large"),
-		whenShown(".tickets .ticket"),
-	)
+	v.do("pay, at the bank's own address, and come back", click("#pay-again button.large"),
+		whenShown(".tickets .ticket"))
 	v.shoot("no-js-ticket")
 	if n := eval[int](v, `document.querySelectorAll('.tickets .ticket').length`); n != 2 {
 		t.Errorf("%d tickets, want 2", n)

@@ -45,14 +45,8 @@ func (v *tab) hold() {
 // payWith fills in the checkout and pays with a test card of the sandbox.
 func (v *tab) payWith(card, mail string) {
 	v.t.Helper()
-	v.do(
-		"fill in and pay",
-		whenShown("#pay"),
-		chromedp.SetValue(chromedp.CSS("#mail"), mail),
-		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"),
-		chooseCard(card),
-		click(`#pay button.large`),
-	)
+	v.do("fill in and pay", whenShown("#pay"), chromedp.SetValue(chromedp.CSS("#mail"), mail),
+		chromedp.SetValue(chromedp.CSS("#name"), "Ada Lovelace"), chooseCard(card), click(`#pay button.large`))
 }
 
 // chooseCard chooses one of the test cases that are folded away below the card form.
@@ -70,20 +64,16 @@ func (v *tab) buy(card, mail string) (order string) {
 
 func (v *tab) orderShown() string {
 	v.t.Helper()
-	v.until(
-		"the order",
-		`location.pathname.startsWith('/o/') && /ord_[0-9a-f]{32}/.test(document.querySelector('main').textContent)`,
-	)
+	v.until("the order",
+		`location.pathname.startsWith('/o/') && /ord_[0-9a-f]{32}/.test(document.querySelector('main').textContent)`)
 	return eval[string](v, `document.querySelector('main').textContent.match(/ord_[0-9a-f]{32}/)[0]`)
 }
 
 func (v *tab) untilText(what, selector, part string) {
 	v.t.Helper()
 	quoted, _ := json.Marshal(part)
-	v.until(
-		what,
-		`(document.querySelector('`+selector+`')?.textContent || '').replace(/\s+/g, ' ').includes(`+string(quoted)+`)`,
-	)
+	v.until(what,
+		`(document.querySelector('`+selector+`')?.textContent || '').replace(/\s+/g, ' ').includes(`+string(quoted)+`)`)
 }
 
 func TestFrontendCrashKeepsHold(t *testing.T) {
@@ -117,10 +107,8 @@ func TestEventStreamReconnectsAfterCrash(t *testing.T) {
 	v.eval("mark the window", `void (window.mark = 1)`)
 	s.kill("f1")()
 	other.hold()
-	v.until(
-		"the page shows another buyer's reservation without reloading",
-		`window.mark === 1 && document.querySelector('.plan .seat.held')`,
-	)
+	v.until("the page shows another buyer's reservation without reloading",
+		`window.mark === 1 && document.querySelector('.plan .seat.held')`)
 	v.wellBehaved()
 }
 
@@ -132,16 +120,12 @@ func TestTabsShareHold(t *testing.T) {
 	v.hold()
 	second := v.anotherTab()
 	second.open("/e/rows/seats?section=0")
-	second.until(
-		"the second tab shows the reservation of the first",
-		`document.querySelectorAll('.plan .seat.mine').length === 1 && !document.querySelector('#held').hidden`,
-	)
+	second.until("the second tab shows the reservation of the first",
+		`document.querySelectorAll('.plan .seat.mine').length === 1 && !document.querySelector('#held').hidden`)
 	second.do("reserve another seat in the second tab", click(".plan .seat.free"))
 	second.until("two seats are reserved there", `document.querySelectorAll('.plan .seat.mine').length === 2`)
-	v.do(
-		"reserve a third seat in the first tab, which does not know of the second",
-		click(`.plan .seat.free:last-child`),
-	)
+	v.do("reserve a third seat in the first tab, which does not know of the second",
+		click(`.plan .seat.free:last-child`))
 	v.until("the first tab has reserved seats", `document.querySelectorAll('.plan .seat.mine').length > 0`)
 	v.open("/e/rows/checkout")
 	second.open("/e/rows/checkout")
@@ -174,12 +158,7 @@ func TestCards(t *testing.T) {
 		v.payWith("pm_card_visa_chargeDeclined", "ada@example.org")
 		v.untilText("it is declined", "#payment-error", "declined")
 		v.check("cluster-declined")
-		v.do(
-			"another card",
-			chooseCard("pm_card_visa"),
-			click(`#pay button.large`),
-			whenShown(".ticket"),
-		)
+		v.do("another card", chooseCard("pm_card_visa"), click(`#pay button.large`), whenShown(".ticket"))
 		v.wellBehaved()
 	})
 	t.Run("3-D Secure", func(t *testing.T) {
@@ -189,29 +168,16 @@ func TestCards(t *testing.T) {
 		v.do("say yes", whenShown("button[value=yes]"))
 		// Take a screenshot only. This page belongs to the payment sandbox, so its accessibility is not checked.
 		v.shoot("cluster-bank")
-		v.do(
-			"say yes",
-			click("button[value=yes]"),
-			whenShown(".ticket"),
-		)
+		v.do("say yes", click("button[value=yes]"), whenShown(".ticket"))
 		v.wellBehaved()
 	})
 	t.Run("another card after refused 3-D Secure", func(t *testing.T) {
 		v := atCheckout(t, s.Addresses[1], desktop)
 		v.payWith("pm_card_authenticationRequired", "ada@example.org")
 		v.until("the bank's page", `location.origin === '`+s.Sandbox+`'`)
-		v.do(
-			"say no",
-			click("button[value=no]"),
-			whenShown("#pay-again"),
-		)
+		v.do("say no", click("button[value=no]"), whenShown("#pay-again"))
 		v.check("cluster-refused-at-bank")
-		v.do(
-			"another card",
-			chooseCard("pm_card_visa"),
-			click(`#pay-again button.large`),
-			whenShown(".ticket"),
-		)
+		v.do("another card", chooseCard("pm_card_visa"), click(`#pay-again button.large`), whenShown(".ticket"))
 		v.wellBehaved()
 	})
 	t.Run("a card that answers late", func(t *testing.T) {
@@ -291,12 +257,8 @@ func (v *tab) reloadUntil(what, selector, part string) {
 		if time.Now().After(end) {
 			v.t.Fatalf("%s: not within %v: %s", what, *stepTimeout, v.text("main"))
 		}
-		v.do(
-			"reload",
-			chromedp.Sleep(500*time.Millisecond),
-			chromedp.Reload(),
-			chromedp.WaitReady(chromedp.CSS("main")),
-		)
+		v.do("reload", chromedp.Sleep(500*time.Millisecond), chromedp.Reload(),
+			chromedp.WaitReady(chromedp.CSS("main")))
 	}
 }
 
@@ -308,11 +270,7 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	first.about("pair")
 	first.joinAndWait()
 	second.open("/e/pair")
-	second.do(
-		"join while seats are available",
-		click("form#join button"),
-		chromedp.WaitReady(chromedp.CSS("#queue")),
-	)
+	second.do("join while seats are available", click("form#join button"), chromedp.WaitReady(chromedp.CSS("#queue")))
 	first.do("hold both", click("#best button"), whenShown("#pay"))
 	order := first.buy("pm_card_visa", "ada@example.org")
 	second.open("/e/pair")
@@ -340,24 +298,16 @@ func TestHoldExpiryIsShown(t *testing.T) {
 	v := visit(t, s.Addresses[0], phone)
 	v.about("hasty")
 	v.hold()
-	v.do(
-		"go to the checkout",
-		click(`#held a[href$="/checkout"]`),
-		whenShown("#pay"),
-	)
+	v.do("go to the checkout", click(`#held a[href$="/checkout"]`), whenShown("#pay"))
 	v.untilText("the page shows by itself that the reservation has expired", "main", "Your reservation has expired")
 	v.check("cluster-hold-expired")
 	v.open("/e/hasty/queue")
-	v.until(
-		"the visitor is admitted again, because no other visitor waits",
-		`document.querySelector('#queue a.main[href$="/seats"]')`,
-	)
+	v.until("the visitor is admitted again, because no other visitor waits",
+		`document.querySelector('#queue a.main[href$="/seats"]')`)
 	v.check("cluster-in-again")
 	v.do("choose again", click(`#queue a.main`))
-	v.until(
-		"seats can be chosen",
-		`document.body.dataset.ready === 'seats' && !('readonly' in document.querySelector('#seats').dataset)`,
-	)
+	v.until("seats can be chosen",
+		`document.body.dataset.ready === 'seats' && !('readonly' in document.querySelector('#seats').dataset)`)
 	v.wellBehaved()
 }
 
@@ -379,10 +329,7 @@ func TestDrawIsVerifiedByBrowserAndOperator(t *testing.T) {
 	for _, v := range visitors {
 		v.open("/e/rows/draw")
 		v.until("the draw is published", `document.querySelector('#verify[data-drawn]') || void location.reload()`)
-		v.until(
-			"the scripts have started",
-			`!!document.querySelector('.needs-js').offsetParent`,
-		)
+		v.until("the scripts have started", `!!document.querySelector('.needs-js').offsetParent`)
 		checks, result := v.verifyDraw()
 		if strings.Contains(checks, "wrong") || result != "The draw is correct." {
 			t.Errorf("a valid record is refused: %s", checks)
@@ -431,17 +378,12 @@ func TestWaitingRoomShowsPauseAndOutage(t *testing.T) {
 			t.Logf("%s after %v", what, took.Round(time.Millisecond))
 		}
 	}
-	within(
-		"the page shows the pause",
-		`document.querySelector('#queue .notice')?.textContent.includes('paused')`,
-		func() { s.must("queue", "pause", "rows") },
-	)
+	within("the page shows the pause", `document.querySelector('#queue .notice')?.textContent.includes('paused')`,
+		func() { s.must("queue", "pause", "rows") })
 	v.check("cluster-paused")
-	within(
-		"the page shows the end of the pause",
-		`!document.querySelector('#queue .notice')`,
-		func() { s.must("queue", "resume", "rows") },
-	)
+	within("the page shows the end of the pause", `!document.querySelector('#queue .notice')`, func() {
+		s.must("queue", "resume", "rows")
+	})
 	leader := s.leader("rows")
 	var resume []func()
 	within("the page shows the outage", `document.querySelector('#queue .notice')`, func() {
@@ -490,17 +432,9 @@ func TestFindOrderByEmail(t *testing.T) {
 	order := v.buy("pm_card_visa", "ada@example.org")
 	stranger := visit(t, s.Addresses[1], desktop)
 	stranger.open("/find")
-	stranger.do(
-		"enter an invalid address",
-		chromedp.SendKeys(chromedp.CSS("#mail"), "ada"),
-		click("form button.main"),
-	)
+	stranger.do("enter an invalid address", chromedp.SendKeys(chromedp.CSS("#mail"), "ada"), click("form button.main"))
 	stranger.untilText("the address is refused", ".error", "not a mail address")
-	stranger.do(
-		"ask",
-		chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"),
-		click("form button.main"),
-	)
+	stranger.do("ask", chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"), click("form button.main"))
 	stranger.untilText("the page asks to check the email", ".notice", "Check your email")
 	stranger.check("cluster-find")
 	var link string

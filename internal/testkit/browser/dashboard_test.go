@@ -143,10 +143,8 @@ func TestDashboardControlsTheSale(t *testing.T) {
 	buyer.about(s.Event)
 	buyer.open("/e/" + s.Event + "/queue")
 	buyer.do("join", click("form button.main"), chromedp.WaitReady(chromedp.CSS(".waiting")))
-	owner.eval(
-		"write",
-		`void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`,
-	)
+	owner.eval("write",
+		`void(document.querySelector('[name=message]').value = 'The floor is sold out. Seats are left.')`)
 	press(`[action$=message] button`, "shows your message")
 	buyer.until("the message arrives", `document.body.innerText.includes('Seats are left')`)
 	buyer.shoot("queue-message")

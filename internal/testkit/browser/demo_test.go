@@ -49,11 +49,8 @@ func startDemo(t testing.TB, flags ...string) *demoCluster {
 	}
 	s := &demoCluster{t: t, mails: mailtest.New(t), running: map[string]process{}}
 	config := filepath.Join(t.TempDir(), "mail.yaml")
-	text := fmt.Sprintf(
-		"{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n",
-		s.mails.Host,
-		s.mails.Port,
-	)
+	text := fmt.Sprintf("{host: %s, port: %d, tls: none, from: Tickets <tickets@example.org>}\n",
+		s.mails.Host, s.mails.Port)
 	must(t, os.WriteFile(config, []byte(text), 0o600))
 	cmd := exec.Command(
 		*binary,

@@ -112,20 +112,17 @@ func (v *venue) passOn(order holdfast.OrderID, number holdfast.TicketNumber, fri
 	transfer, err := v.client.OfferTicket(ctx, client.OfferRequest{
 		TicketRequest: client.TicketRequest{Event: v.event, Ticket: holdfast.TicketID{Order: order, Number: number}}})
 	must(v, err)
-	blob, err := v.vault.Encrypt(
-		ctx,
-		v.event.ID,
-		transfer.Hold(),
-		person.Person{Name: friend, Mail: "friend@example.org"},
-	)
+	blob, err := v.vault.Encrypt(ctx, v.event.ID, transfer.Hold(), person.Person{
+		Name: friend,
+		Mail: "friend@example.org",
+	})
 	must(v, err)
-	must(
-		v,
-		v.client.AcceptTicket(
-			ctx,
-			client.AcceptRequest{Event: v.event, Order: order, Transfer: transfer, Person: blob},
-		),
-	)
+	must(v, v.client.AcceptTicket(ctx, client.AcceptRequest{
+		Event:    v.event,
+		Order:    order,
+		Transfer: transfer,
+		Person:   blob,
+	}))
 	_, codes := v.read(order)
 	return codes[number-1]
 }
@@ -295,10 +292,7 @@ func TestDoorAdmitsATicketOnce(t *testing.T) {
 	s.says("Welcome", "good", "row B, seat 6")
 
 	s.find("hopper")
-	s.eval(
-		"let the guest in",
-		`void document.querySelector('#guests li button').click()`,
-	)
+	s.eval("let the guest in", `void document.querySelector('#guests li button').click()`)
 	s.says("Welcome", "good", "seat 7")
 	s.find(order.Code.String())
 	s.untilText("the friend is named", "#guests", "Charles Babbage")

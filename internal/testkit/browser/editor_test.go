@@ -55,10 +55,8 @@ func (o *organizerTab) fill(pairs ...string) {
 	o.t.Helper()
 	for i := 0; i < len(pairs); i += 2 {
 		o.fields++
-		o.eval(
-			"fill in "+pairs[i],
-			fmt.Sprintf("void (document.querySelector(%q).value = %q)", named(pairs[i]), pairs[i+1]),
-		)
+		o.eval("fill in "+pairs[i],
+			fmt.Sprintf("void (document.querySelector(%q).value = %q)", named(pairs[i]), pairs[i+1]))
 	}
 }
 
@@ -144,14 +142,8 @@ func TestServeAnEventFromTheEditor(t *testing.T) {
 
 	o.press(`[name=add][value=price_types]`, "Child")
 	o.fill("tiers[Stalls].prices.#2", "19", "tiers[Rear%20stalls].prices.#2", "15", "tiers[Balcony].prices.#2", "9,50")
-	o.fill(
-		"seller.name",
-		"City Theatre Ltd",
-		"seller.address",
-		"1 Market Street, London",
-		"seller.tax_id",
-		"GB123456789",
-	)
+	o.fill("seller.name", "City Theatre Ltd", "seller.address", "1 Market Street, London", "seller.tax_id",
+		"GB123456789")
 	o.look("4-prices")
 	o.press("#continue", "Add an allocation")
 

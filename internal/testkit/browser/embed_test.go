@@ -78,10 +78,8 @@ func (v *tab) reserveInFrame(shop *frontendtest.Shop) {
 
 func (v *tab) payInFrame() {
 	v.t.Helper()
-	v.eval(
-		"fill in",
-		`{ const f = document.forms.pay.elements; f.mail.value = 'ada@example.org'; f.name.value = 'Ada'; }`,
-	)
+	v.eval("fill in",
+		`{ const f = document.forms.pay.elements; f.mail.value = 'ada@example.org'; f.name.value = 'Ada'; }`)
 	v.pressWhenThere("#pay button.large")
 }
 

@@ -37,13 +37,10 @@ func theatre(s *eventspec.Spec) {
 			}
 			sin, cos := math.Sincos(distance * 25 / float64(radius))
 			seats = append(seats, seat)
-			points = append(
-				points,
-				eventspec.Point{
-					X: int32(10 * (500 + float64(radius)*sin)),
-					Y: int32(10 * (float64(radius)*cos - 1100)),
-				},
-			)
+			points = append(points, eventspec.Point{
+				X: int32(10 * (500 + float64(radius)*sin)),
+				Y: int32(10 * (float64(radius)*cos - 1100)),
+			})
 		}
 		row := eventspec.NewRow(label, eventspec.TierOf(tier), seats)
 		row.Points = points
@@ -65,16 +62,9 @@ func theatre(s *eventspec.Spec) {
 		stalls.Rows = append(stalls.Rows, row(string(rune('A'+r)), 14+r/3, 1250+30*r, tier, r == 21))
 	}
 	for r := range 10 {
-		balcony.Rows = append(
-			balcony.Rows,
-			row(
-				[]string{"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X"}[r],
-				21,
-				2000+30*r,
-				holdfast.AnyTier,
-				false,
-			),
-		)
+		balcony.Rows = append(balcony.Rows,
+			row([]string{"I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X"}[r], 21, 2000+30*r,
+				holdfast.AnyTier, false))
 	}
 	last := len(stalls.Rows) - 1
 	seats := uint32(stalls.Rows[last].Seats)
@@ -153,10 +143,8 @@ func TestSmallHallShowsAllSeatsAtOnce(t *testing.T) {
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
 	v.open("/e/" + *event + "/seats")
-	v.until(
-		"all seats are shown",
-		`document.body.dataset.ready === 'seats' && document.querySelectorAll('.plan .seat.free').length === 160`,
-	)
+	v.until("all seats are shown",
+		`document.body.dataset.ready === 'seats' && document.querySelectorAll('.plan .seat.free').length === 160`)
 	v.shoot("small-hall")
 	v.standsStill()
 	v.wellBehaved()

@@ -43,10 +43,11 @@ func (v *tab) touch(what string, steps ...[]float64) {
 				event.Type = "touchEnd"
 			}
 			for j := 0; j < len(step); j += 2 {
-				event.TouchPoints = append(
-					event.TouchPoints,
-					&input.TouchPoint{X: step[j], Y: step[j+1], ID: new(float64(j))},
-				)
+				event.TouchPoints = append(event.TouchPoints, &input.TouchPoint{
+					X:  step[j],
+					Y:  step[j+1],
+					ID: new(float64(j)),
+				})
 			}
 			if _, err := cdp.Call(ctx, tab, input.DispatchTouchEvent, event); err != nil {
 				return err
@@ -133,11 +134,9 @@ func TestMapFiltersByPriceAndSeatsTogether(t *testing.T) {
 	v.eval("ask for four", `{ const s = document.querySelector('#best-count');
 		s.value = 4; s.dispatchEvent(new Event('change', { bubbles: true })); }`)
 	v.untilText("three seats fewer match", `[data-free="0"]`, "66 available")
-	v.until(
-		"the map shows which",
+	v.until("the map shows which",
 		fmt.Sprintf(`document.querySelector('%s:not(.match)') && document.querySelector('%s.match')`,
-			seatSelector(2), seatSelector(4)),
-	)
+			seatSelector(2), seatSelector(4)))
 	v.do("choose the price of the circle", click(`[name=tier][value="1"]`))
 	v.untilText("the stalls do not match", `[data-free="0"]`, "No seats match")
 	v.do("take the best", click("#best button"), whenShown("#pay"))

@@ -48,10 +48,8 @@ func BenchmarkSeatMap(b *testing.B) {
 			*binary = build.path
 			s := startDemo(b)
 			for _, hall := range largeHalls {
-				s.sell(
-					hall.name,
-					"queue: {}\ntiers: [{name: a, price: 80}, {name: b, price: 50}]\nsections: "+hall.sections+"\n",
-				)
+				s.sell(hall.name,
+					"queue: {}\ntiers: [{name: a, price: 80}, {name: b, price: 50}]\nsections: "+hall.sections+"\n")
 				for _, screen := range []screen{phone, desktop} {
 					b.Run(hall.name+"/"+screen.name, func(b *testing.B) {
 						measureMap(b, visit(b, s.Addresses[0], screen), hall.name)
@@ -121,8 +119,6 @@ func (v *tab) pan() float64 {
 	if len(places) < 2 {
 		return 0
 	}
-	return eval[float64](
-		v,
-		`{ const all = frameTimes; frameTimes = null; 1000 * (all.length - 1) / (all.at(-1) - all[0]) }`,
-	)
+	return eval[float64](v,
+		`{ const all = frameTimes; frameTimes = null; 1000 * (all.length - 1) / (all.at(-1) - all[0]) }`)
 }

@@ -83,10 +83,7 @@ func TestTicketsOpenOffline(t *testing.T) {
 		v.open(link + "&from=mail")
 		v.untilText("the copy says what it is", "#copy:not([hidden])", "These are your tickets as of")
 		saved() // its scripts run
-		n := eval[int](
-			v,
-			`[...document.querySelectorAll('.stub img')].filter(i => i.naturalWidth).length`,
-		)
+		n := eval[int](v, `[...document.querySelectorAll('.stub img')].filter(i => i.naturalWidth).length`)
 		if n != codes ||
 			!strings.Contains(v.text(".ticket"), "Ada Lovelace") ||
 			eval[bool](v, `getComputedStyle(document.querySelector('.ticket')).overflow !== 'hidden'`) {

@@ -26,10 +26,8 @@ func TestDashboardHelpsPostponesAndCancels(t *testing.T) {
 	submit := func(form, field, value, says string) {
 		t.Helper()
 		owner.do("find "+form, whenShown(form))
-		owner.eval(
-			"fill in",
-			fmt.Sprintf("void(document.querySelector('%s [name=%s]').value = %q)", form, field, value),
-		)
+		owner.eval("fill in",
+			fmt.Sprintf("void(document.querySelector('%s [name=%s]').value = %q)", form, field, value))
 		owner.do("send "+form, click(form+" button"))
 		inspect(owner, field, says)
 	}

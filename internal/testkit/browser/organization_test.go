@@ -38,24 +38,9 @@ func TestServeAnOrganizationWithItsOwnLook(t *testing.T) {
 	must(t, os.WriteFile(logo, []byte(logoSVG), 0o600))
 	o.do("choose a logo", chromedp.SetUploadFiles(chromedp.CSS(named("logo")), []string{logo}))
 	o.until("the logo is drawn", `document.getElementById('logo').files[0]?.type === 'image/png'`)
-	o.fill(
-		"colour",
-		"#f5c400",
-		"imprint_url",
-		"our imprint",
-		"mail",
-		"box office",
-		"privacy_url",
-		"example.org/privacy",
-		"terms_url",
-		"example.org/terms",
-		"signature",
-		"See you soon\nThe City Theatre",
-		"footer",
-		"City Theatre, 1 Market Street",
-		"order_note",
-		"The bar opens an hour before the show.",
-	)
+	o.fill("colour", "#f5c400", "imprint_url", "our imprint", "mail", "box office", "privacy_url",
+		"example.org/privacy", "terms_url", "example.org/terms", "signature", "See you soon\nThe City Theatre",
+		"footer", "City Theatre, 1 Market Street", "order_note", "The bar opens an hour before the show.")
 	o.press(".save button", "these 2 things")
 	o.look("organization-mistakes")
 	o.fill("imprint_url", "example.org/imprint", "mail", "tickets@example.org")

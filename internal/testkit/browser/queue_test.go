@@ -21,10 +21,8 @@ func TestBrowserSolvesProofOfWork(t *testing.T) {
 	v := visit(t, s.URL, desktop)
 	v.open("/e/" + *event)
 	v.do("join", click("#join button"))
-	v.until(
-		"the frontend accepts the proof",
-		`document.querySelector('#queue') !== null && document.querySelector('#join') === null`,
-	)
+	v.until("the frontend accepts the proof",
+		`document.querySelector('#queue') !== null && document.querySelector('#join') === null`)
 	v.wellBehaved()
 }
 
@@ -36,17 +34,13 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 	s.PauseQueue()
 	v.open("/e/" + *event)
 	v.do("join", click("#join button"))
-	v.until(
-		"the page shows the pause",
-		`document.querySelector('#queue .notice')?.textContent.includes('The queue is paused')`,
-	)
+	v.until("the page shows the pause",
+		`document.querySelector('#queue .notice')?.textContent.includes('The queue is paused')`)
 	v.eval("mark the window", `void (window.mark = 1)`)
 	v.shoot("queue-paused-live")
 	s.ResumeQueue()
-	v.until(
-		"the turn comes without reloading",
-		`window.mark === 1 && document.querySelector('#queue .turn .main') !== null && document.querySelector('#announcer').textContent !== ''`,
-	)
+	v.until("the turn comes without reloading",
+		`window.mark === 1 && document.querySelector('#queue .turn .main') !== null && document.querySelector('#announcer').textContent !== ''`)
 	v.wellBehaved()
 }
 
@@ -55,8 +49,8 @@ func TestPauseOfQueueIsShownLive(t *testing.T) {
 func rush(t *testing.T, site string) {
 	inARow := 0
 	for i := range 10_000 { // the query takes each request past a proxy's cache, and so to every frontend
-		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).
-			Get(t.Context(), fmt.Sprintf("/e/%s?visit=%d", *event, i))
+		page, err := visitor.New(visitor.Config{Frontends: []string{site}}).Get(t.Context(),
+			fmt.Sprintf("/e/%s?visit=%d", *event, i))
 		must(t, err)
 		inARow++
 		if page.SharedFor == 0 {
@@ -86,11 +80,9 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 	for i, tab := range []*tab{leaving, v} {
 		tab.open("/e/" + *event)
 		tab.do("join", click("#join button"))
-		tab.until(
-			"the page shows the position",
+		tab.until("the page shows the position",
 			fmt.Sprintf(`document.querySelector('[data-show=ahead]')?.textContent === '%d' &&
-			location.pathname.endsWith('/queue')`, i),
-		)
+			location.pathname.endsWith('/queue')`, i))
 	}
 	leaving.do("leave", click("form[action$=leave] button"))
 	leaving.until("the visitor can join again", `document.querySelector('#join') !== null`)
@@ -107,10 +99,8 @@ func TestWaitingNeedsOnlySharedResponses(t *testing.T) {
 func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 	v := visit(t, testShop(t, nil).URL, desktop)
 	v.open("/e/" + *event + "/queue")
-	v.eval(
-		"load the script",
-		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`,
-	)
+	v.eval("load the script",
+		`void import(performance.getEntriesByType('resource').find(r => r.name.includes('/outlook-')).name).then(m => window.m = m)`)
 	v.until("the script is loaded", `!!window.m`)
 	d := queue.StatusDocument{Seed: strings.Repeat("5a", 32), DrawnEntries: 90_000, Joined: 200_000, CalledUpTo: 9000,
 		TurnsPerSecondMin: 16, TurnsPerSecondMax: 64, FreeSeats: 50_000, HeldSeats: 3000}
@@ -122,25 +112,12 @@ func TestBrowserComputesTheSameOutlookAsGo(t *testing.T) {
 		key := holdfast.QueueKey{byte(i)}
 		position, _ := d.Position(number, key)
 		if o := d.Outlook(position); !o.TurnHasCome {
-			v.eval(
-				"compute",
-				fmt.Sprintf(
-					`void m.computePosition({seed: %q, cohort: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
-					d.Seed,
-					d.DrawnEntries,
-					number,
-					key[:],
-					document,
-				),
-			)
+			v.eval("compute", fmt.Sprintf(
+				`void m.computePosition({seed: %q, cohort: %d}, %d, '%x').then(p => window.o = m.outlook(%s, p))`,
+				d.Seed, d.DrawnEntries, number, key[:], document))
 			v.until(fmt.Sprintf("the browser computes %+v", o), fmt.Sprintf(
 				`!!window.o && [o.ahead, o.wait_min_ms | 0, o.wait_max_ms | 0, o.next_poll_ms | 0, o.availability].join() === '%d,%d,%d,%d,%s'`,
-				o.Ahead,
-				o.WaitMin.Milliseconds(),
-				o.WaitMax.Milliseconds(),
-				o.NextPoll.Milliseconds(),
-				o.Availability,
-			))
+				o.Ahead, o.WaitMin.Milliseconds(), o.WaitMax.Milliseconds(), o.NextPoll.Milliseconds(), o.Availability))
 		}
 	}
 }

@@ -77,12 +77,8 @@ func TestPagesDoNotMoveWhenTheirScriptsArrive(t *testing.T) {
 			}
 			// A busy browser paints half a page, and the rest moves it. This makes it wait for the whole text.
 			text, err := io.ReadAll(r.Body)
-			whole := strings.Replace(
-				string(text),
-				"</head>",
-				`<link rel="expect" href="#none" blocking="render"></head>`,
-				1,
-			)
+			whole := strings.Replace(string(text), "</head>",
+				`<link rel="expect" href="#none" blocking="render"></head>`, 1)
 			r.Body.Close()
 			r.Body = io.NopCloser(strings.NewReader(whole))
 			r.ContentLength = -1
@@ -147,8 +143,7 @@ const withQuicknet = "quicknet"
 
 func quicknetRound1000() []byte {
 	signature, _ := hex.DecodeString(
-		"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39",
-	)
+		"b44679b9a59af2ec876b1a6b1ad52ea9b1615fc3982b19576350f93447cb1125e342b73a8dd2bacbe47e4b6b63ed5e39")
 	return signature
 }
 
@@ -186,17 +181,9 @@ func drawRecord(forged string) (r *draw.Record, path []draw.Hash) {
 			path = draw.Path(leaves, drawNumber-base)
 		}
 		h := draw.JoinBatch{Base: holdfast.QueueNumber(base), Count: uint32(n), Root: draw.Root(leaves)}
-		r.Batches = append(
-			r.Batches,
-			h,
-		)
-		r.Chain = draw.ExtendChain(
-			r.Chain,
-			&h,
-		)
-		r.Participants = r.Participants + uint32(
-			n,
-		)
+		r.Batches = append(r.Batches, h)
+		r.Chain = draw.ExtendChain(r.Chain, &h)
+		r.Participants = r.Participants + uint32(n)
 	}
 	round := &holdfast.BeaconRound{Round: draw.RoundFor(&r.Beacon, r.FrozenMs), Previous: [64]byte{1, 2, 3}}
 	message := draw.SignedMessage(round.Round, &round.Previous)

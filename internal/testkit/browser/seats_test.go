@@ -37,18 +37,12 @@ func seatSelector(seat int) string { return fmt.Sprintf(`.seat[data-u="%d"]`, se
 
 func TestSeatMapShowsOtherBuyersReservation(t *testing.T) {
 	v, s := openSeatMap(t)
-	v.until(
-		"the seat is available",
-		fmt.Sprintf(`document.querySelector('%s').matches('.free')`, seatSelector(firstSeat)),
-	)
+	v.until("the seat is available",
+		fmt.Sprintf(`document.querySelector('%s').matches('.free')`, seatSelector(firstSeat)))
 	takeSeat(t, s, firstSeat)
-	v.until(
-		"the seat is reserved",
-		fmt.Sprintf(
-			`document.querySelector('%s').matches('.held[aria-disabled=true][aria-label*="reserved by another buyer"]')`,
-			seatSelector(firstSeat),
-		),
-	)
+	v.until("the seat is reserved", fmt.Sprintf(
+		`document.querySelector('%s').matches('.held[aria-disabled=true][aria-label*="reserved by another buyer"]')`,
+		seatSelector(firstSeat)))
 	v.wellBehaved()
 }
 
@@ -62,24 +56,16 @@ func TestTakenSeatOffersAlternative(t *testing.T) {
 	v.do("press its neighbour", click(seatSelector(firstSeat+1)))
 	v.until("that is reserved", `document.querySelector('.plan .seat.mine')`)
 	takeSeat(t, s, firstSeat)
-	v.do(
-		"press the seat",
-		click(seatSelector(firstSeat)),
-		whenShown("#unavailable"),
-	)
+	v.do("press the seat", click(seatSelector(firstSeat)), whenShown("#unavailable"))
 	v.shoot("seat-unavailable")
-	text := v.text(
-		"#unavailable",
-	)
+	text := v.text("#unavailable")
 	if !strings.Contains(text, "Just reserved by another buyer: ") ||
 		!strings.Contains(text, "Nearest available: Stalls centre, row") {
 		t.Errorf("the page shows %q", text)
 	}
 	v.do("take the alternative", click("#unavailable .main"))
-	v.until(
-		"two seats are reserved, and the message is gone",
-		`document.querySelectorAll('.plan .seat.mine').length === 2 && document.querySelector('#unavailable').hidden`,
-	)
+	v.until("two seats are reserved, and the message is gone",
+		`document.querySelectorAll('.plan .seat.mine').length === 2 && document.querySelector('#unavailable').hidden`)
 	v.wellBehaved()
 }
 
@@ -105,10 +91,8 @@ func TestHoldGrowsShrinksAndSurvivesReload(t *testing.T) {
 	press(firstSeat)
 	v.until("one seat is reserved", held(1))
 	press(firstSeat + 1)
-	v.until(
-		"no seat is reserved",
-		`document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 0`,
-	)
+	v.until("no seat is reserved",
+		`document.querySelector('#held').hidden && document.querySelectorAll('.plan .seat.mine').length === 0`)
 	v.wellBehaved()
 }
 
@@ -124,12 +108,7 @@ func TestDeclinedCardCanBeReplaced(t *testing.T) {
 	v.payWith("pm_card_visa_chargeDeclined", "ada@example.org")
 	v.untilText("the card is declined", "#payment-error", "declined")
 	v.shoot("checkout-declined")
-	v.do(
-		"pay with another card",
-		chooseCard("pm_card_visa"),
-		click(`#pay button.large`),
-		whenShown(".ticket"),
-	)
+	v.do("pay with another card", chooseCard("pm_card_visa"), click(`#pay button.large`), whenShown(".ticket"))
 	v.wellBehaved()
 }
 
@@ -137,12 +116,7 @@ func TestSeatMapOfStandingPlacesOnly(t *testing.T) {
 	s := testShop(t, func(s *eventspec.Spec) { s.Sections = s.Sections[3:] })
 	v := visit(t, s.URL, desktop)
 	v.joinAndWait()
-	v.do(
-		"press the standing room",
-		click(".plan"),
-		click("#unavailable .main"),
-		whenShown("#pay"),
-	)
+	v.do("press the standing room", click(".plan"), click("#unavailable .main"), whenShown("#pay"))
 	v.wellBehaved()
 }
 

@@ -37,15 +37,11 @@ func TestDashboardSellsAtTheCounter(t *testing.T) {
 	v.check("sell-sold")
 
 	// Three quick clicks, of which the last takes back the first.
-	v.eval(
-		"click seats",
-		`{ const [a, b] = document.querySelectorAll('.seatmap input:enabled'); a.click(); b.click(); a.click() }`,
-	)
+	v.eval("click seats",
+		`{ const [a, b] = document.querySelectorAll('.seatmap input:enabled'); a.click(); b.click(); a.click() }`)
 	basketHas("1")
-	v.eval(
-		"click twice",
-		`{ const card = document.querySelector('[value=card]'); card.click(); setTimeout(() => card.click(), 5) }`,
-	)
+	v.eval("click twice",
+		`{ const card = document.querySelector('[value=card]'); card.click(); setTimeout(() => card.click(), 5) }`)
 	v.untilText("the sale is confirmed", "#sold", "Card")
 	v.open(page + "/takings")
 	if rows := eval[string](v, `[...document.querySelectorAll('tr:has(td)')].map(

@@ -91,10 +91,8 @@ func TestServeFromNothingToATicket(t *testing.T) {
 	press(buyer, "#test-cases summary")
 	press(buyer, `[value="pm_card_authenticationRequired"]`)
 	press(buyer, "#pay button.large")
-	buyer.until(
-		"the bank's page is under the shop's address",
-		fmt.Sprintf("location.href.startsWith(%q)", site+"/sandbox/"),
-	)
+	buyer.until("the bank's page is under the shop's address",
+		fmt.Sprintf("location.href.startsWith(%q)", site+"/sandbox/"))
 	press(buyer, `button[value="yes"]`)
 	buyer.do("the tickets", whenShown(".tickets .ticket"))
 	sees(buyer, "6-tickets", "Your tickets")

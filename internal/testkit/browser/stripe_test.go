@@ -49,10 +49,7 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 				whenShown(`#held a[href$="/checkout"]`),
 				click(`#held a[href$="/checkout"]`),
 				whenShown("#pay"),
-				chromedp.SendKeys(
-					chromedp.CSS("#mail"),
-					"ada@example.org",
-				),
+				chromedp.SendKeys(chromedp.CSS("#mail"), "ada@example.org"),
 				chromedp.SendKeys(chromedp.CSS("#name"), "Ada Lovelace"),
 				click(`#pay button.large`),
 			)
@@ -76,10 +73,8 @@ func TestStripeFormMatchesPayment(t *testing.T) {
 			if !slices.Equal(intent.Methods, c.offered) || intent.CaptureMethod != c.capture {
 				t.Errorf("the payment is %+v, want %v and %s", intent, c.offered, c.capture)
 			}
-			must(
-				t,
-				shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}),
-			)
+			must(t,
+				shop.Provider.Act(payment.Ref(id), sandbox.ActConfirm, sandbox.ActArguments{Method: "pm_card_visa"}))
 			v.eval("Stripe has confirmed", `void window.confirming.done({})`)
 			v.do("see the ticket", whenShown(".tickets .ticket"))
 			v.wellBehaved()

@@ -44,10 +44,11 @@ func moonlight() eventspec.Spec {
 	}{{"Stalls left", 0, 5, 14}, {"Stalls centre", 0, 11, 22}, {"Circle", 1, 6, 24}} {
 		section := eventspec.Section{Name: s.name, Tier: eventspec.TierOf(holdfast.TierIndex(s.tier))}
 		for row := range s.rows {
-			section.Rows = append(
-				section.Rows,
-				eventspec.Row{Label: string(rune('A' + row)), First: 1, Seats: uint16(s.seats)},
-			)
+			section.Rows = append(section.Rows, eventspec.Row{
+				Label: string(rune('A' + row)),
+				First: 1,
+				Seats: uint16(s.seats),
+			})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}

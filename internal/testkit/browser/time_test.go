@@ -30,15 +30,11 @@ func TestMoreTime(t *testing.T) {
 	v.tabTo("more time", `document.activeElement.id === 'more-time'`)
 	v.do("ask for it", chromedp.KeyEvent(kb.Enter))
 	v.untilText("it is said", "#announcer", "You have more time")
-	v.until(
-		"the timer has it",
-		`!document.querySelector('#time-warning.shown') && parseInt(document.querySelector('#timer .countdown').textContent) > 9`,
-	)
+	v.until("the timer has it",
+		`!document.querySelector('#time-warning.shown') && parseInt(document.querySelector('#timer .countdown').textContent) > 9`)
 	v.eval("scroll down", `scrollTo(0, 9999)`)
-	v.until(
-		"the timer stays in view",
-		`scrollY > 0 && document.querySelector('#timer').getBoundingClientRect().top >= 0`,
-	)
+	v.until("the timer stays in view",
+		`scrollY > 0 && document.querySelector('#timer').getBoundingClientRect().top >= 0`)
 	v.payWith("pm_card_chargeDeclinedExpiredCard", "ada@example.org")
 	v.untilText("the reason", "#payment-error", "it has expired. Please use another card.")
 	v.wellBehaved()

@@ -58,9 +58,7 @@ func TestBuyWithAWishWithoutATap(t *testing.T) {
 		tab.until("the seats are reserved", paying+" || "+linked)
 		if eval[bool](tab, "!!"+paying) {
 			holds = append(holds, eval[string](tab, `document.querySelector('#checkout').dataset.hold`))
-			order := tab.text(
-				"#checkout",
-			)
+			order := tab.text("#checkout")
 			if !strings.Contains(order, "Circle") ||
 				!strings.Contains(order, "€192.00") {
 				t.Errorf("the checkout shows %s", order)
@@ -71,10 +69,7 @@ func TestBuyWithAWishWithoutATap(t *testing.T) {
 		t.Errorf("the tabs show the payment forms of %q", holds)
 	}
 
-	picky.until(
-		"the map offers the nearest choices",
-		`document.querySelector('.nearest button')`,
-	)
+	picky.until("the map offers the nearest choices", `document.querySelector('.nearest button')`)
 	picky.shoot("seats-nearest")
 	picky.wellBehaved()
 	picky.do("take the first choice", click(".nearest li:first-child button"))

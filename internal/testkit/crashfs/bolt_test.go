@@ -155,11 +155,8 @@ func (m *boltModel) check(path string, confirmed uint64) (err error) {
 		}
 		last := binary.BigEndian.Uint64(b.Get(boltLast))
 		if last < confirmed || last < m.last {
-			return fmt.Errorf(
-				"transaction %d was confirmed, but the last one in the file is %d",
-				max(confirmed, m.last),
-				last,
-			)
+			return fmt.Errorf("transaction %d was confirmed, but the last one in the file is %d",
+				max(confirmed, m.last), last)
 		}
 		m.goOn(last)
 		if n := b.Stats().KeyN; n != len(m.values)+1 {
@@ -236,13 +233,8 @@ func boltUnderCuts(t *testing.T, loseSyncs, fault string, cuts int) error {
 			return fmt.Errorf("cut %d: %w", i+1, err)
 		}
 	}
-	t.Logf(
-		"%d power failures, %d of them left an incomplete new file; %d transactions: %+v",
-		cuts,
-		half,
-		all+m.last,
-		counts,
-	)
+	t.Logf("%d power failures, %d of them left an incomplete new file; %d transactions: %+v",
+		cuts, half, all+m.last, counts)
 	return nil
 }
 

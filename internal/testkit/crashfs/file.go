@@ -89,10 +89,9 @@ func (s *Store) recordChange(inode *Inode, c change) error {
 	inode.changes = append(inode.changes, c)
 	s.unsyncedBytes += changeBytes + int64(len(c.data))
 	for s.unsyncedBytes > s.options.UnsyncedMax {
-		largest := slices.MaxFunc(
-			s.sorted(),
-			func(a, b *Inode) int { return cmp.Compare(sizeOf(a.changes), sizeOf(b.changes)) },
-		)
+		largest := slices.MaxFunc(s.sorted(), func(a, b *Inode) int {
+			return cmp.Compare(sizeOf(a.changes), sizeOf(b.changes))
+		})
 		s.counts.WrittenBack += len(largest.changes)
 		if err := s.persist(largest, len(largest.changes)); err != nil {
 			return err

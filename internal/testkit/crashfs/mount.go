@@ -31,10 +31,7 @@ func mount(s *Store, at string) (*fuse.Server, error) {
 		EntryTimeout: &names, NegativeTimeout: &names, AttrTimeout: &attributes, NullPermissions: true,
 		RootStableAttr: &fs.StableAttr{Ino: rootNumber},
 		MountOptions: fuse.MountOptions{
-			FsName: fmt.Sprintf(
-				"hfj%d",
-				os.Getpid(),
-			),
+			FsName:                   fmt.Sprintf("hfj%d", os.Getpid()),
 			Name:                     fileSystem,
 			DirectMount:              os.Geteuid() == 0,
 			AllowOther:               os.Geteuid() == 0,
@@ -142,10 +139,7 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 }
 
 func (n *node) Create(
-	ctx context.Context,
-	name string,
-	_, mode uint32,
-	out *fuse.EntryOut,
+	ctx context.Context, name string, _, mode uint32, out *fuse.EntryOut,
 ) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	inode, err := n.store.Create(n.inode, name, mode)
 	if err == nil {

@@ -38,14 +38,12 @@ func TestMain(m *testing.M) {
 // startDisk mounts a disk, or skips the test if that is not possible.
 func startDisk(t testing.TB, loseSyncs string) *Disk {
 	t.Helper()
-	d, err := Start(
-		Config{
-			Dir:       t.TempDir(),
-			Command:   []string{os.Args[0]},
-			Env:       []string{helperEnvVar + "=serve"},
-			LoseSyncs: loseSyncs,
-		},
-	)
+	d, err := Start(Config{
+		Dir:       t.TempDir(),
+		Command:   []string{os.Args[0]},
+		Env:       []string{helperEnvVar + "=serve"},
+		LoseSyncs: loseSyncs,
+	})
 	if errors.Is(err, ErrUnsupported) {
 		t.Skipf("not tested here: %v", err)
 	}
@@ -108,15 +106,8 @@ func TestAMountIsAFileSystemLikeAnyOther(t *testing.T) {
 	if err := syscall.Flock(int(other.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); !errors.Is(err, syscall.EWOULDBLOCK) {
 		t.Errorf("a lock that is taken: %v", err)
 	}
-	must(
-		t,
-		errors.Join(
-			other.Close(),
-			lock.Close(),
-			os.RemoveAll(filepath.Join(d.Path(), "a")),
-			os.Remove(filepath.Join(d.Path(), "g")),
-		),
-	)
+	must(t, errors.Join(other.Close(), lock.Close(), os.RemoveAll(filepath.Join(d.Path(), "a")),
+		os.Remove(filepath.Join(d.Path(), "g"))))
 	if entries, err := os.ReadDir(d.Path()); err != nil || len(entries) != 0 {
 		t.Errorf("left are %v, %v", entries, err)
 	}

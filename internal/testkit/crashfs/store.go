@@ -277,11 +277,8 @@ func (s *Store) newInode(folder bool, mode uint32) (*Inode, error) {
 		inode.entries = map[string]*Inode{}
 		inode.durableEntries = map[string]*Inode{}
 	} else {
-		f, err := os.OpenFile(
-			filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)),
-			os.O_CREATE|os.O_EXCL|os.O_RDWR,
-			0o600,
-		)
+		f, err := os.OpenFile(filepath.Join(s.options.Dir, "inodes", fmt.Sprint(inode.number)),
+			os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 		if err != nil {
 			return nil, syscall.EIO
 		}

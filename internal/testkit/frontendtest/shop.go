@@ -145,10 +145,12 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	secret, publishable := sandboxServer.Keys()
 	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: web.URL})
 	s.must(err)
-	worker, err := settlement.New(
-		s.tb.Context(),
-		settlement.Config{Client: s.client, Provider: provider, Name: "frontendtest", ReconcileEvery: -1},
-	)
+	worker, err := settlement.New(s.tb.Context(), settlement.Config{
+		Client:         s.client,
+		Provider:       provider,
+		Name:           "frontendtest",
+		ReconcileEvery: -1,
+	})
 	s.must(err)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -166,10 +168,11 @@ func (s *Shop) payments(options []func(*checkout.ProviderInfo)) checkout.Payment
 	}
 	for _, m := range sandbox.Methods() {
 		if m.Type == "card" {
-			public.TestCards = append(
-				public.TestCards,
-				checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description},
-			)
+			public.TestCards = append(public.TestCards, checkout.TestCard{
+				ID:     m.ID,
+				Number: m.Number,
+				Text:   m.Description,
+			})
 		}
 	}
 	for _, change := range options {

@@ -287,9 +287,7 @@ func (t *tenant) secrets() []string {
 		string(t.order[:]),
 		t.order.String(),
 		t.orderCode.String(),
-		string(
-			t.code[:],
-		),
+		string(t.code[:]),
 		string(t.invited[:]),
 		string(t.promo[:]),
 		string(t.mailHash[:]),
@@ -475,16 +473,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 	eve := signIn("eve")
 	max := signIn("max")
 	checkIn := signIn("staff-check-in")
-	_, body := try(
-		max,
-		"GET /dashboard/events/{event}/orders/{order}",
-		own,
-		own,
-	)
-	if !bytes.Contains(
-		body,
-		[]byte(own.person.Name),
-	) {
+	_, body := try(max, "GET /dashboard/events/{event}/orders/{order}", own, own)
+	if !bytes.Contains(body, []byte(own.person.Name)) {
 		tr.Fatalf("an owner cannot open an order, so this test shows nothing: %s", body)
 	}
 	if _, body := try(eve, "GET /e/{event}", own, own); bytes.Contains(body, []byte(v.spec.Name)) {
@@ -510,10 +500,9 @@ func (tr *trial) tryRoutes(own *tenant) {
 		}
 	}
 	// A page may repeat the ids in its address.
-	hidden := slices.DeleteFunc(
-		v.secrets(),
-		func(s string) bool { return s == v.order.String() || s == v.hold.String() },
-	)
+	hidden := slices.DeleteFunc(v.secrets(), func(s string) bool {
+		return s == v.order.String() || s == v.hold.String()
+	})
 	for _, pattern := range server.Patterns() {
 		forStaff := isForStaff(pattern)
 		ofEvent := strings.Contains(pattern, "{event}")

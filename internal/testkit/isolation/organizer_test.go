@@ -67,12 +67,7 @@ func do[In, Out any](s *site, c organizer.Caller, op organizer.Operation[In, Out
 
 // refused checks that an operation fails with want, and names the field.
 func refused[In, Out any](
-	s *site,
-	c organizer.Caller,
-	op organizer.Operation[In, Out],
-	in In,
-	want error,
-	field string,
+	s *site, c organizer.Caller, op organizer.Operation[In, Out], in In, want error, field string,
 ) {
 	s.Helper()
 	_, err := op.Call(s.Context(), c, in)
@@ -102,8 +97,7 @@ checkout: {mode: test, account: acct_acme, invoices: true}
 func TestAProgramWorksWithAnAPIKey(t *testing.T) {
 	s := newSite(t)
 	s.must(
-		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}),
-	)
+		admin.Of(s.client).PutOrganization(t.Context(), holdfast.Organization{Name: "acme", PaymentAccounts: []string{"acct_acme"}}))
 	owner := s.key("acme", holdfast.RoleOwner)
 	rival := s.key("rival", holdfast.RoleOwner)
 	s.describeEvent(owner, rival)
@@ -172,14 +166,8 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 	s.equal("created again", do(s, owner, organizer.CreateEvent, file).Event, created.Event)
 	renamed := organizer.EventFile{File: strings.Replace(gala, "title: Gala", "title: Ball", 1)}
 	refused(s, owner, organizer.CreateEvent, renamed, holdfast.EventConflict, "")
-	refused(
-		s,
-		rival,
-		organizer.CreateEvent,
-		organizer.EventFile{File: gala + "organization: acme"},
-		holdfast.Invalid,
-		"organization",
-	)
+	refused(s, rival, organizer.CreateEvent, organizer.EventFile{File: gala + "organization: acme"}, holdfast.Invalid,
+		"organization")
 	refused(s, rival, organizer.PlanEvent, renamed, holdfast.EventConflict, "name")
 	refused(s, rival, organizer.CreateEvent, renamed, holdfast.EventConflict, "name")
 	s.equal("the rival's events", len(do(s, rival, organizer.ListEvents, organizer.ListRequest{}).Items), 0)
@@ -221,11 +209,9 @@ func (s *site) describeEvent(owner, rival *organizer.Client) {
 		EventRef: organizer.EventRef{Event: "gala"},
 		Cursor:   first.NextCursor,
 	})
-	s.equal(
-		"the pages of codes",
+	s.equal("the pages of codes",
 		[]any{len(first.Items), first.HasMore, len(rest.Items), rest.HasMore, rest.Items[0].State},
-		"[2 true 1 false revoked]",
-	)
+		"[2 true 1 false revoked]")
 }
 
 // changeOnce repeats requests after later ones have undone them.
@@ -294,24 +280,14 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		do(s, boxOffice, organizer.Refund, ticket)
 		s.equal("the ledger's entries", len(do(s, boxOffice, organizer.Refund, credit).Ledger), 3)
 	}
-	refused(
-		s,
-		boxOffice,
-		organizer.Refund,
-		organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: ann}},
-		holdfast.Invalid,
-		"tickets",
-	)
+	refused(s, boxOffice, organizer.Refund,
+		organizer.RefundRequest{OrderAction: organizer.OrderAction{Event: "gala", Order: ann}}, holdfast.Invalid,
+		"tickets")
 	s.equal("the feed of changes", changed(), []string{ben + " Ben Böhm", ann + " "})
 	s.equal("the feed without news", changed(), "[]")
-	refused(
-		s,
-		owner,
-		organizer.ListOrderChanges,
-		organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "gala"}, Cursor: "evt_9.1"},
-		holdfast.Invalid,
-		"cursor",
-	)
+	refused(s, owner, organizer.ListOrderChanges,
+		organizer.OrderListRequest{EventRef: organizer.EventRef{Event: "gala"}, Cursor: "evt_9.1"}, holdfast.Invalid,
+		"cursor")
 
 	rest := do(s, owner, organizer.ListOrders, organizer.OrderListRequest{
 		EventRef: organizer.EventRef{Event: "gala"},
@@ -321,11 +297,8 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 		EventRef: organizer.EventRef{Event: "gala"},
 		Query:    "bohm",
 	})
-	s.equal(
-		"the list and the search",
-		[]any{len(rest.Items), rest.Items[0].Order, len(found.Items), found.Items[0].Order},
-		[]any{1, ben, 1, ben},
-	)
+	s.equal("the list and the search",
+		[]any{len(rest.Items), rest.Items[0].Order, len(found.Items), found.Items[0].Order}, []any{1, ben, 1, ben})
 	var export bytes.Buffer
 	s.must(do(s, viewer, organizer.ExportOrders, organizer.OrderExport{
 		EventRef: organizer.EventRef{Event: "gala"},
@@ -338,12 +311,11 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 
 	var authors []string
 	for page := (organizer.AuditList{Paging: organizer.Paging{HasMore: true}}); page.HasMore; {
-		page = do(
-			s,
-			owner,
-			organizer.ListEventAudit,
-			organizer.EventListRequest{EventRef: organizer.EventRef{Event: "gala"}, Cursor: page.NextCursor, Limit: 3},
-		)
+		page = do(s, owner, organizer.ListEventAudit, organizer.EventListRequest{
+			EventRef: organizer.EventRef{Event: "gala"},
+			Cursor:   page.NextCursor,
+			Limit:    3,
+		})
 		for _, r := range page.Items {
 			if r.Action == "refund" {
 				authors = append(authors, r.Author[:len(r.Author)-len(" (abcdef)")])
@@ -357,21 +329,12 @@ func (s *site) sellAndRefund(owner, boxOffice, viewer *organizer.Client) {
 }
 
 func (s *site) manageKeys(owner, rival *organizer.Client) {
-	refused(
-		s,
-		owner,
-		organizer.CreateAPIKey,
-		organizer.APIKeyRequest{Name: "viewer", Role: holdfast.RoleOwner},
-		holdfast.Invalid,
-		"name",
-	)
+	refused(s, owner, organizer.CreateAPIKey, organizer.APIKeyRequest{Name: "viewer", Role: holdfast.RoleOwner},
+		holdfast.Invalid, "name")
 	refused(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "viewer"}, holdfast.NotFound, "")
 	do(s, owner, organizer.PutUser, organizer.UserRequest{Mail: "Sam@example.org", Role: holdfast.RoleSupport})
-	s.equal(
-		"the users",
-		do(s, owner, organizer.ListUsers, organizer.ListRequest{}).Items,
-		"[{acme sam@example.org support}]",
-	)
+	s.equal("the users", do(s, owner, organizer.ListUsers, organizer.ListRequest{}).Items,
+		"[{acme sam@example.org support}]")
 	keys := do(s, owner, organizer.ListAPIKeys, organizer.ListRequest{}).Items
 	s.equal("the keys", []any{len(keys), keys[0].Name, keys[0].Key}, "[2 owner ]")
 	s.equal("the rival's audit log", len(do(s, rival, organizer.ListAudit, organizer.ListRequest{}).Items), 1)
@@ -380,17 +343,14 @@ func (s *site) manageKeys(owner, rival *organizer.Client) {
 	stored, err := conn.AskDirectory(s.Context(), s.client, query.Users, query.UsersRequest{Organization: "acme"})
 	s.must(err)
 	if secret := owner.Token[strings.LastIndex(owner.Token, "_")+1:]; strings.Contains(
-		strings.ToUpper(fmt.Sprint(stored)),
-		secret,
-	) {
+		strings.ToUpper(fmt.Sprint(stored)), secret) {
 		s.Error("the directory has the key")
 	}
 	second := organizer.APIKeyRequest{Name: "second", Role: holdfast.RoleOwner}
 	rival.Token = do(s, rival, organizer.CreateAPIKey, second).Key
 	do(s, rival, organizer.RevokeAPIKey, organizer.APIKeyRef{Name: "owner"}) // frees the name
 	s.must(
-		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner}}),
-	)
+		conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: holdfast.User{Organization: "rival", Mail: stored[0].Mail, Role: holdfast.RoleOwner}}))
 	owner.Organization = "rival"
 	refused(s, owner, organizer.ListUsers, organizer.ListRequest{}, holdfast.Denied, "")
 	owner.Organization = ""

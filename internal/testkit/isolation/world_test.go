@@ -227,12 +227,10 @@ func (w *world) tenant(name string) *tenant {
 		return result
 	}
 	hold := func(seats ...holdfast.SeatIndex) holdfast.HoldID {
-		return do(
-			&command.Hold{
-				Buyer:      t.buyer,
-				Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}},
-			},
-		).Hold
+		return do(&command.Hold{
+			Buyer:      t.buyer,
+			Selections: []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}},
+		}).Hold
 	}
 	do(&command.SetSale{State: holdfast.SaleOpen})
 	do(&command.PutPicture{Data: []byte(t.spec.Name)})
@@ -244,31 +242,29 @@ func (w *world) tenant(name string) *tenant {
 	blob, err := w.vault.Encrypt(ctx, t.event, sold, t.person)
 	w.must(err)
 	do(&command.PutPerson{Hold: sold, Ciphertext: blob})
-	do(
-		&command.BeginPayment{
-			Buyer:    t.buyer,
-			Hold:     sold,
-			Attempt:  1,
-			Amount:   amount,
-			Promo:    t.promo,
-			MailHash: t.mailHash,
-			Capture:  holdfast.CaptureAutomatic,
-		},
-	)
-	do(
-		&command.Sell{
-			Hold:     sold,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   amount,
-			Payment:  "pi_" + t.spec.Name,
-			Mode:     holdfast.ModeTest,
-			Account:  t.spec.PaymentRules.Account,
-		},
-	)
-	t.effect = do(
-		&command.Refund{Order: t.order, Reason: holdfast.RefundOrganizer, Seats: []holdfast.SeatIndex{1}},
-	).Effect
+	do(&command.BeginPayment{
+		Buyer:    t.buyer,
+		Hold:     sold,
+		Attempt:  1,
+		Amount:   amount,
+		Promo:    t.promo,
+		MailHash: t.mailHash,
+		Capture:  holdfast.CaptureAutomatic,
+	})
+	do(&command.Sell{
+		Hold:     sold,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   amount,
+		Payment:  "pi_" + t.spec.Name,
+		Mode:     holdfast.ModeTest,
+		Account:  t.spec.PaymentRules.Account,
+	})
+	t.effect = do(&command.Refund{
+		Order:  t.order,
+		Reason: holdfast.RefundOrganizer,
+		Seats:  []holdfast.SeatIndex{1},
+	}).Effect
 	do(&command.AckEffect{Effect: t.effect, Result: holdfast.EffectFailed, Amount: holdfast.Money{Currency: "eur"}})
 	order, err := w.client.GetOrder(ctx, applied.EventRef, t.order)
 	w.must(err)

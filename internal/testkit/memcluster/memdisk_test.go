@@ -252,15 +252,10 @@ func TestInterruptedWriteIsAtomic(t *testing.T) {
 				found = d.PowerOff()
 			}
 		})
-		must(
-			t,
-			log.StoreLogs(
-				[]*raft.Log{
-					{Index: 1, Type: raft.LogCommand, Data: []byte("x")},
-					{Index: 2, Type: raft.LogCommand, Data: []byte("y")},
-				},
-			),
-		)
+		must(t, log.StoreLogs([]*raft.Log{
+			{Index: 1, Type: raft.LogCommand, Data: []byte("x")},
+			{Index: 2, Type: raft.LogCommand, Data: []byte("y")},
+		}))
 		there[len(found.Entries("r"))]++
 	}
 	if there[0] == 0 || there[2] == 0 || len(there) != 2 {
@@ -272,12 +267,8 @@ func TestADamagedEntryIsReadDamaged(t *testing.T) {
 	d := memcluster.NewDisk(1, 1<<20)
 	log, err := d.Mount().Raft("r", true)
 	must(t, err)
-	must(
-		t,
-		log.StoreLogs(
-			[]*raft.Log{{Index: 5, Type: raft.LogCommand, Data: []byte("abc")}, {Index: 6, Type: raft.LogNoop}},
-		),
-	)
+	must(t, log.StoreLogs(
+		[]*raft.Log{{Index: 5, Type: raft.LogCommand, Data: []byte("abc")}, {Index: 6, Type: raft.LogNoop}}))
 	if got := d.Entries("r"); !slices.Equal(got, []uint64{5}) {
 		t.Errorf("entries with commands: %v", got)
 	}

@@ -45,9 +45,7 @@ const (
 // NewNetwork returns a network without hosts.
 func NewNetwork(seed uint64) *Network {
 	return &Network{
-		random: rand.New(
-			rand.NewPCG(seed, 2),
-		),
+		random:    rand.New(rand.NewPCG(seed, 2)),
 		listeners: map[string]*listener{},
 		links:     map[[2]string]Link{},
 		busyUntil: map[[2]string]time.Time{},

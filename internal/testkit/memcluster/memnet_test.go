@@ -101,8 +101,7 @@ func TestOverACutLinkNothingArrivesUntilItHeals(t *testing.T) {
 
 		n.Cut("a", "b")
 		began := time.Now()
-		if _, err := n.Host("a").
-			Dial("b:1", 3*time.Second); !errors.Is(err, os.ErrDeadlineExceeded) ||
+		if _, err := n.Host("a").Dial("b:1", 3*time.Second); !errors.Is(err, os.ErrDeadlineExceeded) ||
 			time.Since(began) != 3*time.Second {
 			t.Errorf("a dial over the cut link: %v after %v", err, time.Since(began))
 		}

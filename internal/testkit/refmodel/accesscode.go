@@ -62,9 +62,7 @@ func (m *model) codeOutcome(e *modelEvent, code holdfast.AccessCode) holdfast.Ou
 // checkAccess returns OK if a buyer who gives this code, or none, may hold seats. own is the code that the buyer's hold
 // already uses. uses is the code that the hold will use: an invited address is none.
 func (m *model) checkAccess(
-	e *modelEvent,
-	asked holdfast.AllocationIndex,
-	code, own holdfast.AccessCode,
+	e *modelEvent, asked holdfast.AllocationIndex, code, own holdfast.AccessCode,
 ) (uses holdfast.AccessCode, _ holdfast.Outcome) {
 	restricted := e.audience() != eventspec.ForEveryone &&
 		(asked == holdfast.Public || e.isAccessible(asked)) // staff name other allocations

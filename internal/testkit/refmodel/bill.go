@@ -132,33 +132,13 @@ func (b modelBill) split(h *modelHold) (tickets []*modelTicket, orderFee holdfas
 		price := h.prices[u].AmountMinor
 		prices = append(prices, price)
 		if h.event.isExtra(u) {
-			ofTickets = append(
-				ofTickets,
-				0,
-			)
-			ofExtras = append(
-				ofExtras,
-				price,
-			)
-			rates = append(
-				rates,
-				b.extraBps,
-				b.feeBps,
-			)
+			ofTickets = append(ofTickets, 0)
+			ofExtras = append(ofExtras, price)
+			rates = append(rates, b.extraBps, b.feeBps)
 		} else {
-			ofTickets = append(
-				ofTickets,
-				price,
-			)
-			ofExtras = append(
-				ofExtras,
-				0,
-			)
-			rates = append(
-				rates,
-				b.ticketBps,
-				b.feeBps,
-			)
+			ofTickets = append(ofTickets, price)
+			ofExtras = append(ofExtras, 0)
+			rates = append(rates, b.ticketBps, b.feeBps)
 		}
 	}
 	currency, _ := h.event.spec.Currency.Rule()

@@ -147,25 +147,23 @@ func merged(stored, written eventspec.Spec) eventspec.Spec {
 			fresh = slices.Delete(fresh, at, at+1)
 		}
 		if section.Capacity < old.Capacity {
-			next.Removed = append(
-				next.Removed,
-				eventspec.Removal{Section: index, Units: old.Capacity - section.Capacity},
-			)
+			next.Removed = append(next.Removed, eventspec.Removal{
+				Section: index,
+				Units:   old.Capacity - section.Capacity,
+			})
 			section.Capacity = old.Capacity
 		}
 		for j, row := range old.Rows {
-			at := slices.IndexFunc(
-				section.Rows,
-				func(r eventspec.Row) bool { return r.Label == row.Label },
-			)
+			at := slices.IndexFunc(section.Rows, func(r eventspec.Row) bool { return r.Label == row.Label })
 			if at >= 0 {
 				old.Rows[j] = section.Rows[at]
 				section.Rows = slices.Delete(section.Rows, at, at+1)
 			} else {
-				next.Removed = append(
-					next.Removed,
-					eventspec.Removal{Section: index, Row: uint16(j), Units: uint32(row.Seats)},
-				)
+				next.Removed = append(next.Removed, eventspec.Removal{
+					Section: index,
+					Row:     uint16(j),
+					Units:   uint32(row.Seats),
+				})
 			}
 		}
 		section.Rows = append(old.Rows, section.Rows...)
@@ -224,8 +222,7 @@ func (e *modelEvent) seatsConflict(next *eventspec.Spec) bool {
 // codesAfter returns the access codes for the next description. Those that refer to something that goes are revoked;
 // lost is true if one of them was not revoked before.
 func (e *modelEvent) codesAfter(
-	next *eventspec.Spec,
-	anew bool,
+	next *eventspec.Spec, anew bool,
 ) (codes map[holdfast.AccessCode]holdfast.CodeTerms, lost bool) {
 	codes = map[holdfast.AccessCode]holdfast.CodeTerms{}
 	names, at := seatsOf(next, true)
@@ -309,8 +306,7 @@ func (e *modelEvent) changeSeats(next eventspec.Spec, anew bool, toBlock map[sea
 // allocationNamed returns the allocation with this name, or Public if there is none.
 func allocationNamed(s *eventspec.Spec, name string) holdfast.AllocationIndex {
 	return holdfast.AllocationIndex(
-		1 + slices.IndexFunc(s.Allocations, func(a eventspec.Allocation) bool { return a.Name == name }),
-	)
+		1 + slices.IndexFunc(s.Allocations, func(a eventspec.Allocation) bool { return a.Name == name }))
 }
 
 // keepAllocated changes a description so that the seats which Allocate has moved stay where they are. It returns the
@@ -352,14 +348,11 @@ func reallocate(s *eventspec.Spec, moves map[seatName]holdfast.AllocationIndex) 
 			in = to
 		}
 		if u.position == 0 || in != last {
-			spans[in] = append(
-				spans[in],
-				eventspec.Span{
-					Section: holdfast.SectionIndex(u.section),
-					Row:     uint16(u.row),
-					First:   uint32(u.position),
-				},
-			)
+			spans[in] = append(spans[in], eventspec.Span{
+				Section: holdfast.SectionIndex(u.section),
+				Row:     uint16(u.row),
+				First:   uint32(u.position),
+			})
 		}
 		spans[in][len(spans[in])-1].Last = uint32(u.position)
 		last = in
@@ -390,10 +383,9 @@ func (m *model) allocate(e *modelEvent, c *command.Allocate) holdfast.Outcome {
 		}
 		moves[e.nameOf(u)] = to
 	}
-	if slices.ContainsFunc(
-		e.takenOf(c.Seats),
-		func(u holdfast.SeatIndex) bool { return e.units[u].specAllocation != to },
-	) {
+	if slices.ContainsFunc(e.takenOf(c.Seats), func(u holdfast.SeatIndex) bool {
+		return e.units[u].specAllocation != to
+	}) {
 		return holdfast.SeatTaken
 	}
 	for seat := range moves {

@@ -41,17 +41,13 @@ func directedRun(t *dice, reached reachedPairs) {
 
 	// An order that is disputed cannot be returned after a postponement.
 	order := send(1, ok, &command.Hold{Buyer: people[0], Selections: place})
-	send(
-		1,
-		ok,
-		&command.BeginPayment{
-			Buyer:   people[0],
-			Hold:    order,
-			Attempt: 1,
-			Amount:  price,
-			Capture: holdfast.CaptureAutomatic,
-		},
-	)
+	send(1, ok, &command.BeginPayment{
+		Buyer:   people[0],
+		Hold:    order,
+		Attempt: 1,
+		Amount:  price,
+		Capture: holdfast.CaptureAutomatic,
+	})
 	send(1, ok, &command.Sell{Hold: order, SaleKind: holdfast.SoldByPayment, Attempt: 1, Amount: price, Payment: "pi_1",
 		Mode: holdfast.ModeTest, Account: "north"})
 	send(1, ok, &command.Dispute{State: holdfast.DisputeOpened, Amount: price, Payment: "pi_1"})
@@ -70,11 +66,12 @@ func directedRun(t *dice, reached reachedPairs) {
 	}
 	d.do(t, 0, holdfast.LedgerEntriesMax, oneMore)
 	send(1, holdfast.LedgerFull, oneMore())
-	send(
-		1,
-		holdfast.LedgerFull,
-		&command.Refund{Order: order.Order(), Reason: holdfast.RefundBuyer, NoTickets: true, Amount: cent},
-	)
+	send(1, holdfast.LedgerFull, &command.Refund{
+		Order:     order.Order(),
+		Reason:    holdfast.RefundBuyer,
+		NoTickets: true,
+		Amount:    cent,
+	})
 
 	// The id of an offer serves once. A snapshot can still be read after that refusal, and an unmatched payment of
 	// another event does not erase the mail address that is stored under the id.
@@ -95,17 +92,13 @@ func directedRun(t *dice, reached reachedPairs) {
 	var late []holdfast.HoldID
 	for _, buyer := range people[:2] {
 		hold := send(2, ok, &command.Hold{Buyer: buyer, Selections: place})
-		send(
-			2,
-			ok,
-			&command.BeginPayment{
-				Buyer:   buyer,
-				Hold:    hold,
-				Attempt: 1,
-				Amount:  price,
-				Capture: holdfast.CaptureAutomatic,
-			},
-		)
+		send(2, ok, &command.BeginPayment{
+			Buyer:   buyer,
+			Hold:    hold,
+			Attempt: 1,
+			Amount:  price,
+			Capture: holdfast.CaptureAutomatic,
+		})
 		send(2, ok, &command.FailPayment{Hold: hold, Attempt: 1})
 		late = append(late, hold)
 	}
@@ -151,25 +144,25 @@ func directedRun(t *dice, reached reachedPairs) {
 		Tier:    holdfast.AnyTier,
 		Count:   1,
 	}
-	send(
-		3,
-		holdfast.WheelchairLimit,
-		&command.Hold{Buyer: people[0], Allocation: 1, Selections: []command.SeatSelection{space, space}},
-	)
+	send(3, holdfast.WheelchairLimit, &command.Hold{
+		Buyer:      people[0],
+		Allocation: 1,
+		Selections: []command.SeatSelection{space, space},
+	})
 	firstPlace := []command.SeatSelection{{Kind: command.SelectSeats, Seats: []holdfast.SeatIndex{0}}}
 	send(3, ok, &command.PutCodes{Codes: []holdfast.AccessCode{{1}}, CodeTerms: holdfast.CodeTerms{Allocation: 1}})
-	send(
-		3,
-		holdfast.SeatRestricted,
-		&command.Hold{Buyer: people[0], Code: holdfast.AccessCode{1}, Selections: firstPlace},
-	)
+	send(3, holdfast.SeatRestricted, &command.Hold{
+		Buyer:      people[0],
+		Code:       holdfast.AccessCode{1},
+		Selections: firstPlace,
+	})
 
 	// The same limits apply when a hold is changed.
-	accessible := send(
-		3,
-		ok,
-		&command.Hold{Buyer: people[2], Allocation: 1, Selections: []command.SeatSelection{space}},
-	)
+	accessible := send(3, ok, &command.Hold{
+		Buyer:      people[2],
+		Allocation: 1,
+		Selections: []command.SeatSelection{space},
+	})
 	send(3, holdfast.WheelchairLimit, &command.Swap{Buyer: people[2], Hold: accessible, Allocation: 1,
 		Selections: []command.SeatSelection{space, space}})
 	companion := holdfast.SeatIndex(4) // after the floor's three places; the row begins with "wc" or "cw"

@@ -100,13 +100,8 @@ func newDriver(t *dice, cfg fsm.Config, reached reachedPairs) *driver {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, c := range d.trace[max(len(d.trace)-*traceLength, 0):] {
-				t.Logf(
-					"shard %s, entry %d: %.400s: %s",
-					c.shard,
-					c.index,
-					formatCommand(c.command),
-					c.result.Outcome.String(),
-				)
+				t.Logf("shard %s, entry %d: %.400s: %s",
+					c.shard, c.index, formatCommand(c.command), c.result.Outcome.String())
 			}
 		}
 	})
@@ -199,15 +194,9 @@ func (d *driver) decide(t *dice, c command.Command) command.Result {
 		t.Fatalf("the generator made an invalid command, %s: %v", formatCommand(c), err)
 	}
 	r := d.model.decide(c)
-	r.Seats = slices.Clone(
-		r.Seats,
-	)
-	r.Unavailable = slices.Clone(
-		r.Unavailable,
-	)
-	r.Alternatives = slices.Clone(
-		r.Alternatives,
-	)
+	r.Seats = slices.Clone(r.Seats)
+	r.Unavailable = slices.Clone(r.Unavailable)
+	r.Alternatives = slices.Clone(r.Alternatives)
 	d.checkAlternatives(t, c, r)
 	d.trace = append(d.trace, tracedCommand{d.model.shard, d.model.index, c, r})
 	d.reached[pair{command.KindOfCommand(c), r.Outcome.String()}]++
@@ -230,13 +219,8 @@ func (d *driver) compare(t *dice, cmds []command.Command, got, want []command.Re
 	}
 	for i := range want {
 		if !sameResult(got[i], want[i]) {
-			t.Fatalf(
-				"%s\nmachine %s\n  model %s\n%s",
-				formatCommand(cmds[i]),
-				got[i].Outcome.String(),
-				want[i].Outcome.String(),
-				difference(got[i], want[i]),
-			)
+			t.Fatalf("%s\nmachine %s\n  model %s\n%s",
+				formatCommand(cmds[i]), got[i].Outcome.String(), want[i].Outcome.String(), difference(got[i], want[i]))
 		}
 	}
 }
@@ -353,10 +337,9 @@ func restart(t testing.TB, cfg fsm.Config, m *fsm.Machine) *fsm.Machine {
 func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result) {
 	hold, ok := c.(*command.Hold)
 	if !ok || r.Repeated || len(r.Alternatives) == 0 ||
-		slices.ContainsFunc(
-			hold.Selections,
-			func(selection command.SeatSelection) bool { return selection.Kind != command.SelectSeats },
-		) {
+		slices.ContainsFunc(hold.Selections, func(selection command.SeatSelection) bool {
+			return selection.Kind != command.SelectSeats
+		}) {
 		return
 	}
 	e := d.model.events[hold.Event]
@@ -365,20 +348,11 @@ func (d *driver) checkAlternatives(t *dice, c command.Command, r command.Result)
 		// restriction.
 		return
 	}
-	pick := e.pick(
-		e.newSeatRequest(
-			e.allocationFor(hold.Allocation, hold.Code),
-			[]command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}},
-			nil,
-		),
-	)
+	pick := e.pick(e.newSeatRequest(e.allocationFor(hold.Allocation, hold.Code),
+		[]command.SeatSelection{{Kind: command.SelectSeats, Seats: r.Alternatives}}, nil))
 	if pick.outcome != holdfast.OK || len(r.Alternatives) != ticketsRequested(hold.Selections) {
-		t.Fatalf(
-			"%s: the alternatives were %v, but holding them returns %s",
-			formatCommand(c),
-			r.Alternatives,
-			pick.outcome.String(),
-		)
+		t.Fatalf("%s: the alternatives were %v, but holding them returns %s",
+			formatCommand(c), r.Alternatives, pick.outcome.String())
 	}
 }
 

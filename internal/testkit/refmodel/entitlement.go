@@ -202,10 +202,9 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		return nil
 	}
 	asked := holdfast.Public
-	if slices.ContainsFunc(
-		seats,
-		func(u holdfast.SeatIndex) bool { return e.units[u].access != eventspec.OrdinarySeat },
-	) {
+	if slices.ContainsFunc(seats, func(u holdfast.SeatIndex) bool {
+		return e.units[u].access != eventspec.OrdinarySeat
+	}) {
 		asked = e.spec.Accessible.Allocation
 	}
 	var extras []command.SeatSelection
@@ -216,10 +215,8 @@ func (m *model) holdAgain(p *modelPayment) *modelHold {
 		}
 		extras[len(extras)-1].Count++
 	}
-	pick := e.pickAll(
-		e.newSeatRequest(asked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}, nil),
-		extras,
-	)
+	pick := e.pickAll(e.newSeatRequest(asked, []command.SeatSelection{{Kind: command.SelectSeats, Seats: seats}}, nil),
+		extras)
 	h := empty.clone()
 	h.units = pick.units
 	for _, u := range seats {

@@ -300,13 +300,10 @@ func fitPhases(s *eventspec.Spec, phases []eventspec.Phase) {
 	}
 	for i := range s.Phases {
 		p := &s.Phases[i]
-		p.Allocations = slices.DeleteFunc(
-			slices.Clone(p.Allocations),
-			func(a holdfast.AllocationIndex) bool { return int(a) > len(s.Allocations) },
-		)
-		if len(
-			p.Allocations,
-		) == 0 {
+		p.Allocations = slices.DeleteFunc(slices.Clone(p.Allocations), func(a holdfast.AllocationIndex) bool {
+			return int(a) > len(s.Allocations)
+		})
+		if len(p.Allocations) == 0 {
 			p.Allocations = nil
 		}
 		if p.Audience == eventspec.ForAddresses && s.Queue.Identity != eventspec.ByLink {

@@ -205,14 +205,11 @@ func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSe
 			}
 		case "extra":
 			if extras := e.spec.Extras(); len(extras) > 0 {
-				selections = append(
-					selections,
-					command.SeatSelection{
-						Kind:    command.SelectExtra,
-						Section: one(t, "extra", extras...),
-						Count:   between[uint8](t, "count", 0, 3),
-					},
-				)
+				selections = append(selections, command.SeatSelection{
+					Kind:    command.SelectExtra,
+					Section: one(t, "extra", extras...),
+					Count:   between[uint8](t, "count", 0, 3),
+				})
 			}
 		case "row": // select up to four consecutive seats
 			first := drawUnit(t, e)
@@ -251,14 +248,11 @@ func (d *driver) selections(t *dice, e *modelEvent) (selections []command.SeatSe
 			selections = append(selections, selection)
 		case "general":
 			if at := d.section(t, e, true); at >= 0 {
-				selections = append(
-					selections,
-					command.SeatSelection{
-						Kind:    command.SelectGeneral,
-						Section: holdfast.SectionIndex(at),
-						Count:   uint8(between(t, "count", 1, 5)),
-					},
-				)
+				selections = append(selections, command.SeatSelection{
+					Kind:    command.SelectGeneral,
+					Section: holdfast.SectionIndex(at),
+					Count:   uint8(between(t, "count", 1, 5)),
+				})
 			}
 		}
 	}

@@ -54,11 +54,8 @@ func drawPerson(t *dice) []byte {
 
 // drawAmount returns the right amount, or now and then another.
 func drawAmount(t *dice, right holdfast.Money) holdfast.Money {
-	switch word(
-		t,
-		"amount",
-		"more currency nothing right right right right right right right right right right right",
-	) {
+	switch word(t, "amount",
+		"more currency nothing right right right right right right right right right right right") {
 	case "more":
 		right.AmountMinor++
 	case "currency":
@@ -118,12 +115,8 @@ func saleKindFor(t *dice, held *modelHold) holdfast.SaleKind {
 	case p != nil && p.total == 0, p == nil && held.due(holdfast.PromoCode{}) == 0:
 		return holdfast.SoldWithoutCharge
 	case isOpen(held):
-		return one(
-			t,
-			"by",
-			holdfast.SoldByInvoice,
-			between(t, "by", holdfast.SoldByInvoice, holdfast.SoldComplimentary),
-		)
+		return one(t, "by", holdfast.SoldByInvoice,
+			between(t, "by", holdfast.SoldByInvoice, holdfast.SoldComplimentary))
 	}
 	return holdfast.SoldByPayment
 }
@@ -173,14 +166,8 @@ func (d *driver) nextStep(t *dice, held *modelHold) command.Command {
 			Header: h,
 			Effect: capture.id,
 			Amount: held.event.money(capture.amount),
-			Result: one(
-				t,
-				"result",
-				holdfast.EffectDone,
-				holdfast.EffectDone,
-				holdfast.EffectDone,
-				holdfast.EffectFailed,
-			),
+			Result: one(t, "result", holdfast.EffectDone, holdfast.EffectDone, holdfast.EffectDone,
+				holdfast.EffectFailed),
 		}
 	case !mayPay(held):
 		return nil
@@ -302,15 +289,10 @@ func hasTickets(h *modelHold) bool { return isOrder(h) && len(h.order.openTicket
 func (d *driver) refund(t *dice, h command.Header, e *modelEvent) command.Command {
 	held := d.holdOf(t, e, hasTickets)
 	c := &command.Refund{
-		Header:      h,
-		Order:       held.id.Order(),
-		ReturnSeats: often(t, "return the seats", 1, 2),
-		Reason: one(
-			t,
-			"reason",
-			holdfast.RefundBuyer,
-			holdfast.RefundOrganizer,
-		),
+		Header:          h,
+		Order:           held.id.Order(),
+		ReturnSeats:     often(t, "return the seats", 1, 2),
+		Reason:          one(t, "reason", holdfast.RefundBuyer, holdfast.RefundOrganizer),
 		ManualReference: one(t, "by hand", "", "", "cash"),
 	}
 	if often(t, "some seats", 3, 4) {

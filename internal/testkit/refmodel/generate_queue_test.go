@@ -39,15 +39,9 @@ func drawQueueRules(t *dice) (l eventspec.QueueRules) {
 		RatePerSecond: one[uint32](t, "rate", 0, 0, 1, 10),
 		SessionMs:     one[uint32](t, "session", 0, 1500, 60_000),
 		IdleMs:        one[uint32](t, "idle", 0, 700, 20_000),
-		CallMs: one[uint32](
-			t,
-			"call",
-			0,
-			600,
-			30_000,
-		),
-		OfferMs:  one[uint32](t, "offer", 0, 900, 30_000),
-		Identity: one(t, "who", eventspec.Anonymous, eventspec.ByLink),
+		CallMs:        one[uint32](t, "call", 0, 600, 30_000),
+		OfferMs:       one[uint32](t, "offer", 0, 900, 30_000),
+		Identity:      one(t, "who", eventspec.Anonymous, eventspec.ByLink),
 	}
 	if often(t, "beacon", 1, 3) {
 		l.Beacon = chainOf(one[uint32](t, "period", 100, 900))
@@ -172,11 +166,8 @@ func (d *driver) joinWaitlist(t *dice, h command.Header, e *modelEvent) command.
 		if often(t, "a used id", 19, 20) || d.offers == 0 {
 			d.offers++
 		}
-		c.Offer = holdfast.NewOfferID(
-			e.id,
-			time.UnixMilli(transcriptStart),
-			[6]byte{byte(d.offers >> 8), byte(d.offers)},
-		)
+		c.Offer = holdfast.NewOfferID(e.id, time.UnixMilli(transcriptStart),
+			[6]byte{byte(d.offers >> 8), byte(d.offers)})
 		c.Person = drawPerson(t)
 		d.holdIDs = append(d.holdIDs, c.Offer)
 	}

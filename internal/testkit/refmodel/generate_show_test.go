@@ -140,11 +140,12 @@ func directedShow(t *dice, reached reachedPairs) {
 	move(holdfast.HoldReleased, order, released, 1)
 	move(holdfast.HoldNotYours, order, send(ok, 2, &command.Hold{Buyer: people[0], Selections: places(1)}), 1)
 	paying := hold(2, 1)
-	send(
-		ok,
-		2,
-		&command.BeginPayment{Hold: paying, Buyer: paying.StaffBuyer(), Attempt: 1, Amount: d.events[0].money(1000)},
-	)
+	send(ok, 2, &command.BeginPayment{
+		Hold:    paying,
+		Buyer:   paying.StaffBuyer(),
+		Attempt: 1,
+		Amount:  d.events[0].money(1000),
+	})
 	move(holdfast.HoldInPayment, order, paying, 1)
 	send(ok, 2, &command.CancelPayment{Hold: paying, Buyer: paying.StaffBuyer()})
 	send(ok, 2, &command.Release{Hold: paying, Buyer: paying.StaffBuyer()})

@@ -47,11 +47,9 @@ func (d *driver) newTransfer(event holdfast.EventID) holdfast.TransferID {
 // transferOf picks a transfer: usually one of the event that is offered.
 func (d *driver) transferOf(t *dice, e *modelEvent) (holdfast.OrderID, holdfast.TransferID) {
 	offered := func(x *holdfast.Transfer) bool { return x.State == holdfast.TransferOffered }
-	held := d.holdOf(
-		t,
-		e,
-		func(h *modelHold) bool { return isOrder(h) && slices.ContainsFunc(h.order.transfers, offered) },
-	)
+	held := d.holdOf(t, e, func(h *modelHold) bool {
+		return isOrder(h) && slices.ContainsFunc(h.order.transfers, offered)
+	})
 	if isOrder(held) {
 		if x, ok := preferring(t, held.order.transfers, offered); ok {
 			return held.id.Order(), x.ID
@@ -153,10 +151,13 @@ func directedHandovers(t *dice, reached reachedPairs) {
 
 	offer := func(want holdfast.Outcome, ticket holdfast.TicketNumber, version uint32) holdfast.TransferID {
 		id := d.newTransfer(1)
-		send(
-			want,
-			&command.OfferTicket{Order: order, Ticket: ticket, Version: version, Transfer: id, Person: []byte{1}},
-		)
+		send(want, &command.OfferTicket{
+			Order:    order,
+			Ticket:   ticket,
+			Version:  version,
+			Transfer: id,
+			Person:   []byte{1},
+		})
 		return id
 	}
 	for range holdfast.TransfersPerTicketMax - 1 {

@@ -197,8 +197,7 @@ func (m *model) release(e *modelEvent, c *command.Release) holdfast.Outcome {
 			}
 			used := max(lifetime-m.clock.Until(h.deadline).Truncate(time.Millisecond), 0)
 			wait := (ms(rules.CoolDownMs) * (used / time.Millisecond) / (lifetime / time.Millisecond)).Truncate(
-				time.Second,
-			)
+				time.Second)
 			e.coolDownUntil[h.buyer] = max(e.coolDownUntil[h.buyer], m.clock.Add(wait))
 		}
 	}

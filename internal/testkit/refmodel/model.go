@@ -97,8 +97,7 @@ func (m *model) beginEntry(index uint64, stepMicros uint32, wallMs int64) {
 	m.index = index
 	m.hashRequested = false
 	m.clock += holdfast.Clock(
-		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond,
-	)
+		min(time.Duration(stepMicros)*time.Microsecond, holdfast.ClockDeltaMax) / time.Microsecond)
 	m.wallMs = max(m.wallMs, wallMs)
 	m.expireHolds()
 	m.expireSessions()

@@ -81,25 +81,16 @@ func (d *driver) observe(t *dice, m *fsm.Machine) {
 		_, here := m.Event(e.id)
 		to, moved := m.MovedTo(e.id)
 		wantTo, wantMoved := model.movedTo(e.id)
-		must(
-			t,
-			"where "+e.id.String()+" is",
-			[]any{here, to, moved},
-			[]any{model.events[e.id] != nil, wantTo, wantMoved},
-		)
+		must(t, "where "+e.id.String()+" is", []any{here, to, moved},
+			[]any{model.events[e.id] != nil, wantTo, wantMoved})
 	}
 	for _, id := range d.holdIDs {
 		if model.holds[id] == nil {
 			_, there := m.Hold(id)
 			reason, _ := m.HoldEndReason(id)
 			if there || reason != model.endReasons[id] {
-				t.Fatalf(
-					"%s exists: %t, or has ended with %s; model: %s",
-					id,
-					there,
-					reason.String(),
-					model.endReasons[id].String(),
-				)
+				t.Fatalf("%s exists: %t, or has ended with %s; model: %s",
+					id, there, reason.String(), model.endReasons[id].String())
 			}
 		}
 		if person, _ := m.Person(id); !slices.Equal(person, model.person(id)) {
@@ -170,10 +161,9 @@ func (d *driver) observeHolds(t *dice, m *fsm.Machine, stateView *fsm.StateView,
 	orders := slices.Collect(stateView.Orders(e.id))
 	must(t, "orders", len(orders), len(e.orders))
 	for i, got := range orders {
-		slices.SortFunc(
-			got.FailedRefunds,
-			func(a, b holdfast.FailedRefund) int { return cmp.Compare(a.Effect, b.Effect) },
-		)
+		slices.SortFunc(got.FailedRefunds, func(a, b holdfast.FailedRefund) int {
+			return cmp.Compare(a.Effect, b.Effect)
+		})
 		got.Code = 0 // Check verifies that it is unique
 		if got.PaidBy != nil {
 			got.PaidBy.Code = 0
@@ -266,10 +256,8 @@ func (d *driver) viewOf(e *modelEvent) view.Event {
 		v.Sections = append(v.Sections, shown(func(u holdfast.SeatIndex) bool { return e.units[u].section == i }))
 	}
 	for i := range 1 + len(e.spec.Allocations) {
-		v.Allocations = append(
-			v.Allocations,
-			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }),
-		)
+		v.Allocations = append(v.Allocations,
+			e.counts(func(u holdfast.SeatIndex) bool { return int(e.units[u].specAllocation) == i && !e.isExtra(u) }))
 	}
 	for _, h := range d.model.holds {
 		switch {

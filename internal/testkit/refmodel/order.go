@@ -245,11 +245,8 @@ func (m *model) reseatOrder(e *modelEvent, c *command.ReseatOrder) holdfast.Outc
 	}
 	e.setUnits(c.From, nil, holdfast.Free)
 	if c.Block {
-		e.setUnits(
-			filter(c.From, func(u holdfast.SeatIndex) bool { return !slices.Contains(c.To, u) }),
-			nil,
-			holdfast.Blocked,
-		)
+		e.setUnits(filter(c.From, func(u holdfast.SeatIndex) bool { return !slices.Contains(c.To, u) }), nil,
+			holdfast.Blocked)
 	}
 	e.setUnits(c.To, h, holdfast.Held) // watchers see a seat held before they see it sold
 	e.setUnits(c.To, h, holdfast.Sold)

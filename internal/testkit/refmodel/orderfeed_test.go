@@ -29,11 +29,8 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 	defer sv.Release()
 	for _, e := range m.Specs() {
 		for more := true; more; {
-			page, _ := sv.OrderFeed(
-				e.ID,
-				query.FeedRequest{ByChange: true, AfterChange: r.cursors[e.ID], Limit: 2},
-				func() {},
-			)
+			page, _ := sv.OrderFeed(e.ID,
+				query.FeedRequest{ByChange: true, AfterChange: r.cursors[e.ID], Limit: 2}, func() {})
 			for i := range page.Orders {
 				r.orders[page.Orders[i].ID] = fedFields(&page.Orders[i])
 				r.cursors[e.ID] = page.Changes[i]
@@ -45,12 +42,8 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 		}
 		for o := range sv.Orders(e.ID) {
 			if now := fedFields(&o); r.orders[o.ID] != now {
-				t.Fatalf(
-					"the feed has missed a change of %s; call orderChanged:\n fed %s\n now %s",
-					o.ID,
-					r.orders[o.ID],
-					now,
-				)
+				t.Fatalf("the feed has missed a change of %s; call orderChanged:\n fed %s\n now %s",
+					o.ID, r.orders[o.ID], now)
 			}
 		}
 	}
@@ -58,18 +51,8 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 
 // fedFields returns the fields whose changes the feed promises.
 func fedFields(o *holdfast.Order) string {
-	text := fmt.Sprint(
-		o.State,
-		o.SaleKind,
-		o.Payment,
-		o.Amount,
-		o.Ledger,
-		o.Disputed,
-		o.MailHash,
-		o.TicketVersion,
-		len(o.Entries),
-		len(o.ManualRefunds),
-	)
+	text := fmt.Sprint(o.State, o.SaleKind, o.Payment, o.Amount, o.Ledger, o.Disputed, o.MailHash, o.TicketVersion,
+		len(o.Entries), len(o.ManualRefunds))
 	for _, r := range o.FailedRefunds {
 		text += fmt.Sprint(" ", r.AmountMinor)
 	}

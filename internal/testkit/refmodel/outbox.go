@@ -173,10 +173,11 @@ func (m *model) effectDone(x *modelEffect) {
 		p.ledger.Owed = p.ledger.Owed - x.amount
 		p.ledger.Refunded = p.ledger.Refunded + x.amount
 		if p.order != nil {
-			m.notifyBuyer(
-				p.order,
-				modelEffect{reason: holdfast.NotificationRefunded, amount: x.amount, tickets: x.tickets},
-			)
+			m.notifyBuyer(p.order, modelEffect{
+				reason:  holdfast.NotificationRefunded,
+				amount:  x.amount,
+				tickets: x.tickets,
+			})
 		}
 		m.refundEnded(p)
 	}

@@ -109,15 +109,8 @@ var possibleOutcomes = map[string]string{
 
 // notOfAShard lists the outcomes that only the directory or a leader gives.
 var notOfAShard = []holdfast.Outcome{
-	holdfast.KeysFull,
-	holdfast.UsersFull,
-	holdfast.NotAnOwner,
-	holdfast.ProfileChanged,
-	holdfast.InvitationUnknown,
-	holdfast.WebhookUnknown,
-	holdfast.NameTaken,
-	holdfast.OrganizationFull,
-	holdfast.UpgradePending,
+	holdfast.KeysFull, holdfast.UsersFull, holdfast.NotAnOwner, holdfast.ProfileChanged, holdfast.InvitationUnknown,
+	holdfast.WebhookUnknown, holdfast.NameTaken, holdfast.OrganizationFull, holdfast.UpgradePending,
 }
 
 func shardKinds() []command.Kind {

@@ -56,10 +56,9 @@ func (m *model) paymentByRef(ref string) *modelPayment {
 }
 
 func (e *modelEvent) attempt(hold holdfast.HoldID, attempt holdfast.Attempt) *modelPayment {
-	return first(
-		e.payments,
-		func(p *modelPayment) bool { return !p.unmatched && p.hold == hold && p.attempt == attempt },
-	)
+	return first(e.payments, func(p *modelPayment) bool {
+		return !p.unmatched && p.hold == hold && p.attempt == attempt
+	})
 }
 
 // attemptInProgress returns the hold's latest attempt, unless the buyer has cancelled it. It may have failed.
@@ -95,10 +94,9 @@ func (m *model) promoUsedUp(h *modelHold, promo *eventspec.Promo) bool {
 	if promo == nil || promo.UsesMax == 0 {
 		return false
 	}
-	others := filter(
-		m.holdsInShow(h.event),
-		func(other *modelHold) bool { return other != h && other.usesPromo == promo.Code },
-	)
+	others := filter(m.holdsInShow(h.event), func(other *modelHold) bool {
+		return other != h && other.usesPromo == promo.Code
+	})
 	return len(others) >= int(promo.UsesMax)
 }
 

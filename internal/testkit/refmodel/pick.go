@@ -66,9 +66,7 @@ type seatRequest struct {
 }
 
 func (e *modelEvent) newSeatRequest(
-	allocation holdfast.AllocationIndex,
-	selections []command.SeatSelection,
-	own []holdfast.SeatIndex,
+	allocation holdfast.AllocationIndex, selections []command.SeatSelection, own []holdfast.SeatIndex,
 ) seatRequest {
 	return seatRequest{allocation: allocation, selections: selections, ownSeats: own, noOrphans: e.rules().NoOrphans}
 }
@@ -173,9 +171,7 @@ func (e *modelEvent) fits(req seatRequest, selection command.SeatSelection, u ho
 // shortageOutcome returns the refusal for a request that found too few free seats. It is NotEnough if the request could
 // succeed once other buyers release their holds, and SoldOut otherwise.
 func (e *modelEvent) shortageOutcome(
-	req seatRequest,
-	selection command.SeatSelection,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) holdfast.Outcome {
 	free := 0
 	others := 0
@@ -196,9 +192,7 @@ func (e *modelEvent) shortageOutcome(
 
 // pickAny chooses seats for a best-available or general-admission request. It returns nil if too few are free.
 func (e *modelEvent) pickAny(
-	req seatRequest,
-	selection command.SeatSelection,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) (units []holdfast.SeatIndex) {
 	free := e.freeFor(req, chosen)
 	switch selection.Kind {
@@ -230,9 +224,7 @@ func (e *modelEvent) pickAny(
 // pickBest chooses the best available seats, from the first row that has enough adjacent free seats. If no row has
 // enough and the buyer accepts separate seats, it repeatedly takes the largest group of adjacent free seats.
 func (e *modelEvent) pickBest(
-	req seatRequest,
-	selection command.SeatSelection,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, selection command.SeatSelection, chosen []holdfast.SeatIndex,
 ) (units []holdfast.SeatIndex) {
 	rows := slices.Concat(e.rows...) // section by section, with front rows first
 	for left := int(selection.Count); left > 0; {
@@ -260,15 +252,11 @@ func (e *modelEvent) pickBest(
 // pickWheelchair chooses adjacent seats with at least one wheelchair space: in the first section that has such, the
 // first of those with the fewest spaces. If exactly is not 0, they must have that many.
 func (e *modelEvent) pickWheelchair(
-	req seatRequest,
-	selection command.SeatSelection,
-	exactly int,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, selection command.SeatSelection, exactly int, chosen []holdfast.SeatIndex,
 ) []holdfast.SeatIndex {
 	spaces := func(run []holdfast.SeatIndex) int {
 		return len(
-			filter(run, func(u holdfast.SeatIndex) bool { return e.units[u].access == eventspec.WheelchairSpace }),
-		)
+			filter(run, func(u holdfast.SeatIndex) bool { return e.units[u].access == eventspec.WheelchairSpace }))
 	}
 	for _, section := range e.rows {
 		var runs [][]holdfast.SeatIndex
@@ -280,10 +268,9 @@ func (e *modelEvent) pickWheelchair(
 				})...)
 		}
 		if len(runs) > 0 {
-			return slices.MinFunc(
-				runs,
-				func(a, b []holdfast.SeatIndex) int { return cmp.Compare(spaces(a), spaces(b)) },
-			)
+			return slices.MinFunc(runs, func(a, b []holdfast.SeatIndex) int {
+				return cmp.Compare(spaces(a), spaces(b))
+			})
 		}
 	}
 	return nil
@@ -297,17 +284,13 @@ func (e *modelEvent) row(section, row int) []holdfast.SeatIndex { return e.rows[
 
 // freeRuns lists every group of n adjacent seats in the row that are free and in the requested allocation.
 func (e *modelEvent) freeRuns(
-	req seatRequest,
-	row []holdfast.SeatIndex,
-	n int,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, row []holdfast.SeatIndex, n int, chosen []holdfast.SeatIndex,
 ) (runs [][]holdfast.SeatIndex) {
 	free := e.freeFor(req, chosen)
 	for i := 0; i+n <= len(row); i++ {
-		if !slices.ContainsFunc(
-			row[i:i+n],
-			func(u holdfast.SeatIndex) bool { return !free(u) || e.units[u].allocation != req.allocation },
-		) {
+		if !slices.ContainsFunc(row[i:i+n], func(u holdfast.SeatIndex) bool {
+			return !free(u) || e.units[u].allocation != req.allocation
+		}) {
 			runs = append(runs, row[i:i+n])
 		}
 	}
@@ -318,11 +301,7 @@ func (e *modelEvent) freeRuns(
 // that leave no isolated free seat. Next it prefers the group closest to the position twiceMiddle/2, which may lie
 // between two seats, and then lower seat numbers.
 func (e *modelEvent) bestRun(
-	req seatRequest,
-	row []holdfast.SeatIndex,
-	n int,
-	twiceMiddle holdfast.SeatIndex,
-	chosen []holdfast.SeatIndex,
+	req seatRequest, row []holdfast.SeatIndex, n int, twiceMiddle holdfast.SeatIndex, chosen []holdfast.SeatIndex,
 ) []holdfast.SeatIndex {
 	runs := e.freeRuns(req, row, n, chosen)
 	if len(runs) == 0 {
@@ -339,11 +318,8 @@ func (e *modelEvent) bestRun(
 		return max(middle-int(twiceMiddle), int(twiceMiddle)-middle)
 	}
 	return slices.MinFunc(runs, func(x, y []holdfast.SeatIndex) int {
-		return cmp.Or(
-			cmp.Compare(orphans(x), orphans(y)),
-			cmp.Compare(distance(x), distance(y)),
-			cmp.Compare(x[0], y[0]),
-		)
+		return cmp.Or(cmp.Compare(orphans(x), orphans(y)), cmp.Compare(distance(x), distance(y)),
+			cmp.Compare(x[0], y[0]))
 	})
 }
 

@@ -477,10 +477,8 @@ func newSmallEvent(t *testing.T) (m *fsm.Machine, outcomes outcomeCounts, do fun
 		b := command.BeginEntry(nil)
 		for _, c := range cmds {
 			serial++
-			c.Head().ID = holdfast.NewCommandID(
-				m.Clock().Add(holdfast.CommandValidityMax),
-				[10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)),
-			)
+			c.Head().ID = holdfast.NewCommandID(m.Clock().Add(holdfast.CommandValidityMax),
+				[10]byte(binary.BigEndian.AppendUint64([]byte{0, 0}, serial)))
 			c.Head().Event = 1
 			b = command.Append(b, c)
 		}
@@ -526,22 +524,19 @@ func fillQueue(t *testing.T) outcomeCounts {
 	do(cmds...)
 	do(&command.JoinBatch{Count: 1}, &command.AdvanceQueue{Count: 1})
 	first := command.Proof{Key: key(0), Path: draw.Path(three, 0)}
-	do(
-		&command.StartSession{Proof: first},
-		&command.Hold{
-			Buyer:      key(0).Buyer(),
-			Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
-		},
-	)
+	do(&command.StartSession{Proof: first}, &command.Hold{
+		Buyer:      key(0).Buyer(),
+		Selections: []command.SeatSelection{{Kind: command.SelectGeneral, Count: 1}},
+	})
 	cmds = []command.Command{
 		&command.JoinWaitlist{Proof: command.Proof{QueueNumber: 1, Key: key(1), Path: draw.Path(three, 1)}, Count: 1},
 	}
 	// Join the waitlist in reverse queue order, so that each visitor is inserted near the front of the waitlist.
 	for i := holdfast.JoinBatchesMax + 1; i >= 3; i-- {
-		cmds = append(
-			cmds,
-			&command.JoinWaitlist{Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: key(i)}, Count: 1},
-		)
+		cmds = append(cmds, &command.JoinWaitlist{
+			Proof: command.Proof{QueueNumber: holdfast.QueueNumber(i), Key: key(i)},
+			Count: 1,
+		})
 	}
 	do(cmds...)
 	queue, _ := m.Queue(1)

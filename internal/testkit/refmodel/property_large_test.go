@@ -71,18 +71,19 @@ func drawLargeSpec(t *dice) eventspec.Spec {
 		}
 		if (i+salt)%4 == 0 {
 			middle := uint32(row.Seats / 2)
-			s.Allocations[0].Spans = append(
-				s.Allocations[0].Spans,
-				eventspec.Span{Row: uint16(i), First: middle, Last: middle + uint32(row.Seats-1)/3},
-			)
+			s.Allocations[0].Spans = append(s.Allocations[0].Spans, eventspec.Span{
+				Row:   uint16(i),
+				First: middle,
+				Last:  middle + uint32(row.Seats-1)/3,
+			})
 		}
 		s.Sections[0].Rows = append(s.Sections[0].Rows, row)
 	}
 	for i := range 3 {
-		s.Sections[1].Rows = append(
-			s.Sections[1].Rows,
-			eventspec.Row{Label: fmt.Sprint(i), Seats: between[uint16](t, "long", 60, 140)},
-		)
+		s.Sections[1].Rows = append(s.Sections[1].Rows, eventspec.Row{
+			Label: fmt.Sprint(i),
+			Seats: between[uint16](t, "long", 60, 140),
+		})
 	}
 	return s
 }

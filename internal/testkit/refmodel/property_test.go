@@ -272,10 +272,11 @@ func (d *driver) simpleHold(t *dice, e *modelEvent) *command.Hold {
 		},
 	}
 	if extras := e.spec.Extras(); len(extras) > 0 && often(t, "an extra", 1, 3) {
-		c.Selections = append(
-			c.Selections,
-			command.SeatSelection{Kind: command.SelectExtra, Section: one(t, "extra", extras...), Count: 1},
-		)
+		c.Selections = append(c.Selections, command.SeatSelection{
+			Kind:    command.SelectExtra,
+			Section: one(t, "extra", extras...),
+			Count:   1,
+		})
 	}
 	return c
 }
@@ -369,12 +370,10 @@ func (d *driver) latePayments(t *dice, e *modelEvent) {
 			Hold:     p.hold,
 			Attempt:  p.attempt,
 			Captured: true,
-			Amount: e.money(
-				max(p.total, 1),
-			),
-			Payment: refOf(p.hold, p.attempt),
-			Mode:    rules.Mode,
-			Account: rules.Account,
+			Amount:   e.money(max(p.total, 1)),
+			Payment:  refOf(p.hold, p.attempt),
+			Mode:     rules.Mode,
+			Account:  rules.Account,
 		}
 	})
 }
@@ -386,11 +385,7 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 		d.do(t, 0, 2*holdfast.AttemptsMax, func() command.Command { return d.nextAttempt(t, d.header(e.id), held) })
 		return
 	}
-	p := d.paymentOf(
-		t,
-		e,
-		func(p *modelPayment) bool { return isCaptured(p) && p.order != nil },
-	)
+	p := d.paymentOf(t, e, func(p *modelPayment) bool { return isCaptured(p) && p.order != nil })
 	if p.order != nil &&
 		often(t, "refunds", 1, 2) {
 		more := func() command.Command {
@@ -398,16 +393,13 @@ func (d *driver) insist(t *dice, e *modelEvent) {
 				Refunded: e.money(p.refundedByProvider() + 1)}
 		}
 		d.do(t, 0, holdfast.LedgerEntriesMax, more)
-		d.send(
-			t,
-			&command.Refund{
-				Header:    d.header(e.id),
-				Order:     p.hold.Order(),
-				Reason:    holdfast.RefundBuyer,
-				NoTickets: true,
-				Amount:    e.money(1),
-			},
-		)
+		d.send(t, &command.Refund{
+			Header:    d.header(e.id),
+			Order:     p.hold.Order(),
+			Reason:    holdfast.RefundBuyer,
+			NoTickets: true,
+			Amount:    e.money(1),
+		})
 		return
 	}
 	x := d.effectOf(t, e, func(x *modelEffect) bool { return !x.dead })

@@ -171,9 +171,7 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 	joinedWith := maps.Clone(q.joinedWith)
 	for i, leaf := range c.Leaves {
 		key := m.keysByLeaf[leaf]
-		_, joined := e.listedEntry(
-			key,
-		)
+		_, joined := e.listedEntry(key)
 		if joined || slices.Contains(b.listed, key) ||
 			m.checkJoinCode(e, c, i, joinedWith) != holdfast.OK {
 			continue
@@ -204,19 +202,15 @@ func (m *model) joinBatch(e *modelEvent, c *command.JoinBatch) holdfast.Outcome 
 
 // checkJoinCode returns OK unless the access code of a batch's i-th visitor keeps that visitor out of the queue.
 func (m *model) checkJoinCode(
-	e *modelEvent,
-	c *command.JoinBatch,
-	i int,
-	joinedWith map[holdfast.QueueKey]holdfast.AccessCode,
+	e *modelEvent, c *command.JoinBatch, i int, joinedWith map[holdfast.QueueKey]holdfast.AccessCode,
 ) holdfast.Outcome {
 	if e.audience() != eventspec.ForCodes || len(c.Codes) == 0 {
 		return holdfast.OK
 	}
 	code, outcome := m.checkAccess(e, holdfast.Public, c.Codes[i], holdfast.AccessCode{})
-	entries := filter(
-		slices.Collect(maps.Values(joinedWith)),
-		func(other holdfast.AccessCode) bool { return other == code },
-	)
+	entries := filter(slices.Collect(maps.Values(joinedWith)), func(other holdfast.AccessCode) bool {
+		return other == code
+	})
 	if most := int(e.codes[code].UsesMax); outcome == holdfast.OK && most > 0 && len(entries) >= most {
 		return holdfast.CodeUsedUp
 	}
@@ -293,10 +287,11 @@ func (q *modelQueue) chain(event holdfast.EventID) draw.Hash {
 	chain := draw.EmptyChain(event)
 	for _, batch := range q.joinBatches {
 		if !q.frozen || batch.base < q.cohortSize {
-			chain = draw.ExtendChain(
-				chain,
-				&draw.JoinBatch{Base: holdfast.QueueNumber(batch.base), Count: batch.count, Root: batch.root},
-			)
+			chain = draw.ExtendChain(chain, &draw.JoinBatch{
+				Base:  holdfast.QueueNumber(batch.base),
+				Count: batch.count,
+				Root:  batch.root,
+			})
 		}
 	}
 	return chain

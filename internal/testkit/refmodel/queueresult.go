@@ -49,11 +49,8 @@ func (m *model) fillQueue(e *modelEvent, c command.Command, r *command.Result) {
 		addEvent()
 		if r.Outcome == holdfast.BeaconPending && e != nil && e.queue != nil && e.queue.state == holdfast.QueueFrozen {
 			rules := e.queueRules()
-			at := rules.Beacon.RoundTimeMs(
-				max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs)),
-			) + int64(
-				rules.FallbackMs,
-			)
+			at := rules.Beacon.RoundTimeMs(max(rules.Beacon.Round, rules.Beacon.RoundAfter(e.queue.frozenMs))) + int64(
+				rules.FallbackMs)
 			r.RetryAfterMs = uint32(min(max(at-m.wallMs, 0), eventspec.DurationMsMax))
 		}
 	case *command.JoinBatch:
@@ -99,10 +96,7 @@ func (m *model) fillJoined(e *modelEvent, c *command.JoinBatch, r *command.Resul
 		if !joined {
 			entry.Refusal = m.checkJoinCode(e, c, i, e.queue.joinedWith)
 		}
-		r.Entries = append(
-			r.Entries,
-			entry,
-		)
+		r.Entries = append(r.Entries, entry)
 		if entry.Refusal == holdfast.OK { // a retry, and the queue has changed since
 			r.Entries = nil
 			return
@@ -120,12 +114,8 @@ func (m *model) entryView(e *modelEvent, p *command.Proof) modelEntry {
 		out.Number = v.number
 		out.State = v.state
 		out.Position = v.position
-		out.MissedTurns = uint8(
-			v.missedTurns,
-		)
-		out.Waitlist = e.waitlistRank(
-			p.Key.Buyer(),
-		) >= 0
+		out.MissedTurns = uint8(v.missedTurns)
+		out.Waitlist = e.waitlistRank(p.Key.Buyer()) >= 0
 		unsold := m.unsoldHolds(e, p.Key.Buyer())
 		out.Rank = uint32(max(e.waitlistRank(p.Key.Buyer()), 0))
 		switch {

@@ -252,10 +252,9 @@ func (m *model) expireSessions() {
 			ends = append(ends, ending{e, buyer, min(v.sessionEnd, v.idleDeadline)})
 		}
 	}
-	slices.SortFunc(
-		ends,
-		func(a, b ending) int { return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.buyer[:], b.buyer[:])) },
-	)
+	slices.SortFunc(ends, func(a, b ending) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), bytes.Compare(a.buyer[:], b.buyer[:]))
+	})
 	for _, x := range ends {
 		m.expireSession(x.e, x.e.queue.visitors[x.buyer])
 	}
@@ -306,10 +305,11 @@ func (m *model) advanceQueue(e *modelEvent, c *command.AdvanceQueue) holdfast.Ou
 	if last := len(q.calls) - 1; last >= 0 && !q.calls[last].expired && q.calls[last].calledAt >= at {
 		q.calls[last].end += holdfast.QueuePosition(n)
 	} else {
-		q.calls = append(
-			q.calls,
-			modelCall{from: q.calledUpTo, end: q.calledUpTo + holdfast.QueuePosition(n), calledAt: at},
-		)
+		q.calls = append(q.calls, modelCall{
+			from:     q.calledUpTo,
+			end:      q.calledUpTo + holdfast.QueuePosition(n),
+			calledAt: at,
+		})
 	}
 	q.calledUpTo += holdfast.QueuePosition(n)
 	e.mayHaveOffers()

@@ -71,10 +71,9 @@ func (m *model) needsColdDates(e *modelEvent, c command.Command) bool {
 	if e == nil || len(m.coldDatesOf(e)) == 0 {
 		return false
 	}
-	hasMoves := slices.ContainsFunc(
-		e.orders,
-		func(h *modelHold) bool { return h.payer() != h || len(h.order.moves) > 0 },
-	)
+	hasMoves := slices.ContainsFunc(e.orders, func(h *modelHold) bool {
+		return h.payer() != h || len(h.order.moves) > 0
+	})
 	return e.sale != holdfast.SaleClosed || hasMoves && !command.KindOfCommand(c).IsShopping()
 }
 

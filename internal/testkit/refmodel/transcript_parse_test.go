@@ -71,10 +71,10 @@ func (s *transcript) parse(line string, below []string) (label string, c command
 		cmd := &command.SetPriceTypes{Header: h, Buyer: s.buyer(args[0]), Hold: s.hold(args[1])}
 		for _, arg := range args[2:] {
 			seat, name, _ := strings.Cut(arg, "=")
-			cmd.Seats = append(
-				cmd.Seats,
-				command.SeatPriceType{Seat: s.unit(h.Event, seat), Type: s.priceType(h.Event, name)},
-			)
+			cmd.Seats = append(cmd.Seats, command.SeatPriceType{
+				Seat: s.unit(h.Event, seat),
+				Type: s.priceType(h.Event, name),
+			})
 		}
 		c = cmd
 	case "pay":
@@ -188,8 +188,7 @@ func (s *transcript) wish(spec *eventspec.Spec, words []string) command.SeatSele
 
 // wants parses a seat request, such as "sponsor: A1 A2 and best 2 in stalls of vip adjacent and general 3 floor".
 func (s *transcript) wants(
-	event holdfast.EventID,
-	words []string,
+	event holdfast.EventID, words []string,
 ) (allocation holdfast.AllocationIndex, selections []command.SeatSelection) {
 	spec := s.specOf(event)
 	if name, ok := strings.CutSuffix(words[0], ":"); ok {
@@ -226,35 +225,28 @@ func (s *transcript) wants(
 		case "wish":
 			selections = append(selections, s.wish(&spec, words[1:]))
 		case "wheelchair":
-			selections = append(
-				selections,
+			selections = append(selections,
 				command.SeatSelection{Kind: command.SelectWheelchair, Section: holdfast.AnySection,
-					Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))},
-			)
+					Tier: holdfast.AnyTier, Count: uint8(number(s.t, words[1]))})
 		case "extra":
-			selections = append(
-				selections,
-				command.SeatSelection{
-					Kind:    command.SelectExtra,
-					Count:   uint8(number(s.t, words[1])),
-					Section: sectionNamed(&spec, words[2]),
-				},
-			)
+			selections = append(selections, command.SeatSelection{
+				Kind:    command.SelectExtra,
+				Count:   uint8(number(s.t, words[1])),
+				Section: sectionNamed(&spec, words[2]),
+			})
 		case "general":
-			selections = append(
-				selections,
-				command.SeatSelection{
-					Kind:    command.SelectGeneral,
-					Count:   uint8(number(s.t, words[1])),
-					Section: sectionNamed(&spec, words[2]),
-				},
-			)
+			selections = append(selections, command.SeatSelection{
+				Kind:    command.SelectGeneral,
+				Count:   uint8(number(s.t, words[1])),
+				Section: sectionNamed(&spec, words[2]),
+			})
 		default:
 			units := s.units(event, words)
-			selections = append(
-				selections,
-				command.SeatSelection{Kind: command.SelectSeats, Seats: units, Count: uint8(len(units))},
-			)
+			selections = append(selections, command.SeatSelection{
+				Kind:  command.SelectSeats,
+				Seats: units,
+				Count: uint8(len(units)),
+			})
 		}
 	}
 	return allocation, selections
@@ -335,12 +327,8 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 		case "needs-code": // the price type declared last requires an access code
 			spec.Prices.Types[len(spec.Prices.Types)-1].NeedsCode = true
 		case "extra": // arguments: name, price, stock, limit per order
-			spec.AddExtra(
-				args[0],
-				int64(number(s.t, args[1])),
-				uint32(number(s.t, args[2])),
-				uint8(number(s.t, args[3])),
-			)
+			spec.AddExtra(args[0], int64(number(s.t, args[1])), uint32(number(s.t, args[2])),
+				uint8(number(s.t, args[3])))
 		case "step":
 			step := eventspec.PriceStep{Name: "early", Tier: eventspec.TierOf(tierNamed(&spec, args[0]))}
 			for _, arg := range args[1:] {
@@ -354,10 +342,10 @@ func (s *transcript) spec(lines []string) eventspec.Spec {
 			}
 			spec.Prices.Steps = append(spec.Prices.Steps, step)
 		case "section":
-			spec.Sections = append(
-				spec.Sections,
-				eventspec.Section{Name: args[0], Tier: eventspec.TierOf(tierNamed(&spec, args[1]))},
-			)
+			spec.Sections = append(spec.Sections, eventspec.Section{
+				Name: args[0],
+				Tier: eventspec.TierOf(tierNamed(&spec, args[1])),
+			})
 		case "row":
 			row := eventspec.Row{Label: args[0], First: 1}
 			first, last, numbered := strings.Cut(args[1], "-")
@@ -427,8 +415,7 @@ func (s *transcript) accessible(spec *eventspec.Spec, args []string) {
 		switch name, value, _ := strings.Cut(arg, "="); name {
 		case "release":
 			spec.Accessible.Release = eventspec.ReleaseScope(
-				slices.Index([]string{"house", "section", "tier", "never"}, value),
-			)
+				slices.Index([]string{"house", "section", "tier", "never"}, value))
 		case "per-order":
 			spec.Accessible.SpacesPerOrder = uint8(number(s.t, value))
 		default:
@@ -566,8 +553,7 @@ func (s *transcript) putCodes(h command.Header, args []string) *command.PutCodes
 			c.PriceType = s.priceType(h.Event, value)
 		case "allocation":
 			c.Allocation = holdfast.AllocationIndex(
-				1 + slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == value }),
-			)
+				1 + slices.IndexFunc(spec.Allocations, func(a eventspec.Allocation) bool { return a.Name == value }))
 		case "seats":
 			c.Seats = s.units(h.Event, strings.Split(value, ","))
 		case "revoked":

@@ -243,16 +243,9 @@ func (s *transcript) showQueue() string {
 	if v.DrawnWithoutBeacon {
 		b.WriteString(" was missing")
 	}
-	fmt.Fprintf(
-		&b,
+	fmt.Fprintf(&b,
 		"\n  called up to %d of %d; %d of %d sessions, %d without a hold; %d called visitors have not come\n",
-		v.CalledUpTo,
-		v.Tail,
-		v.Sessions,
-		v.Ceiling,
-		v.Browsing,
-		v.Called,
-	)
+		v.CalledUpTo, v.Tail, v.Sessions, v.Ceiling, v.Browsing, v.Called)
 	fmt.Fprintf(&b, "  %d entries:", v.Joined)
 	for state, n := range v.Counts {
 		if n > 0 {

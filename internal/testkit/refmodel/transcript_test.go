@@ -67,11 +67,8 @@ func TestTranscripts(t *testing.T) {
 				}
 				return
 			}
-			t.Errorf(
-				"%s: the output has changed; -rewrite writes the new one:\n%s",
-				file,
-				firstDifference(string(source), got),
-			)
+			t.Errorf("%s: the output has changed; -rewrite writes the new one:\n%s",
+				file, firstDifference(string(source), got))
 		})
 	}
 }
@@ -190,11 +187,8 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 		b = command.Append(b, c)
 	}
 	out := command.Output{WantResults: true}
-	s.machine.Apply(
-		s.machine.Index()+1,
-		command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)),
-		&out,
-	)
+	s.machine.Apply(s.machine.Index()+1,
+		command.FinishEntry(b, uint32(step/time.Microsecond), s.wallMs, len(answers)), &out)
 	s.model.beginEntry(s.machine.Index(), uint32(step/time.Microsecond), s.wallMs)
 	rest := out.Results
 	for i := range answers {
@@ -204,12 +198,8 @@ func (s *transcript) apply(step time.Duration, lines []string) (answers []answer
 			s.t.Fatal(err)
 		}
 		if want := s.model.decide(a.command); !sameResult(a.result, want) {
-			s.t.Errorf(
-				"%s:\nmachine %s\n  model %s",
-				formatCommand(a.command),
-				formatResult(&a.result),
-				formatResult(&want),
-			)
+			s.t.Errorf("%s:\nmachine %s\n  model %s",
+				formatCommand(a.command), formatResult(&a.result), formatResult(&want))
 		}
 	}
 	s.model.finishEntry()
@@ -231,15 +221,9 @@ func sameResult(a, b command.Result) bool {
 		r.OrderFee = holdfast.Amounts{}
 		// Concat turns empty slices into nil, so that DeepEqual treats the two alike.
 		r.Choices = slices.Concat(r.Choices)
-		r.Seats = slices.Concat(
-			r.Seats,
-		)
-		r.Unavailable = slices.Concat(
-			r.Unavailable,
-		)
-		r.Alternatives = slices.Concat(
-			r.Alternatives,
-		)
+		r.Seats = slices.Concat(r.Seats)
+		r.Unavailable = slices.Concat(r.Unavailable)
+		r.Alternatives = slices.Concat(r.Alternatives)
 	}
 	return reflect.DeepEqual(a, b)
 }

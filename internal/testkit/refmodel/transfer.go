@@ -134,9 +134,7 @@ func (m *model) acceptTicket(e *modelEvent, c *command.AcceptTicket) holdfast.Ou
 	if outcome := h.mayChangeHands(t); outcome != holdfast.OK {
 		return outcome
 	}
-	from := h.takeBack(
-		t,
-	)
+	from := h.takeBack(t)
 	about := modelEffect{
 		reason:  holdfast.NotificationPassedOn,
 		tickets: []holdfast.TicketNumber{t.Number},
@@ -268,10 +266,10 @@ func (m *model) withdrawReturn(e *modelEvent, c *command.WithdrawReturn) holdfas
 	}
 	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Held)
 	e.setUnits([]holdfast.SeatIndex{t.Seat}, h, holdfast.Sold)
-	m.notifyBuyer(
-		h,
-		modelEffect{reason: holdfast.NotificationReturnWithdrawn, tickets: []holdfast.TicketNumber{t.Number}},
-	)
+	m.notifyBuyer(h, modelEffect{
+		reason:  holdfast.NotificationReturnWithdrawn,
+		tickets: []holdfast.TicketNumber{t.Number},
+	})
 	return holdfast.OK
 }
 

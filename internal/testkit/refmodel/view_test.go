@@ -16,22 +16,13 @@ import (
 // modelFor returns the model of an empty machine with the given configuration.
 func modelFor(cfg fsm.Config) *model {
 	return newModel(cfg.Shard, modelLimits{
-		outcomes: cmp.Or(
-			cfg.OutcomesMax,
-			fsm.OutcomesMaxDefault,
-		),
-		events: cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
-		pictures: cmp.Or(
-			cfg.TablesMax-min(cfg.TablesMax, 1),
-			128,
-		),
-		codes: cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
-		scans: cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
-		joinBatches: cmp.Or(
-			cfg.TablesMax,
-			holdfast.JoinBatchesMax,
-		),
-		waitlist: cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
+		outcomes:    cmp.Or(cfg.OutcomesMax, fsm.OutcomesMaxDefault),
+		events:      cmp.Or(cfg.TablesMax, holdfast.EventsPerShardMax),
+		pictures:    cmp.Or(cfg.TablesMax-min(cfg.TablesMax, 1), 128),
+		codes:       cmp.Or(cfg.TablesMax, holdfast.CodesPerEventMax),
+		scans:       cmp.Or(4*cfg.TablesMax, holdfast.ScansPerEventMax),
+		joinBatches: cmp.Or(cfg.TablesMax, holdfast.JoinBatchesMax),
+		waitlist:    cmp.Or(cfg.TablesMax, holdfast.WaitlistMax),
 	})
 }
 
@@ -122,18 +113,10 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.JoinBatches = uint32(len(q.joinBatches))
 	v.CalledUpTo = q.calledUpTo
 	v.Tail = q.tail
-	v.Sessions = q.count(
-		holdfast.EntryAdmitted,
-	)
-	v.Browsing = m.browsing(
-		e,
-	)
-	v.Called = m.called(
-		e,
-	)
-	v.Waitlisted = uint32(
-		len(e.waitlist),
-	)
+	v.Sessions = q.count(holdfast.EntryAdmitted)
+	v.Browsing = m.browsing(e)
+	v.Called = m.called(e)
+	v.Waitlisted = uint32(len(e.waitlist))
 	v.Ceiling = e.ceiling()
 	v.Rate = e.rate()
 	for s := range holdfast.QueueEntryState(holdfast.QueueEntryStateCount) {
@@ -143,10 +126,8 @@ func (m *model) queueView(e *modelEvent) holdfast.Queue {
 	v.Counts[holdfast.EntryPurged] = q.deleted
 	left := q.issued - q.deleted - uint32(len(q.visitors))
 	called := min(v.Called, left)
-	missed := min(
-		max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0),
-		int(left-called),
-	)
+	missed := min(max(int(min(uint32(q.calledUpTo), q.issued))-len(q.visitors)-int(q.deleted+called), 0),
+		int(left-called))
 	v.Counts[holdfast.EntryCalled] += called
 	v.Counts[holdfast.EntryNoShow] += uint32(missed)
 	v.Counts[holdfast.EntryWaiting] += left - called - uint32(missed)
@@ -315,10 +296,11 @@ func orderView(h *modelHold) holdfast.Order {
 	v.Ledger = paymentView(p).Ledger
 	for _, x := range p.refunds() {
 		if x.dead && !p.isDisputed() {
-			v.FailedRefunds = append(
-				v.FailedRefunds,
-				holdfast.FailedRefund{Effect: x.id, AmountMinor: x.amount, Code: x.code},
-			)
+			v.FailedRefunds = append(v.FailedRefunds, holdfast.FailedRefund{
+				Effect:      x.id,
+				AmountMinor: x.amount,
+				Code:        x.code,
+			})
 		}
 	}
 	return v
@@ -392,13 +374,8 @@ func effectView(x *modelEffect) holdfast.Effect {
 		v.Payment = p.ref
 		v.CaptureMethod = p.capture
 		v.RestoreEpoch = p.epoch
-		v.StartedAt = holdfast.WallTime(
-			p.startedMs,
-		)
-		v.Amount.AmountMinor = cmp.Or(
-			x.amount,
-			p.total,
-		)
+		v.StartedAt = holdfast.WallTime(p.startedMs)
+		v.Amount.AmountMinor = cmp.Or(x.amount, p.total)
 		v.RefundedMinor = p.refundedByProvider()
 		for _, other := range without(p.refunds(), x) {
 			v.RefundedMinor += other.amount

@@ -174,12 +174,7 @@ func (m *model) offerWaitlists() {
 			if m.hasOtherHold(e, w.buyer) || m.checkNumber(empty, int(w.count)) != holdfast.OK {
 				continue
 			}
-			h, outcome := m.choose(
-				empty,
-				holdfast.Public,
-				holdfast.AccessCode{},
-				w.selection(e),
-			)
+			h, outcome := m.choose(empty, holdfast.Public, holdfast.AccessCode{}, w.selection(e))
 			if outcome == holdfast.OK {
 				m.makeOffer(w, h)
 			}
@@ -193,16 +188,16 @@ func (m *model) makeOffer(w *modelWaiter, h *modelHold) {
 	lastsMs := int64(e.queueRules().OfferMs)
 	if w.byMail() {
 		// Shortly before the event, the buyer gets half of the time that is left.
-		lastsMs = int64(
-			cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault),
-		)
+		lastsMs = int64(cmp.Or(e.spec.WaitlistOfferMs, eventspec.WaitlistOfferMsDefault))
 		if e.spec.Details.Starts.IsSet() {
 			lastsMs = min(lastsMs, max((e.spec.Details.Starts.UnixMs-m.wallMs)/2, eventspec.OfferMsDefault))
 		}
-		m.addEffect(
-			e,
-			modelEffect{kind: holdfast.EffectReceipt, reason: holdfast.NotificationOffered, offer: h.id, urgent: true},
-		)
+		m.addEffect(e, modelEffect{
+			kind:   holdfast.EffectReceipt,
+			reason: holdfast.NotificationOffered,
+			offer:  h.id,
+			urgent: true,
+		})
 	} else {
 		// A hold normally takes its id from the command that creates it. An offer has no such command, so its id is
 		// made of the restore epoch, the event, the phase and the number of the offer.

@@ -39,11 +39,8 @@ func (e *modelEvent) pickWish(req seatRequest, wish command.SeatSelection) []hol
 			switch {
 			case units != nil || where != holdfast.AnySection && where != s:
 			case spaces == 0:
-				units = e.pickAny(
-					req,
-					command.SeatSelection{Kind: command.SelectGeneral, Section: s, Count: wish.Count},
-					nil,
-				)
+				units = e.pickAny(req,
+					command.SeatSelection{Kind: command.SelectGeneral, Section: s, Count: wish.Count}, nil)
 			case !wish.Adjacent:
 				units = e.pickApart(req, s, int(wish.Count), spaces)
 			}
@@ -57,9 +54,7 @@ func (e *modelEvent) pickWish(req seatRequest, wish command.SeatSelection) []hol
 
 // pickApart seats a party in one section: one companion beside each wheelchair, and the others on ordinary seats.
 func (e *modelEvent) pickApart(
-	req seatRequest,
-	s holdfast.SectionIndex,
-	people, spaces int,
+	req seatRequest, s holdfast.SectionIndex, people, spaces int,
 ) (units []holdfast.SeatIndex) {
 	seats := command.SeatSelection{Kind: command.SelectBest, Section: s, Tier: holdfast.AnyTier}
 	for i := range spaces {
@@ -125,14 +120,10 @@ func (m *model) nearestChoices(e *modelEvent, c *command.Hold, o holdfast.Outcom
 	}
 	const cheapest = -1
 	offer := func(count uint8, adjacent bool, sections []holdfast.SectionIndex, priceMax int64) bool {
-		choice, ok := m.choiceFor(
-			e,
-			c,
-			priceMax == cheapest,
+		choice, ok := m.choiceFor(e, c, priceMax == cheapest,
 			command.SeatSelection{Kind: command.SelectWish, Count: count,
 				Adjacent: adjacent, Wish: &command.Wish{Sections: sections, PriceMaxMinor: max(priceMax, 0),
-					Wheelchairs: asked.Wish.Wheelchairs}},
-		)
+					Wheelchairs: asked.Wish.Wheelchairs}})
 		if ok && !slices.Contains(all, choice) {
 			all = append(all, choice)
 		}

@@ -20,27 +20,23 @@ func Any(t *rapid.T) eventspec.Spec {
 		Title:        rapid.StringMatching(`[A-Za-zéø ]{0,32}`).Draw(t, "title"),
 		Currency:     holdfast.Currency(rapid.StringMatching(`[a-z]{3}|omr`).Draw(t, "currency")),
 		HoldRules: eventspec.HoldRules{
-			HoldTTLMs: rapid.Uint32Max(eventspec.DurationMsMax).
-				Draw(t, "ttl"),
-			PayWindowMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay window"),
-			ExtensionMs: rapid.Uint32Max(eventspec.DurationMsMax).
-				Draw(t, "extension"),
-			CoolDownMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "cool-down"),
-			SeatsPerHold: rapid.Uint8Max(holdfast.UnitsPerHoldMax).
-				Draw(t, "per hold"),
+			HoldTTLMs:     rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "ttl"),
+			PayWindowMs:   rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay window"),
+			ExtensionMs:   rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "extension"),
+			CoolDownMs:    rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "cool-down"),
+			SeatsPerHold:  rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per hold"),
 			SeatsPerBuyer: rapid.Uint16().Draw(t, "per buyer"),
-			NoOrphans: rapid.Bool().
-				Draw(t, "no orphans"),
+			NoOrphans:     rapid.Bool().Draw(t, "no orphans"),
 			ManyOpenHolds: rapid.Bool().Draw(t, "many"),
 			SkipCoolDown:  rapid.Bool().Draw(t, "skip"),
 			NoExtension:   rapid.Bool().Draw(t, "no extension"),
 		},
 	}
 	for _, n := range rapid.SliceOfNDistinct(name, 1, 6, rapid.ID).Draw(t, "tiers") {
-		s.Tiers = append(
-			s.Tiers,
-			eventspec.Tier{Name: n, PriceMinor: rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price")},
-		)
+		s.Tiers = append(s.Tiers, eventspec.Tier{
+			Name:       n,
+			PriceMinor: rapid.Int64Range(0, eventspec.PriceMinorMax).Draw(t, "price"),
+		})
 	}
 	tier := rapid.Custom(func(t *rapid.T) holdfast.TierIndex {
 		return holdfast.TierIndex(rapid.IntRange(0, len(s.Tiers)-1).Draw(t, "tier"))
@@ -79,10 +75,10 @@ func Any(t *rapid.T) eventspec.Spec {
 	}
 	accessible(t, &s)
 	for range rapid.IntRange(0, 2).Draw(t, "shapes") {
-		s.Shapes = append(
-			s.Shapes,
-			eventspec.Shape{Text: name.Draw(t, "shape"), Points: points(t, rapid.IntRange(1, 9).Draw(t, "corners"))},
-		)
+		s.Shapes = append(s.Shapes, eventspec.Shape{
+			Text:   name.Draw(t, "shape"),
+			Points: points(t, rapid.IntRange(1, 9).Draw(t, "corners")),
+		})
 	}
 	s.Queue = queueRules(t)
 	phases(t, &s)
@@ -105,14 +101,11 @@ func Any(t *rapid.T) eventspec.Spec {
 	removed(t, &s)
 	s.Status = eventspec.Status(rapid.Uint8Max(4).Draw(t, "stage"))
 	for _, h := range []*eventspec.Handover{&s.Transfers, &s.Resale} {
-		h.Enabled = rapid.Bool().
-			Draw(t, "on")
-		h.HoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).
-			Draw(t, "hours")
+		h.Enabled = rapid.Bool().Draw(t, "on")
+		h.HoursBefore = rapid.Uint16Max(eventspec.HoursBeforeMax).Draw(t, "hours")
 	}
 	s.WaitlistOfferMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer")
-	if from := rapid.Int64Range(0, eventspec.InstantMsMax).
-		Draw(t, "postponed"); from != 0 &&
+	if from := rapid.Int64Range(0, eventspec.InstantMsMax).Draw(t, "postponed"); from != 0 &&
 		from != s.Details.Starts.UnixMs {
 		s.Postponed = eventspec.Postponement{
 			FromMs:        from,
@@ -131,22 +124,11 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 	price := rapid.Int64Range(0, eventspec.PriceMinorMax)
 	c.Account = rapid.StringMatching(`[a-z_0-9]{1,64}`).Draw(t, "account")
 	c.FeeName = rapid.StringMatching(`[A-Z a-z]{0,64}`).Draw(t, "fee name")
-	c.FeePerUnitMinor = price.Draw(
-		t,
-		"fee per unit",
-	)
-	c.FeePerOrderMinor = price.Draw(
-		t,
-		"fee per order",
-	)
-	c.MinimumTotalMinor = price.Draw(
-		t,
-		"least",
-	)
-	c.FeeBps = rapid.Uint16Max(eventspec.BpsMax).
-		Draw(t, "fee")
-	c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).
-		Draw(t, "tax")
+	c.FeePerUnitMinor = price.Draw(t, "fee per unit")
+	c.FeePerOrderMinor = price.Draw(t, "fee per order")
+	c.MinimumTotalMinor = price.Draw(t, "least")
+	c.FeeBps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "fee")
+	c.TaxBps = rapid.Uint16Max(eventspec.BpsMax).Draw(t, "tax")
 	c.KeepFees = rapid.Bool().Draw(t, "keep")
 	c.TaxIncluded = rapid.Bool().Draw(t, "included")
 	for _, rate := range []*eventspec.OwnRate{&c.FeeTax, &c.ExtraTax} {
@@ -156,10 +138,8 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 		}
 	}
 	c.AllowInvoices = rapid.Bool().Draw(t, "invoices")
-	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).
-		Draw(t, "pay again")
-	c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).
-		Draw(t, "at once")
+	c.PayAgainMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "pay again")
+	c.AutoCaptureWindowMs = rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "at once")
 	for i := range rapid.IntRange(0, 4).Draw(t, "promos") {
 		p := eventspec.Promo{Code: holdfast.PromoCode{byte(i + 1)}, UsesMax: rapid.Uint32().Draw(t, "uses")}
 		if rapid.Bool().Draw(t, "percent") {
@@ -175,12 +155,8 @@ func paymentRules(t *rapid.T) (c eventspec.PaymentRules) {
 // extras randomly adds a parking add-on and checkout questions to s, and makes some price types require an access code.
 func extras(t *rapid.T, s *eventspec.Spec) {
 	if rapid.Bool().Draw(t, "extra") {
-		s.AddExtra(
-			"parking in the yard behind the house",
-			800,
-			rapid.Uint32Range(1, 99).Draw(t, "stock"),
-			rapid.Uint8Range(1, 63).Draw(t, "per order"),
-		)
+		s.AddExtra("parking in the yard behind the house", 800, rapid.Uint32Range(1, 99).Draw(t, "stock"),
+			rapid.Uint8Range(1, 63).Draw(t, "per order"))
 	}
 	for i := 1; i < len(s.Prices.Types); i++ {
 		s.Prices.Types[i].NeedsCode = rapid.Bool().Draw(t, "needs code")
@@ -212,24 +188,18 @@ func removed(t *rapid.T, s *eventspec.Spec) {
 	for i := range s.Sections {
 		sec := &s.Sections[i]
 		if sec.General() && rapid.Bool().Draw(t, "fewer places") {
-			s.Removed = append(
-				s.Removed,
-				eventspec.Removal{
-					Section: holdfast.SectionIndex(i),
-					Units:   rapid.Uint32Range(1, sec.Capacity).Draw(t, "places removed"),
-				},
-			)
+			s.Removed = append(s.Removed, eventspec.Removal{
+				Section: holdfast.SectionIndex(i),
+				Units:   rapid.Uint32Range(1, sec.Capacity).Draw(t, "places removed"),
+			})
 		}
 		for j := range sec.Rows {
 			if rapid.IntRange(0, 3).Draw(t, "row removed") == 0 {
-				s.Removed = append(
-					s.Removed,
-					eventspec.Removal{
-						Section: holdfast.SectionIndex(i),
-						Row:     uint16(j),
-						Units:   uint32(sec.Rows[j].Seats),
-					},
-				)
+				s.Removed = append(s.Removed, eventspec.Removal{
+					Section: holdfast.SectionIndex(i),
+					Row:     uint16(j),
+					Units:   uint32(sec.Rows[j].Seats),
+				})
 			} else if row := &sec.Rows[j]; row.Seats < 50 && rapid.Bool().Draw(t, "first seat removed") {
 				row.Placements = []eventspec.Placement{{Removed: true}}
 				for n := range row.Seats - 1 {
@@ -242,8 +212,7 @@ func removed(t *rapid.T, s *eventspec.Spec) {
 
 // localTimes may give the event a random time zone, and then also adds local times to its schedule.
 func localTimes(t *rapid.T, s *eventspec.Spec) {
-	s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).
-		Draw(t, "time zone")
+	s.TimeZone.Name = rapid.StringMatching(`([A-Z][a-z]{1,9}/[A-Z][a-z]{1,9})?`).Draw(t, "time zone")
 	if s.TimeZone.Name == "" {
 		return
 	}
@@ -313,27 +282,21 @@ func prices(t *rapid.T, tiers int) (p eventspec.Prices) {
 	for i, name := range rapid.SliceOfNDistinct(rapid.StringMatching(`[a-z]{1,20}`), 0, 3, rapid.ID).Draw(t, "price types") {
 		one := eventspec.PriceType{Name: name}
 		if i > 0 {
-			one.PerOrderMax = rapid.Uint8Max(holdfast.UnitsPerHoldMax).
-				Draw(t, "per order")
-			one.TierMinor = amounts(
-				tiers,
-			)
+			one.PerOrderMax = rapid.Uint8Max(holdfast.UnitsPerHoldMax).Draw(t, "per order")
+			one.TierMinor = amounts(tiers)
 		}
 		p.Types = append(p.Types, one)
 	}
 	for range rapid.IntRange(0, 2).Draw(t, "price steps") {
-		p.Steps = append(
-			p.Steps,
-			eventspec.PriceStep{
-				Name: "early",
-				Tier: eventspec.TierOf(holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier"))),
-				Until: eventspec.LocalTime{
-					UnixMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "until"),
-				},
-				Seats:     rapid.Uint32().Draw(t, "seats"),
-				TypeMinor: amounts(max(1, len(p.Types))),
+		p.Steps = append(p.Steps, eventspec.PriceStep{
+			Name: "early",
+			Tier: eventspec.TierOf(holdfast.TierIndex(rapid.IntRange(0, tiers-1).Draw(t, "tier"))),
+			Until: eventspec.LocalTime{
+				UnixMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "until"),
 			},
-		)
+			Seats:     rapid.Uint32().Draw(t, "seats"),
+			TypeMinor: amounts(max(1, len(p.Types))),
+		})
 	}
 	return p
 }
@@ -498,23 +461,18 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 		return ms
 	}
 	l = eventspec.QueueRules{
-		Enabled: true,
-		OpensMs: instant("opens"),
-		DrawMs:  instant("draw"),
-		SaleMs:  instant("sale"),
-		Ceiling: rapid.Uint32Max(eventspec.CeilingMax).
-			Draw(t, "ceiling"),
+		Enabled:       true,
+		OpensMs:       instant("opens"),
+		DrawMs:        instant("draw"),
+		SaleMs:        instant("sale"),
+		Ceiling:       rapid.Uint32Max(eventspec.CeilingMax).Draw(t, "ceiling"),
 		RatePerSecond: rapid.Uint32Max(eventspec.RateMax).Draw(t, "rate"),
-		SessionMs: rapid.Uint32Max(eventspec.DurationMsMax).
-			Draw(t, "session"),
-		IdleMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "idle"),
-		CallMs: rapid.Uint32Max(eventspec.DurationMsMax).
-			Draw(t, "call"),
-		OfferMs: rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer"),
-		Identity: eventspec.Identity(
-			rapid.Uint8Max(3).Draw(t, "who"),
-		),
-		Challenge: eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
+		SessionMs:     rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "session"),
+		IdleMs:        rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "idle"),
+		CallMs:        rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "call"),
+		OfferMs:       rapid.Uint32Max(eventspec.DurationMsMax).Draw(t, "offer"),
+		Identity:      eventspec.Identity(rapid.Uint8Max(3).Draw(t, "who")),
+		Challenge:     eventspec.Challenge(rapid.Uint8Max(2).Draw(t, "challenge")),
 	}
 	if l.Challenge == eventspec.ChallengeWork {
 		l.WorkBits = rapid.Uint8Range(1, eventspec.WorkBitsMax).Draw(t, "work")
@@ -527,9 +485,8 @@ func queueRules(t *rapid.T) (l eventspec.QueueRules) {
 			Kind:      holdfast.BeaconChain,
 			PublicKey: key,
 			GenesisMs: rapid.Int64Range(1, eventspec.InstantMsMax).Draw(t, "genesis"),
-			PeriodMs: rapid.Uint32Range(eventspec.BeaconPeriodMsMin, eventspec.DurationMsMax).
-				Draw(t, "period"),
-			Round: rapid.Uint64Max(eventspec.BeaconRoundMax).Draw(t, "round"),
+			PeriodMs:  rapid.Uint32Range(eventspec.BeaconPeriodMsMin, eventspec.DurationMsMax).Draw(t, "period"),
+			Round:     rapid.Uint64Max(eventspec.BeaconRoundMax).Draw(t, "round"),
 		}
 		if rapid.Bool().Draw(t, "quicknet") {
 			l.Beacon = holdfast.Quicknet()

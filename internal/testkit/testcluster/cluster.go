@@ -321,10 +321,8 @@ func (c *Cluster) AdvanceQueue(event holdfast.EventRef, count int) {
 		cmd.Event = event.ID
 	})
 	replies := make(chan node.Reply, 1)
-	c.leaderNode(event.Shard).Submit(
-		node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
-			Done: func(r node.Reply) { replies <- r }},
-	)
+	c.leaderNode(event.Shard).Submit(node.Batch{Shard: event.Shard, Commands: command.Append(nil, &cmd), Count: 1,
+		Done: func(r node.Reply) { replies <- r }})
 	reply := <-replies
 	c.must(reply.Err)
 	var result command.Result

@@ -49,10 +49,10 @@ func TestPeersAreDialledByTheirProxies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer proxy.Close()
-	if err := SetRoutes(
-		dir,
-		Routes{Peers: map[string]string{"192.0.2.1:7300": proxy.Addr().String()}, Clients: "127.0.0.1:1"},
-	); err != nil {
+	if err := SetRoutes(dir, Routes{
+		Peers:   map[string]string{"192.0.2.1:7300": proxy.Addr().String()},
+		Clients: "127.0.0.1:1",
+	}); err != nil {
 		t.Fatal(err)
 	}
 	var c node.Config

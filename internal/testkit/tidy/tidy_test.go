@@ -133,10 +133,8 @@ func checkMachineFile(name string, f *ast.File) (violations []string) {
 			violations = append(violations, name+" starts a goroutine: a state machine runs in its caller's goroutine")
 		case *ast.Ident:
 			if n.Name == "float64" || n.Name == "float32" {
-				violations = append(
-					violations,
-					name+" uses "+n.Name+": floating point can differ between replicas; use integers",
-				)
+				violations = append(violations,
+					name+" uses "+n.Name+": floating point can differ between replicas; use integers")
 			}
 		}
 		return true
@@ -167,17 +165,7 @@ func checkDashboardFile(name string, f *ast.File) (violations []string) {
 }
 
 var vagueNames = []string{
-	"util",
-	"utils",
-	"common",
-	"helper",
-	"helpers",
-	"misc",
-	"types",
-	"models",
-	"manager",
-	"base",
-	"lib",
+	"util", "utils", "common", "helper", "helpers", "misc", "types", "models", "manager", "base", "lib",
 }
 
 func checkPackageName(dir string) (violations []string) {

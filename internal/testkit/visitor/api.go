@@ -244,12 +244,10 @@ func (v *Visitor) Authenticate(ctx context.Context, providerURL string, c Checko
 	if !ok {
 		return fmt.Errorf("the client secret names no payment")
 	}
-	return v.post(
-		ctx,
-		providerURL+"/sandbox/authenticate/"+intent,
-		"",
-		url.Values{"client_secret": {c.ClientSecret}, "answer": {answer}},
-	)
+	return v.post(ctx, providerURL+"/sandbox/authenticate/"+intent, "", url.Values{
+		"client_secret": {c.ClientSecret},
+		"answer":        {answer},
+	})
 }
 
 // post sends a form to the provider and ignores the response.

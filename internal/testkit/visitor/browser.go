@@ -46,12 +46,8 @@ func sharedFor(h http.Header) time.Duration {
 // stream that is refused or fails is not opened again.
 func (v *Visitor) FollowSeats(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	req, err := http.NewRequestWithContext(
-		ctx,
-		http.MethodGet,
-		v.cfg.Frontends[v.frontendIndex]+v.eventPath("/stream"),
-		nil,
-	)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet,
+		v.cfg.Frontends[v.frontendIndex]+v.eventPath("/stream"), nil)
 	if err != nil {
 		return cancel
 	}

@@ -59,13 +59,11 @@ func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
 		answers: []func(http.ResponseWriter){says(201, `{"id":"hold_1"}`)},
 	}
 	failed := 0
-	v := visitor.New(
-		visitor.Config{
-			Frontends: []string{serve(t, dying), serve(t, sound)},
-			Event:     "e",
-			OnRetry:   func(error) { failed++ },
-		},
-	)
+	v := visitor.New(visitor.Config{
+		Frontends: []string{serve(t, dying), serve(t, sound)},
+		Event:     "e",
+		OnRetry:   func(error) { failed++ },
+	})
 	h, err := v.Hold(t.Context(), "key", visitor.SeatSelection{Best: &visitor.Best{Count: 2}})
 	if err != nil || h.ID != "hold_1" || failed != 1 {
 		t.Fatalf("%+v, %v, %d attempts failed", h, err, failed)
@@ -80,10 +78,8 @@ func TestFailoverRepeatsIdempotencyKey(t *testing.T) {
 func TestRefusalIsNotRetried(t *testing.T) {
 	d := &scriptedFrontend{
 		answers: []func(http.ResponseWriter){
-			says(
-				409,
-				`{"error":{"code":"seat_held","message":"m","unavailable_seats":[4],"alternatives":[6],"retry_after_ms":7}}`,
-			),
+			says(409,
+				`{"error":{"code":"seat_held","message":"m","unavailable_seats":[4],"alternatives":[6],"retry_after_ms":7}}`),
 		},
 	}
 	v := visitor.New(visitor.Config{Frontends: []string{serve(t, d)}, Event: "e"})

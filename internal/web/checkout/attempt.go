@@ -15,11 +15,8 @@ func (s *Service) CurrentAttempt(event *eventcache.Event, h holdfast.Hold) Attem
 	// Payment methods that charge immediately have a separate time limit for paying. The method is unknown here, so use
 	// the longer of the two limits.
 	spec := event.Spec()
-	return s.attemptOf(
-		event,
-		h,
-		max(spec.HoldRules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs),
-	)
+	return s.attemptOf(event, h,
+		max(spec.HoldRules.WithDefaults().PayWindowMs, spec.PaymentRules.WithDefaults().AutoCaptureWindowMs))
 }
 
 // attemptOf returns the hold's current payment attempt. windowMs is the total time allowed for paying.

@@ -34,9 +34,7 @@ func (s *Service) Swap(ctx context.Context, ref client.HoldRef, seats client.Ind
 // SetPriceTypes sets the price type, such as adult or child, of held seats. A payment in progress is cancelled first,
 // because its amount cannot change.
 func (s *Service) SetPriceTypes(
-	ctx context.Context,
-	ref client.HoldRef,
-	seats []client.SeatPriceType,
+	ctx context.Context, ref client.HoldRef, seats []client.SeatPriceType,
 ) (holdfast.Hold, error) {
 	err := s.changeHold(ctx, client.StepSetPriceTypes, ref, func(ref client.HoldRef) error {
 		_, err := s.Client.SetPriceTypes(ctx, client.PriceTypesRequest{IdempotencyKey: ref.IdempotencyKey,
@@ -56,10 +54,7 @@ const secondTrySuffix = " after the payment"
 // changeHold calls send, which must make the call step with the idempotency key of its argument. The shard refuses
 // to change a hold while a payment is in progress. In that case changeHold cancels the payment and calls send again.
 func (s *Service) changeHold(
-	ctx context.Context,
-	step client.Step,
-	ref client.HoldRef,
-	send func(client.HoldRef) error,
+	ctx context.Context, step client.Step, ref client.HoldRef, send func(client.HoldRef) error,
 ) error {
 	if err := send(ref); !errors.Is(err, holdfast.HoldInPayment) {
 		return err

@@ -44,10 +44,7 @@ type BeginResult struct {
 
 // HoldOfBuyer reads a hold. If it belongs to another buyer, the error is holdfast.HoldNotYours.
 func (s *Service) HoldOfBuyer(
-	ctx context.Context,
-	event holdfast.EventRef,
-	buyer holdfast.BuyerID,
-	id holdfast.HoldID,
+	ctx context.Context, event holdfast.EventRef, buyer holdfast.BuyerID, id holdfast.HoldID,
 ) (holdfast.Hold, error) {
 	h, err := s.Client.GetHold(ctx, event, id)
 	if err == nil && h.Buyer != buyer {
@@ -63,11 +60,7 @@ func (s *Service) HoldOfBuyer(
 // A duplicate of a request can arrive minutes after the original. By then the buyer may have cancelled the payment, so
 // the duplicate must not start a new one. Begin recognises it by its idempotency key: see retries.go.
 func (s *Service) Begin(
-	ctx context.Context,
-	event *eventcache.Event,
-	buyer holdfast.BuyerID,
-	id holdfast.HoldID,
-	details BuyerDetails,
+	ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID, details BuyerDetails,
 	idempotencyKey string,
 ) (BeginResult, error) {
 	requestedAt := s.Now()
@@ -233,19 +226,13 @@ func (p *purchase) resumeAttempt(ctx context.Context) (err error) {
 	return p.recordIdempotencyKey(ctx, p.request, hold.Attempt)
 }
 
-var errNotBegun = apierror.New(
-	http.StatusConflict,
-	"payment_not_begun",
-	"no payment has begun for this hold; begin it at the checkout",
-)
+var errNotBegun = apierror.New(http.StatusConflict, "payment_not_begun",
+	"no payment has begun for this hold; begin it at the checkout")
 
 // Status returns the status of a hold's payment, and when the hold expires. If the buyer has paid, Status also creates
 // the order.
 func (s *Service) Status(
-	ctx context.Context,
-	event *eventcache.Event,
-	buyer holdfast.BuyerID,
-	id holdfast.HoldID,
+	ctx context.Context, event *eventcache.Event, buyer holdfast.BuyerID, id holdfast.HoldID,
 ) (PaymentStatus, time.Time, error) {
 	requestedAt := s.Now()
 	h, err := s.HoldOfBuyer(ctx, event.Ref, buyer, id)

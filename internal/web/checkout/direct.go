@@ -87,8 +87,7 @@ const optionalTimeout = time.Second
 // createAtProvider creates the provider's payment for an attempt. The idempotency key is derived from the attempt, so a
 // repeated call returns the same payment.
 func (s *DirectPayments) createAtProvider(
-	ctx context.Context,
-	a Attempt,
+	ctx context.Context, a Attempt,
 ) (payment.Payment, holdfast.ClusterIdentity, error) {
 	quote, err := s.quoteOf(ctx, a)
 	if err != nil {
@@ -100,11 +99,7 @@ func (s *DirectPayments) createAtProvider(
 	if a.Mode != 0 && a.Mode != s.provider.Mode() {
 		s.log.Error(
 			"a frontend has a publishable key of another mode than the secret key, live or test; buyers cannot pay there",
-			"publishable_key_mode",
-			a.Mode.String(),
-			"key_mode",
-			s.provider.Mode().String(),
-		)
+			"publishable_key_mode", a.Mode.String(), "key_mode", s.provider.Mode().String())
 		return payment.Payment{}, quote.ClusterIdentity, ErrUnavailable
 	}
 	var p payment.Payment
@@ -135,17 +130,8 @@ func (s *DirectPayments) checkAccount(event holdfast.EventRef, quote holdfast.Qu
 		// the payment, so fail before the buyer is asked for a card.
 		s.log.Error(
 			"the event takes payments with another account or mode than this frontend's key; buyers cannot pay for it here",
-			"event",
-			event.Name,
-			"event_mode",
-			quote.Mode.String(),
-			"event_account",
-			quote.Account,
-			"key_mode",
-			mode.String(),
-			"key_account",
-			account,
-		)
+			"event", event.Name, "event_mode", quote.Mode.String(), "event_account", quote.Account, "key_mode",
+			mode.String(), "key_account", account)
 		return ErrUnavailable
 	}
 	return nil
@@ -245,11 +231,8 @@ func buyerError(err error) error {
 	}
 	switch failure.Kind {
 	case payment.Declined:
-		e = apierror.New(
-			http.StatusPaymentRequired,
-			"payment_declined",
-			"the payment was declined; nothing was charged: try another card",
-		)
+		e = apierror.New(http.StatusPaymentRequired, "payment_declined",
+			"the payment was declined; nothing was charged: try another card")
 	case payment.RateLimited, payment.Busy:
 		e.Subcode = "provider_busy"
 		e.Message = "many people are paying right now; nothing was charged, and your seats stay held: try again"
@@ -259,12 +242,9 @@ func buyerError(err error) error {
 		// frontend with valid keys.
 		e = ErrUnavailable
 	case payment.Invalid, payment.IdempotencyConflict, payment.NotFound, payment.WrongState:
-		e = apierror.New(
-			http.StatusBadGateway,
-			e.Code,
+		e = apierror.New(http.StatusBadGateway, e.Code,
 			"the payment provider does not accept this order, and another try will not change that; "+
-				"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer",
-		).WithSubcode("provider_refuses")
+				"if anything was charged it is refunded, and your seats stay held until the hold expires: contact the organizer").WithSubcode("provider_refuses")
 	case payment.Forged:
 		e = apierror.New(http.StatusBadRequest, "payment_forged", "the signature is wrong")
 	}

@@ -33,14 +33,8 @@ func TestProviderErrorsAreTranslatedForBuyers(t *testing.T) {
 		end := map[bool]string{true: "final", false: "try again"}[got.RetryAfter == 0]
 		if row := rows[kind.String()]; row == nil || row[2] != fmt.Sprintf("%d, %s", got.Status, end) ||
 			!strings.HasPrefix(got.Message, row[3]) {
-			t.Errorf(
-				"%s is answered with %d, %s: %s; the documentation has %q",
-				kind,
-				got.Status,
-				end,
-				got.Message,
-				row,
-			)
+			t.Errorf("%s is answered with %d, %s: %s; the documentation has %q",
+				kind, got.Status, end, got.Message, row)
 		}
 	}
 	if err := errors.New("x"); buyerError(err) != err {

@@ -225,10 +225,7 @@ func (c *ForwardedPayments) call(ctx context.Context, action string, request any
 
 // callOne sends the request to one frontend. It returns false if the caller should try the next frontend.
 func (c *ForwardedPayments) callOne(
-	ctx context.Context,
-	endpoint string,
-	body []byte,
-	response *ForwardedResponse,
+	ctx context.Context, endpoint string, body []byte, response *ForwardedResponse,
 ) (answered bool, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
 	if err != nil {
@@ -236,12 +233,8 @@ func (c *ForwardedPayments) callOne(
 	}
 	timestamp := strconv.FormatInt(c.Now().Unix(), 10)
 	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set(
-		signatureHeader,
-		timestamp+"."+base64.RawURLEncoding.EncodeToString(
-			c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...),
-		),
-	)
+	req.Header.Set(signatureHeader, timestamp+"."+base64.RawURLEncoding.EncodeToString(
+		c.signingKeys().Append(nil, signedParts(req.URL.Path, timestamp, body)...)))
 	if parent := tracing.Parent(ctx); parent != "" {
 		req.Header.Set("Traceparent", parent)
 	}
@@ -287,11 +280,8 @@ func (c *ForwardedPayments) callOne(
 }
 
 // ErrNotSigned is returned for a request that was not signed by a frontend of this cluster.
-var ErrNotSigned = apierror.New(
-	http.StatusUnauthorized,
-	"signature_invalid",
-	"only frontends with the same cluster secret may ask this; check the secret file and the clock",
-)
+var ErrNotSigned = apierror.New(http.StatusUnauthorized, "signature_invalid",
+	"only frontends with the same cluster secret may ask this; check the secret file and the clock")
 
 func signedParts(path, timestamp string, body []byte) [][]byte {
 	return [][]byte{[]byte(path), {0}, []byte(timestamp), {0}, body}
@@ -313,10 +303,7 @@ func hasValidSignature(r *http.Request, keys mac.Keys, body []byte, now time.Tim
 // HandleForwardedRequest is the server side of ForwardedPayments: it verifies a forwarded payment request and executes
 // it. This frontend must have the provider's secret key. The locate callback looks up an event by id.
 func HandleForwardedRequest(
-	r *http.Request,
-	payments Payments,
-	keys mac.Keys,
-	now time.Time,
+	r *http.Request, payments Payments, keys mac.Keys, now time.Time,
 	locate func(holdfast.EventID) (holdfast.EventRef, error),
 ) (response ForwardedResponse, err error) {
 	body, err := readSigned(r, keys, now)

@@ -16,9 +16,7 @@ import (
 // HoldOfUnpaidOrder returns the hold from which an unpaid order was created. Paying again needs it, because payment
 // attempts belong to holds.
 func (s *Service) HoldOfUnpaidOrder(
-	ctx context.Context,
-	event *eventcache.Event,
-	o holdfast.Order,
+	ctx context.Context, event *eventcache.Event, o holdfast.Order,
 ) (holdfast.Hold, error) {
 	if o.State != holdfast.OrderUnpaid {
 		return holdfast.Hold{}, &holdfast.Refusal{Op: "pay again", Outcome: holdfast.HoldAlreadySold}
@@ -31,10 +29,7 @@ func (s *Service) HoldOfUnpaidOrder(
 
 // PayAgain begins a new attempt to pay an unpaid order, or returns the one in progress.
 func (s *Service) PayAgain(
-	ctx context.Context,
-	event *eventcache.Event,
-	o holdfast.Order,
-	idempotencyKey string,
+	ctx context.Context, event *eventcache.Event, o holdfast.Order, idempotencyKey string,
 ) (result BeginResult, err error) {
 	requestedAt := s.Now()
 	if result.Hold, err = s.HoldOfUnpaidOrder(ctx, event, o); err != nil {
@@ -72,9 +67,7 @@ func (s *Service) PayAgain(
 
 // PayAgainStatus returns the status of the new payment for an unpaid order, and when the order expires.
 func (s *Service) PayAgainStatus(
-	ctx context.Context,
-	event *eventcache.Event,
-	o holdfast.Order,
+	ctx context.Context, event *eventcache.Event, o holdfast.Order,
 ) (PaymentStatus, time.Time, error) {
 	if o.State == holdfast.OrderCapturing || o.State == holdfast.OrderPaid {
 		return PaymentStatus{State: PaymentSold}, time.Time{}, nil

@@ -108,11 +108,8 @@ var (
 		Message:    "payments are not available right now; nothing was charged, and your seats stay held until the hold expires",
 	}
 	// ErrAttemptFailed says that the provider's payment was cancelled or failed.
-	ErrAttemptFailed = apierror.New(
-		http.StatusConflict,
-		"payment_over",
-		"this payment attempt has failed, and nothing was charged: pay again",
-	)
+	ErrAttemptFailed = apierror.New(http.StatusConflict, "payment_over",
+		"this payment attempt has failed, and nothing was charged: pay again")
 )
 
 // IsTestKey reports whether a publishable key is for the provider's test mode.

@@ -23,10 +23,7 @@ func billOf(event *eventcache.Event, tickets []holdfast.Ticket, orderFee holdfas
 // Quote returns the price of a hold, including any fees, tax and promotion configured for the event. If the total is
 // below the provider's minimum charge, it returns both the quote and the error holdfast.AmountTooSmall.
 func (s *Service) Quote(
-	ctx context.Context,
-	event *eventcache.Event,
-	h holdfast.Hold,
-	promo string,
+	ctx context.Context, event *eventcache.Event, h holdfast.Hold, promo string,
 ) (ordersummary.Bill, error) {
 	if !event.Spec().PaymentRules.Enabled() {
 		if promo != "" {
@@ -80,10 +77,7 @@ func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.Mail
 // personal data is not configured (s.Vault is nil), or the hold already has the same details. Skipping unchanged
 // details matters, because each encryption creates a new encryption key, and a hold can have only a few.
 func (s *Service) encryptDetails(
-	ctx context.Context,
-	e *view.Event,
-	h *holdfast.Hold,
-	details BuyerDetails,
+	ctx context.Context, e *view.Event, h *holdfast.Hold, details BuyerDetails,
 ) ([]byte, error) {
 	answers, err := CheckAnswers(e, h.Seats, details.Answers)
 	switch {
@@ -96,21 +90,19 @@ func (s *Service) encryptDetails(
 	case s.Vault == nil:
 		return nil, nil
 	}
-	p, err := person.Clean(
-		person.Person{Name: details.Name, Mail: details.Mail, Language: details.Language, Answers: answers},
-	)
+	p, err := person.Clean(person.Person{
+		Name:     details.Name,
+		Mail:     details.Mail,
+		Language: details.Language,
+		Answers:  answers,
+	})
 	if err != nil {
 		return nil, err
 	}
 	// If the same buyer details are already stored, do not encrypt them again. Skip the lookup if the hold is known to
 	// have no details. (h.HasPerson is valid only if h.Quote is set.)
 	if h.Quote == nil || h.HasPerson {
-		stored, found, err := s.Vault.Lookup(
-			ctx,
-			person.StoreOf(s.Client),
-			e.EventRef,
-			h.ID,
-		)
+		stored, found, err := s.Vault.Lookup(ctx, person.StoreOf(s.Client), e.EventRef, h.ID)
 		if err == nil && found &&
 			stored == p {
 			return nil, nil

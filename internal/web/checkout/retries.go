@@ -20,9 +20,7 @@ import (
 // BeginPayment command, whose key the shard stores even if it refuses the command. So that no payment starts, the
 // caller must pass the number of the payment attempt in progress, or invalidAttempt.
 func (s *Service) recordIdempotencyKey(
-	ctx context.Context,
-	request client.PaymentRequest,
-	attempt holdfast.Attempt,
+	ctx context.Context, request client.PaymentRequest, attempt holdfast.Attempt,
 ) error {
 	if request.IdempotencyKey == "" {
 		return nil

@@ -145,11 +145,7 @@ func (s *Service) getPaymentStatus(r *server.Request, ref client.HoldRef) error 
 }
 
 func (s *Service) newPaymentStatusResponse(
-	r *server.Request,
-	order holdfast.OrderID,
-	linkToken string,
-	status checkout.PaymentStatus,
-	expires time.Time,
+	r *server.Request, order holdfast.OrderID, linkToken string, status checkout.PaymentStatus, expires time.Time,
 ) PaymentStatusResponse {
 	response := PaymentStatusResponse{
 		State:       "pending",
@@ -161,15 +157,11 @@ func (s *Service) newPaymentStatusResponse(
 		response = PaymentStatusResponse{State: "sold", Order: order.String(), URL: s.cfg.Orders.URL(order, linkToken)}
 	case status.State == checkout.PaymentFailed:
 		response.State = "failed"
-		response.Message = r.Language().
-			Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way.")
+		response.Message = r.Language().Text("The payment did not go through. Nothing was charged. Please try again, or pay in another way.")
 		response.NextPollMs = 0
 	case status.DeclineCode != "":
 		response.State = "declined"
-		response.Message = declinedText(
-			r.Language(),
-			status.DeclineCode,
-		)
+		response.Message = declinedText(r.Language(), status.DeclineCode)
 		response.NextPollMs = 0
 	}
 	return response

@@ -98,11 +98,8 @@ func (s *Service) writeCheckout(p *server.PageRequest, v page.CheckoutView, h ho
 	if v.State == page.CheckoutDetails {
 		v.Extras = present.Extras(p, h.Seats)
 		v.Questions = questions(p, &v)
-		v.Hold.Seats = shop.WithPriceTypeChoices(
-			p,
-			h,
-			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }),
-		)
+		v.Hold.Seats = shop.WithPriceTypeChoices(p, h,
+			slices.DeleteFunc(v.Hold.Seats, func(s page.Seat) bool { return s.Extra }))
 	}
 	if v.State != page.CheckoutDetails && quote.Total != h.Amount {
 		// The amount of the payment in progress differs from the new quote, for example because of a promotion code.
@@ -220,28 +217,23 @@ func questions(p *server.PageRequest, v *page.CheckoutView) (groups []page.Quest
 		}
 		field := checkout.AnswerFieldPrefix + checkout.AnswerKey(q.Name, seat)
 		group := &groups[len(groups)-1]
-		group.Questions = append(
-			group.Questions,
-			page.Question{
-				Field:     field,
-				Label:     q.Label,
-				URL:       q.URL,
-				Choices:   q.Choices,
-				Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
-				Consent:   q.Kind == eventspec.AskConsent,
-				Required:  q.Required,
-				Value:     p.PostFormValue(field),
-				Error:     v.Errors[field],
-			},
-		)
+		group.Questions = append(group.Questions, page.Question{
+			Field:     field,
+			Label:     q.Label,
+			URL:       q.URL,
+			Choices:   q.Choices,
+			Translate: func(choice string) string { return p.Brand.Text(p.Locale, choice) },
+			Consent:   q.Kind == eventspec.AskConsent,
+			Required:  q.Required,
+			Value:     p.PostFormValue(field),
+			Error:     v.Errors[field],
+		})
 	}
 	return groups
 }
 
 func (s *Service) beginFormPayment(
-	p *server.PageRequest,
-	h holdfast.Hold,
-	body *CheckoutRequest,
+	p *server.PageRequest, h holdfast.Hold, body *CheckoutRequest,
 ) (checkout.BeginResult, error) {
 	if err := s.limitPayments(p.Request); err != nil {
 		return checkout.BeginResult{}, err
@@ -290,11 +282,8 @@ func (s *Service) changePriceTypes(p *server.PageRequest, h holdfast.Hold) (_ ho
 	if len(seats) == 0 {
 		return h, false, nil
 	}
-	next, err := s.cfg.Checkout.SetPriceTypes(
-		p.Context(),
-		client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID},
-		seats,
-	)
+	next, err := s.cfg.Checkout.SetPriceTypes(p.Context(),
+		client.HoldRef{Event: p.Event.Ref, Buyer: h.Buyer, Hold: h.ID}, seats)
 	if err != nil {
 		return h, false, err
 	}

@@ -78,15 +78,12 @@ func (s *Service) payAgainPage(r *server.Request, order holdfast.Order) error {
 	pay.ClientSecret = secret
 	p.Policy.Pay = pay
 	v := page.CheckoutView{
-		Frame: p.Frame,
-		Event: present.EventHead(p),
-		State: page.CheckoutPaying,
-		Hold:  *present.Hold(p, h),
-		Pay:   pay,
-		Bill: present.Bill(
-			p,
-			checkout.AmountDue(r.Event, h),
-		),
+		Frame:   p.Frame,
+		Event:   present.EventHead(p),
+		State:   page.CheckoutPaying,
+		Hold:    *present.Hold(p, h),
+		Pay:     pay,
+		Bill:    present.Bill(p, checkout.AmountDue(r.Event, h)),
 		Confirm: "/api/v1/orders/" + order.ID.String() + "/confirm?t=" + token,
 	}
 	v.NewTab = s.newTabForm(p, h, orders.PayAgainPath(order.ID, token))

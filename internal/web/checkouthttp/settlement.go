@@ -11,19 +11,14 @@ import (
 // serveSettlement handles payment requests forwarded by edge frontends, which face the internet and therefore do not
 // have the provider's secret key.
 func (s *Service) serveSettlement(r *server.Request) error {
-	out, err := checkout.HandleForwardedRequest(
-		r.Request,
-		s.cfg.Payments,
-		s.cfg.Secret.SettlementKeys(),
-		s.cfg.Now(),
+	out, err := checkout.HandleForwardedRequest(r.Request, s.cfg.Payments, s.cfg.Secret.SettlementKeys(), s.cfg.Now(),
 		func(id holdfast.EventID) (holdfast.EventRef, error) {
 			event, err := s.cfg.Events.Get(r.Context(), id.String())
 			if err != nil {
 				return holdfast.EventRef{}, err
 			}
 			return event.Ref, nil
-		},
-	)
+		})
 	if err != nil {
 		return err
 	}

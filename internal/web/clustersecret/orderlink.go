@@ -22,10 +22,7 @@ func (s *Secrets) OrderToken(event holdfast.EventID, id holdfast.OrderID, ticket
 
 // OrderTokenUntil returns a signed token for the link to an order's page. The token expires at the given time.
 func (s *Secrets) OrderTokenUntil(
-	event holdfast.EventID,
-	id holdfast.OrderID,
-	ticketVersion uint16,
-	until time.Time,
+	event holdfast.EventID, id holdfast.OrderID, ticketVersion uint16, until time.Time,
 ) string {
 	head := binary.LittleEndian.AppendUint16(binary.LittleEndian.AppendUint64(nil, uint64(until.Unix())), ticketVersion)
 	return b64.EncodeToString(s.Keys(forOrderLinks, event).Append(head, []byte("order link until"), head, id[:]))
@@ -41,11 +38,8 @@ var (
 		WithSubcode("order_link_missing")
 	ErrLinkExpired = apierror.New(http.StatusGone, "link_expired",
 		"this link worked for one hour; use the link in your receipt, or ask for a new one")
-	ErrLinkRevoked = apierror.New(
-		http.StatusGone,
-		"link_revoked",
-		"the address of this order was changed, and only the link sent to the new address opens it; if you did not ask for that, contact the organizer",
-	)
+	ErrLinkRevoked = apierror.New(http.StatusGone, "link_revoked",
+		"the address of this order was changed, and only the link sent to the new address opens it; if you did not ask for that, contact the organizer")
 )
 
 // VerifyOrderToken checks the token of an order link. It returns ErrLinkMissing if the token is forged, and

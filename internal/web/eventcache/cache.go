@@ -80,14 +80,8 @@ type pendingLoad struct {
 
 // New returns a Cache. Its watch goroutines are tracked by wg and run until ctx is cancelled.
 func New(ctx context.Context, wg *sync.WaitGroup, cfg Config) *Cache {
-	cfg.LeaderTimeout = cmp.Or(
-		cfg.LeaderTimeout,
-		leaderTimeoutDefault,
-	)
-	cfg.EventsMax = cmp.Or(
-		cfg.EventsMax,
-		eventsMaxDefault,
-	)
+	cfg.LeaderTimeout = cmp.Or(cfg.LeaderTimeout, leaderTimeoutDefault)
+	cfg.EventsMax = cmp.Or(cfg.EventsMax, eventsMaxDefault)
 	return &Cache{EventList: newEventList(ctx, cfg.Client, cfg.Now), cfg: cfg, ctx: ctx, wg: wg,
 		draftLock: make(chan struct{}, 1),
 		byName:    map[string]*Event{}, byID: map[holdfast.EventID]*Event{}, loading: map[string]*pendingLoad{}}

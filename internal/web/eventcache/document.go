@@ -45,11 +45,8 @@ func (e *Event) QueueDocument(v *View, now time.Time, pollBudget int) queue.Stat
 		d.Screen = "sold_out"
 	}
 	rules := v.Event.Spec.Queue.WithDefaults()
-	d.SetPollIntervals(
-		pollBudget,
-		time.Duration(rules.CallMs)*time.Millisecond,
-		max(time.UnixMilli(rules.DrawMs).Sub(now), 0),
-	)
+	d.SetPollIntervals(pollBudget, time.Duration(rules.CallMs)*time.Millisecond,
+		max(time.UnixMilli(rules.DrawMs).Sub(now), 0))
 	return d
 }
 

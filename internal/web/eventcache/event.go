@@ -283,8 +283,7 @@ func (e *Event) updateSettings(event view.Event, now time.Time) {
 func (e *Event) apply(update holdfast.Changes, now time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at := now.Add(-update.LogPosition.Stale).
-		UnixNano(); update.LogPosition.Stale >= 0 &&
+	if at := now.Add(-update.LogPosition.Stale).UnixNano(); update.LogPosition.Stale >= 0 &&
 		at > e.leaderSeenAt.Load() {
 		e.leaderSeenAt.Store(at)
 	}

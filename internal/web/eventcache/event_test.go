@@ -76,8 +76,7 @@ func TestChangesSinceIsBounded(t *testing.T) {
 	for range 3 {
 		b.apply(
 			holdfast.Changes{Revision: b.revision + 1, Seats: many, SeatStates: make([]holdfast.SeatState, len(many))},
-			noon,
-		)
+			noon)
 	}
 	if b.recent.seats > recentSeatsMax {
 		t.Errorf("%d seats are kept", b.recent.seats)

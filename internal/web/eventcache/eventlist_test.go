@@ -26,8 +26,7 @@ type fakeDirectory struct {
 var errNoDirectory = &holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}
 
 func (c *fakeDirectory) events(
-	ctx context.Context,
-	opts ...client.ReadOption,
+	ctx context.Context, opts ...client.ReadOption,
 ) (list []holdfast.EventSummary, err error) {
 	select {
 	case <-time.After(c.delay):

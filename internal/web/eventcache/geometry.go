@@ -111,14 +111,11 @@ func Tiers(event *view.Event) (tiers []Tier) {
 			if t.Extra || kind.NeedsCode || kind.Removed {
 				continue
 			}
-			tier.PriceTypes = append(
-				tier.PriceTypes,
-				PriceType{
-					Index:      k,
-					Name:       kind.Name,
-					PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor,
-				},
-			)
+			tier.PriceTypes = append(tier.PriceTypes, PriceType{
+				Index:      k,
+				Name:       kind.Name,
+				PriceMinor: event.FullPrice(holdfast.TierIndex(i), holdfast.PriceTypeIndex(k)).AmountMinor,
+			})
 		}
 		tiers = append(tiers, tier)
 	}
@@ -245,9 +242,7 @@ func newGeometry(event view.Event, nowMs int64) *Geometry {
 		g.tier[unit] = uint8(spec.TierAt(location))
 		if section := &out.Sections[location.Section]; section.General {
 			section.Total++
-			n := len(
-				section.Runs,
-			)
+			n := len(section.Runs)
 			if n > 0 &&
 				section.Runs[n-1].First+holdfast.SeatIndex(section.Runs[n-1].Count) == unit {
 				section.Runs[n-1].Count++
@@ -295,9 +290,11 @@ func (g *Geometry) setRestricted(event view.Event, nowMs int64) {
 		}
 		for _, span := range a.Spans {
 			for seat := span.First; seat <= span.Last; seat++ {
-				unit, ok := event.Layout.Unit(
-					eventspec.SeatLocation{Section: span.Section, Row: int(span.Row), Seat: seat},
-				)
+				unit, ok := event.Layout.Unit(eventspec.SeatLocation{
+					Section: span.Section,
+					Row:     int(span.Row),
+					Seat:    seat,
+				})
 				if ok {
 					g.restricted[unit] = !accessible && restricted(i+1)
 					g.keptBack[unit] = restricted(i+1) && (soldAs == nil || soldAs[i+1] != soldAs[holdfast.Public])

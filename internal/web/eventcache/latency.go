@@ -63,9 +63,7 @@ func (l *Latencies) take() (count uint32, p90, fastest time.Duration) {
 // among the events whose queues are admitting visitors. The callback `observe` gets, each second, the 90th-percentile
 // latency of hold requests for the slowest event. cpuBusy is called once a second while there is something to report.
 func (c *Cache) ReportLatencies(
-	frontendName string,
-	paymentsPerSecond, cpuBusy func() float64,
-	observe func(time.Duration),
+	frontendName string, paymentsPerSecond, cpuBusy func() float64, observe func(time.Duration),
 ) {
 	for range timing.Ticks(c.ctx, time.Second) {
 		reports, movingQueues, slowestHold := c.takeLatencies()
@@ -77,9 +75,7 @@ func (c *Cache) ReportLatencies(
 		for _, r := range reports {
 			r.CPUPercent = cpuPercent
 			r.Frontend = frontendName
-			r.OrdersPerMinute = uint32(
-				math.Ceil(paymentsPerSecond() * 60 / float64(max(movingQueues, 1))),
-			)
+			r.OrdersPerMinute = uint32(math.Ceil(paymentsPerSecond() * 60 / float64(max(movingQueues, 1))))
 			c.wg.Go(func() {
 				ctx, cancel := context.WithTimeout(c.ctx, time.Second)
 				defer cancel()

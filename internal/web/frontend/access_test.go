@@ -105,10 +105,11 @@ func newAccessTest(t *testing.T, identity eventspec.Identity) *accessTest {
 		{"unpaid order", "pm_sandbox_captureFail"},
 	}
 	for i := range methods {
-		spec.Sections[0].Rows = append(
-			spec.Sections[0].Rows,
-			eventspec.Row{Label: fmt.Sprintf("secret-row-%d", i), First: 1, Seats: 2},
-		)
+		spec.Sections[0].Rows = append(spec.Sections[0].Rows, eventspec.Row{
+			Label: fmt.Sprintf("secret-row-%d", i),
+			First: 1,
+			Seats: 2,
+		})
 	}
 	g := newTestCluster(t, spec)
 	a := &accessTest{
@@ -168,10 +169,7 @@ func (a *accessTest) addOwner(what string) *seatOwner {
 	p := o.browser.join(a.s)
 	o.entry = a.s.g.proof(a.T, p)
 	o.secrets[mailOfOwner] = address
-	o.secrets[nameOfOwner] = fmt.Sprintf(
-		"Ann Vogel %d",
-		len(a.owners),
-	)
+	o.secrets[nameOfOwner] = fmt.Sprintf("Ann Vogel %d", len(a.owners))
 	o.secrets["key of the place"] = p.Key
 	a.owners = append(a.owners, o)
 	return o

@@ -22,10 +22,8 @@ func presaleSpec(now time.Time) eventspec.Spec {
 		},
 		{Name: "Everybody"},
 	}
-	spec.Phases[0].Opens.UnixMs = now.Add(-time.Hour).
-		UnixMilli()
-	spec.Phases[1].Opens.UnixMs = now.Add(time.Hour).
-		UnixMilli()
+	spec.Phases[0].Opens.UnixMs = now.Add(-time.Hour).UnixMilli()
+	spec.Phases[1].Opens.UnixMs = now.Add(time.Hour).UnixMilli()
 	return spec
 }
 

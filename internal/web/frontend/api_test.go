@@ -42,11 +42,9 @@ func TestAPIResponsesMatchTheSchema(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	until(
-		t,
-		"the seats are known",
-		func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
-	)
+	until(t, "the seats are known", func() bool {
+		return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200
+	})
 	for _, path := range []string{"/api/v1/openapi.json", "/api/v1/keys", "/api/v1/events", "/api/v1/events/evening", "/api/v1/events/" + g.event.ID.String(),
 		"/api/v1/events/evening/map", "/api/v1/events/evening/seats", "/api/v1/events/evening/draw", "/api/v1/events/evening/queue/challenge"} {
 		b.api(s, "GET", path, nil).want(200)
@@ -70,11 +68,9 @@ func TestMapAndSeatsAreCacheable(t *testing.T) {
 	g := newTestCluster(t, hallSpec("evening"))
 	s := g.serve()
 	b := newBrowser(t)
-	until(
-		t,
-		"the seats are known",
-		func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
-	)
+	until(t, "the seats are known", func() bool {
+		return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200
+	})
 	for _, path := range []string{"/api/v1/events/evening/map", "/api/v1/events/evening/seats"} {
 		a := b.api(s, "GET", path, nil).want(200)
 		if tag := a.header.Get("ETag"); tag == "" || !strings.Contains(a.header.Get("Cache-Control"), "public") {
@@ -171,12 +167,7 @@ func TestIdempotencyKey(t *testing.T) {
 	b.move(one, two)
 	for range 4 {
 		for _, s := range []*testFrontend{one, two} {
-			again := b.hold(
-				s,
-				in,
-				"Idempotency-Key",
-				"press",
-			)
+			again := b.hold(s, in, "Idempotency-Key", "press")
 			if again.ID != h.ID ||
 				again.Seats[0].Index != h.Seats[0].Index {
 				t.Fatalf("the repeated request returned %+v, the first %+v", again, h)

@@ -36,12 +36,9 @@ func (r *relay) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 		w.WriteHeader(http.StatusTooEarly)
 		return
 	}
-	fmt.Fprintf(
-		w,
+	fmt.Fprintf(w,
 		`{"round":%d,"randomness":"437bcf8c1c97446b054f602b1c91be7f4a4afa73d1a883e8529797a243312aaf","signature":%q}`,
-		lateRound,
-		*signature,
-	)
+		lateRound, *signature)
 }
 
 // The waiting room's lottery needs a random value (a round) from the public beacon drand. This test checks that the
@@ -71,10 +68,7 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	r.signature.Store(&forged)
 	failed := s.beaconFetcher.Failures() + 2
 	until(t, "the forged round is noticed", func() bool { return s.beaconFetcher.Failures() > failed })
-	if q, err := g.client.Queue(
-		t.Context(),
-		g.event,
-	); err != nil || q.State != holdfast.QueueFrozen ||
+	if q, err := g.client.Queue(t.Context(), g.event); err != nil || q.State != holdfast.QueueFrozen ||
 		q.BeaconRound != lateRound {
 		t.Fatalf("with a forged round: %+v, %v", q, err)
 	}
@@ -89,11 +83,9 @@ func TestFrontendFetchesRandomness(t *testing.T) {
 	if err := draw.Verify(record); err != nil {
 		t.Error(err)
 	}
-	until(
-		t,
-		"a frontend has submitted the round",
-		func() bool { return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0 },
-	)
+	until(t, "a frontend has submitted the round", func() bool {
+		return s.beaconFetcher.Draws()+other.beaconFetcher.Draws() > 0
+	})
 	newBrowser(t).get(s, "/e/evening/draw").want(200).wantText("drand quicknet, round 33,721,081")
 }
 

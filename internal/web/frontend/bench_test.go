@@ -28,11 +28,8 @@ func BenchmarkPoll(b *testing.B) {
 	requests := make([][]byte, crowd)
 	for i := range requests {
 		p := newBrowser(b).join(s)
-		requests[i] = fmt.Appendf(
-			nil,
-			"GET /api/v1/events/evening/queue/entry HTTP/1.1\r\nHost: x\r\nAuthorization: Queue %s\r\n\r\n",
-			p.Token,
-		)
+		requests[i] = fmt.Appendf(nil,
+			"GET /api/v1/events/evening/queue/entry HTTP/1.1\r\nHost: x\r\nAuthorization: Queue %s\r\n\r\n", p.Token)
 	}
 	s.draw()
 	var left atomic.Int64

@@ -88,14 +88,8 @@ func (q *cancellingBrowser) twice(name string, status int, request func() *http.
 	}
 	a := q.send(request())
 	if a.status != status {
-		q.t.Fatalf(
-			"%s, repeated after it was cancelled %s, returned %d, want %d: %s",
-			name,
-			q.when,
-			a.status,
-			status,
-			a.body,
-		)
+		q.t.Fatalf("%s, repeated after it was cancelled %s, returned %d, want %d: %s",
+			name, q.when, a.status, status, a.body)
 	}
 	return a
 }
@@ -127,19 +121,16 @@ func (q *cancellingBrowser) handlersEnd(name string) {
 // so the test fails if cancelled requests keep counting towards that limit.
 func newCancellingBrowser(t *testing.T, when cancelPoint) *cancellingBrowser {
 	t.Helper()
-	g := newTestCluster(
-		t,
-		eventspec.Spec{
-			Name:     "evening",
-			Currency: "eur",
-			Tiers:    []eventspec.Tier{{Name: "A"}},
-			Queue:    eventspec.QueueRules{Enabled: true},
-			Sections: []eventspec.Section{
-				{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}},
-			},
-			HoldRules: eventspec.HoldRules{SkipCoolDown: true},
+	g := newTestCluster(t, eventspec.Spec{
+		Name:     "evening",
+		Currency: "eur",
+		Tiers:    []eventspec.Tier{{Name: "A"}},
+		Queue:    eventspec.QueueRules{Enabled: true},
+		Sections: []eventspec.Section{
+			{Name: "Stalls", Tier: eventspec.TierOf(0), Rows: []eventspec.Row{{Label: "1", First: 1, Seats: 2}}},
 		},
-	)
+		HoldRules: eventspec.HoldRules{SkipCoolDown: true},
+	})
 	s := g.serve(withoutLimits, func(c *Config) { c.Limits.InFlightMax = 4 })
 	q := &cancellingBrowser{browser: newBrowser(t), site: s, when: when}
 	q.get(s, "/e/evening").want(200) // sets the visitor's cookie

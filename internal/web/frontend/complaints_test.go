@@ -120,14 +120,11 @@ func TestNoAdvantageForFastClicks(t *testing.T) {
 	free := newTestCluster(t, hallSpec("matinee"))
 	f := free.serve()
 	ann := newBrowser(t)
-	h := ann.hold(
-		f,
-		shop.CreateHoldRequest{
-			Best:    &shop.BestRequest{Count: 2, Section: new(1)},
-			Seats:   []holdfast.SeatIndex{0},
-			General: &shop.GeneralRequest{Section: 2, Count: 3},
-		},
-	)
+	h := ann.hold(f, shop.CreateHoldRequest{
+		Best:    &shop.BestRequest{Count: 2, Section: new(1)},
+		Seats:   []holdfast.SeatIndex{0},
+		General: &shop.GeneralRequest{Section: 2, Count: 3},
+	})
 	if len(h.Seats) != 6 {
 		t.Errorf("a hold of three kinds of seats has %+v", h.Seats)
 	}

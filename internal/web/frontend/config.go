@@ -149,17 +149,13 @@ func (c *Config) validate() error {
 	case c.Secret == nil:
 		return invalid("secret-file", "a frontend needs the cluster secret, which all frontends share")
 	case c.PublicURL != "" && !IsOrigin(c.PublicURL):
-		return invalid(
-			"public-url",
-			"the site needs a host name of its own, without a path: https://tickets.example.org",
-		)
+		return invalid("public-url",
+			"the site needs a host name of its own, without a path: https://tickets.example.org")
 	case c.Settlement == nil && c.Identity != nil && c.Identity.Name().Role == identity.Edge:
 		return invalid("settlement", "an edge frontend needs a settlement frontend, which signs the tickets")
 	case c.Settlement != nil && c.Wallets != nil:
-		return invalid(
-			"wallets",
-			"an edge frontend must not have these keys: give them to the settlement frontends only",
-		)
+		return invalid("wallets",
+			"an edge frontend must not have these keys: give them to the settlement frontends only")
 	case c.OIDC != nil && c.PublicURL == "":
 		return invalid("public-url", "sign-in needs the address of this site")
 	case c.Mail != nil && c.PublicURL == "":

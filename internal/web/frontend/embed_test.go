@@ -34,9 +34,7 @@ func TestOnlyTheSitesOfAnEventMayFrameIt(t *testing.T) {
 		b := framedBrowser(t)
 		for _, path := range []string{"", "/queue", "/queue/shared", "/seats", "/checkout"} {
 			a := b.get(s, "/e/evening"+path).want(200)
-			got := ancestorsOf(
-				a,
-			)
+			got := ancestorsOf(a)
 			if got != want ||
 				strings.Contains(string(a.body), "/static/framed-") != (sites != nil) {
 				t.Errorf("%q may be framed by %s, want %s", path, got, want)
@@ -67,8 +65,7 @@ func TestCookiesArePartitionedOnlyInAFrameOfAnotherSite(t *testing.T) {
 		{"empty", "same-origin", server.CookieFramed + "=1", true},
 	} {
 		a := newBrowser(
-			t,
-		).get(s, "/e/evening?lang=de", "Sec-Fetch-Dest", c.dest, "Sec-Fetch-Site", c.site, "Cookie", c.cookie)
+			t).get(s, "/e/evening?lang=de", "Sec-Fetch-Dest", c.dest, "Sec-Fetch-Site", c.site, "Cookie", c.cookie)
 		cookies := (&http.Response{Header: a.header}).Cookies()
 		for _, cookie := range cookies {
 			if cookie.Partitioned != c.partitioned || cookie.Secure != c.partitioned ||
@@ -94,11 +91,10 @@ func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 	frame.form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"2"}, "section": {"1"}})
 	pass := frame.get(s, "/e/evening/checkout").find(`name="pass" value="([^"]+)"`)
 	open := func(s *testFrontend, event, pass, site string) answer {
-		r := newFormRequest(
-			t,
-			s.base+"/e/"+event+"/tab",
-			url.Values{"pass": {pass}, "bank": {"https://other.test/sandbox/"}},
-		)
+		r := newFormRequest(t, s.base+"/e/"+event+"/tab", url.Values{
+			"pass": {pass},
+			"bank": {"https://other.test/sandbox/"},
+		})
 		r.Header.Set("Sec-Fetch-Site", site)
 		return tab.send(r)
 	}
@@ -110,12 +106,8 @@ func TestANewTabContinuesThePurchaseOfAFrame(t *testing.T) {
 	open(s, "evening", "A"+pass, "same-origin").want(403)
 	open(s, "matinee", pass, "same-origin").want(403)
 	later := s.cfg.Now().Add(signin.TabLife + time.Minute)
-	open(
-		g.serve(func(c *Config) { c.Now = func() time.Time { return later } }),
-		"evening",
-		pass,
-		"same-origin",
-	).want(403)
+	open(g.serve(func(c *Config) { c.Now = func() time.Time { return later } }), "evening", pass,
+		"same-origin").want(403)
 	tab.get(s, "/e/evening/checkout").wantNoText("Balcony")
 
 	open(s, "evening", pass, "same-origin").wantRedirect("/e/evening/checkout")

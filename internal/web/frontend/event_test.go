@@ -59,11 +59,9 @@ func TestNotSoldOutWhileMoreTicketsCome(t *testing.T) {
 		s := newTestCluster(t, spec).serve()
 		b := newBrowser(t)
 		b.checkout(s, b.hold(s, bestSeats(2)), annsDetails)
-		until(
-			t,
-			"the frontend sees the sale",
-			func() bool { return s.cachedEvent().Summary(time.Now()).Stock.Sold == 2 },
-		)
+		until(t, "the frontend sees the sale", func() bool {
+			return s.cachedEvent().Summary(time.Now()).Stock.Sold == 2
+		})
 
 		b = newBrowser(t)
 		for _, path := range []string{"/e/evening", "/e/evening/waitlist"} {

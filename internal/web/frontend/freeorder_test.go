@@ -30,17 +30,11 @@ func TestEveryWayToPayLittle(t *testing.T) {
 		code("VOUCHER", 0, 9000),
 	}
 	spec.PaymentRules.FeePerUnitMinor = 0
-	spec.PaymentRules.Promos = append(
-		spec.PaymentRules.Promos,
-		code("LEAST", 0, 4950),
-		code("BELOW", 0, 4951),
-		code("CENT", 0, 4999),
-		code("ALMOST", 9999, 0),
-	)
-	slices.SortFunc(
-		spec.PaymentRules.Promos,
-		func(a, b eventspec.Promo) int { return bytes.Compare(a.Code[:], b.Code[:]) },
-	)
+	spec.PaymentRules.Promos = append(spec.PaymentRules.Promos, code("LEAST", 0, 4950), code("BELOW", 0, 4951),
+		code("CENT", 0, 4999), code("ALMOST", 9999, 0))
+	slices.SortFunc(spec.PaymentRules.Promos, func(a, b eventspec.Promo) int {
+		return bytes.Compare(a.Code[:], b.Code[:])
+	})
 	s, money := newPaidShop(t, spec)
 
 	for _, c := range []struct {

@@ -58,11 +58,9 @@ func TestNoPriceIsBelowTheTotal(t *testing.T) {
 		look(api + "/map")
 		look(api + "/queue/entry")
 		g.cluster.AdvanceQueue(event, 10)
-		until(
-			t,
-			"the visitor may choose seats",
-			func() bool { return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted" },
-		)
+		until(t, "the visitor may choose seats", func() bool {
+			return b.api(s, "GET", api+"/queue/entry", nil).entry().State == "admitted"
+		})
 		b.form(s, base+"/seats", base+"/hold", url.Values{"count": {"1"}}).want(http.StatusSeeOther)
 		look(base)
 		look(base + "/seats")
@@ -104,12 +102,8 @@ func totalOfHold(t *testing.T, g *testCluster, event holdfast.EventRef, b *brows
 }
 
 var (
-	priceOnPage = regexp.MustCompile(
-		`€([\d,]+\.\d\d)`,
-	)
-	priceInAPI = regexp.MustCompile(
-		`"(?:price|amount)_minor":(\d+)`,
-	)
+	priceOnPage = regexp.MustCompile(`€([\d,]+\.\d\d)`)
+	priceInAPI  = regexp.MustCompile(`"(?:price|amount)_minor":(\d+)`)
 )
 
 // prices extracts every amount of money from a response body. Each result is prefixed with the request's path.

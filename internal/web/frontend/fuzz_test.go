@@ -142,16 +142,10 @@ func newShopFuzzer(t *testing.T, seed uint64, done map[string]int) *shopFuzzer {
 	f.money = newBank(f.g)
 	vault := person.NewVault(person.RandomMasterKeys(), person.StoreOf(f.g.client))
 	for range 2 {
-		f.frontends = append(
-			f.frontends,
-			f.g.serve(
-				withoutLimits,
-				behindProxy,
-				withMail(f.box),
-				f.money.payments,
-				func(c *Config) { c.Persons = vault },
-			),
-		)
+		f.frontends = append(f.frontends,
+			f.g.serve(withoutLimits, behindProxy, withMail(f.box), f.money.payments, func(c *Config) {
+				c.Persons = vault
+			}))
 	}
 	for sort := range 4 {
 		e := f.newEvent(sort)
@@ -295,10 +289,8 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 			v.hold = ""
 		}
 	default:
-		f.money.pay(
-			v.secret,
-			pick(f, "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_refundFail"),
-		)
+		f.money.pay(v.secret,
+			pick(f, "pm_card_visa", "pm_card_visa", "pm_card_visa_chargeDeclined", "pm_card_refundFail"))
 		call(confirmPayment, nil)
 		v.hold = ""
 		v.secret = ""

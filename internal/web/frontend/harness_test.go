@@ -37,11 +37,8 @@ import (
 func TestMain(m *testing.M) {
 	flag.Set("test.parallel", "8")
 	flag.Set("rapid.checks", soak.Pick("25", "500"))
-	goleak.VerifyTestMain(
-		m,
-		goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"),
-		goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"),
-	)
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"),
+		goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"))
 }
 
 // must fails the test at once if err is not nil.
@@ -329,11 +326,8 @@ func checkAnswer(t testing.TB, method, path string, a answer) {
 			return
 		}
 		escaped := strings.ReplaceAll(template, "/", "~1")
-		pointer = "/paths/" + url.PathEscape(
-			escaped,
-		) + "/" + strings.ToLower(
-			method,
-		) + "/responses/" + status + "/content/application~1json/schema"
+		pointer = "/paths/" + url.PathEscape(escaped) + "/" + strings.ToLower(
+			method) + "/responses/" + status + "/content/application~1json/schema"
 	} else if a.status < 400 {
 		t.Errorf("%s %s answered %d, which openapi.yaml does not know", method, path, a.status)
 		return

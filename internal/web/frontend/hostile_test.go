@@ -81,14 +81,8 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 			held += 8
 		}
 		if held == 0 || held > c.most || refused.status != 429 || refused.header.Get("Retry-After") == "" {
-			t.Errorf(
-				"%s holds %d places, at most %d expected; then %d %s",
-				c.network,
-				held,
-				c.most,
-				refused.status,
-				refused.body,
-			)
+			t.Errorf("%s holds %d places, at most %d expected; then %d %s",
+				c.network, held, c.most, refused.status, refused.body)
 		}
 	}
 	b := newBrowser(t)
@@ -103,15 +97,7 @@ func TestOneNetworkCannotHoldAnEvent(t *testing.T) {
 			want(200)
 	}
 	b.api(s, "DELETE", "/api/v1/holds/"+h.ID, nil, "X-Forwarded-For", "198.51.100.1").want(204)
-	_, ok := s.holds.Take(
-		g.event.ID,
-		netip.MustParseAddr("198.51.100.1"),
-		holdfast.HoldID{},
-		20,
-		0,
-		20,
-		time.Now(),
-	)
+	_, ok := s.holds.Take(g.event.ID, netip.MustParseAddr("198.51.100.1"), holdfast.HoldID{}, 20, 0, 20, time.Now())
 	if !ok {
 		t.Error("released seats still count")
 	}
@@ -329,9 +315,7 @@ func TestOnlyTheOwnOrderMakesAPaymentSucceed(t *testing.T) {
 		b.confirm(two, h).want(200)
 		g.clock.advance(time.Hour)
 		one.checkout.CountOverduePayments(t.Context())
-		_, ok := one.holds.MayPay(
-			netip.MustParseAddr("127.0.0.1"),
-		)
+		_, ok := one.holds.MayPay(netip.MustParseAddr("127.0.0.1"))
 		if ok != own ||
 			len(one.holds.Overdue(one.cfg.Now())) > 0 {
 			t.Errorf("the buyer has paid: %t; the network may pay again: %t", own, ok)
@@ -558,22 +542,14 @@ func TestManyEntriesOfOneNetworkCostMoreWork(t *testing.T) {
 	for i, b := range bots {
 		work := ""
 		for n := 0; work == ""; n++ { // find a solution that meets the 4-bit difficulty but no higher
-			text := fmt.Sprint(
-				n,
-			)
+			text := fmt.Sprint(n)
 			if queue.ValidProofOfWork(early[i].Value, text, 4) &&
 				!queue.ValidProofOfWork(early[i].Value, text, 5) {
 				work = text
 			}
 		}
-		a := b.api(
-			s,
-			"POST",
-			path,
-			map[string]any{"challenge": early[i].Value, "work": work},
-			"X-Forwarded-For",
-			"192.0.2.7",
-		)
+		a := b.api(s, "POST", path, map[string]any{"challenge": early[i].Value, "work": work},
+			"X-Forwarded-For", "192.0.2.7")
 		if a.code() == "challenge_failed" {
 			refused++
 		}

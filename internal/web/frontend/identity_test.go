@@ -196,13 +196,9 @@ func TestCookiesNeedTLSIfTheShopHasIt(t *testing.T) {
 	g := newTestCluster(t, queuedSpec("evening"))
 	for address, secure := range map[string]bool{"https://shop.test": true, "http://shop.test": false} {
 		s := g.serve(func(c *Config) { c.PublicURL = address })
-		set := newBrowser(
-			t,
-		).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).
+		set := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).
 			want(200).
-			header.Values(
-			"Set-Cookie",
-		)
+			header.Values("Set-Cookie")
 		if len(set) == 0 {
 			t.Errorf("%s: joining sets no cookie", address)
 		}
@@ -221,11 +217,9 @@ func TestShopSignsInOnlyForItsOrganization(t *testing.T) {
 	g := newTestCluster(t, spec)
 	for organization, want := range map[string]int{"acme": 200, "rival": 401} {
 		issuer := "https://" + organization + ".test"
-		s := g.serve(
-			func(c *Config) {
-				c.Shops = []signin.ShopConfig{{Issuer: issuer, HMAC: key, Organization: organization}}
-			},
-		)
+		s := g.serve(func(c *Config) {
+			c.Shops = []signin.ShopConfig{{Issuer: issuer, HMAC: key, Organization: organization}}
+		})
 		claims := jwt.MapClaims{
 			"iss": issuer,
 			"sub": "ann",

@@ -34,10 +34,7 @@ func TestClassesAreShedInOrder(t *testing.T) {
 		b.api(s, "GET", "/api/v1/events/evening/queue/entry", nil).want(c.wait)
 		b.requestHold(s, bestSeats(1)).want(c.hold)
 		b.api(s, "POST", "/api/v1/events/evening/queue", queuehttp.JoinQueueRequest{}).want(c.join)
-		if a := newBrowser(
-			t,
-		).get(s, "/e/evening").
-			want(c.join); c.join == 429 &&
+		if a := newBrowser(t).get(s, "/e/evening").want(c.join); c.join == 429 &&
 			(a.header.Get("Refresh") == "" || a.header.Get("Set-Cookie") != "") {
 			t.Errorf("the page of a refused arrival: %v", a.header)
 		}
@@ -80,9 +77,7 @@ func TestLimitsOfOneAddress(t *testing.T) {
 	if joined != 5 || refused != 5 {
 		t.Errorf("%d joined and %d refused", joined, refused)
 	}
-	newBrowser(
-		t,
-	).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
+	newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}, "X-Forwarded-For", "192.0.2.8").
 		want(200)
 	last := 200
 	for range 45 {

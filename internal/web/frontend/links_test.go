@@ -297,18 +297,10 @@ func TestDraftsAreNotPublic(t *testing.T) {
 		return a.status == http.StatusOK && bytes.Contains(a.body, []byte("Reunion"))
 	}
 	paths := []string{
-		"/",
-		"/api/v1/events",
-		"/e/secret-reunion",
-		"/e/evt_1",
-		"/api/v1/events/secret-reunion",
-		"/api/v1/events/evt_1",
+		"/", "/api/v1/events", "/e/secret-reunion", "/e/evt_1", "/api/v1/events/secret-reunion", "/api/v1/events/evt_1",
 	}
 	for _, path := range append(paths, "/api/v1/events/evt_1/map", "/api/v1/events/evt_1/seats") {
-		a := b.get(
-			s,
-			path,
-		)
+		a := b.get(s, path)
 		if bytes.Contains(a.body, []byte("Reunion")) ||
 			a.status == http.StatusOK && strings.Contains(path, "evt_1") {
 			t.Errorf("a draft is public on %s", path)

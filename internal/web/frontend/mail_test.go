@@ -137,13 +137,12 @@ func findOrdersByMailAddress(t *testing.T, spec eventspec.Spec) {
 	// If a temporary order link expires while its request is being served, the response must not contain the order's
 	// permanent link.
 	late := httptest.NewRequest("GET", link, nil)
-	if s.orders.LinkToken(
-		&server.Request{Request: late},
-		holdfast.Order{Event: holdfast.EventRef{ID: g.event.ID}, ID: mustOrder(t, k.Order), TicketVersion: 1},
-	) !=
-		late.FormValue(
-			"t",
-		) {
+	if s.orders.LinkToken(&server.Request{Request: late}, holdfast.Order{
+		Event:         holdfast.EventRef{ID: g.event.ID},
+		ID:            mustOrder(t, k.Order),
+		TicketVersion: 1,
+	}) !=
+		late.FormValue("t") {
 		t.Error("a link that has just expired was exchanged for another one")
 	}
 	if strings.Contains(ask("nonsense"), "Look into your mail") {

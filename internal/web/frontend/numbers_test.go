@@ -30,10 +30,9 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, called)
-	s.sees(
-		"five are called",
-		func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo == called },
-	)
+	s.sees("five are called", func(l *holdfast.QueueSummary) bool {
+		return !l.DrawnAt.IsZero() && l.CalledUpTo == called
+	})
 	event := s.cachedEvent()
 	// Give the wait estimator a known admission rate. The samples are dated in the future so that they take precedence
 	// over the real ones.
@@ -62,10 +61,7 @@ func TestQueuePositionsAndWaits(t *testing.T) {
 			p.Joined != people {
 			t.Errorf("position %d: %+v, want %d visitors ahead and %d ms", *p.Position, p, ahead, wait)
 		}
-		page.wantText(
-			fmt.Sprintf(`data-show="ahead">%d<`, ahead),
-			`data-show="wait">about a minute or less<`,
-		)
+		page.wantText(fmt.Sprintf(`data-show="ahead">%d<`, ahead), `data-show="wait">about a minute or less<`)
 	}
 }
 

@@ -247,10 +247,9 @@ func (o *wantedOrder) taxInPart(part, whole, wholeTax int64) int64 {
 
 // sum adds up the tickets that have the status, or all if it is "". If there is one, it adds the fee for the order.
 func (o *wantedOrder) sum(status string) (sum billLine) {
-	lines := slices.DeleteFunc(
-		slices.Clone(o.tickets),
-		func(l billLine) bool { return status != "" && l.status != status },
-	)
+	lines := slices.DeleteFunc(slices.Clone(o.tickets), func(l billLine) bool {
+		return status != "" && l.status != status
+	})
 	if len(lines) > 0 {
 		lines = append(lines, o.orderFee)
 	}

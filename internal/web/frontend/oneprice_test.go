@@ -362,11 +362,7 @@ func (w *priceWorld) buy(e *pricedEvent) {
 }
 
 func (w *priceWorld) checkSeats(
-	what string,
-	o *wantedOrder,
-	seats []present.SeatResponse,
-	orderFee int64,
-	total holdfast.Money,
+	what string, o *wantedOrder, seats []present.SeatResponse, orderFee int64, total holdfast.Money,
 ) {
 	w.t.Helper()
 	got := []int64{}
@@ -469,13 +465,8 @@ func (w *priceWorld) checkOrder(e *pricedEvent, o *followedOrder) (code string) 
 			others = append(others, l.total)
 		}
 	}
-	w.printsBill(
-		"the order's page",
-		e,
-		page.find(`(?s)(<ul class="tickets">.*?</section>)`),
-		o,
-		append(usable, others...),
-	)
+	w.printsBill("the order's page", e, page.find(`(?s)(<ul class="tickets">.*?</section>)`), o,
+		append(usable, others...))
 
 	if o.total > 0 {
 		payments := w.bank.Payments()
@@ -516,11 +507,8 @@ func (w *priceWorld) checkMessages(e *pricedEvent, o *followedOrder, code string
 				w.t.Errorf("the refund mail does not name ticket %d:\n%s", i+1, letter)
 			}
 		}
-		w.same(
-			"tickets in the refund mail",
-			strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"),
-			len(names),
-		)
+		w.same("tickets in the refund mail",
+			strings.Count(letter, ", seat ")+strings.Count(letter, "Parking"), len(names))
 		w.same("the refund's webhook", []any{hook.RefundMinor, hook.Tickets}, []any{o.lastRefund, names})
 	}
 	var want []any
@@ -601,11 +589,8 @@ func (w *priceWorld) checkReports(e *pricedEvent, codes map[string]string) {
 			columns(o.sum("")),
 			e.written(has.fees, has.tax, has.revenue, sumOf(o.refunds)),
 		))
-		w.same(
-			"an order's rows in the report of tickets",
-			w.sums(rows, asSold+left),
-			w.sums(orders[i:i+1], asSold+left),
-		)
+		w.same("an order's rows in the report of tickets", w.sums(rows, asSold+left),
+			w.sums(orders[i:i+1], asSold+left))
 		for n, l := range o.tickets {
 			var has books
 			if l.status == "valid" {

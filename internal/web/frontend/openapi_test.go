@@ -102,8 +102,7 @@ func TestReferenceSchemasAreUpToDate(t *testing.T) {
 		must(t, os.WriteFile("openapi.yaml", want, 0o644))
 	} else if !bytes.Equal(openAPIYAML, want) {
 		t.Error(
-			"openapi.yaml differs from the structs; update it with go test ./internal/web/frontend -run Reference -rewrite",
-		)
+			"openapi.yaml differs from the structs; update it with go test ./internal/web/frontend -run Reference -rewrite")
 	}
 }
 
@@ -112,8 +111,7 @@ func generatedOpenAPI(t *testing.T) []byte {
 	const start = "\n  schemas:\n"
 	written, _, _ := strings.Cut(string(openAPIYAML), start)
 	out := bytes.NewBufferString(
-		written + start + "    # Generated from here on: go test ./internal/web/frontend -run Reference -rewrite\n",
-	)
+		written + start + "    # Generated from here on: go test ./internal/web/frontend -run Reference -rewrite\n")
 	newSchemaGenerator(t, bodies).write(out)
 	return out.Bytes()
 }

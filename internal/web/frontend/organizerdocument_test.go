@@ -32,11 +32,8 @@ func TestOrganizerReferenceIsUpToDate(t *testing.T) {
 			must(t, os.WriteFile(path, want, 0o644))
 		}
 		if got, err := os.ReadFile(path); !bytes.Equal(got, want) {
-			t.Errorf(
-				"%s differs from the table (%v); run go test ./internal/web/frontend -run Reference -rewrite",
-				path,
-				err,
-			)
+			t.Errorf("%s differs from the table (%v); run go test ./internal/web/frontend -run Reference -rewrite",
+				path, err)
 		}
 	}
 }
@@ -58,12 +55,8 @@ func generatedOrganizerAPI(t *testing.T) []byte {
 		for _, r := range row.Roles {
 			roles = append(roles, r.String())
 		}
-		description := fmt.Sprintf(
-			"%sRoles: %s. Command: holdfast %s.",
-			comments[row.Name],
-			strings.Join(roles, ", "),
-			row.Command,
-		)
+		description := fmt.Sprintf("%sRoles: %s. Command: holdfast %s.",
+			comments[row.Name], strings.Join(roles, ", "), row.Command)
 		fmt.Fprintf(out, "    %s:\n      operationId: %s\n      summary: %q\n      description: %q\n",
 			strings.ToLower(method), row.Name, row.Summary, description)
 		g.writeParameters(out, row)

@@ -41,15 +41,12 @@ func TestPagesShowDateVenueAndPicture(t *testing.T) {
 		b.get(s, path).want(200).wantText("Friday, 12 March 2027, 18:30", "Old Theatre, 4 Harbour Street, Boston")
 	}
 	event := b.get(s, "/e/evening").want(200)
-	event.wantText(
-		"<p>A <em>new</em> play.</p>",
-		`"startDate":"2027-03-12T18:30:00-05:00"`,
-		`width="1600" height="900"`,
-	)
-	b.get(s, "/api/v1/events/evening").want(200).
-		wantText(`"starts_at":"2027-03-12T18:30:00-05:00"`, `"venue":"Old Theatre"`)
-	if a := b.get(s, "/e/evening/calendar.ics").
-		want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") ||
+	event.wantText("<p>A <em>new</em> play.</p>", `"startDate":"2027-03-12T18:30:00-05:00"`,
+		`width="1600" height="900"`)
+	b.get(s, "/api/v1/events/evening").want(200).wantText(`"starts_at":"2027-03-12T18:30:00-05:00"`,
+		`"venue":"Old Theatre"`)
+	if a := b.get(s,
+		"/e/evening/calendar.ics").want(200); !strings.Contains(string(a.body), "DTSTART:20270312T233000Z\r\n") ||
 		!strings.HasPrefix(a.header.Get("Content-Type"), "text/calendar") {
 		t.Errorf("the calendar entry is %v\n%s", a.header, a.body)
 	}
@@ -88,20 +85,16 @@ func TestBuyingWithoutJavaScript(t *testing.T) {
 	b.get(s, "/e/evening/checkout").want(200).wantText("Balcony, row A")
 	invalid := url.Values{"mail": {"nonsense"}, "name": {"Ann"}}
 	b.form(s, "/e/evening/checkout", "/e/evening/checkout", invalid).want(200).wantText("Please enter an email address")
-	a := b.form(
-		s,
-		"/e/evening/checkout",
-		"/e/evening/checkout",
-		url.Values{"mail": {"ann@example.org"}, "name": {"Ann"}, "action": {"pay"}},
-	)
+	a := b.form(s, "/e/evening/checkout", "/e/evening/checkout", url.Values{
+		"mail":   {"ann@example.org"},
+		"name":   {"Ann"},
+		"action": {"pay"},
+	})
 	order := a.header.Get("Location")
 	if a.status != 303 || !strings.HasPrefix(order, "/o/ord_") {
 		t.Fatalf("buying: %d %s %s", a.status, order, a.body)
 	}
-	if a := newBrowser(
-		t,
-	).get(s, order).
-		want(200); strings.Count(string(a.body), "Balcony") < 3 ||
+	if a := newBrowser(t).get(s, order).want(200); strings.Count(string(a.body), "Balcony") < 3 ||
 		!strings.Contains(string(a.body), "data:image/svg") {
 		t.Errorf("the tickets: %s", a.body)
 	}
@@ -148,10 +141,8 @@ func TestCrossSiteRequestsAreRefused(t *testing.T) {
 		a.header.Get("Access-Control-Allow-Credentials") != "" {
 		t.Errorf("%v", a.header)
 	}
-	if a := guest.api(s, "GET", "/api/v1/events", nil, "Origin", "https://evil.test").
-		want(200); a.header.Get(
-		"Access-Control-Allow-Origin",
-	) != "" {
+	if a := guest.api(s, "GET", "/api/v1/events", nil, "Origin", "https://evil.test").want(200); a.header.Get(
+		"Access-Control-Allow-Origin") != "" {
 		t.Errorf("%v", a.header)
 	}
 	r, _ := http.NewRequest("OPTIONS", s.base+"/api/v1/events", nil)
@@ -174,12 +165,10 @@ func TestErrorsAreShownAsPages(t *testing.T) {
 	b.get(s, "/readyz").want(200)
 	b.get(s, "/metrics").want(404) // metrics are served only on the admin port
 	metrics := httptest.NewRecorder()
-	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).
-		ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
-	if a := metrics.Body.String(); !strings.Contains(
-		a,
-		`holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`,
-	) {
+	promhttp.HandlerFor(s.Metrics(), promhttp.HandlerOpts{}).ServeHTTP(metrics,
+		httptest.NewRequest("GET", "/metrics", nil))
+	if a := metrics.Body.String(); !strings.Contains(a,
+		`holdfast_frontend_requests_total{route="GET /e/{event}",status="404"} 1`) {
 		t.Error(a)
 	}
 	s.draining.Store(true)
@@ -210,14 +199,8 @@ func TestLanguageOfPages(t *testing.T) {
 		!strings.HasPrefix(refused.Error.Message, "you are not in") {
 		t.Errorf("the API's error is %+v", refused)
 	}
-	newBrowser(
-		t,
-	).api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).
-		into(&refused)
-	if !strings.HasPrefix(
-		refused.Error.Message,
-		"you are not",
-	) {
+	newBrowser(t).api(s, "DELETE", "/api/v1/events/evening/queue/entry", nil).into(&refused)
+	if !strings.HasPrefix(refused.Error.Message, "you are not") {
 		t.Errorf("a program reads %+v", refused)
 	}
 }

@@ -42,14 +42,12 @@ func newBank(g *testCluster) *bank {
 	must(g.t, err)
 	g.t.Cleanup(func() { server.Close() })
 	secret, publishable := server.Keys()
-	p, err := stripe.New(
-		stripe.Config{
-			APIKey:         secret,
-			BaseURL:        "http://bank",
-			Transport:      server.Transport(),
-			WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")},
-		},
-	)
+	p, err := stripe.New(stripe.Config{
+		APIKey:         secret,
+		BaseURL:        "http://bank",
+		Transport:      server.Transport(),
+		WebhookSecrets: []payment.Secret{payment.NewSecret("whsec_test")},
+	})
 	must(g.t, err)
 	b := &bank{Server: server, provider: p, g: g}
 	b.pay = func(clientSecret, method string) int {
@@ -60,11 +58,8 @@ func newBank(g *testCluster) *bank {
 			"return_url":     {"http://shop.test/"},
 		}
 		id, _, _ := strings.Cut(clientSecret, "_secret_")
-		r, _ := http.NewRequest(
-			"POST",
-			"http://bank/v1/payment_intents/"+id+"/confirm",
-			strings.NewReader(form.Encode()),
-		)
+		r, _ := http.NewRequest("POST", "http://bank/v1/payment_intents/"+id+"/confirm",
+			strings.NewReader(form.Encode()))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		resp, err := server.Transport().RoundTrip(r)
 		must(g.t, err)
@@ -83,11 +78,9 @@ func (b *bank) settlement() *checkout.DirectPayments {
 	}
 	c := b.g.cluster.Client()
 	ctx, cancel := context.WithCancel(context.Background())
-	w, err := settlement.New(
-		ctx,
+	w, err := settlement.New(ctx,
 		settlement.Config{Client: c, Provider: b.provider, Name: "w" + b.g.t.Name(), ConcurrentEffectsMax: 4,
-			Handlers: b.handlers},
-	)
+			Handlers: b.handlers})
 	must(b.g.t, err)
 	var running sync.WaitGroup
 	running.Go(func() { _ = w.Run(ctx) })
@@ -96,13 +89,9 @@ func (b *bank) settlement() *checkout.DirectPayments {
 		running.Wait()
 		w.Close()
 	})
-	b.shared = checkout.NewDirectPayments(
-		c,
-		b.provider,
-		w,
+	b.shared = checkout.NewDirectPayments(c, b.provider, w,
 		checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x",
-			SandboxURL: "http://bank", Methods: b.methods},
-	)
+			SandboxURL: "http://bank", Methods: b.methods})
 	return b.shared
 }
 
@@ -203,9 +192,7 @@ func TestMethodsThatCaptureAtOnce(t *testing.T) {
 		t.Fatalf("%+v", c)
 	}
 	id, _, _ := strings.Cut(c.ClientSecret, "_secret_")
-	terms, _ := money.IntentSettings(
-		payment.Ref(id),
-	)
+	terms, _ := money.IntentSettings(payment.Ref(id))
 	if terms.CaptureMethod != "automatic" ||
 		!slices.Equal(terms.Methods, money.methods) {
 		t.Fatalf("the payment is %+v", terms)
@@ -336,11 +323,7 @@ func TestWebhookResponses(t *testing.T) {
 	b := newBrowser(t)
 	b.do("POST", s.base+"/webhooks/stripe", map[string]string{"id": "evt_1"}, "Stripe-Signature", "t=1,v1=00").
 		wantError(400, "payment_forged")
-	a := b.do(
-		"POST",
-		s.g.serve().base+"/webhooks/stripe",
-		map[string]string{"id": "evt_1"},
-	)
+	a := b.do("POST", s.g.serve().base+"/webhooks/stripe", map[string]string{"id": "evt_1"})
 	if a.status != 503 ||
 		a.header.Get("Retry-After") == "" {
 		t.Errorf("a webhook without payments: %d %s", a.status, a.body)

@@ -44,8 +44,7 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	b.form(s, "/e/family/seats", "/e/family/hold", url.Values{"count": {"3"}}).want(http.StatusSeeOther)
 	checkout := func(page answer, wants ...string) []string {
 		t.Helper()
-		text := regexp.MustCompile(`\s+`).
-			ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(page.want(200).body), " "), " ")
+		text := regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(page.want(200).body), " "), " ")
 		for _, want := range wants {
 			if !strings.Contains(text, want) {
 				t.Errorf("the checkout lacks %q:\n%s", want, text)
@@ -57,12 +56,8 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 		}
 		return fields
 	}
-	fields := checkout(
-		b.get(s, "/e/family/checkout"),
-		"Adult × 3 €63.00",
-		"Booking fee included: €3.00",
-		"Total €63.00",
-	)
+	fields := checkout(b.get(s, "/e/family/checkout"), "Adult × 3 €63.00", "Booking fee included: €3.00",
+		"Total €63.00")
 	if len(fields) != 3 {
 		t.Fatalf("the checkout has the fields %v", fields)
 	}
@@ -77,21 +72,18 @@ func TestAdultsAndChildrenSideBySide(t *testing.T) {
 	checkout(page, "Adult × 1 €21.00", "Child × 2 €26.00", "Booking fee included: €3.00", "Total €47.00")
 	page.wantText(`value="ada@example.org"`)
 	children.Set(fields[0], "1")
-	checkout(
-		b.form(s, "/e/family/checkout", "/e/family/checkout", children),
-		"An order cannot have that many tickets at this price",
-		"Total €47.00",
-	)
+	checkout(b.form(s, "/e/family/checkout", "/e/family/checkout", children),
+		"An order cannot have that many tickets at this price", "Total €47.00")
 
 	// A buyer who changes a price type and presses Pay in the same form submission is shown the new total before
 	// paying.
 	checkout(
-		b.form(
-			s,
-			"/e/family/checkout",
-			"/e/family/checkout",
-			url.Values{"action": {"pay"}, "mail": {"ada@example.org"}, "name": {"Ada"}, fields[1]: {"0"}},
-		),
+		b.form(s, "/e/family/checkout", "/e/family/checkout", url.Values{
+			"action":  {"pay"},
+			"mail":    {"ada@example.org"},
+			"name":    {"Ada"},
+			fields[1]: {"0"},
+		}),
 		"Total €55.00",
 	)
 }
@@ -144,17 +136,13 @@ func TestPriceTypesWhenAnEarlyPriceEnds(t *testing.T) {
 	h := b.hold(s, theSeats(0, 1))
 	want(h, "[[1600 1600 800] [1600 1600 800]]")
 	path := "/api/v1/holds/" + h.ID
-	want(
-		b.api(s, "PATCH", path, theSeats(0, 1, 2)).want(200).hold(),
-		"[[1600 1600 1300] [1600 1600 1300] [2100 2100 1300]]",
-	)
+	want(b.api(s, "PATCH", path, theSeats(0, 1, 2)).want(200).hold(),
+		"[[1600 1600 1300] [1600 1600 1300] [2100 2100 1300]]")
 	for _, page := range []string{"checkout", "seats"} {
 		b.get(s, "/e/family/"+page).want(200).find(
 			`(?s)(Adult, €16.00.*Child, €13.00.*Adult, €16.00.*Child, €13.00.*Adult, €21.00.*Child, €13.00)`)
 	}
 	child := shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{{Index: 0, PriceType: "Child"}}}
-	want(
-		b.api(s, "POST", path+"/price-types", child).want(200).hold(),
-		"[[1300 2100 1300] [1600 1600 1300] [2100 2100 1300]]",
-	)
+	want(b.api(s, "POST", path+"/price-types", child).want(200).hold(),
+		"[[1300 2100 1300] [1600 1600 1300] [2100 2100 1300]]")
 }

@@ -201,10 +201,7 @@ func TestSameSecretHasTheSameEntry(t *testing.T) {
 	_, _ = rand.Read(secret[:])
 	join := map[string]any{"secret": hex.EncodeToString(secret[:])}
 	p := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry()
-	if q := newBrowser(
-		t,
-	).api(s, "POST", "/api/v1/events/evening/queue", join).
-		entry(); q.Number != p.Number ||
+	if q := newBrowser(t).api(s, "POST", "/api/v1/events/evening/queue", join).entry(); q.Number != p.Number ||
 		q.Key != p.Key {
 		t.Errorf("joining again gave %d, the first time %d", p.Number, q.Number)
 	}
@@ -284,8 +281,7 @@ func TestJoiningNeedsTheChallenge(t *testing.T) {
 		want(403)
 	// A correct proof of work is refused if its challenge was issued to a different visitor.
 	newBrowser(
-		t,
-	).api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
+		t).api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
 		want(403)
 	b.api(s, "POST", path, queuehttp.JoinQueueRequest{ChallengeAnswer: queue.ChallengeAnswer{Challenge: c.Value, Nonce: solve(c.Value, 8)}}).
 		want(200)
@@ -327,10 +323,9 @@ func TestFinalStateOfEveryEntry(t *testing.T) {
 			g.cluster.AdvanceQueue(g.event, 1)
 		}
 		queue := g.queue()
-		one.sees(
-			"visitors are called",
-			func(l *holdfast.QueueSummary) bool { return !l.DrawnAt.IsZero() && l.CalledUpTo >= queue.CalledUpTo },
-		)
+		one.sees("visitors are called", func(l *holdfast.QueueSummary) bool {
+			return !l.DrawnAt.IsZero() && l.CalledUpTo >= queue.CalledUpTo
+		})
 	}
 	// The first visitor is admitted to the shop and buys a ticket. Some others miss their turn, and the rest never get
 	// one.
@@ -436,7 +431,6 @@ func TestPauseAndLostLeaderAreShown(t *testing.T) {
 	})
 	g.cluster.FailNext(&holdfast.Error{Kind: holdfast.Unavailable, Message: "no leader"}, 1000)
 	late := newBrowser(t)
-	late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).
-		want(503)
+	late.api(s, "POST", "/api/v1/events/evening/queue", map[string]any{}).want(503)
 	// checkAnswer requires a Retry-After
 }

@@ -17,21 +17,16 @@ var rewrite = flag.Bool("rewrite", false, "write the reference again")
 // docs/reference/http.md is generated from openapi.yaml, with the schemas as the structs have them now.
 func TestReferenceIsUpToDate(t *testing.T) {
 	const path = "../../../docs/reference/http.md"
-	want := reference(
-		t,
-		generatedOpenAPI(t),
-		"# The HTTP API\n\nWritten from `internal/web/frontend/openapi.yaml` by `go test ./internal/web/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../operating/frontend.md).",
-	)
+	want := reference(t, generatedOpenAPI(t),
+		"# The HTTP API\n\nWritten from `internal/web/frontend/openapi.yaml` by `go test ./internal/web/frontend -run Reference -rewrite`; every frontend serves the same as\n`GET /api/v1/openapi.json`. How it behaves under load, who is who, and how to embed it is in [frontend](../operating/frontend.md).")
 	if *rewrite {
 		must(t, os.WriteFile(path, want, 0o644))
 	}
 	got, err := os.ReadFile(path)
 	must(t, err)
 	if !bytes.Equal(got, want) {
-		t.Errorf(
-			"%s differs from openapi.yaml; update it with go test ./internal/web/frontend -run Reference -rewrite",
-			path,
-		)
+		t.Errorf("%s differs from openapi.yaml; update it with go test ./internal/web/frontend -run Reference -rewrite",
+			path)
 	}
 }
 
@@ -158,15 +153,8 @@ func fields(b *bytes.Buffer, prefix string, schema node) {
 			}
 			what = strings.TrimPrefix(strings.TrimSuffix(what, ".")+": "+strings.Join(values, ", "), ": ")
 		}
-		fmt.Fprintf(
-			b,
-			"| `%s%s` | %s | %s | %s |\n",
-			prefix,
-			name,
-			kind(s),
-			always,
-			strings.ReplaceAll(what, "|", "\\|"),
-		)
+		fmt.Fprintf(b, "| `%s%s` | %s | %s | %s |\n",
+			prefix, name, kind(s), always, strings.ReplaceAll(what, "|", "\\|"))
 		if items := s.get("items"); items.get("properties").Node != nil {
 			fields(b, prefix+name+"[].", items)
 		} else if s.get("properties").Node != nil {

@@ -67,10 +67,7 @@ func newRepeatWorld(t *testing.T) *repeatWorld {
 		c.Limits = Limits{AddressPerSecond: 1e6, AddressBurst: 1e6, SessionPerSecond: 1e6, SessionBurst: 1e6,
 			AddressFailedPaymentsPerHour: 1e6}
 		c.Payments = unpaidPayments{}
-		c.Persons = person.NewVault(
-			person.NewMasterKeys(testSecrets.Set),
-			person.StoreOf(c.Client),
-		)
+		c.Persons = person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c.Client))
 	}
 	return &repeatWorld{testCluster: g, frontends: []*testFrontend{g.serve(many), g.serve(many)}}
 }
@@ -145,8 +142,7 @@ func TestARefusedCheckoutChangesNothing(t *testing.T) {
 	b.api(s, "POST", "/api/v1/holds/"+w.holds[0]+"/checkout", ann, "Idempotency-Key", "second").want(200)
 	refused(
 		checkouthttp.CheckoutRequest{Mail: ann.Mail, Name: ann.Name, Promo: "FRIENDS", Answers: map[string]string{"unknown": "x"}},
-		"third",
-	)
+		"third")
 }
 
 // TestARepeatedRequestChangesNothing lets buyers hold, change, release and buy seats, choose price types and begin
@@ -281,16 +277,8 @@ func (w *repeatWorld) repeat(t *rapid.T) {
 	movedOn := began && (again.code() == "payment_over" || now.Order != "")
 	if !ended && !refused && !movedOn &&
 		(again.status != r.first.status || again.code() != r.first.code() || first != now) {
-		t.Fatalf(
-			"%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s",
-			r.method,
-			r.path,
-			r.buyer,
-			r.first.status,
-			r.first.body,
-			again.status,
-			again.body,
-		)
+		t.Fatalf("%s %s of buyer %d was answered with %d %s\nand when it was repeated with %d %s",
+			r.method, r.path, r.buyer, r.first.status, r.first.body, again.status, again.body)
 	}
 }
 
@@ -337,14 +325,8 @@ func TestARepeatedJoinAddsNoEntry(t *testing.T) {
 		between()
 		again := join("b")
 		if q, err := g.client.Queue(t.Context(), g.event); err != nil || again != first || q.Joined != 2 {
-			t.Fatalf(
-				"repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v",
-				i,
-				again,
-				first,
-				q.Joined,
-				err,
-			)
+			t.Fatalf("repetition %d has the number %d, want %d; the queue has %d entries, want 2; %v",
+				i, again, first, q.Joined, err)
 		}
 	}
 	g.cluster.AdvanceQueue(g.event, 2)
@@ -371,14 +353,8 @@ func TestConcurrentCopiesOfJoinsAddOneEntryEach(t *testing.T) {
 			b := newBrowser(t)
 			in := queuehttp.JoinQueueRequest{Secret: fmt.Sprintf("%064x", v+1)}
 			joining.Go(func() {
-				answers[v][i] = b.api(
-					frontends[i%2],
-					"POST",
-					"/api/v1/events/evening/queue",
-					in,
-					"Idempotency-Key",
-					"join",
-				)
+				answers[v][i] = b.api(frontends[i%2], "POST", "/api/v1/events/evening/queue", in,
+					"Idempotency-Key", "join")
 			})
 		}
 	}

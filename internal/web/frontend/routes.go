@@ -17,14 +17,8 @@ import (
 // The routes method lists the routes of all parts, without the organizers' operations. Those under /api are also
 // described in openapi.yaml, and a test checks that the two lists match.
 func (s *Server) routes() server.Routes {
-	routes := slices.Concat(
-		s.signIn.Routes(),
-		s.queue.Routes(s.shop.HoldSavedWish),
-		s.shop.Routes(),
-		s.orders.Routes(),
-		s.checkout.Routes(),
-		s.office.Routes(),
-	)
+	routes := slices.Concat(s.signIn.Routes(), s.queue.Routes(s.shop.HoldSavedWish), s.shop.Routes(), s.orders.Routes(),
+		s.checkout.Routes(), s.office.Routes())
 	routes.Add("GET /api/v1/openapi.json", overload.Arrival, openAPI)
 	routes.Add("GET /livez", overload.Internal, s.livez)
 	routes.Add("GET /readyz", overload.Internal, s.readyz)
@@ -118,11 +112,8 @@ func (s *Server) serveSandbox(r *server.Request) error {
 	return nil
 }
 
-var errMethod = apierror.New(
-	http.StatusMethodNotAllowed,
-	"method_not_allowed",
-	"this address does not take that method; the header Allow lists those that it takes",
-)
+var errMethod = apierror.New(http.StatusMethodNotAllowed, "method_not_allowed",
+	"this address does not take that method; the header Allow lists those that it takes")
 
 // allowedMethods lists the HTTP methods that the request's path accepts, or returns "" if the path is unknown.
 func allowedMethods(routesOnly *http.ServeMux, r *http.Request) string {

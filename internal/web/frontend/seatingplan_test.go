@@ -105,8 +105,8 @@ func TestPagesShowThePlanAsItWasChangedDuringTheSale(t *testing.T) {
 	}
 	s := g.serve()
 	b := newBrowser(t)
-	b.api(s, "GET", "/api/v1/events/handball/map", nil).
-		wantText(`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
+	b.api(s, "GET", "/api/v1/events/handball/map",
+		nil).wantText(`"indexes":[30,15,16,17,18],"labels":["7","5","3","1","2"],"aisles":[4]`)
 	for _, path := range []string{"/", "/e/handball", "/e/handball/seats"} {
 		b.get(s, path).want(200).wantText("€18.00").wantNoText("5.00", "Terrace")
 	}

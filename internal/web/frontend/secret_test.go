@@ -55,11 +55,8 @@ func TestSecretIsReplacedDuringTheSale(t *testing.T) {
 			// The link's token is accepted; only the order does not exist.
 			newBrowser(t).get(s, path).want(410).wantText("order_lost")
 		}
-		if signs := one.cfg.Secret.OrderPath(
-			g.event.ID,
-			mustOrder(t, "ord_"+h.ID[len("hold_"):]),
-			0,
-		) != path; signs != step.newSigner {
+		if signs := one.cfg.Secret.OrderPath(g.event.ID,
+			mustOrder(t, "ord_"+h.ID[len("hold_"):]), 0) != path; signs != step.newSigner {
 			t.Errorf("%s: the new secret signs: %t", step.name, signs)
 		}
 	}

@@ -53,22 +53,17 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 		return c
 	}
 	begin := func(c *checkout.ForwardedPayments) error {
-		_, err := c.GetOrCreate(
-			t.Context(),
-			checkout.Attempt{
-				Event:         g.event,
-				Hold:          holdfast.HoldID{1},
-				Number:        1,
-				Amount:        holdfast.Money{AmountMinor: 100, Currency: "eur"},
-				EarliestStart: time.Now(),
-			},
-		)
+		_, err := c.GetOrCreate(t.Context(), checkout.Attempt{
+			Event:         g.event,
+			Hold:          holdfast.HoldID{1},
+			Number:        1,
+			Amount:        holdfast.Money{AmountMinor: 100, Currency: "eur"},
+			EarliestStart: time.Now(),
+		})
 		return err
 	}
 	key := testSecrets.SettlementKeys
-	err := begin(
-		clientOf(key, settles.base, 0),
-	)
+	err := begin(clientOf(key, settles.base, 0))
 	if err == nil || errors.Is(err, checkout.ErrNotSigned) ||
 		errors.Is(err, checkout.ErrUnavailable) {
 		t.Errorf("a request for an unknown hold: %v", err)
@@ -84,14 +79,8 @@ func TestOnlyFrontendsOfTheClusterAreSettledFor(t *testing.T) {
 	}
 	newBrowser(t).do("POST", settles.base+checkout.SettlementPath+"begin", struct{}{}).want(401) // no signature
 	middle := g.serve(func(c *Config) { c.Payments = clientOf(key, settles.base, 0) })
-	if err := clientOf(
-		key,
-		middle.base,
-		0,
-	).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(
-		err,
-		checkout.ErrUnavailable,
-	) {
+	if err := clientOf(key, middle.base, 0).HandleWebhook(t.Context(), []byte("{}"), ""); !errors.Is(err,
+		checkout.ErrUnavailable) {
 		t.Errorf("a frontend without the provider's key handled a payment for another: %v", err)
 	}
 }
@@ -104,10 +93,12 @@ func TestEdgeFrontendShowsTicketsThatItCannotSign(t *testing.T) {
 	h, err := c.Hold(t.Context(), client.HoldRequest{Event: g.event, Buyer: holdfast.BuyerID{1},
 		Selections: []client.Selection{client.SeatIndexes{0, 1}}})
 	must(t, err)
-	_, err = c.Sell(
-		t.Context(),
-		client.SellRequest{Event: g.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice, Amount: h.Amount},
-	)
+	_, err = c.Sell(t.Context(), client.SellRequest{
+		Event:    g.event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   h.Amount,
+	})
 	must(t, err)
 	order := h.ID.Order()
 	sold, err := g.client.GetOrder(t.Context(), g.event, order)

@@ -28,9 +28,7 @@ import (
 
 func wantShared(t *testing.T, a answer) {
 	t.Helper()
-	if h := a.want(
-		200,
-	).header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" ||
+	if h := a.want(200).header; h.Get("Cache-Control") != httpcache.ForOneSecond || h.Get("Set-Cookie") != "" ||
 		strings.Contains(h.Get("Content-Security-Policy"), "nonce") {
 		t.Errorf("a CDN may not store this: %v", h)
 	}
@@ -104,10 +102,7 @@ func TestPagesAreSharedInARushAndHaveNothingPersonal(t *testing.T) {
 	}
 	b := newBrowser(t)
 	a := b.get(s, "/e/evening?campaign=private")
-	wantShared(
-		t,
-		a,
-	)
+	wantShared(t, a)
 	if bytes.Contains(a.body, []byte("private")) ||
 		!strings.Contains(a.header.Get("Vary"), "Cookie") {
 		t.Errorf("%v\n%s", a.header, a.body)
@@ -231,8 +226,6 @@ func TestPagesOfARushStayPersonal(t *testing.T) {
 		}
 		newBrowser(t).get(s, path, "Accept-Language", "de").wantText(`<html lang="de"`)
 	}
-	newBrowser(
-		t,
-	).form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"1"}}).
+	newBrowser(t).form(s, "/e/evening/seats", "/e/evening/hold", url.Values{"count": {"1"}}).
 		wantRedirect("/e/evening/checkout")
 }

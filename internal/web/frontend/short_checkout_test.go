@@ -50,12 +50,10 @@ func TestCheckoutIsShort(t *testing.T) {
 	s := g.serve(func(cfg *Config) {
 		cfg.Client = c
 		cfg.Persons = person.NewVault(person.NewMasterKeys(testSecrets.Set), person.StoreOf(c))
-		cfg.Payments = checkout.NewDirectPayments(
-			c,
-			money.provider,
-			worker,
-			checkout.ProviderInfo{Name: "sandbox", PublishableKey: "pk_test_x"},
-		)
+		cfg.Payments = checkout.NewDirectPayments(c, money.provider, worker, checkout.ProviderInfo{
+			Name:           "sandbox",
+			PublishableKey: "pk_test_x",
+		})
 	})
 	// Delay the webhooks until the buyer's own requests have completed the sale.
 	sold := make(chan struct{})
@@ -68,12 +66,10 @@ func TestCheckoutIsShort(t *testing.T) {
 	}))
 	t.Cleanup(late.Close)
 	for range 2 {
-		must(
-			t,
-			money.AddEndpoint(
-				sandbox.Endpoint{URL: late.URL + "/webhooks/stripe", Secret: payment.NewSecret("whsec_test")},
-			),
-		)
+		must(t, money.AddEndpoint(sandbox.Endpoint{
+			URL:    late.URL + "/webhooks/stripe",
+			Secret: payment.NewSecret("whsec_test"),
+		}))
 	}
 	b := newBrowser(t)
 	h := b.hold(s, bestSeats(2))
@@ -95,14 +91,10 @@ func TestCheckoutIsShort(t *testing.T) {
 	// One read for the checkout, and one for the confirmation. The hold's bill came with its result.
 	want(map[string]int{"Reads/hold": 2, "Reads/order": 0, "Reads/quote": 0, "Reads/person": 0})
 	close(sold)
-	until(
-		t,
-		"the webhooks are answered",
-		func() bool {
-			n := money.Counts()
-			return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0
-		},
-	)
+	until(t, "the webhooks are answered", func() bool {
+		n := money.Counts()
+		return n.WebhooksSent >= 4 && n.WebhooksWaiting == 0
+	})
 	want(map[string]int{"before create": 1, "before fetch": 1, "before sell": 1, "Reads/order": 0})
 	if n := g.cluster.Commands(g.event.Shard) - commandsAtHold; n != 3 {
 		t.Errorf("%d commands after the hold, want PutPerson, BeginPayment and Sell", n)
@@ -121,14 +113,10 @@ func TestFrontendReportsLatenciesAndTheProvidersLimit(t *testing.T) {
 	g.cluster.AdvanceQueue(g.event, 1)
 	until(t, "the visitor is admitted", func() bool { return b.poll(s).State == "admitted" })
 	h := b.hold(s, bestSeats(2))
-	until(
-		t,
-		"the hold is reported",
-		func() bool {
-			r := g.cluster.Latency(g.event)
-			return r.HoldCount == 1 && r.HoldLatency > 0
-		},
-	)
+	until(t, "the hold is reported", func() bool {
+		r := g.cluster.Latency(g.event)
+		return r.HoldCount == 1 && r.HoldLatency > 0
+	})
 	b.checkout(s, h, annsDetails)
 	until(t, "the checkout and the limit are reported", func() bool {
 		r := g.cluster.Latency(g.event)

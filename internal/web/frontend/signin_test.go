@@ -52,16 +52,13 @@ func newIssuer(t *testing.T) *issuer {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		answer(
-			w,
-			map[string]any{
-				"issuer":                                i.URL,
-				"authorization_endpoint":                i.URL + "/authorize",
-				"token_endpoint":                        i.URL + "/token",
-				"jwks_uri":                              i.URL + "/keys",
-				"id_token_signing_alg_values_supported": []string{"RS256"},
-			},
-		)
+		answer(w, map[string]any{
+			"issuer":                                i.URL,
+			"authorization_endpoint":                i.URL + "/authorize",
+			"token_endpoint":                        i.URL + "/token",
+			"jwks_uri":                              i.URL + "/keys",
+			"id_token_signing_alg_values_supported": []string{"RS256"},
+		})
 	})
 	mux.HandleFunc("/keys", func(w http.ResponseWriter, _ *http.Request) {
 		answer(w, map[string]any{"keys": []any{map[string]any{"kty": "RSA", "alg": "RS256", "use": "sig", "kid": "1",
@@ -74,19 +71,16 @@ func newIssuer(t *testing.T) *issuer {
 			return
 		}
 		nonce := cmp.Or(i.nonce, asked.Get("nonce"))
-		token := jwt.NewWithClaims(
-			jwt.SigningMethodRS256,
-			jwt.MapClaims{
-				"iss":            i.URL,
-				"aud":            asked.Get("client_id"),
-				"sub":            i.subject,
-				"nonce":          nonce,
-				"email":          i.mail,
-				"email_verified": i.checked,
-				"exp":            time.Now().Add(time.Minute).Unix(),
-				"iat":            time.Now().Unix(),
-			},
-		)
+		token := jwt.NewWithClaims(jwt.SigningMethodRS256, jwt.MapClaims{
+			"iss":            i.URL,
+			"aud":            asked.Get("client_id"),
+			"sub":            i.subject,
+			"nonce":          nonce,
+			"email":          i.mail,
+			"email_verified": i.checked,
+			"exp":            time.Now().Add(time.Minute).Unix(),
+			"iat":            time.Now().Unix(),
+		})
 		token.Header["kid"] = "1"
 		text, _ := token.SignedString(key)
 		answer(w, map[string]any{"access_token": "a", "token_type": "Bearer", "id_token": text})
@@ -177,13 +171,10 @@ func TestAccountReturnsWithoutCookies(t *testing.T) {
 	two.draw()
 	// Carol's browser sends an email-address cookie that was issued to another account. The frontend must ignore it.
 	carol := signedIn("carol", "carol@example.org", two)
-	carol.setCookie(
-		two,
-		&http.Cookie{
-			Name:  signin.CookieMail,
-			Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), "ann@example.org"),
-		},
-	)
+	carol.setCookie(two, &http.Cookie{
+		Name:  signin.CookieMail,
+		Value: two.signIn.EncryptAddress(two.signIn.NewAccount(eventspec.ByAccount, "another"), "ann@example.org"),
+	})
 	carol.join(two)
 	phone := newBrowser(t)
 	phone.get(two, box.link(0)).want(303)
@@ -231,14 +222,10 @@ func TestJoiningAfterLeaving(t *testing.T) {
 		}
 		s.draw()
 		g.cluster.AdvanceQueue(g.event, 3)
-		until(
-			t,
-			"the last entry is admitted",
-			func() bool {
-				p := b.poll(s)
-				return p.State == "admitted" && p.Number == 2
-			},
-		)
+		until(t, "the last entry is admitted", func() bool {
+			p := b.poll(s)
+			return p.State == "admitted" && p.Number == 2
+		})
 		b.hold(s, bestSeats(1))
 	}
 
@@ -366,18 +353,15 @@ func TestShopAssertions(t *testing.T) {
 	same := func(jwt.MapClaims) {}
 	path := "/api/v1/events/evening/queue"
 	p := newBrowser(
-		t,
-	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+		t).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
 		entry()
 	if q := newBrowser(
-		t,
-	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
+		t).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodEdDSA, private, claims(same))}).
 		entry(); q.Number != p.Number {
 		t.Errorf("one account has the queue numbers %d and %d", p.Number, q.Number)
 	}
 	newBrowser(
-		t,
-	).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).
+		t).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: sign(jwt.SigningMethodHS256, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" }))}).
 		want(200)
 	for what, bad := range map[string]string{
 		"another event":           sign(jwt.SigningMethodEdDSA, private, claims(func(c jwt.MapClaims) { c["aud"] = "matinee" })),
@@ -392,10 +376,8 @@ func TestShopAssertions(t *testing.T) {
 		"with another HMAC":       sign(jwt.SigningMethodHS512, shared, claims(func(c jwt.MapClaims) { c["iss"] = "https://other.test" })),
 		"not an assertion at all": "x.y.z",
 	} {
-		if a := newBrowser(
-			t,
-		).api(s, "POST", path, queuehttp.JoinQueueRequest{Assertion: bad}).
-			want(401); a.code() != "assertion_invalid" {
+		if a := newBrowser(t).api(s, "POST", path,
+			queuehttp.JoinQueueRequest{Assertion: bad}).want(401); a.code() != "assertion_invalid" {
 			t.Errorf("%s: %s", what, a.body)
 		}
 	}
@@ -455,10 +437,8 @@ func TestStaffSignInAtTheProvider(t *testing.T) {
 		c.PublicURL = "http://shop.test"
 		c.OIDC = &signin.OIDCConfig{Issuer: provider.URL, ClientID: "tickets"}
 	})
-	must(
-		t,
-		conn.Of(g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}}),
-	)
+	must(t,
+		conn.Of(g.client).SubmitToDirectory(t.Context(), &command.PutUser{User: holdfast.User{Organization: "acme", Mail: "ann@example.org", Role: holdfast.RoleOwner}}))
 	for _, c := range []struct {
 		mail           string
 		verified       bool

@@ -103,8 +103,7 @@ func TestStoredLinksAndCookiesAreRead(t *testing.T) {
 // storedOrder is the id of one of the fixture's orders.
 func storedOrder(n int) holdfast.OrderID {
 	return holdfast.OrderID(
-		holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, 4: byte(n)}).ForEvent(1),
-	)
+		holdfast.NewCommandID(holdfast.Clock(50*time.Second/time.Microsecond), [10]byte{9, 4: byte(n)}).ForEvent(1))
 }
 
 // prepare creates the orders, the queue entry and the signing key that the fixture's requests refer to.

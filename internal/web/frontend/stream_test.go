@@ -89,11 +89,9 @@ func TestStreamResumesAtAnotherFrontend(t *testing.T) {
 	two := g.serve()
 	b := newBrowser(t)
 	for _, s := range []*testFrontend{one, two} {
-		until(
-			t,
-			"the seats are known",
-			func() bool { return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200 },
-		)
+		until(t, "the seats are known", func() bool {
+			return b.api(s, "GET", "/api/v1/events/evening/seats", nil).status == 200
+		})
 	}
 	events, stop := listen(t, one, "", "")
 	next(t, events, "sale")

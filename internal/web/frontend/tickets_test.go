@@ -71,13 +71,8 @@ func TestLinkOpensTicketsAsPagePDFAndPasses(t *testing.T) {
 		}
 		to := b.get(site, google).
 			want(303).
-			header.Get(
-			"Location",
-		)
-		if !strings.HasPrefix(
-			to,
-			"https://pay.google.com/",
-		) {
+			header.Get("Location")
+		if !strings.HasPrefix(to, "https://pay.google.com/") {
 			t.Error(to)
 		}
 		b.get(site, pdf).want(200)

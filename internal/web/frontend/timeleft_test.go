@@ -47,10 +47,10 @@ func TestActivityKeepsTheTurn(t *testing.T) {
 		asking.form(s, seats, "/e/evening/time?from=seats", nil).wantRedirect("/e/evening/time?from=seats")
 		asking.get(s, "/e/evening/time?from=seats").wantRedirect(seats)
 	}
-	idle.form(s, seats, "/e/evening/hold", url.Values{"count": {"2"}}).
-		wantRedirect("/e/evening/time?from=seats&of=session")
-	idle.get(s, "/e/evening/time?from=seats&of=session").want(200).
-		wantText("Your time has run out", `href="/e/evening/queue"`)
+	idle.form(s, seats, "/e/evening/hold",
+		url.Values{"count": {"2"}}).wantRedirect("/e/evening/time?from=seats&of=session")
+	idle.get(s, "/e/evening/time?from=seats&of=session").want(200).wantText("Your time has run out",
+		`href="/e/evening/queue"`)
 	g.cluster.Advance(7 * time.Minute)
 	if e := busy.api(s, "POST", activity, struct{}{}).entry(); e.State == "admitted" {
 		t.Errorf("after the session's limit: %+v", e)
@@ -88,8 +88,8 @@ func TestAskingForMoreTime(t *testing.T) {
 
 	g.cluster.Advance(11 * time.Minute)
 	plain.get(s, "/e/evening/time?from=seats&of=hold").wantRedirect("/e/evening/seats")
-	late.get(s, "/e/evening/time?from=seats&of=hold").want(200).
-		wantText("Your reservation has expired", "You were not charged", "Choose seats again")
+	late.get(s, "/e/evening/time?from=seats&of=hold").want(200).wantText("Your reservation has expired",
+		"You were not charged", "Choose seats again")
 }
 
 func TestEventWithoutExtension(t *testing.T) {

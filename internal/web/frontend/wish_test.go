@@ -45,9 +45,7 @@ func TestARefusedWishOffersChoicesThatCanBeSentBack(t *testing.T) {
 	s := newTestCluster(t, hallSpec("evening")).serve()
 	var refusal server.ErrorResponse
 	wish := seatwish.Wish{Count: 7, Sections: []int{1}}
-	newBrowser(
-		t,
-	).requestHold(s, shop.CreateHoldRequest{Wish: &wish}).
+	newBrowser(t).requestHold(s, shop.CreateHoldRequest{Wish: &wish}).
 		wantError(http.StatusConflict, "wish_unmet").
 		into(&refusal)
 	want := []struct {

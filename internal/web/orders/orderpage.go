@@ -25,14 +25,11 @@ func (s *Service) orderPage(r *server.Request, order holdfast.Order) error {
 	p := r.NewPage()
 	summary := ordersummary.New(order, p.View.Event.Spec, p.View.Event.Layout)
 	v := page.OrderView{
-		Frame: p.Frame,
-		Order: order.ID,
-		Code:  order.Code,
-		State: pageOrderStates[order.State],
-		Refunded: present.Money(
-			p,
-			promisedRefunds(order, &p.View.Event.Spec),
-		),
+		Frame:        p.Frame,
+		Order:        order.ID,
+		Code:         order.Code,
+		State:        pageOrderStates[order.State],
+		Refunded:     present.Money(p, promisedRefunds(order, &p.View.Event.Spec)),
 		FailedRefund: present.Money(p, failedRefunds(order)),
 		BoughtMs:     order.SoldAt.UnixMilli(),
 		Bill:         present.Bill(p, summary.Bill),

@@ -27,10 +27,8 @@ func (s *Service) mailOrderForm(r *server.Request, order holdfast.Order) error {
 	if err := s.mailOrder(r, &order); err != nil {
 		r.SetErrorNotice(err)
 	} else {
-		r.SetNotice(
-			page.NoticeSuccess,
-			r.Language().Text("Your tickets are on their way. The email should arrive within a few minutes."),
-		)
+		r.SetNotice(page.NoticeSuccess,
+			r.Language().Text("Your tickets are on their way. The email should arrive within a few minutes."))
 	}
 	return r.SeeOther(clustersecret.OrderPagePath(order.ID, s.LinkToken(r, order)))
 }
@@ -58,13 +56,7 @@ func (s *Service) mailOrder(r *server.Request, order *holdfast.Order) error {
 	var contact holdfast.MailHash
 	if address != "" {
 		var err error
-		contact, err = s.cfg.Persons.ChangeMail(
-			r.Context(),
-			s.cfg.Client,
-			r.Event.Ref,
-			order.ID,
-			address,
-		)
+		contact, err = s.cfg.Persons.ChangeMail(r.Context(), s.cfg.Client, r.Event.Ref, order.ID, address)
 		if err != nil {
 			return err
 		}

@@ -113,10 +113,7 @@ func (s *Service) walletPass(r *server.Request, link ticketLink) error {
 
 // signPass returns what wallet.Keys.Pass does. An edge frontend asks a settlement frontend.
 func (s *Service) signPass(
-	r *server.Request,
-	link ticketLink,
-	holder person.Person,
-	asked checkout.PassRequest,
+	r *server.Request, link ticketLink, holder person.Person, asked checkout.PassRequest,
 ) ([]byte, error) {
 	l := cmp.Or(locale.Find(asked.Language), s.cfg.Locale)
 	set, offered, err := s.ticketsOf(r, link, holder, l)
@@ -136,13 +133,7 @@ func (s *Service) signPass(
 			checkout.TicketsRequest{Event: r.Event.Ref.ID, Order: link.order.ID, Pass: &asked})
 		return signed.Pass, err
 	}
-	return s.cfg.Wallets.Pass(
-		asked.Wallet,
-		set,
-		set.Tickets[at],
-		l,
-		s.cfg.Now(),
-	)
+	return s.cfg.Wallets.Pass(asked.Wallet, set, set.Tickets[at], l, s.cfg.Now())
 }
 
 func capitalize(text string) string {

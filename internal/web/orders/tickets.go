@@ -145,10 +145,7 @@ func (l ticketLink) passLinks(site string, t ticket.Printable, offered []string)
 // ticketsOf returns the tickets that a link opens, and the wallets for which the organizer has keys. holder is printed
 // on them: see holderOf. The organizer's texts are translated into l, unless that is nil.
 func (s *Service) ticketsOf(
-	r *server.Request,
-	link ticketLink,
-	holder person.Person,
-	l *locale.Locale,
+	r *server.Request, link ticketLink, holder person.Person, l *locale.Locale,
 ) (_ ticket.Set, wallets []string, _ error) {
 	event := r.Event.Settings()
 	codes, wallets, err := s.ticketCodes(r.Context(), event, &link.order)
@@ -197,9 +194,7 @@ var errNoTicketCodes = &apierror.Error{
 // ticketCodes returns the code of each ticket of an order, or "" for a ticket that is not valid, and the wallets that
 // are offered. An edge frontend asks a settlement frontend.
 func (s *Service) ticketCodes(
-	ctx context.Context,
-	event *view.Event,
-	o *holdfast.Order,
+	ctx context.Context, event *view.Event, o *holdfast.Order,
 ) (codes, wallets []string, err error) {
 	codes = make([]string, len(o.Tickets))
 	if s.ticketSigner != nil || !slices.ContainsFunc(o.Tickets, holdfast.Ticket.Valid) {
@@ -227,20 +222,14 @@ func (s *Service) ticketCodes(
 }
 
 func (s *Service) askSettlement(
-	ctx context.Context,
-	asked checkout.TicketsRequest,
+	ctx context.Context, asked checkout.TicketsRequest,
 ) (signed checkout.ForwardedResponse, err error) {
 	if err := s.Calls.Do(ctx, func(ctx context.Context) (err error) {
 		signed, err = s.cfg.Settlement.SignTickets(ctx, asked)
 		return err
 	}); err != nil {
-		s.cfg.Log.Warn(
-			"no settlement frontend has signed the tickets of an order",
-			"order",
-			asked.Order.String(),
-			"err",
-			err,
-		)
+		s.cfg.Log.Warn("no settlement frontend has signed the tickets of an order", "order", asked.Order.String(),
+			"err", err)
 		return signed, errNoTicketCodes
 	}
 	return signed, nil

@@ -63,12 +63,7 @@ func (s *Service) offerTicket(r *server.Request, t heldTicket, address string) e
 	}
 	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
 		MailHash: s.cfg.Persons.MailHash(r.Event.Ref.ID, friend.Mail)}
-	offer.Person, err = s.cfg.Persons.Encrypt(
-		r.Context(),
-		r.Event.Ref.ID,
-		offer.Transfer.Hold(),
-		friend,
-	)
+	offer.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, offer.Transfer.Hold(), friend)
 	if err == nil {
 		_, err = s.cfg.Client.OfferTicket(r.Context(), offer)
 	}
@@ -103,12 +98,7 @@ func (s *Service) acceptTicket(r *server.Request, link offerLink, name string) (
 			return "", apierror.Invalid("name", "a name of one line is required")
 		}
 		accept := client.AcceptRequest{Event: r.Event.Ref, Order: link.order.ID, Transfer: link.transfer.ID}
-		accept.Person, err = s.cfg.Persons.Encrypt(
-			r.Context(),
-			r.Event.Ref.ID,
-			accept.Transfer.Hold(),
-			friend,
-		)
+		accept.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, accept.Transfer.Hold(), friend)
 		if err != nil {
 			return "", err
 		}

@@ -130,11 +130,8 @@ func (s *Service) changeTicketForm(r *server.Request, t heldTicket) error {
 	switch r.PostFormValue("action") {
 	case "offer":
 		if err = s.offerTicket(r, t, r.PostFormValue("mail")); isInvalid(err, "mail") {
-			return s.writeChangeTicket(
-				r.NewPage(),
-				t,
-				map[string]string{"mail": l.Text("Please enter an email address like name@example.org.")},
-			)
+			return s.writeChangeTicket(r.NewPage(), t,
+				map[string]string{"mail": l.Text("Please enter an email address like name@example.org.")})
 		}
 		done = l.Text("We have emailed your offer. The ticket is yours until your friend accepts it.")
 	case "withdraw-offer":
@@ -190,18 +187,12 @@ func (s *Service) redirectToAccepted(r *server.Request, link offerLink) error {
 	path, err := s.acceptTicket(r, link, r.PostFormValue("name"))
 	switch {
 	case isInvalid(err, "name"):
-		return s.writeAccept(
-			r.NewPage(),
-			link,
-			map[string]string{"name": r.Language().Text("Please enter your name.")},
-		)
+		return s.writeAccept(r.NewPage(), link, map[string]string{"name": r.Language().Text("Please enter your name.")})
 	case err != nil:
 		return err
 	case path == "":
-		r.SetNotice(
-			page.NoticeSuccess,
-			r.Language().Text("The ticket is back in your order. We have emailed you its link."),
-		)
+		r.SetNotice(page.NoticeSuccess,
+			r.Language().Text("The ticket is back in your order. We have emailed you its link."))
 		return r.SeeOther("/e/" + r.Event.Ref.Name)
 	}
 	return r.SeeOther(path)

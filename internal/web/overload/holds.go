@@ -56,11 +56,7 @@ func NewHoldLimiter(failuresPerSecond float64, failuresMax int) *HoldLimiter {
 // If an existing hold is changed, only the additional seats count. A network's limit is a fraction of the event's free
 // seats, but never less than shareMin seats (see NetworkUsage.Take).
 func (h *HoldLimiter) Take(
-	event holdfast.EventID,
-	addr netip.Addr,
-	hold holdfast.HoldID,
-	seats, free, shareMin int,
-	now time.Time,
+	event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, free, shareMin int, now time.Time,
 ) (taken int, ok bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -85,11 +81,7 @@ func (h *HoldLimiter) Release(event holdfast.EventID, addr netip.Addr, taken int
 // current size as seats. That size can differ from the requested one if the request was a late retry, and the buyer has
 // changed the hold in the meantime.
 func (h *HoldLimiter) Confirm(
-	event holdfast.EventID,
-	addr netip.Addr,
-	hold holdfast.HoldID,
-	seats, taken int,
-	deadline time.Time,
+	event holdfast.EventID, addr netip.Addr, hold holdfast.HoldID, seats, taken int, deadline time.Time,
 ) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

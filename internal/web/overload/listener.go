@@ -42,9 +42,7 @@ var refusalResponse = func() []byte {
 	body := `{"error":{"code":"overloaded","message":"too many connections; nothing was changed","retry_after_ms":10000}}` + "\n"
 	return []byte(
 		"HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\nRetry-After: 10\r\nConnection: close\r\nContent-Length: " +
-			strconv.Itoa(
-				len(body),
-			) + "\r\n\r\n" + body,
+			strconv.Itoa(len(body)) + "\r\n\r\n" + body,
 	)
 }()
 

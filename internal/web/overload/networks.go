@@ -95,8 +95,7 @@ func NewNetworkBuckets(perSecond float64, burst int) *NetworkBuckets {
 
 // each calls f for each network that contains addr, with that network's limiter. It stops when f returns false.
 func (n *NetworkBuckets) each(
-	addr netip.Addr,
-	f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool),
+	addr netip.Addr, f func(*Buckets[netip.Prefix], netip.Prefix) (time.Duration, bool),
 ) (wait time.Duration, ok bool) {
 	list, count := networks(addr)
 	for i, network := range list[:count] {

@@ -59,11 +59,8 @@ func TestPagesInEveryState(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got != string(want) {
-			t.Errorf(
-				"%s differs (go test ./internal/web/page -update rewrites it): %s",
-				file,
-				firstDifference(string(want), got),
-			)
+			t.Errorf("%s differs (go test ./internal/web/page -update rewrites it): %s",
+				file, firstDifference(string(want), got))
 		}
 	}
 	files, err := filepath.Glob("testdata/*.html")

@@ -149,12 +149,11 @@ func TestScriptsFormatNumbersLikeServer(t *testing.T) {
 				before, after := l.CurrencyAffixes(m.Currency)
 				// The script takes the currency format as strings, which it normally reads from the page's data
 				// attributes.
-				call(
-					text,
-					"money",
-					m.AmountMinor,
-					map[string]any{"prefix": before, "suffix": after, "decimals": fmt.Sprint(len(part))},
-				)
+				call(text, "money", m.AmountMinor, map[string]any{
+					"prefix":   before,
+					"suffix":   after,
+					"decimals": fmt.Sprint(len(part)),
+				})
 			}
 		}
 		cmd := exec.Command(node, "-")

@@ -41,22 +41,8 @@ type Pages struct {
 
 // pageNames lists the pages. Each has a template of the same name.
 var pageNames = []string{
-	"list",
-	"event",
-	"queue",
-	"wish",
-	"seats",
-	"checkout",
-	"expired",
-	"order",
-	"change-ticket",
-	"accept",
-	"holder",
-	"waitlist",
-	"find",
-	"draw",
-	"confirm",
-	"error",
+	"list", "event", "queue", "wish", "seats", "checkout", "expired", "order", "change-ticket", "accept", "holder",
+	"waitlist", "find", "draw", "confirm", "error",
 }
 
 // New parses the templates. If the theme is invalid, the error names the field.
@@ -188,11 +174,12 @@ func (p *Pages) write(w io.Writer, name string, f *Frame, v any) error {
 	f.Locale = cmp.Or(f.Locale, p.locale)
 	f.Theme = cmp.Or(f.Theme, p.site.Look(f.Locale))
 	var b bytes.Buffer
-	if err := p.pages[f.Locale][name].ExecuteTemplate(
-		&b,
-		"frame",
-		content{Frame: f, Page: name, TestMode: p.testMode, V: v},
-	); err != nil {
+	if err := p.pages[f.Locale][name].ExecuteTemplate(&b, "frame", content{
+		Frame:    f,
+		Page:     name,
+		TestMode: p.testMode,
+		V:        v,
+	}); err != nil {
 		return fmt.Errorf("page %s: %w", name, err)
 	}
 	_, err := w.Write(b.Bytes())

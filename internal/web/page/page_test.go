@@ -42,12 +42,9 @@ func rendered[V any](t *testing.T, write func(io.Writer, V) error, view V) strin
 const evil = `"><script>alert(1)</script><img src=x onerror=alert(1)>'`
 
 func TestUserInputIsEscaped(t *testing.T) {
-	p := newPages(
-		t,
-		Config{
-			Theme: brand.Theme{Name: evil, Footer: evil, Links: []brand.Link{{Text: evil, URL: "javascript:alert(1)"}}},
-		},
-	)
+	p := newPages(t, Config{
+		Theme: brand.Theme{Name: evil, Footer: evil, Links: []brand.Link{{Text: evil, URL: "javascript:alert(1)"}}},
+	})
 	frame := Frame{
 		Nonce:  "n",
 		CSRF:   evil,
@@ -90,10 +87,7 @@ func TestUserInputIsEscaped(t *testing.T) {
 }
 
 func TestTemplateErrorWritesNothing(t *testing.T) {
-	p := newPages(
-		t,
-		Config{StaticSuffix: " "},
-	) // with its own files, it shares no templates with other tests
+	p := newPages(t, Config{StaticSuffix: " "}) // with its own files, it shares no templates with other tests
 	// Force a template error by swapping in a template that does not fit the data.
 	p.pages[locale.English]["find"] = p.pages[locale.English]["draw"]
 	var b bytes.Buffer
@@ -294,20 +288,16 @@ func TestPolicy(t *testing.T) {
 	if strings.Contains(plain, "unsafe") || strings.Contains(plain, "stripe") {
 		t.Errorf("the policy allows too much: %s", plain)
 	}
-	got := p.Policy(
-		PolicyOptions{Pay: Pay{Provider: "stripe"}},
-	)
+	got := p.Policy(PolicyOptions{Pay: Pay{Provider: "stripe"}})
 	if strings.Count(got, "https://js.stripe.com https://*.js.stripe.com") != 2 || // scripts and frames
 		!strings.Contains(got, "connect-src 'self' https://api.stripe.com") {
 		t.Errorf("the policy blocks Stripe: %s", got)
 	}
-	sandbox := p.Policy(
-		PolicyOptions{
-			Pay:       Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"},
-			Captcha:   []string{"https://c.example"},
-			Ancestors: []string{"https://shop.example"},
-		},
-	)
+	sandbox := p.Policy(PolicyOptions{
+		Pay:       Pay{Provider: "sandbox", SandboxURL: "http://127.0.0.1:9/x"},
+		Captcha:   []string{"https://c.example"},
+		Ancestors: []string{"https://shop.example"},
+	})
 	for _, part := range []string{"connect-src 'self' https://c.example http://127.0.0.1:9;", "form-action 'self' http://127.0.0.1:9;", "frame-ancestors https://shop.example", "frame-src https://c.example"} {
 		if !strings.Contains(sandbox+";", part) {
 			t.Errorf("%q is not in %s", part, sandbox)

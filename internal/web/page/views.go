@@ -182,17 +182,8 @@ func (v WaitingRoomView) Key() string {
 }
 
 var screenNames = [...]string{
-	"outside",
-	"before_draw",
-	"waiting",
-	"called",
-	"admitted",
-	"requeued",
-	"session_expired",
-	"finished",
-	"left",
-	"sale_over",
-	"sold_out",
+	"outside", "before_draw", "waiting", "called", "admitted", "requeued", "session_expired", "finished", "left",
+	"sale_over", "sold_out",
 }
 
 func (s Screen) String() string {

@@ -16,10 +16,7 @@ import (
 // tickets to it (see holdfast.TransferID.Hold). Most orders are found by their MailHash, a hash of the address.
 // Open holds lack that hash, so their addresses are decrypted and compared.
 func (v *Vault) FindByMail(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	mail string,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, mail string,
 ) (found []holdfast.HoldID, err error) {
 	want := v.MailHash(event.ID, mail)
 	if want == (holdfast.MailHash{}) {
@@ -73,10 +70,7 @@ func (v *Vault) FindByMail(
 // order, and no pending payment could still create one. Offers of tickets that have ended without being accepted count
 // too. It examines at most max holds.
 func AbandonedHolds(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	max int,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, max int,
 ) (abandoned []holdfast.HoldID, err error) {
 	sold := map[holdfast.HoldID]bool{}
 	offered := map[holdfast.HoldID]holdfast.OrderID{}
@@ -162,10 +156,7 @@ func onWaitlist(ctx context.Context, c *client.Client, event holdfast.EventRef, 
 
 // withoutPayments returns the given holds, except those with a pending payment that may still create an order.
 func withoutPayments(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	holds []holdfast.HoldID,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID,
 ) ([]holdfast.HoldID, error) {
 	if len(holds) == 0 {
 		return nil, nil

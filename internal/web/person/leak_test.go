@@ -178,22 +178,18 @@ func (w *world) lease(t *testing.T, event holdfast.EventRef, kinds ...holdfast.E
 
 func (w *world) ack(t *testing.T, e holdfast.Effect, moved holdfast.Money) {
 	t.Helper()
-	must(
-		t,
-		w.client.ReportEffect(
-			t.Context(),
-			client.EffectReport{Effect: e.ID, Event: e.Event, Result: holdfast.EffectDone, Amount: moved},
-		),
-	)
+	must(t, w.client.ReportEffect(t.Context(), client.EffectReport{
+		Effect: e.ID,
+		Event:  e.Event,
+		Result: holdfast.EffectDone,
+		Amount: moved,
+	}))
 }
 
 // buy goes through a whole purchase, including storing the buyer's name and address. It also watches the event's stream
 // of changes during the purchase.
 func buy(
-	t *testing.T,
-	w *world,
-	vault *person.Vault,
-	buyer person.Person,
+	t *testing.T, w *world, vault *person.Vault, buyer person.Person,
 ) (event holdfast.EventRef, blob []byte, order holdfast.OrderID) {
 	t.Helper()
 	ctx := t.Context()
@@ -217,43 +213,34 @@ func buy(
 			fmt.Fprintf(&w.said, "watched %+v %v\n", changes, err)
 		}
 	})
-	h, err := w.client.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      event,
-			Buyer:      holdfast.BuyerID{1},
-			Selections: []client.Selection{client.SeatIndexes{4}},
-		},
-	)
+	h, err := w.client.Hold(ctx, client.HoldRequest{
+		Event:      event,
+		Buyer:      holdfast.BuyerID{1},
+		Selections: []client.Selection{client.SeatIndexes{4}},
+	})
 	must(t, err)
 	blob, err = vault.Encrypt(ctx, event.ID, h.ID, buyer)
 	must(t, err)
 	must(t, person.StoreOf(w.client).PutPerson(ctx, event, h.ID, blob))
-	_, err = w.client.BeginPayment(
-		ctx,
-		client.PaymentRequest{
-			Event:    event,
-			Buyer:    h.Buyer,
-			Hold:     h.ID,
-			Attempt:  1,
-			Amount:   h.Amount,
-			MailHash: vault.MailHash(event.ID, buyer.Mail),
-		},
-	)
+	_, err = w.client.BeginPayment(ctx, client.PaymentRequest{
+		Event:    event,
+		Buyer:    h.Buyer,
+		Hold:     h.ID,
+		Attempt:  1,
+		Amount:   h.Amount,
+		MailHash: vault.MailHash(event.ID, buyer.Mail),
+	})
 	must(t, err)
-	_, err = w.client.Sell(
-		ctx,
-		client.SellRequest{
-			Event:    event,
-			Hold:     h.ID,
-			SaleKind: holdfast.SoldByPayment,
-			Attempt:  1,
-			Amount:   h.Amount,
-			Payment:  "pi_1",
-			Mode:     holdfast.ModeTest,
-			Account:  "sandbox",
-		},
-	)
+	_, err = w.client.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     h.ID,
+		SaleKind: holdfast.SoldByPayment,
+		Attempt:  1,
+		Amount:   h.Amount,
+		Payment:  "pi_1",
+		Mode:     holdfast.ModeTest,
+		Account:  "sandbox",
+	})
 	must(t, err)
 	// Append enough log entries to trigger a snapshot, so that snapshot files are searched for leaks too.
 	for range 30 {
@@ -275,21 +262,22 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 	t.Helper()
 	server := mailtest.New(t)
 	book := ordersummary.NewOrderReader(w.client)
-	outbox, err := mail.NewSMTP(
-		mail.Config{Host: server.Host, Port: server.Port, CAFile: server.CAFile, From: "tickets@shop.example"},
-	)
+	outbox, err := mail.NewSMTP(mail.Config{
+		Host:   server.Host,
+		Port:   server.Port,
+		CAFile: server.CAFile,
+		From:   "tickets@shop.example",
+	})
 	must(t, err)
 	for _, box := range []mail.Sender{outbox, mail.LogSender{Logger: log}} {
-		receipts, err := mail.NewReceipts(
-			mail.ReceiptsConfig{
-				Orders:       book,
-				PersonalData: person.StoreOf(w.client),
-				Vault:        vault,
-				Sender:       box,
-				Logger:       log,
-				OrderLink:    func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" },
-			},
-		)
+		receipts, err := mail.NewReceipts(mail.ReceiptsConfig{
+			Orders:       book,
+			PersonalData: person.StoreOf(w.client),
+			Vault:        vault,
+			Sender:       box,
+			Logger:       log,
+			OrderLink:    func(holdfast.EventID, holdfast.OrderID, uint16) string { return "https://tickets.example/o" },
+		})
 		must(t, err)
 		var carry settlement.EffectHandler = receipts.Handle
 		must(t, carry(t.Context(), receipt))
@@ -309,15 +297,13 @@ func tellAll(t *testing.T, w *world, vault *person.Vault, log *slog.Logger, rece
 		rw.WriteHeader(status)
 	}))
 	defer organizer.Close()
-	hooks, err := webhook.New(
-		webhook.Options{
-			Config: webhook.Config{
-				Endpoints: []webhook.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}},
-			},
-			Orders: book,
-			Logger: log,
+	hooks, err := webhook.New(webhook.Options{
+		Config: webhook.Config{
+			Endpoints: []webhook.Endpoint{{URL: organizer.URL, AllowPrivate: true, SecretFiles: []string{secret}}},
 		},
-	)
+		Orders: book,
+		Logger: log,
+	})
 	must(t, err)
 	defer hooks.Close()
 	var carry settlement.EffectHandler = hooks.Handle

@@ -77,11 +77,8 @@ func cleanWithoutMail(p Person) (Person, error) {
 	case len(p.PreviousMail) > mailBytesMax:
 		return Person{}, invalidField("mail", "longer than %d bytes", mailBytesMax)
 	case !plausibleName(p.Name):
-		return Person{}, invalidField(
-			"name",
-			"longer than %d bytes, or has characters that cannot be printed",
-			nameBytesMax,
-		)
+		return Person{}, invalidField("name", "longer than %d bytes, or has characters that cannot be printed",
+			nameBytesMax)
 	}
 	return p, nil
 }

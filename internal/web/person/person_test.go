@@ -65,8 +65,8 @@ func TestEncryptBindsToEventAndHold(t *testing.T) {
 			t.Fatalf("the data can be decrypted with byte %d changed", i)
 		}
 	}
-	if _, err := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)).
-		Decrypt(ctx, event, hold, blob); err == nil {
+	if _, err := person.NewVault(person.RandomMasterKeys(), person.StoreOf(c)).Decrypt(ctx, event,
+		hold, blob); err == nil {
 		t.Error("the data can be decrypted with another master key")
 	}
 	second, err := v.Encrypt(ctx, event, hold, anna)
@@ -124,10 +124,8 @@ func TestReplaceMasterKey(t *testing.T) {
 	line := func(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 	cluster := testcluster.New(t, testcluster.Config{})
 	at := func(lines ...string) *person.Vault {
-		return person.NewVault(
-			masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"),
-			person.StoreOf(cluster.Client()),
-		)
+		return person.NewVault(masterKeys(t, "# keys\n\n"+strings.Join(lines, "\n")+"\n"),
+			person.StoreOf(cluster.Client()))
 	}
 	old := at(line(1))
 	both := at(line(1), line(2))
@@ -156,9 +154,7 @@ func TestReplaceMasterKey(t *testing.T) {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
-		_, err := person.ReadMasterKeys(
-			keyFile(t, bad),
-		)
+		_, err := person.ReadMasterKeys(keyFile(t, bad))
 		if err == nil ||
 			(len(bad) > 20 && strings.Contains(err.Error(), bad[:20])) {
 			t.Errorf("%.20q gave %v", bad, err)
@@ -186,28 +182,10 @@ func TestContactIDDiffersByEvent(t *testing.T) {
 func TestPersonIsNotPrinted(t *testing.T) {
 	var out strings.Builder
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	log.Info(
-		"x",
-		"person",
-		anna,
-		"pointer",
-		&anna,
-		"inside",
-		struct{ P person.Person }{anna},
-		"masters",
-		person.RandomMasterKeys(),
-	)
-	fmt.Fprintf(
-		&out,
-		"%v %+v %#v %s %q %v %+v\n",
-		anna,
-		anna,
-		anna,
-		anna,
-		&anna,
-		[]person.Person{anna},
-		struct{ P person.Person }{anna},
-	)
+	log.Info("x", "person", anna, "pointer", &anna, "inside", struct{ P person.Person }{anna}, "masters",
+		person.RandomMasterKeys())
+	fmt.Fprintf(&out, "%v %+v %#v %s %q %v %+v\n",
+		anna, anna, anna, anna, &anna, []person.Person{anna}, struct{ P person.Person }{anna})
 	if b, err := json.Marshal(anna); err == nil {
 		out.Write(b)
 	}
@@ -279,9 +257,10 @@ func FuzzOpen(f *testing.F) {
 
 // Copied text may contain unusual spaces and invisible characters.
 func TestCleanAcceptsCopiedText(t *testing.T) {
-	p, err := person.Clean(
-		person.Person{Mail: "\u200banna@example.org\u00a0", Name: "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4"},
-	)
+	p, err := person.Clean(person.Person{
+		Mail: "\u200banna@example.org\u00a0",
+		Name: "Anna\u00a0M\u202fB \U0001F469\u200d\U0001F3A4",
+	})
 	if err != nil || p.Mail != "anna@example.org" || p.Name != "Anna M B \U0001F469\u200d\U0001F3A4" {
 		t.Errorf("%q, %q, %v", p.Mail, p.Name, err)
 	}

@@ -70,17 +70,14 @@ const keysPerCall = 1000
 // key again changes nothing. If the hold's data was erased, errors.Is(err, holdfast.ErrErased) is true.
 func (s Store) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 	q := &api.PutPersonKeyRequest{Hold: k.Hold[:], Salt: k.Salt[:], Wrapped: k.Wrapped[:], Event: uint32(k.Event)}
-	answers, err := conn.AskMajority(
-		ctx,
-		conn.Of(s.client),
+	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
 			answer, err := putKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
 			if failure := answer.GetFailure(); failure != nil {
 				return nil, conn.FailureError(failure)
 			}
 			return answer, err
-		},
-	)
+		})
 	if err == nil {
 		_, err = mergeKeyAnswers(answers)
 	}
@@ -93,19 +90,14 @@ func (s Store) PutPersonKey(ctx context.Context, k holdfast.PersonKey) error {
 // PersonKey returns the encryption key for a hold's personal data. The error matches holdfast.NotFound if the key does
 // not exist, and holdfast.ErrErased if the data was erased.
 func (s Store) PersonKey(
-	ctx context.Context,
-	hold holdfast.HoldID,
-	salt [holdfast.PersonSaltBytes]byte,
+	ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte,
 ) (holdfast.PersonKey, error) {
 	k := holdfast.PersonKey{Hold: hold, Salt: salt}
 	q := &api.GetPersonKeyRequest{Hold: hold[:], Salt: salt[:]}
-	answers, err := conn.AskMajority(
-		ctx,
-		conn.Of(s.client),
+	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.PersonKeyResponse, error) {
 			return getKeys.Ask(ctx, conn.Of(s.client), cc, nil, q)
-		},
-	)
+		})
 	var found *api.PersonKeyResponse
 	if err == nil {
 		found, err = mergeKeyAnswers(answers)
@@ -167,13 +159,10 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 	if err != nil {
 		return Erasure{}, conn.WithOp(op, err)
 	}
-	asked := conn.AskAll(
-		conn.Of(s.client),
-		members,
+	asked := conn.AskAll(conn.Of(s.client), members,
 		func(ctx context.Context, cc *grpc.ClientConn) (*api.ErasePersonsResponse, error) {
 			return api.NewPersonsClient(cc).Erase(ctx, q)
-		},
-	)
+		})
 	f := Erasure{}
 	for _, m := range members {
 		f.Members = append(f.Members, MemberErasure{ID: m.GetId(), Name: m.GetName(), Address: m.GetClientAddress(),
@@ -195,17 +184,14 @@ func (s Store) ErasePersons(ctx context.Context, holds []holdfast.HoldID) (Erasu
 
 // PersonHolds lists the holds of an event that have an encryption key for personal data, by asking a majority of the
 // members. If there are more than PersonHoldsMax, it truncates the list and returns false as its second result.
-func (s Store) PersonHolds(
-	ctx context.Context,
-	event holdfast.EventID,
-) (holds []holdfast.HoldID, all bool, err error) {
-	answers, err := conn.AskMajority(
-		ctx,
-		conn.Of(s.client),
+func (s Store) PersonHolds(ctx context.Context, event holdfast.EventID) (holds []holdfast.HoldID, all bool, err error) {
+	answers, err := conn.AskMajority(ctx, conn.Of(s.client),
 		func(ctx context.Context, cc *grpc.ClientConn) (page [][]byte, err error) {
 			for from := uint32(0); len(page) <= PersonHoldsMax; {
-				answer, err := api.NewPersonsClient(cc).
-					Holds(ctx, &api.PersonHoldsRequest{Event: uint32(event), From: from})
+				answer, err := api.NewPersonsClient(cc).Holds(ctx, &api.PersonHoldsRequest{
+					Event: uint32(event),
+					From:  from,
+				})
 				if err != nil {
 					return nil, err
 				}
@@ -215,8 +201,7 @@ func (s Store) PersonHolds(
 				}
 			}
 			return page, nil
-		},
-	)
+		})
 	if err != nil {
 		return nil, false, conn.WithOp("persons", err)
 	}

@@ -31,14 +31,11 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	hold := func() holdfast.Hold {
 		t.Helper()
 		buyer++
-		h, err := c.Hold(
-			ctx,
-			client.HoldRequest{
-				Event:      event,
-				Buyer:      holdfast.BuyerID{buyer},
-				Selections: []client.Selection{client.General{Count: 1}},
-			},
-		)
+		h, err := c.Hold(ctx, client.HoldRequest{
+			Event:      event,
+			Buyer:      holdfast.BuyerID{buyer},
+			Selections: []client.Selection{client.General{Count: 1}},
+		})
 		must(t, err)
 		blob, err := vault.Encrypt(ctx, event.ID, h.ID, person.Person{Mail: "anna@example.org"})
 		must(t, err)
@@ -47,10 +44,13 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	}
 	pay := func(h holdfast.Hold) {
 		t.Helper()
-		_, err := c.BeginPayment(
-			ctx,
-			client.PaymentRequest{Event: event, Buyer: h.Buyer, Hold: h.ID, Attempt: 1, Amount: h.Amount},
-		)
+		_, err := c.BeginPayment(ctx, client.PaymentRequest{
+			Event:   event,
+			Buyer:   h.Buyer,
+			Hold:    h.ID,
+			Attempt: 1,
+			Amount:  h.Amount,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,10 +60,12 @@ func TestSweepErasesAbandonedHoldsOnly(t *testing.T) {
 	voiding := hold()
 	failed := hold()
 	sold := hold()
-	_, err := c.Sell(
-		ctx,
-		client.SellRequest{Event: event, Hold: sold.ID, SaleKind: holdfast.SoldByInvoice, Amount: sold.Amount},
-	)
+	_, err := c.Sell(ctx, client.SellRequest{
+		Event:    event,
+		Hold:     sold.ID,
+		SaleKind: holdfast.SoldByInvoice,
+		Amount:   sold.Amount,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,7 @@ import (
 type KeyStore interface {
 	PutPersonKey(ctx context.Context, k holdfast.PersonKey) error
 	PersonKey(
-		ctx context.Context,
-		hold holdfast.HoldID,
-		salt [holdfast.PersonSaltBytes]byte,
+		ctx context.Context, hold holdfast.HoldID, salt [holdfast.PersonSaltBytes]byte,
 	) (holdfast.PersonKey, error)
 }
 
@@ -49,8 +47,7 @@ const (
 // PersonWrappedBytes. Otherwise the difference is negative, and its conversion to uint does not compile.
 const (
 	_ = uint(
-		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+10+2*mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes),
-	)
+		holdfast.PersonBytesMax - (blobHeadBytes + (1+2+10+2*mailBytesMax+nameBytesMax+languageBytesMax+answersBytesMax+padBytes-1)/padBytes*padBytes + authTagBytes))
 	_ = uint(holdfast.PersonWrappedBytes - (4 + nonceBytes + dataKeyBytes + authTagBytes))
 )
 
@@ -58,10 +55,7 @@ const (
 // returns the ciphertext for the shard's log. The key is stored first, since a ciphertext in the log would be
 // unreadable without it.
 func (v *Vault) Encrypt(
-	ctx context.Context,
-	event holdfast.EventID,
-	hold holdfast.HoldID,
-	p Person,
+	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, p Person,
 ) (blob []byte, err error) {
 	clean := Clean
 	if p.Mail == "" && p != (Person{}) { // a box office customer need not give an email address
@@ -92,10 +86,7 @@ func (v *Vault) Encrypt(
 
 // Decrypt decrypts a buyer's personal data. The error wraps holdfast.ErrErased if that data was erased.
 func (v *Vault) Decrypt(
-	ctx context.Context,
-	event holdfast.EventID,
-	hold holdfast.HoldID,
-	blob []byte,
+	ctx context.Context, event holdfast.EventID, hold holdfast.HoldID, blob []byte,
 ) (Person, error) {
 	wanted, err := keyRefOf(hold, blob)
 	if err != nil {
@@ -203,12 +194,8 @@ func (v *Vault) open(event holdfast.EventID, stored holdfast.PersonKey, blob []b
 	if err != nil {
 		return Person{}, err
 	}
-	plain, err := aead.Open(
-		nil,
-		blob[blobHeadBytes-nonceBytes:blobHeadBytes],
-		blob[blobHeadBytes:],
-		associatedData("holdfast person v1", &stored),
-	)
+	plain, err := aead.Open(nil, blob[blobHeadBytes-nonceBytes:blobHeadBytes], blob[blobHeadBytes:],
+		associatedData("holdfast person v1", &stored))
 	if err != nil {
 		return broken("the ciphertext was modified, or belongs to another hold")
 	}
@@ -228,10 +215,7 @@ type CiphertextReader interface {
 // Lookup reads and decrypts the buyer of a hold or an order. found is false if the hold has no personal data, or it
 // was erased.
 func (v *Vault) Lookup(
-	ctx context.Context,
-	from CiphertextReader,
-	event holdfast.EventRef,
-	hold holdfast.HoldID,
+	ctx context.Context, from CiphertextReader, event holdfast.EventRef, hold holdfast.HoldID,
 ) (p Person, found bool, err error) {
 	blob, err := from.Person(ctx, event, hold)
 	if err != nil || len(blob) == 0 {
@@ -248,11 +232,7 @@ func (v *Vault) Lookup(
 // Client.MailOrder. The buyer's other data, such as the name and the previous address, is preserved only if c has
 // permission to read it.
 func (v *Vault) ChangeMail(
-	ctx context.Context,
-	c *client.Client,
-	event holdfast.EventRef,
-	order holdfast.OrderID,
-	mail string,
+	ctx context.Context, c *client.Client, event holdfast.EventRef, order holdfast.OrderID, mail string,
 ) (contact holdfast.MailHash, err error) {
 	p, err := Clean(Person{Mail: mail})
 	if err != nil {
@@ -308,12 +288,8 @@ func (m *MasterKeys) wrap(k *holdfast.PersonKey, key []byte) {
 func (m *MasterKeys) unwrap(k *holdfast.PersonKey) ([]byte, error) {
 	for _, master := range m.current().keys {
 		if master.id == [4]byte(k.Wrapped[:4]) {
-			key, err := master.aead.Open(
-				nil,
-				k.Wrapped[4:4+nonceBytes],
-				k.Wrapped[4+nonceBytes:],
-				associatedData("holdfast person key v1", k),
-			)
+			key, err := master.aead.Open(nil, k.Wrapped[4:4+nonceBytes], k.Wrapped[4+nonceBytes:],
+				associatedData("holdfast person key v1", k))
 			if err != nil {
 				return nil, errors.New("the data key was modified, or belongs to another hold")
 			}

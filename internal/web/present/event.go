@@ -43,11 +43,7 @@ func headOfTranslated(p *server.PageRequest, spec *eventspec.Spec) page.EventHea
 	head.ContactName = spec.Details.Contact.Name
 	head.ContactMail = spec.Details.Contact.Mail
 	head.Cancelled = spec.Status == eventspec.StatusCancelled
-	head.PostponedFrom = eventinfo.Date(
-		spec.Postponed.FromMs,
-		spec,
-		p.Locale,
-	)
+	head.PostponedFrom = eventinfo.Date(spec.Postponed.FromMs, spec, p.Locale)
 	if picture := spec.Details.Picture; picture.Width > 0 {
 		head.Picture = &page.Picture{
 			URL:    eventinfo.PicturePath(spec),
@@ -67,11 +63,9 @@ func SaleOf(v *eventcache.View, now time.Time) page.Sale {
 		Free:       v.Stock.Free,
 		Held:       v.Stock.Held,
 		Paying:     v.Stock.Paying,
-		Total: TotalSeats(
-			v.Event.Total,
-		),
-		Cancelled: v.Event.Spec.Status == eventspec.StatusCancelled,
-		Over:      v.Event.Over,
+		Total:      TotalSeats(v.Event.Total),
+		Cancelled:  v.Event.Spec.Status == eventspec.StatusCancelled,
+		Over:       v.Event.Over,
 	}
 	sale.MoreMs = holdfast.WallMs(v.Event.MoreTicketsAt)
 	if sale.MoreMs != 0 {
@@ -214,18 +208,15 @@ func Phases(p *server.PageRequest) (phases []page.Phase) {
 	zone := EventHead(p).Zone
 	for i := spec.PhaseAt(now); i < len(spec.Phases); i++ {
 		phase := &spec.Phases[i]
-		phases = append(
-			phases,
-			page.Phase{
-				Name:       phase.Name,
-				OpensMs:    phase.Opens.UnixMs,
-				ClosesMs:   spec.PhaseEndMs(i),
-				Open:       phase.Opens.UnixMs <= now,
-				Zone:       zone,
-				ForCodes:   phase.Audience == eventspec.ForCodes,
-				ForInvited: phase.Audience == eventspec.ForAddresses,
-			},
-		)
+		phases = append(phases, page.Phase{
+			Name:       phase.Name,
+			OpensMs:    phase.Opens.UnixMs,
+			ClosesMs:   spec.PhaseEndMs(i),
+			Open:       phase.Opens.UnixMs <= now,
+			Zone:       zone,
+			ForCodes:   phase.Audience == eventspec.ForCodes,
+			ForInvited: phase.Audience == eventspec.ForAddresses,
+		})
 	}
 	return phases
 }

@@ -167,15 +167,8 @@ func (b *BeaconFetcher) submitRound(ctx context.Context, d *upcomingDraw) (done 
 	b.failures.Add(1)
 	if now := time.Now(); now.Sub(d.loggedAt) > time.Minute && !errors.Is(ctx.Err(), context.Canceled) {
 		d.loggedAt = now
-		b.Log.Warn(
-			"a draw waits for a beacon's round, and this attempt to bring it failed",
-			"event",
-			d.event.Name,
-			"round",
-			queue.BeaconRound,
-			"err",
-			err,
-		)
+		b.Log.Warn("a draw waits for a beacon's round, and this attempt to bring it failed", "event", d.event.Name,
+			"round", queue.BeaconRound, "err", err)
 	}
 	return false
 }

@@ -126,11 +126,7 @@ func (c *Challenger) Issue(rules *eventspec.QueueRules, key holdfast.QueueKey, n
 // Check returns nil if the visitor with this key has solved their challenge (a proof of work or a captcha). address is
 // the visitor's IP address, which is sent to the captcha provider.
 func (c *Challenger) Check(
-	ctx context.Context,
-	rules *eventspec.QueueRules,
-	key holdfast.QueueKey,
-	answer *ChallengeAnswer,
-	address string,
+	ctx context.Context, rules *eventspec.QueueRules, key holdfast.QueueKey, answer *ChallengeAnswer, address string,
 	now time.Time,
 ) error {
 	switch {
@@ -180,10 +176,8 @@ func (c *Challenger) workValue(key holdfast.QueueKey, epoch int64) string {
 }
 
 func (c *Challenger) workMACInput(key holdfast.QueueKey, epoch int64) []byte {
-	msg := binary.LittleEndian.AppendUint64(
-		binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)),
-		uint64(epoch),
-	)
+	msg := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint32([]byte("work"), uint32(c.Event)),
+		uint64(epoch))
 	return append(msg, key[:]...)
 }
 
@@ -229,9 +223,7 @@ func (c *Challenger) waitTokenMACPrefix() []byte {
 // CheckWaitToken returns how long a visitor who chose to wait instead of solving the proof of work must still wait. ok
 // is false if the token is forged, has expired, or belongs to another visitor.
 func (c *Challenger) CheckWaitToken(
-	key holdfast.QueueKey,
-	token string,
-	now time.Time,
+	key holdfast.QueueKey, token string, now time.Time,
 ) (remaining time.Duration, ok bool) {
 	raw, err := b64.DecodeString(token)
 	if err != nil || len(raw) != 8+mac.Size {
@@ -294,8 +286,7 @@ func (c *Captcha) verify(ctx context.Context, response, address string) (bool, e
 	for _, code := range result.Errors {
 		if !visitorErrorCodes[code] {
 			return false, unavailable(
-				fmt.Errorf("the captcha provider answers %.60q: check the secret and the site key", code),
-			)
+				fmt.Errorf("the captcha provider answers %.60q: check the secret and the site key", code))
 		}
 	}
 	return result.Success, nil

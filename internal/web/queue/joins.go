@@ -119,9 +119,7 @@ func (j *JoinBatcher) Join(ctx context.Context, key holdfast.QueueKey, idempoten
 // JoinWithCode is an idempotent Join for a phase that needs an access code. The shard counts the entry against the
 // code; if the code gives no entry, the error is a *holdfast.Refusal.
 func (j *JoinBatcher) JoinWithCode(
-	ctx context.Context,
-	key holdfast.QueueKey,
-	code holdfast.AccessCode,
+	ctx context.Context, key holdfast.QueueKey, code holdfast.AccessCode,
 ) (Entry, error) {
 	return j.join(ctx, key, code, true)
 }

@@ -25,10 +25,7 @@ type fakeShard struct {
 }
 
 func (b *fakeShard) sendRoot(
-	ctx context.Context,
-	id holdfast.CommandID,
-	count int,
-	root [32]byte,
+	ctx context.Context, id holdfast.CommandID, count int, root [32]byte,
 ) (holdfast.QueueNumber, error) {
 	if b.gate != nil {
 		<-b.gate
@@ -112,13 +109,8 @@ func TestJoinsShareACommandWhileOneIsInFlight(t *testing.T) {
 				firstNumber = 0
 			}
 			if p.QueueNumber-firstNumber != holdfast.QueueNumber(p.Index) ||
-				!draw.VerifyPath(
-					b.roots[block],
-					uint32(b.sizes[block]),
-					uint32(p.Index),
-					draw.Leaf(7, key(i)),
-					p.Path,
-				) {
+				!draw.VerifyPath(b.roots[block], uint32(b.sizes[block]), uint32(p.Index),
+					draw.Leaf(7, key(i)), p.Path) {
 				t.Fatalf("entry %d has number %d, index %d, and an invalid proof", i, p.QueueNumber, p.Index)
 			}
 		}
@@ -255,13 +247,8 @@ func TestFullQueueStillAnswersRepeatedJoins(t *testing.T) {
 				entry, err := d.Join(t.Context(), key(i), true)
 				want, known := joined[key(i)]
 				if known && (err != nil || entry.QueueNumber != want) || !known && !errors.Is(err, holdfast.QueueFull) {
-					t.Errorf(
-						"visitor %d, who has joined before: %t, got number %d, %v",
-						i,
-						known,
-						entry.QueueNumber,
-						err,
-					)
+					t.Errorf("visitor %d, who has joined before: %t, got number %d, %v",
+						i, known, entry.QueueNumber, err)
 				}
 			})
 			synctest.Wait() // the first join waits at the gate, so the other seven form one batch

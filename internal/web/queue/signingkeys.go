@@ -78,11 +78,8 @@ const (
 )
 
 // ErrSignerUnknown means that a queue token was signed with a key that no frontend has registered with the cluster.
-var ErrSignerUnknown = apierror.New(
-	http.StatusUnauthorized,
-	"token_invalid",
-	"the key that signed this token is not in the directory",
-).WithSubcode("token_signer_unknown")
+var ErrSignerUnknown = apierror.New(http.StatusUnauthorized, "token_invalid",
+	"the key that signed this token is not in the directory").WithSubcode("token_signer_unknown")
 
 // NewSigner generates a new key for signing queue tokens.
 func NewSigner(now time.Time) (*Signer, error) {
@@ -98,11 +95,7 @@ func NewSigner(now time.Time) (*Signer, error) {
 // If the cluster is unreachable, NewSigningKeys still succeeds, and Run stores the key later. Visitors can poll
 // meanwhile, because a poll checks only their token's MAC, not its signature.
 func NewSigningKeys(
-	ctx context.Context,
-	c *client.Client,
-	name string,
-	log *slog.Logger,
-	now func() time.Time,
+	ctx context.Context, c *client.Client, name string, log *slog.Logger, now func() time.Time,
 ) (*SigningKeys, error) {
 	signer, err := NewSigner(now())
 	if err != nil {

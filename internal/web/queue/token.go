@@ -72,11 +72,8 @@ const (
 )
 
 // ErrTokenInvalid is returned for a queue token that is malformed, altered or meant for another event.
-var ErrTokenInvalid = apierror.New(
-	http.StatusUnauthorized,
-	"token_invalid",
-	"this is not a queue token of this event; join the queue, or send the token that you were given",
-)
+var ErrTokenInvalid = apierror.New(http.StatusUnauthorized, "token_invalid",
+	"this is not a queue token of this event; join the queue, or send the token that you were given")
 
 var b64 = base64.RawURLEncoding
 

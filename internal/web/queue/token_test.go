@@ -28,9 +28,7 @@ func someToken(t *testing.T) (Token, *Signer, mac.Keys) {
 			Key:          holdfast.QueueKey{1, 2, 3},
 			Proof:        [][32]byte{{4}, {5}},
 		},
-		by, eventKey(
-			7,
-		)
+		by, eventKey(7)
 }
 
 func TestTokenRoundTrip(t *testing.T) {
@@ -114,13 +112,8 @@ func TestTokenCannotChooseItsKey(t *testing.T) {
 	// A signature over the bare payload, without the prefix that signedMessage adds, must be refused even with the
 	// right key.
 	payload := tk.appendPayload(nil)
-	forged := tokenPrefix + b64.EncodeToString(
-		payload,
-	) + "." + b64.EncodeToString(
-		key.Append(nil, payload),
-	) + "." + b64.EncodeToString(
-		ed25519.Sign(by.private, payload),
-	)
+	forged := tokenPrefix + b64.EncodeToString(payload) + "." + b64.EncodeToString(
+		key.Append(nil, payload)) + "." + b64.EncodeToString(ed25519.Sign(by.private, payload))
 	if verifySignature(forged, by.Public) {
 		t.Error("a signature without the domain prefix is accepted")
 	}

@@ -50,9 +50,7 @@ func TestWaitGrowsOnlyWithAReason(t *testing.T) {
 			if high == 0 {
 				continue
 			}
-			end := at.Add(
-				high,
-			)
+			end := at.Add(high)
 			if cause == WaitNormal && !due.IsZero() &&
 				end.After(due.Add(time.Duration(float64(high)*(1/slowdownFactor-1))+time.Second)) {
 				t.Fatalf("at %v per second the end moved from %v to %v without a cause", phase.rate, due, end)
@@ -79,11 +77,8 @@ func TestWaitIsNotMeasuredDuringAPause(t *testing.T) {
 	}
 	at, _ = advanceQueue(&o, at, served, 20, 60)
 	if after, _, _ := o.estimate(at, 1000); after > before+before/10 {
-		t.Errorf(
-			"the wait is %v after the pause and was %v before it: the pause must not count as a lower rate",
-			after,
-			before,
-		)
+		t.Errorf("the wait is %v after the pause and was %v before it: the pause must not count as a lower rate",
+			after, before)
 	}
 }
 

@@ -21,12 +21,10 @@ import (
 // the record.
 var drawCaveats = []string{
 	locale.Message(
-		"One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries.",
-	),
+		"One person with many devices can have many entries, if the event requires no sign-in: the draw is fair between entries."),
 	locale.Message("Without public randomness, the organizer is trusted not to have joined last with a chosen key."),
 	locale.Message(
-		"People who joined after the draw are in the order in which they reached the shop. The record does not show how long that took for each.",
-	),
+		"People who joined after the draw are in the order in which they reached the shop. The record does not show how long that took for each."),
 }
 
 func (s *Service) drawPage(p *server.PageRequest) error {
@@ -84,13 +82,8 @@ func DrawFacts(p *server.PageRequest) *page.Draw {
 			d.Beacon = hex.EncodeToString(rules.Beacon.PublicKey[:8]) + "…"
 		}
 		if q.BeaconRound > 0 {
-			d.Beacon = p.Locale.Text(
-				"{beacon}, round {round}",
-				"beacon",
-				d.Beacon,
-				"round",
-				p.Locale.Count(int64(q.BeaconRound)),
-			)
+			d.Beacon = p.Locale.Text("{beacon}, round {round}", "beacon", d.Beacon, "round",
+				p.Locale.Count(int64(q.BeaconRound)))
 		}
 	}
 	return d

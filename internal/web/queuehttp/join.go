@@ -29,11 +29,8 @@ type JoinQueueRequest struct {
 // joinTimeout is the longest that a request waits for its new queue entry to be committed.
 const joinTimeout = 10 * time.Second
 
-var errEntryLeft = apierror.New(
-	http.StatusConflict,
-	"queue_entry_left",
-	"you left this queue; each identity has one entry here, and yours was given up",
-)
+var errEntryLeft = apierror.New(http.StatusConflict, "queue_entry_left",
+	"you left this queue; each identity has one entry here, and yours was given up")
 
 // identifyJoiner computes the key that identifies a visitor in the queue, and returns it in entry.token.Key. It sets
 // the visitor cookie if that is missing. hasToken is true if the request has the visitor's own queue token for this
@@ -79,10 +76,7 @@ func (s *Service) join(r *server.Request, entry *Entry, hasToken bool, body *Joi
 	}
 	if hasToken {
 		// The queue token has expired, so ask the shard whether the visitor's queue entry is still valid.
-		err := s.confirmEntry(
-			r,
-			entry,
-		)
+		err := s.confirmEntry(r, entry)
 		if err == nil ||
 			!errors.Is(err, holdfast.NotFound) && !errors.Is(err, queue.ErrTokenInvalid) {
 			return err
@@ -233,13 +227,9 @@ func (s *Service) joinQueue(r *server.Request) error {
 	if entry.justCreated {
 		s.mailRecoveryLink(r, &entry, response.Token)
 	}
-	response.Key = hex.EncodeToString(
-		entry.Token.Key[:],
-	)
+	response.Key = hex.EncodeToString(entry.Token.Key[:])
 	response.BatchIndex = &entry.Token.IndexInBatch
-	response.Proof = hexHashes(
-		entry.Token.Proof,
-	)
+	response.Proof = hexHashes(entry.Token.Proof)
 	return r.JSON(http.StatusOK, response)
 }
 

@@ -31,11 +31,7 @@ func (s *Service) entryStatus(p *server.PageRequest, entry *Entry) (queue.Status
 		// The token says that the visitor was admitted. Since then, their shopping session may have ended, and they may
 		// have been given another turn.
 		var err error
-		status, err = s.sessionStatus(
-			p.Request,
-			entry,
-			status,
-		)
+		status, err = s.sessionStatus(p.Request, entry, status)
 		if err != nil ||
 			status.State != holdfast.EntryCalled {
 			return status, err
@@ -114,9 +110,7 @@ func waitingRoom(p *server.PageRequest) page.WaitingRoomView {
 // own numbers. This avoids rendering a page per visitor when they all reload at once, after the lottery, a pause or a
 // sell-out.
 func (s *Service) sharedQueuePage(r *server.Request) error {
-	return r.SharedPage(
-		"/queue",
-		cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
+	return r.SharedPage("/queue", cmp.Or(locale.Find(r.FormValue(server.LanguageField)), s.cfg.Locale),
 		func(p *server.PageRequest, w io.Writer) error {
 			v := waitingRoom(p)
 			d := r.Event.QueueDocument(&p.View, s.cfg.Now(), s.pollBudget(&p.View))
@@ -128,8 +122,7 @@ func (s *Service) sharedQueuePage(r *server.Request) error {
 			}
 			v.Screen = chooseScreen(queue.Status{State: holdfast.EntryWaiting, Drawn: v.Entry.Drawn}, &p.View)
 			return s.cfg.Pages.WaitingRoom(w, v)
-		},
-	)
+		})
 }
 
 var pageAvailability = map[queue.Availability]page.Availability{
@@ -268,8 +261,7 @@ func (s *Service) delayPage(p *server.PageRequest) error {
 			Status: http.StatusOK,
 			Title:  p.Locale.Text("One moment, please"),
 			Message: p.Locale.Text(
-				"You join the queue when this delay is over. Leave this page open; it continues by itself.",
-			),
+				"You join the queue when this delay is over. Leave this page open; it continues by itself."),
 			Code:         "challenge_wait",
 			RetryAfterMs: server.CeilMs(remaining),
 		}

@@ -239,11 +239,7 @@ const (
 // nextPoll returns how long the visitor should wait before the next poll. planned is the normal polling interval for
 // the visitor's position in the queue.
 func nextPoll(
-	view *eventcache.View,
-	entry *Entry,
-	status queue.Status,
-	screen page.Screen,
-	planned time.Duration,
+	view *eventcache.View, entry *Entry, status queue.Status, screen page.Screen, planned time.Duration,
 ) time.Duration {
 	// Derive the jitter from the visitor's key and the seat map's revision, so that it differs between visitors and
 	// changes over time. The constant comes from Knuth's multiplicative hash.

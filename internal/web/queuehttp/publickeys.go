@@ -24,16 +24,13 @@ type keyResponse struct {
 func (s *Service) publicKeys(r *server.Request) error {
 	out := KeysResponse{Keys: []keyResponse{}}
 	for _, key := range s.SigningKeys.PublicKeys() {
-		out.Keys = append(
-			out.Keys,
-			keyResponse{
-				ID:          key.ID().String(),
-				Frontend:    key.Frontend,
-				Public:      base64.RawURLEncoding.EncodeToString(key.Public[:]),
-				NotBeforeMs: key.NotBeforeMs,
-				NotAfterMs:  key.NotAfterMs,
-			},
-		)
+		out.Keys = append(out.Keys, keyResponse{
+			ID:          key.ID().String(),
+			Frontend:    key.Frontend,
+			Public:      base64.RawURLEncoding.EncodeToString(key.Public[:]),
+			NotBeforeMs: key.NotBeforeMs,
+			NotAfterMs:  key.NotAfterMs,
+		})
 	}
 	httpcache.Share(r.Writer.Header(), "public, max-age=60")
 	return r.JSON(http.StatusOK, out)

@@ -31,9 +31,7 @@ func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string
 	if _, ok := s.cfg.Mailer.AllowTo(mailer.QueueEntry, address); !ok {
 		return // this address has reached its mail rate limit
 	}
-	link := s.cfg.PublicURL + "/e/" + url.PathEscape(
-		r.Event.Ref.Name,
-	) + "/queue?" + url.Values{
+	link := s.cfg.PublicURL + "/e/" + url.PathEscape(r.Event.Ref.Name) + "/queue?" + url.Values{
 		"token": {token},
 	}.Encode()
 	l := r.Language()
@@ -41,8 +39,7 @@ func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string
 	letter.Subject = l.Text("Your position in the queue")
 	letter.Paragraphs = []string{
 		l.Text(
-			"You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position.",
-		),
+			"You're in the queue. This link restores your position on any device. Keep it to yourself: anyone who has it can take your position."),
 	}
 	letter.Buttons = []brand.Link{{Text: l.Text("Go to the waiting room"), URL: link}}
 	if !s.cfg.Mailer.SendLater(address, letter) {
@@ -50,11 +47,8 @@ func (s *Service) mailRecoveryLink(r *server.Request, entry *Entry, token string
 	}
 }
 
-var errEntryNotYours = apierror.New(
-	http.StatusForbidden,
-	"token_invalid",
-	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself",
-).WithSubcode("token_of_another")
+var errEntryNotYours = apierror.New(http.StatusForbidden, "token_invalid",
+	"this link belongs to someone else's queue entry; open it where that person is signed in, or join the queue yourself").WithSubcode("token_of_another")
 
 // recoverEntry stores the queue token from an emailed link in a cookie. It then redirects to the queue page, to remove
 // the token from the URL. If the browser already has a different queue entry, that entry is replaced only if confirmed
@@ -77,11 +71,8 @@ func (s *Service) recoverEntry(p *server.PageRequest, text string, confirmed boo
 			Title:  p.Locale.Text("Use this place in the queue?"),
 			Button: p.Locale.Text("Use the place from the link"),
 			Message: p.Locale.Text(
-				"This browser has another place in the queue. If someone sent you the link, keep your own place.",
-			),
-			Action: "/e/" + url.PathEscape(
-				p.Event.Ref.Name,
-			) + "/queue",
+				"This browser has another place in the queue. If someone sent you the link, keep your own place."),
+			Action: "/e/" + url.PathEscape(p.Event.Ref.Name) + "/queue",
 			Fields: []page.Field{{Name: "token", Value: text}},
 		}
 		return p.Render(http.StatusOK, func(w io.Writer) error { return s.cfg.Pages.Confirm(w, v) })

@@ -43,9 +43,7 @@ func NewQueueResponse(v *eventcache.View) QueueResponse {
 		response.State = q.State.String()
 		response.Paused = q.Paused
 		response.Joined = q.Joined
-		response.CalledUpTo = uint32(
-			q.CalledUpTo,
-		)
+		response.CalledUpTo = uint32(q.CalledUpTo)
 		response.Sessions = q.Sessions
 		response.DrawnEntries = q.DrawnEntries
 		response.Commitment = hexHash(q.Commitment)

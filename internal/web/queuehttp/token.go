@@ -22,11 +22,8 @@ const cookieToken = "hf_place_" // name prefix of the per-event cookie with the 
 // request headers could grow too large.
 const tokenCookiesMax = 6
 
-var errTokenExpired = apierror.New(
-	http.StatusUnauthorized,
-	"token_expired",
-	"the queue token has expired; you keep your position: join again with this token to get a new one for the same entry",
-)
+var errTokenExpired = apierror.New(http.StatusUnauthorized, "token_expired",
+	"the queue token has expired; you keep your position: join again with this token to get a new one for the same entry")
 
 // TokenCookie returns the name of the cookie with the visitor's queue token for an event.
 func TokenCookie(event holdfast.EventID) string {
@@ -54,11 +51,8 @@ func (s *Service) setToken(r *server.Request, text string) {
 // another cookie, so that joining again creates a new queue entry instead of returning the abandoned one.
 func (s *Service) dropToken(r *server.Request) {
 	event := r.Event.Ref.ID
-	r.SetCookie(
-		server.CookieRejoins+strconv.FormatUint(uint64(event), 10),
-		strconv.Itoa(int(r.Visitor.Rejoins[event]+1)),
-		server.VisitorLife,
-	)
+	r.SetCookie(server.CookieRejoins+strconv.FormatUint(uint64(event), 10),
+		strconv.Itoa(int(r.Visitor.Rejoins[event]+1)), server.VisitorLife)
 	r.DropCookie(TokenCookie(event))
 	if _, ok := s.cfg.SignIn.TabKey(r); ok {
 		r.DropCookie(server.CookieTab)

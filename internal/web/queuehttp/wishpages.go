@@ -45,10 +45,8 @@ func wishFormView(p *server.PageRequest) page.WishForm {
 	var accessible []eventspec.Span
 	if spec.Accessible.Allocation != holdfast.Public {
 		accessible = spec.Allocations[spec.Accessible.Allocation-1].Spans
-		f.WheelchairsMax = min(
-			int(cmp.Or(spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault)),
-			f.TicketsMax,
-		)
+		f.WheelchairsMax = min(int(cmp.Or(spec.Accessible.SpacesPerOrder, eventspec.SpacesPerOrderDefault)),
+			f.TicketsMax)
 	}
 	f.Sections = slices.DeleteFunc(f.Sections, func(s page.Section) bool { // none of its seats is on offer
 		return p.View.Sections[s.Index].Blocked == s.Total &&

@@ -30,32 +30,17 @@ type Wish struct {
 func (w *Wish) Selection() (out client.IndexWish, err error) {
 	switch {
 	case w.Count < 1 || w.Count > holdfast.UnitsPerHoldMax:
-		return out, apierror.Invalid(
-			"wish.count",
-			"the count is %d, but must be 1 to %d",
-			w.Count,
-			holdfast.UnitsPerHoldMax,
-		)
+		return out, apierror.Invalid("wish.count", "the count is %d, but must be 1 to %d",
+			w.Count, holdfast.UnitsPerHoldMax)
 	case w.Wheelchairs < 0 || w.Wheelchairs > w.Count:
-		return out, apierror.Invalid(
-			"wish.wheelchairs",
-			"the number of wheelchair spaces is %d, but must be 0 to %d",
-			w.Wheelchairs,
-			w.Count,
-		)
+		return out, apierror.Invalid("wish.wheelchairs", "the number of wheelchair spaces is %d, but must be 0 to %d",
+			w.Wheelchairs, w.Count)
 	case w.PriceMaxMinor < 0:
-		return out, apierror.Invalid(
-			"wish.price_max_minor",
-			"the highest price is %d, but cannot be negative",
-			w.PriceMaxMinor,
-		)
+		return out, apierror.Invalid("wish.price_max_minor", "the highest price is %d, but cannot be negative",
+			w.PriceMaxMinor)
 	case len(w.Sections) > wishSectionsMax:
-		return out, apierror.Invalid(
-			"wish.sections",
-			"%d sections were given; give at most %d",
-			len(w.Sections),
-			wishSectionsMax,
-		)
+		return out, apierror.Invalid("wish.sections", "%d sections were given; give at most %d",
+			len(w.Sections), wishSectionsMax)
 	}
 	wish := client.IndexWish{Count: uint8(w.Count), Wheelchairs: uint8(w.Wheelchairs), AllowSplit: w.AllowSplit,
 		PriceMaxMinor: w.PriceMaxMinor}

@@ -12,13 +12,11 @@ import (
 )
 
 var errorTitles = map[int]string{
-	http.StatusNotFound:        locale.Message("We can't find this page"),
-	http.StatusTooManyRequests: locale.Message("One moment, please"),
-	http.StatusServiceUnavailable: locale.Message(
-		"One moment, please",
-	),
-	http.StatusForbidden:    locale.Message("This is not possible"),
-	http.StatusUnauthorized: locale.Message("Please sign in"),
+	http.StatusNotFound:           locale.Message("We can't find this page"),
+	http.StatusTooManyRequests:    locale.Message("One moment, please"),
+	http.StatusServiceUnavailable: locale.Message("One moment, please"),
+	http.StatusForbidden:          locale.Message("This is not possible"),
+	http.StatusUnauthorized:       locale.Message("Please sign in"),
 }
 
 func (r *Request) errorPage(status int, body errorBody) error {
@@ -36,9 +34,7 @@ func (r *Request) errorPage(status int, body errorBody) error {
 		RetryAfterMs: body.RetryAfterMs,
 	}
 	if r.PathValue("order") != "" && (status == http.StatusUnauthorized || status == http.StatusGone) {
-		v.Title = p.Locale.Text(
-			"This link does not open the order",
-		)
+		v.Title = p.Locale.Text("This link does not open the order")
 		v.Next = &page.Link{
 			Text: p.Locale.Text("Find my order"),
 			URL:  "/find",

@@ -67,11 +67,9 @@ func (s *Server) shed(r *Request, c overload.Class, refusal error) error {
 	out, err := s.overloadPages.Get(l.Tag+c.String()+strings.Join(ancestors, " "), func() (httpcache.Response, error) {
 		var b bytes.Buffer
 		err := s.cfg.Pages.Error(&b, page.ErrorView{
-			Frame:  page.Frame{Locale: l, CSRF: page.SharedCSRF, Theme: s.cfg.Brands.OfShop(r.Context()).Look(l)},
-			Status: status,
-			Title: l.Text(
-				errorTitles[status],
-			),
+			Frame:        page.Frame{Locale: l, CSRF: page.SharedCSRF, Theme: s.cfg.Brands.OfShop(r.Context()).Look(l)},
+			Status:       status,
+			Title:        l.Text(errorTitles[status]),
 			Message:      errortext.Of(l, status, body.Code, body.Subcode),
 			Code:         body.Code,
 			RetryAfterMs: body.RetryAfterMs,
@@ -90,11 +88,8 @@ func (s *Server) shed(r *Request, c overload.Class, refusal error) error {
 	return r.html(status, out)
 }
 
-var errBodyIncomplete = apierror.New(
-	http.StatusRequestTimeout,
-	"invalid",
-	"the request did not arrive completely in time; nothing was changed: send it again",
-).WithSubcode("body_too_slow")
+var errBodyIncomplete = apierror.New(http.StatusRequestTimeout, "invalid",
+	"the request did not arrive completely in time; nothing was changed: send it again").WithSubcode("body_too_slow")
 
 // bufferedBody is a request body that has already been read into memory. After the last byte, Read returns io.EOF, or
 // the error that interrupted the upload.

@@ -16,11 +16,7 @@ import (
 // SharedPage serves an event page that is the same for everyone, so a CDN may cache it. subpath is the part of the path
 // after the event's name. The render callback gets a blank request without headers or cookies, so that no visitor's
 // data can leak to others.
-func (r *Request) SharedPage(
-	subpath string,
-	l *locale.Locale,
-	render func(*PageRequest, io.Writer) error,
-) error {
+func (r *Request) SharedPage(subpath string, l *locale.Locale, render func(*PageRequest, io.Writer) error) error {
 	response, err := r.Event.Pages.Get(l.Tag+subpath, func() (httpcache.Response, error) {
 		get := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/e/" + r.Event.Ref.Name + subpath}}
 		blank := &Request{Request: get.WithContext(r.Context()), server: r.server, Event: r.Event}

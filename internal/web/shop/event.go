@@ -141,22 +141,20 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	spec := &v.Event.Spec
 	rules := spec.HoldRules.WithDefaults()
 	response := EventResponse{
-		ID:       v.Event.ID.String(),
-		Name:     spec.Name,
-		Title:    spec.Title,
-		Details:  newDetailsResponse(spec),
-		Currency: string(spec.Currency),
-		Sale:     v.Sale.String(),
-		OpensMs:  spec.Queue.SaleMs,
-		Version:  v.Event.Version,
-		Revision: uint64(v.Revision),
-		Free:     v.Stock.Free,
-		Held:     v.Stock.Held,
-		Paying:   v.Stock.Paying,
-		Sold:     v.Stock.Sold,
-		Total: present.TotalSeats(
-			v.Event.Total,
-		),
+		ID:               v.Event.ID.String(),
+		Name:             spec.Name,
+		Title:            spec.Title,
+		Details:          newDetailsResponse(spec),
+		Currency:         string(spec.Currency),
+		Sale:             v.Sale.String(),
+		OpensMs:          spec.Queue.SaleMs,
+		Version:          v.Event.Version,
+		Revision:         uint64(v.Revision),
+		Free:             v.Stock.Free,
+		Held:             v.Stock.Held,
+		Paying:           v.Stock.Paying,
+		Sold:             v.Stock.Sold,
+		Total:            present.TotalSeats(v.Event.Total),
 		SeatsPerHold:     int(rules.SeatsPerHold),
 		SeatsPerBuyer:    int(rules.SeatsPerBuyer),
 		Identity:         signin.IdentityNames[spec.Queue.Identity],
@@ -172,26 +170,21 @@ func newEventResponse(v *eventcache.View, now time.Time) EventResponse {
 	for i := range spec.Sections {
 		sec := &spec.Sections[i]
 		n := &v.Sections[i]
-		response.Sections = append(
-			response.Sections,
-			eventcache.Section{
-				Index:   i,
-				Name:    sec.Name,
-				Tier:    int(sec.Tier.Index()),
-				General: sec.General(),
-				Free:    &n.Free,
-				Total:   present.TotalSeats(*n),
-			},
-		)
+		response.Sections = append(response.Sections, eventcache.Section{
+			Index:   i,
+			Name:    sec.Name,
+			Tier:    int(sec.Tier.Index()),
+			General: sec.General(),
+			Free:    &n.Free,
+			Total:   present.TotalSeats(*n),
+		})
 	}
 	for _, a := range spec.Allocations {
 		response.Allocations = append(response.Allocations, a.Name)
 	}
 	for _, q := range spec.Questions {
-		response.Questions = append(
-			response.Questions,
-			QuestionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL},
-		)
+		response.Questions = append(response.Questions,
+			QuestionResponse{q.Name, q.Label, q.Kind.String(), q.PerTicket, q.Required, q.Choices, q.URL})
 	}
 	response.Phases = newPhaseResponses(spec, now)
 	if spec.Queue.Enabled {
@@ -245,17 +238,14 @@ func newPhaseResponses(spec *eventspec.Spec, now time.Time) (phases []PhaseRespo
 	current := spec.PhaseAt(now.UnixMilli())
 	for i := range spec.Phases {
 		p := &spec.Phases[i]
-		phases = append(
-			phases,
-			PhaseResponse{
-				Name:        p.Name,
-				OpensMs:     p.Opens.UnixMs,
-				ClosesMs:    spec.PhaseEndMs(i),
-				Open:        i == current && p.Opens.UnixMs <= now.UnixMilli(),
-				Audience:    AudienceNames[p.Audience],
-				WaitingRoom: p.WaitingRoom,
-			},
-		)
+		phases = append(phases, PhaseResponse{
+			Name:        p.Name,
+			OpensMs:     p.Opens.UnixMs,
+			ClosesMs:    spec.PhaseEndMs(i),
+			Open:        i == current && p.Opens.UnixMs <= now.UnixMilli(),
+			Audience:    AudienceNames[p.Audience],
+			WaitingRoom: p.WaitingRoom,
+		})
 	}
 	return phases
 }

@@ -39,12 +39,8 @@ func (s *Service) redirectToNextDate(r *server.Request, show string) bool {
 		}
 	}
 	if next != nil {
-		http.Redirect(
-			r.Writer,
-			r.Request,
-			(&url.URL{Path: "/e/" + next.Name, RawQuery: r.URL.RawQuery}).String(),
-			http.StatusFound,
-		)
+		http.Redirect(r.Writer, r.Request, (&url.URL{Path: "/e/" + next.Name, RawQuery: r.URL.RawQuery}).String(),
+			http.StatusFound)
 	}
 	return next != nil
 }

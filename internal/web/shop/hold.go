@@ -216,24 +216,16 @@ func (body *CreateHoldRequest) selections() (list client.IndexSelections, err er
 		}
 	}
 	if len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return list, apierror.Invalid(
-			"seats",
-			"%d seats were given; give at most %d",
-			len(body.Seats),
-			holdfast.UnitsPerHoldMax,
-		)
+		return list, apierror.Invalid("seats", "%d seats were given; give at most %d",
+			len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
 	if len(body.Seats) > 0 {
 		list.AddSeats(body.Seats)
 	}
 	if g := body.General; g != nil {
 		if g.Count < 1 || g.Count > holdfast.UnitsPerHoldMax {
-			return list, apierror.Invalid(
-				"general.count",
-				"the count is %d, but must be 1 to %d",
-				g.Count,
-				holdfast.UnitsPerHoldMax,
-			)
+			return list, apierror.Invalid("general.count", "the count is %d, but must be 1 to %d",
+				g.Count, holdfast.UnitsPerHoldMax)
 		}
 		if g.Section < 0 || g.Section >= int(holdfast.AnySection) {
 			return list, apierror.Invalid("general.section", "there is no section %d", g.Section)

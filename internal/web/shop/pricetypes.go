@@ -45,21 +45,14 @@ func (s *Service) setPriceTypes(r *server.Request, ref client.HoldRef) error {
 // seats validates the request, and replaces the name of each seat's price type with that type's index in spec.
 func (body *PriceTypesRequest) seats(spec *eventspec.Spec) (seats []client.SeatPriceType, err error) {
 	if len(body.Seats) == 0 || len(body.Seats) > holdfast.UnitsPerHoldMax {
-		return nil, apierror.Invalid(
-			"seats",
-			"%d seats were given; give 1 to %d",
-			len(body.Seats),
-			holdfast.UnitsPerHoldMax,
-		)
+		return nil, apierror.Invalid("seats", "%d seats were given; give 1 to %d",
+			len(body.Seats), holdfast.UnitsPerHoldMax)
 	}
 	for i, seat := range body.Seats {
 		kind, err := spec.FindPriceType(seat.PriceType)
 		if err != nil {
-			return nil, apierror.Invalid(
-				fmt.Sprintf("seats[%d].price_type", i),
-				"there is no price type %q",
-				seat.PriceType,
-			)
+			return nil, apierror.Invalid(fmt.Sprintf("seats[%d].price_type", i), "there is no price type %q",
+				seat.PriceType)
 		}
 		seats = append(seats, client.SeatPriceType{Seat: seat.Index, Type: kind})
 	}

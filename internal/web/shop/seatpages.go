@@ -202,10 +202,7 @@ func (s *Service) releaseForm(p *server.PageRequest) error {
 	}
 	h, held := s.OpenHold(p)
 	if !held {
-		p.SetNotice(
-			page.NoticeInfo,
-			p.Locale.Text("You have no reserved seats. Your reservation may have run out."),
-		)
+		p.SetNotice(page.NoticeInfo, p.Locale.Text("You have no reserved seats. Your reservation may have run out."))
 		return p.Redirect("/seats")
 	}
 	ref.Hold = h.ID

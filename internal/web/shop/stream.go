@@ -55,9 +55,7 @@ func (s *Service) streamEvent(r *server.Request) error {
 	}
 	defer s.streams.Add(-1)
 	streamsMax := int64(s.cfg.StreamsMax)
-	n := s.streams.Add(
-		1,
-	)
+	n := s.streams.Add(1)
 	if n > streamsMax || s.cfg.Draining() ||
 		!s.streamUsage.Take(r.Address, 1, streamsMax-n, streamsPerNetworkMin) {
 		return s.cfg.Gate.Refuse(overload.Viewer)

@@ -82,15 +82,12 @@ func (s *Service) signInByAssertion(r *server.Request) error {
 	if r.Visitor.Account != a && !s.comesFromShop(r) {
 		if r.Method == http.MethodGet {
 			l := r.Language()
-			return r.ConfirmPage(
-				page.ConfirmView{
-					Title:  l.Text("Continue with this account?"),
-					Button: l.Text("Continue"),
-					Message: l.Text(
-						"This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs.",
-					),
-				},
-			)
+			return r.ConfirmPage(page.ConfirmView{
+				Title:  l.Text("Continue with this account?"),
+				Button: l.Text("Continue"),
+				Message: l.Text(
+					"This link signs you in with an account of another shop. If someone sent it to you, the tickets that you buy here will be theirs."),
+			})
 		}
 		if err := r.CheckCSRF(); err != nil {
 			return err
@@ -109,8 +106,7 @@ func (s *Service) comesFromShop(r *server.Request) bool {
 	}
 	origin := u.Scheme + "://" + u.Host
 	return slices.Contains(s.cfg.Origins, origin) || slices.Contains(s.cfg.ReturnTo, origin) ||
-		slices.ContainsFunc(
-			s.cfg.Shops,
-			func(shop ShopConfig) bool { return strings.TrimSuffix(shop.Issuer, "/") == origin },
-		)
+		slices.ContainsFunc(s.cfg.Shops, func(shop ShopConfig) bool {
+			return strings.TrimSuffix(shop.Issuer, "/") == origin
+		})
 }

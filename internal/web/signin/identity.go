@@ -98,8 +98,5 @@ func AnonymousKey(v *server.Visitor, event, firstDate holdfast.EventID) holdfast
 }
 
 // ErrTokenMissing means that a request has neither a queue token nor a secret that identifies the visitor.
-var ErrTokenMissing = apierror.New(
-	http.StatusUnauthorized,
-	"token_missing",
-	"you are not in this event's queue yet; join it first",
-)
+var ErrTokenMissing = apierror.New(http.StatusUnauthorized, "token_missing",
+	"you are not in this event's queue yet; join it first")

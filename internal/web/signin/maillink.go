@@ -83,18 +83,13 @@ func (s *Service) MailSignInLink(r *server.Request) error {
 		return err
 	}
 	r.SetCookie(CookieLink, base64.RawURLEncoding.EncodeToString(secret), mailLinkLife)
-	r.SetNotice(
-		page.NoticeInfo,
-		r.Language().Text("We have sent you a link. Open it in this browser within 30 minutes."),
-	)
+	r.SetNotice(page.NoticeInfo,
+		r.Language().Text("We have sent you a link. Open it in this browser within 30 minutes."))
 	return r.SeeOther(to)
 }
 
-var errLink = apierror.New(
-	http.StatusForbidden,
-	"sign_in_failed",
-	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here",
-).WithSubcode("sign_in_link")
+var errLink = apierror.New(http.StatusForbidden, "sign_in_failed",
+	"this link works once, within 30 minutes, in the browser in which you asked for it; open it there, or ask for a new one here").WithSubcode("sign_in_link")
 
 // readSignInLink reads the account from a mailed sign-in link. ok is false if the link is not valid, or if another
 // browser requested it.

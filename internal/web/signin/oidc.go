@@ -29,11 +29,8 @@ var (
 		RetryAfter: 2 * time.Second,
 		Message:    "the sign-in provider does not answer; nothing was changed: try again",
 	}
-	errSignIn = apierror.New(
-		http.StatusForbidden,
-		"sign_in_failed",
-		"the sign-in failed, or was begun in another browser or too long ago; begin it again",
-	)
+	errSignIn = apierror.New(http.StatusForbidden, "sign_in_failed",
+		"the sign-in failed, or was begun in another browser or too long ago; begin it again")
 )
 
 // Each sign-in in progress has a cookie of its own, so that a browser can begin several in different tabs. Its name is
@@ -166,11 +163,8 @@ func (s *Service) oidcRefusal(err error) error {
 		answer.ErrorCode == "temporarily_unavailable":
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	case slices.Contains([]string{"invalid_client", "unauthorized_client", "unsupported_grant_type", "invalid_scope", "invalid_request"}, answer.ErrorCode):
-		s.cfg.Log.Error(
-			"the sign-in provider refuses this shop: check client_id, its secret and the redirect address",
-			"code",
-			answer.ErrorCode,
-		)
+		s.cfg.Log.Error("the sign-in provider refuses this shop: check client_id, its secret and the redirect address",
+			"code", answer.ErrorCode)
 		return fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", errSignIn, err)

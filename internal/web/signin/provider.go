@@ -48,10 +48,8 @@ func (s *Service) discoverOIDC(ctx context.Context) (*oidcProvider, error) {
 	}
 	failures := &failureCounter{}
 	// Use the server's context, not the request's: the OIDC library keeps it to refresh the provider's keys later.
-	p, err := oidc.NewProvider(
-		oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}),
-		c.Issuer,
-	)
+	p, err := oidc.NewProvider(oidc.ClientContext(s.ctx, &http.Client{Timeout: signInTimeout, Transport: failures}),
+		c.Issuer)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errSignInUnavailable, err)
 	}

@@ -49,31 +49,18 @@ func Check(h *history.History) []Violation {
 	operations := slices.Clone(h.Operations)
 	for _, s := range h.FullReads {
 		if !s.Stale {
-			operations = append(
-				operations,
-				history.Operation{
-					Client:      s.Client,
-					Kind:        history.Read,
-					Call:        s.Call,
-					Return:      s.Return,
-					Outcome:     holdfast.OK,
-					LogPosition: s.LogPosition,
-				},
-			)
+			operations = append(operations, history.Operation{
+				Client:      s.Client,
+				Kind:        history.Read,
+				Call:        s.Call,
+				Return:      s.Return,
+				Outcome:     holdfast.OK,
+				LogPosition: s.LogPosition,
+			})
 		}
 	}
-	found := slices.Concat(
-		Order(operations),
-		Clock(operations),
-		Linearizable(h),
-		Counters(h),
-		Wishes(h),
-		Sale(h),
-		Durable(h.Operations, h.Final),
-		Feeds(h),
-		PersonalData(h),
-		Tickets(h),
-	)
+	found := slices.Concat(Order(operations), Clock(operations), Linearizable(h), Counters(h), Wishes(h), Sale(h),
+		Durable(h.Operations, h.Final), Feeds(h), PersonalData(h), Tickets(h))
 	if h.Final.Logged {
 		found = append(found, Replay(h)...)
 	}
@@ -103,10 +90,8 @@ func Order(operations []history.Operation) (found []Violation) {
 		at := place{o.LogPosition.Index, o.LogPosition.Slot}
 		seen[at]++
 		if seen[at] == 2 {
-			found = append(
-				found,
-				Violation{"order", fmt.Sprintf("two commands have index %d slot %d", at.index, at.slot)},
-			)
+			found = append(found,
+				Violation{"order", fmt.Sprintf("two commands have index %d slot %d", at.index, at.slot)})
 		}
 	}
 	slices.SortFunc(byCall, func(a, b *history.Operation) int { return cmp.Compare(a.Call, b.Call) })
@@ -118,14 +103,11 @@ func Order(operations []history.Operation) (found []Violation) {
 			highest = max(highest, byReturn[returned].LogPosition.Index)
 		}
 		if o.LogPosition.Index < highest {
-			found = append(
-				found,
-				Violation{
-					"order",
-					fmt.Sprintf("a %s of client %d that began at %v has index %d, but %d was answered before",
-						o.Kind, o.Client, o.Call, o.LogPosition.Index, highest),
-				},
-			)
+			found = append(found, Violation{
+				"order",
+				fmt.Sprintf("a %s of client %d that began at %v has index %d, but %d was answered before",
+					o.Kind, o.Client, o.Call, o.LogPosition.Index, highest),
+			})
 		}
 	}
 	return found
@@ -141,41 +123,27 @@ func Clock(operations []history.Operation) (found []Violation) {
 			answered = append(answered, o)
 		}
 	}
-	slices.SortFunc(
-		answered,
-		func(a, b *history.Operation) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) },
-	)
+	slices.SortFunc(answered, func(a, b *history.Operation) int {
+		return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index)
+	})
 	var latest holdfast.Clock
 	leadMin := time.Duration(math.MaxInt64) // smallest lead of the hold clock over the test's clock so far
 	for _, o := range answered {
 		clock := time.Duration(o.LogPosition.Clock) * time.Microsecond
 		if o.LogPosition.Clock < latest {
-			found = append(
-				found,
-				Violation{
-					"clock",
-					fmt.Sprintf(
-						"at index %d the hold clock is %v, before it was %v",
-						o.LogPosition.Index,
-						clock,
-						latest,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"clock",
+				fmt.Sprintf("at index %d the hold clock is %v, before it was %v",
+					o.LogPosition.Index, clock, latest),
+			})
 		}
 		latest = max(latest, o.LogPosition.Clock)
 		if fast := clock - withMaxDrift(o.Return) - clockResolution; fast > leadMin {
-			found = append(
-				found,
-				Violation{
-					"clock",
-					fmt.Sprintf(
-						"at index %d the hold clock is %v ahead of real time",
-						o.LogPosition.Index,
-						fast-leadMin,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"clock",
+				fmt.Sprintf("at index %d the hold clock is %v ahead of real time",
+					o.LogPosition.Index, fast-leadMin),
+			})
 		}
 		call := o.Call
 		if o.Kind == history.Read {
@@ -259,21 +227,18 @@ func bySeat(operations []history.Operation) map[holdfast.SeatIndex][]porcupine.O
 				}
 				out.State = o.States[j]
 			}
-			seats[s] = append(
-				seats[s],
-				porcupine.Operation{
-					ClientId: o.Client,
-					Call:     int64(o.Call),
-					Return:   returnTime(o),
-					Input: sequential.SeatInput{
-						Kind:        o.Kind,
-						Hold:        o.Hold,
-						PaidOnline:  o.Attempt != 0,
-						SwappedAway: j >= len(o.Seats),
-					},
-					Output: out,
+			seats[s] = append(seats[s], porcupine.Operation{
+				ClientId: o.Client,
+				Call:     int64(o.Call),
+				Return:   returnTime(o),
+				Input: sequential.SeatInput{
+					Kind:        o.Kind,
+					Hold:        o.Hold,
+					PaidOnline:  o.Attempt != 0,
+					SwappedAway: j >= len(o.Seats),
 				},
-			)
+				Output: out,
+			})
 		}
 	}
 	return seats
@@ -284,20 +249,17 @@ func byHold(operations []history.Operation) map[holdfast.HoldID][]porcupine.Oper
 	holds := map[holdfast.HoldID][]porcupine.Operation{}
 	for i := range operations {
 		if o := &operations[i]; o.Hold != (holdfast.HoldID{}) {
-			holds[o.Hold] = append(
-				holds[o.Hold],
-				porcupine.Operation{
-					ClientId: o.Client,
-					Call:     int64(o.Call),
-					Return:   returnTime(o),
-					Input: sequential.HoldInput{
-						Kind:    o.Kind,
-						Buyer:   o.Buyer,
-						Attempt: o.Attempt,
-					},
-					Output: sequential.HoldOutput{Outcome: o.Outcome},
+			holds[o.Hold] = append(holds[o.Hold], porcupine.Operation{
+				ClientId: o.Client,
+				Call:     int64(o.Call),
+				Return:   returnTime(o),
+				Input: sequential.HoldInput{
+					Kind:    o.Kind,
+					Buyer:   o.Buyer,
+					Attempt: o.Attempt,
 				},
-			)
+				Output: sequential.HoldOutput{Outcome: o.Outcome},
+			})
 		}
 	}
 	return holds
@@ -328,25 +290,14 @@ func Durable(operations []history.Operation, final history.Final) (found []Viola
 		}
 		switch got := orders[o.Hold.Order()]; {
 		case got == nil:
-			found = append(
-				found,
-				Violation{"durable", fmt.Sprintf("the sale of %s was acknowledged and is lost", o.Hold)},
-			)
+			found = append(found,
+				Violation{"durable", fmt.Sprintf("the sale of %s was acknowledged and is lost", o.Hold)})
 		case got.Buyer != o.Buyer || !history.SameSeats(got.Seats, o.Seats):
-			found = append(
-				found,
-				Violation{
-					"durable",
-					fmt.Sprintf(
-						"the sale of %s was acknowledged to %s with seats %v, but the order has %v of %s",
-						o.Hold,
-						o.Buyer,
-						o.Seats,
-						got.Seats,
-						got.Buyer,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"durable",
+				fmt.Sprintf("the sale of %s was acknowledged to %s with seats %v, but the order has %v of %s",
+					o.Hold, o.Buyer, o.Seats, got.Seats, got.Buyer),
+			})
 		}
 	}
 	for id := range orders {
@@ -366,10 +317,8 @@ func ordersAndOwners(final history.Final) (orders map[holdfast.OrderID]*history.
 		orders[o.ID] = o
 		for _, s := range o.Seats {
 			if other, taken := owner[s]; taken {
-				found = append(
-					found,
-					Violation{"double_sell", fmt.Sprintf("seat %d is in %s and in %s", s, other, o.ID)},
-				)
+				found = append(found,
+					Violation{"double_sell", fmt.Sprintf("seat %d is in %s and in %s", s, other, o.ID)})
 			}
 			owner[s] = o.ID
 		}

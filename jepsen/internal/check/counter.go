@@ -42,10 +42,8 @@ func counterParts(h *history.History) (parts []searchPart) {
 			}
 		}
 		for buyer, ops := range buyers {
-			parts = append(
-				parts,
-				searchPart{fmt.Sprintf("limit of %s", buyer), sequential.CounterModel(h.SeatsPerBuyer), ops},
-			)
+			parts = append(parts,
+				searchPart{fmt.Sprintf("limit of %s", buyer), sequential.CounterModel(h.SeatsPerBuyer), ops})
 		}
 	}
 	return append(parts, generalAdmissionParts(h)...)
@@ -118,8 +116,7 @@ func unitsTaken(o *history.Operation) int {
 // unitsBySection returns how many units an operation takes from each section. It counts the operation's seats or, if
 // those are unknown, the requested quantities.
 func unitsBySection(
-	o *history.Operation,
-	sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex,
+	o *history.Operation, sectionOf func(holdfast.SeatIndex) holdfast.SectionIndex,
 ) map[holdfast.SectionIndex]int {
 	units := map[holdfast.SectionIndex]int{}
 	count := func(seats []holdfast.SeatIndex, each int) {
@@ -149,9 +146,7 @@ func unitsBySection(
 // counterOperation translates o into an operation on a counter of free seats. ok is false if o's answer says nothing
 // about that counter, for example if o was refused for a reason that the refusals argument does not list.
 func counterOperation(
-	o *history.Operation,
-	takes int,
-	refusals ...holdfast.Outcome,
+	o *history.Operation, takes int, refusals ...holdfast.Outcome,
 ) (one porcupine.Operation, ok bool) {
 	switch o.Kind {
 	case history.Hold, history.Release, history.Swap:

@@ -30,13 +30,8 @@ func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 	if d.PublishedCommitment != d.Commitment || hex.EncodeToString(commitment[:]) != d.Commitment {
 		violation("the secret does not match the commitment")
 	}
-	want := mac(
-		secret,
-		append(binary.BigEndian.AppendUint32(unhex(d.Chain), d.Cohort), unhex(d.Beacon)...),
-	)
-	if hex.EncodeToString(
-		want,
-	) != d.Seed {
+	want := mac(secret, append(binary.BigEndian.AppendUint32(unhex(d.Chain), d.Cohort), unhex(d.Beacon)...))
+	if hex.EncodeToString(want) != d.Seed {
 		violation("the seed does not follow from the secret, the participants and the beacon")
 	}
 	keys := map[int]string{}
@@ -52,13 +47,8 @@ func checkDraw(h *history.History, exempt map[int]bool) (found []Violation) {
 			want, _ = bits.Mul64(binary.BigEndian.Uint64(mac(seed, unhex(keys[p.Visit]))), uint64(d.Cohort))
 		}
 		if uint64(p.Position) != want {
-			violation(
-				"visitor %d with entry %d was told position %d; by the draw it is %d",
-				p.Visit,
-				p.QueueNumber,
-				p.Position,
-				want,
-			)
+			violation("visitor %d with entry %d was told position %d; by the draw it is %d",
+				p.Visit, p.QueueNumber, p.Position, want)
 		}
 	}
 	return found

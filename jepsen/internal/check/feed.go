@@ -13,10 +13,9 @@ import (
 // Each watcher's revision must never decrease, and must reach the final revision. At any one revision, all watchers,
 // all reads and the final state must show the same seat states. A stream may merge several changes of the same seat.
 func Feeds(h *history.History) (found []Violation) {
-	grows := slices.ContainsFunc(
-		h.Operations,
-		func(o history.Operation) bool { return o.EventChange != nil && len(o.EventChange.Added) > 0 },
-	)
+	grows := slices.ContainsFunc(h.Operations, func(o history.Operation) bool {
+		return o.EventChange != nil && len(o.EventChange.Added) > 0
+	})
 	f := feedChecker{
 		eventGrows:  grows,
 		units:       len(h.Final.Seats),
@@ -35,18 +34,11 @@ func Feeds(h *history.History) (found []Violation) {
 		// Each watcher must reach the revision of the final state. A later revision is allowed too, because holds can
 		// expire after the final state was read.
 		if w.revision < h.Final.Revision {
-			f.found = append(
-				f.found,
-				Violation{
-					"feed",
-					fmt.Sprintf(
-						"watcher %d reached revision %d, the final one is %d",
-						number,
-						w.revision,
-						h.Final.Revision,
-					),
-				},
-			)
+			f.found = append(f.found, Violation{
+				"feed",
+				fmt.Sprintf("watcher %d reached revision %d, the final one is %d",
+					number, w.revision, h.Final.Revision),
+			})
 		}
 	}
 	return f.found
@@ -96,13 +88,8 @@ func (f *feedChecker) apply(c *history.Change) {
 	case c.Revision < w.revision:
 		f.addViolation("%s was at revision %d and received %d", who, w.revision, c.Revision)
 	case !c.Full && c.Revision-w.revision < holdfast.Revision(len(c.Seats)):
-		f.addViolation(
-			"%s received %[4]d changes between revisions %[2]d and %[3]d",
-			who,
-			w.revision,
-			c.Revision,
-			len(c.Seats),
-		)
+		f.addViolation("%s received %[4]d changes between revisions %[2]d and %[3]d",
+			who, w.revision, c.Revision, len(c.Seats))
 	}
 	if !c.Full {
 		for i, s := range c.Seats {

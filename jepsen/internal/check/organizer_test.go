@@ -22,19 +22,17 @@ func organizerHistory() *history.History {
 		})
 	}
 	set := func(at time.Duration, index uint64, to holdfast.SaleState) history.Operation {
-		return with(
-			op(9, history.SetSale, 0, 0, nil, at, index, holdfast.OK),
-			func(o *history.Operation) { o.Sale = to },
-		)
+		return with(op(9, history.SetSale, 0, 0, nil, at, index, holdfast.OK), func(o *history.Operation) {
+			o.Sale = to
+		})
 	}
 	pit := func(n int) history.Selection {
 		return history.Selection{Count: n, Section: 1, Tier: holdfast.AnyTier, General: true}
 	}
 	swap := func(hold byte, had, wants seats, at time.Duration, index uint64, outcome holdfast.Outcome) history.Operation {
-		return with(
-			op(int(hold), history.Swap, hold, hold, wants, at, index, outcome),
-			func(o *history.Operation) { o.PreviousSeats = had },
-		)
+		return with(op(int(hold), history.Swap, hold, hold, wants, at, index, outcome), func(o *history.Operation) {
+			o.PreviousSeats = had
+		})
 	}
 	put := op(9, history.PutEvent, 0, 0, nil, 61*ms, 22, holdfast.OK)
 	put.EventChange = &history.EventChange{
@@ -45,29 +43,25 @@ func organizerHistory() *history.History {
 	}
 	late := put
 	late.EventChange = &history.EventChange{Version: 1, Price: 30, HoldTTL: time.Hour}
-	late = with(
-		op(8, history.PutEvent, 0, 0, nil, 66*ms, 23, holdfast.EventChanged),
-		func(o *history.Operation) { o.EventChange = late.EventChange },
-	)
+	late = with(op(8, history.PutEvent, 0, 0, nil, 66*ms, 23, holdfast.EventChanged), func(o *history.Operation) {
+		o.EventChange = late.EventChange
+	})
 	h.Operations = []history.Operation{
 		told(op(1, history.Hold, 1, 1, seats{0, 1}, 1*ms, 10, holdfast.OK), 1*ms, time.Hour, 20),
 		told(swap(1, seats{0, 1}, seats{1, 2}, 6*ms, 11, holdfast.OK), 1*ms, time.Hour, 20),
 		told(op(2, history.Hold, 2, 2, seats{0}, 11*ms, 12, holdfast.OK), 11*ms, time.Hour, 10),
-		with(
-			swap(2, seats{0}, seats{0, 1}, 16*ms, 13, holdfast.SeatHeld),
-			func(o *history.Operation) { o.Unavailable = seats{1} },
-		),
+		with(swap(2, seats{0}, seats{0, 1}, 16*ms, 13, holdfast.SeatHeld), func(o *history.Operation) {
+			o.Unavailable = seats{1}
+		}),
 		told(op(1, history.Extend, 1, 1, seats{1, 2}, 21*ms, 14, holdfast.OK), 1*ms, time.Hour+time.Minute, 20),
 		op(1, history.Extend, 1, 1, seats{1, 2}, 26*ms, 15, holdfast.HoldNotExtendable),
 		op(9, history.Block, 0, 0, seats{3}, 31*ms, 16, holdfast.OK),
-		with(
-			op(9, history.Block, 0, 0, seats{0, 3}, 36*ms, 17, holdfast.SeatTaken),
-			func(o *history.Operation) { o.Unavailable = seats{0} },
-		),
-		with(
-			op(3, history.Hold, 3, 3, seats{3}, 41*ms, 18, holdfast.SeatRestricted),
-			func(o *history.Operation) { o.Unavailable = seats{3} },
-		),
+		with(op(9, history.Block, 0, 0, seats{0, 3}, 36*ms, 17, holdfast.SeatTaken), func(o *history.Operation) {
+			o.Unavailable = seats{0}
+		}),
+		with(op(3, history.Hold, 3, 3, seats{3}, 41*ms, 18, holdfast.SeatRestricted), func(o *history.Operation) {
+			o.Unavailable = seats{3}
+		}),
 		set(46*ms, 19, holdfast.SalePaused),
 		op(3, history.Hold, 4, 3, seats{0}, 51*ms, 20, holdfast.EventPaused),
 		set(56*ms, 21, holdfast.SaleOpen),

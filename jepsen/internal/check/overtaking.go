@@ -33,21 +33,12 @@ func checkOvertaking(polls []history.Poll, exempt map[int]bool) (found []Violati
 			}
 		}
 		if p.State == stateWaiting && p.Position >= 0 && p.Position < furthest.Position && !exempt[p.Visit] {
-			found = append(
-				found,
-				Violation{
-					"fairness",
-					fmt.Sprintf(
-						"visitor %d at position %d was told to wait at %v, but visitor %d at position %d was admitted by %v",
-						p.Visit,
-						p.Position,
-						p.Call,
-						furthest.Visit,
-						furthest.Position,
-						furthest.Return,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"fairness",
+				fmt.Sprintf(
+					"visitor %d at position %d was told to wait at %v, but visitor %d at position %d was admitted by %v",
+					p.Visit, p.Position, p.Call, furthest.Visit, furthest.Position, furthest.Return),
+			})
 		}
 	}
 	return found

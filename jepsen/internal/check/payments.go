@@ -33,14 +33,8 @@ func Money(h *history.History) (found []Violation) {
 				violation("visitor %d paid with a good card, but %s was cancelled", v.Number, order.ID)
 			}
 		case v.Sold && (order.Amount != v.Amount || !history.SameSeats(order.Seats, v.Seats) && !refunded.explains(order, v.Seats)):
-			violation(
-				"visitor %d was told of seats %v for %d, but the order has %v for %d",
-				v.Number,
-				v.Seats,
-				v.Amount,
-				order.Seats,
-				order.Amount,
-			)
+			violation("visitor %d was told of seats %v for %d, but the order has %v for %d",
+				v.Number, v.Seats, v.Amount, order.Seats, order.Amount)
 		case order != nil && !v.Paid:
 			violation("visitor %d never paid, but has %s", v.Number, order.ID)
 		}
@@ -55,12 +49,8 @@ func Money(h *history.History) (found []Violation) {
 		return found
 	}
 	for _, c := range stillPayable(h.Charges) {
-		violation(
-			"all payments are settled, but %s for %s was not cancelled: it is in the state %s",
-			c.Payment,
-			c.Hold,
-			c.Status,
-		)
+		violation("all payments are settled, but %s for %s was not cancelled: it is in the state %s",
+			c.Payment, c.Hold, c.Status)
 	}
 	netByOrder := map[holdfast.OrderID]int64{}
 	disputed := map[holdfast.OrderID]int64{}
@@ -77,25 +67,15 @@ func Money(h *history.History) (found []Violation) {
 	for id, o := range orders {
 		switch {
 		case o.Disputed || disputed[id] != o.ChargedBack:
-			violation(
-				"disputes took %d for %s, but the order has %d (open: %v)",
-				disputed[id],
-				id,
-				o.ChargedBack,
-				o.Disputed,
-			)
+			violation("disputes took %d for %s, but the order has %d (open: %v)",
+				disputed[id], id, o.ChargedBack, o.Disputed)
 		case o.Cancelled:
 			if netByOrder[id] != 0 {
 				violation("%s was cancelled, but the provider keeps %d", id, netByOrder[id])
 			}
 		case netByOrder[id] != o.Amount-o.Refunded:
-			violation(
-				"%s costs %d, of which %d was refunded, but the provider keeps %d",
-				id,
-				o.Amount,
-				o.Refunded,
-				netByOrder[id],
-			)
+			violation("%s costs %d, of which %d was refunded, but the provider keeps %d",
+				id, o.Amount, o.Refunded, netByOrder[id])
 		}
 	}
 	for id, o := range orders {

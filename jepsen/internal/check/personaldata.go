@@ -46,40 +46,26 @@ func PersonalData(h *history.History) (found []Violation) {
 			if p.Return == 0 {
 				end = math.MaxInt64
 			}
-			registers[p.Hold] = append(
-				registers[p.Hold],
-				porcupine.Operation{
-					ClientId: p.Client,
-					Call:     int64(p.Call),
-					Return:   end,
-					Input: sequential.RegisterInput{
-						Write: p.Kind == history.WriteBlob,
-						Value: p.Value,
-					},
-					Output: sequential.RegisterOutput{Unknown: p.Return == 0, Value: p.Value},
+			registers[p.Hold] = append(registers[p.Hold], porcupine.Operation{
+				ClientId: p.Client,
+				Call:     int64(p.Call),
+				Return:   end,
+				Input: sequential.RegisterInput{
+					Write: p.Kind == history.WriteBlob,
+					Value: p.Value,
 				},
-			)
+				Output: sequential.RegisterOutput{Unknown: p.Return == 0, Value: p.Value},
+			})
 		}
 	}
 	for i := range h.PersonalData {
 		if why := ps.checkKey(&h.PersonalData[i]); why != "" {
 			p := &h.PersonalData[i]
-			found = append(
-				found,
-				Violation{
-					"persons",
-					fmt.Sprintf(
-						"client %d, %s of key %s of %s at %v, answer %s: %s",
-						p.Client,
-						p.Kind,
-						p.Key,
-						p.Hold,
-						p.Call,
-						p.Answer,
-						why,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"persons",
+				fmt.Sprintf("client %d, %s of key %s of %s at %v, answer %s: %s",
+					p.Client, p.Kind, p.Key, p.Hold, p.Call, p.Answer, why),
+			})
 		}
 	}
 	for hold, ops := range registers {

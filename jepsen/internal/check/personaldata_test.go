@@ -13,19 +13,16 @@ func personalDataHistory() *history.History {
 	h := &history.History{}
 	add := func(what, value, told string) *history.PersonalDataOp {
 		at := time.Duration(len(h.PersonalData)+1) * 10 * ms
-		h.PersonalData = append(
-			h.PersonalData,
-			history.PersonalDataOp{
-				Client: 1,
-				Kind:   what,
-				Hold:   id(1),
-				Key:    "k",
-				Value:  value,
-				Call:   at,
-				Return: at + ms,
-				Answer: told,
-			},
-		)
+		h.PersonalData = append(h.PersonalData, history.PersonalDataOp{
+			Client: 1,
+			Kind:   what,
+			Hold:   id(1),
+			Key:    "k",
+			Value:  value,
+			Call:   at,
+			Return: at + ms,
+			Answer: told,
+		})
 		return &h.PersonalData[len(h.PersonalData)-1]
 	}
 	erase := func(members ...string) {

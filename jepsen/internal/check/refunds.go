@@ -94,13 +94,8 @@ func (r refunds) check(o *history.Order) string {
 		}
 	}
 	if o.Refunded < int64(confirmed)*seatPrice || o.Refunded > int64(requested)*seatPrice {
-		return fmt.Sprintf(
-			"%d of %d was refunded; requested were %d tickets, at most %d",
-			o.Refunded,
-			o.Amount,
-			confirmed,
-			requested,
-		)
+		return fmt.Sprintf("%d of %d was refunded; requested were %d tickets, at most %d",
+			o.Refunded, o.Amount, confirmed, requested)
 	}
 	return ""
 }

@@ -22,27 +22,19 @@ func Replay(h *history.History) (found []Violation) {
 		case o.Committed.Index != 0 || o.Kind == history.Read && !o.Unknown():
 			ordered = append(ordered, o)
 		case !o.Unknown():
-			found = append(
-				found,
-				Violation{
-					"log",
-					fmt.Sprintf(
-						"%s was answered %s at index %d but is not in the log",
-						describeOperation(o),
-						o.Outcome,
-						o.LogPosition.Index,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"log",
+				fmt.Sprintf("%s was answered %s at index %d but is not in the log",
+					describeOperation(o), o.Outcome, o.LogPosition.Index),
+			})
 		}
 	}
 	slices.SortFunc(ordered, compareLogOrder)
 	fullReads := slices.Clone(h.FullReads)
 	final := h.Final
-	slices.SortStableFunc(
-		fullReads,
-		func(a, b history.FullRead) int { return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index) },
-	)
+	slices.SortStableFunc(fullReads, func(a, b history.FullRead) int {
+		return cmp.Compare(a.LogPosition.Index, b.LogPosition.Index)
+	})
 	event := refmodel.NewReplayer(specOf(h))
 	for _, o := range ordered {
 		for ; len(fullReads) > 0 && fullReads[0].LogPosition.Index < indexOf(o); fullReads = fullReads[1:] {
@@ -90,13 +82,8 @@ func describeDifference(got, want []holdfast.SeatState) string {
 	if first < 0 || first >= len(got) {
 		return fmt.Sprintf("there are %d seats, the model has %d", len(got), len(want))
 	}
-	return fmt.Sprintf(
-		"%d seats differ from the model: seat %d, the first, is %s and should be %s",
-		n,
-		first,
-		got[first],
-		want[first],
-	)
+	return fmt.Sprintf("%d seats differ from the model: seat %d, the first, is %s and should be %s",
+		n, first, got[first], want[first])
 }
 
 // replayFullRead checks a read of all seats, linearizable or stale, against the state at its log position.
@@ -106,13 +93,8 @@ func replayFullRead(event *refmodel.Replayer, s *history.FullRead) []Violation {
 		return []Violation{
 			{
 				"replay",
-				fmt.Sprintf(
-					"read of client %d at index %d (stale: %v): %s",
-					s.Client,
-					s.LogPosition.Index,
-					s.Stale,
-					describeDifference(s.States, want),
-				),
+				fmt.Sprintf("read of client %d at index %d (stale: %v): %s",
+					s.Client, s.LogPosition.Index, s.Stale, describeDifference(s.States, want)),
 			},
 		}
 	}
@@ -131,20 +113,11 @@ func replayCommand(event *refmodel.Replayer, o *history.Operation) (found []Viol
 	event.SetClock(o.Committed.Clock)
 	want := event.Apply(commandOf(event, o))
 	differs := func(what string, got, want any) {
-		found = append(
-			found,
-			Violation{
-				"replay",
-				fmt.Sprintf(
-					"%s at index %d was answered %s %v, the model says %v",
-					describeOperation(o),
-					o.Committed.Index,
-					what,
-					got,
-					want,
-				),
-			},
-		)
+		found = append(found, Violation{
+			"replay",
+			fmt.Sprintf("%s at index %d was answered %s %v, the model says %v",
+				describeOperation(o), o.Committed.Index, what, got, want),
+		})
 	}
 	if o.Unknown() {
 		return nil
@@ -163,18 +136,11 @@ func replayCommand(event *refmodel.Replayer, o *history.Operation) (found []Viol
 		return found
 	}
 	if o.LogPosition != o.Committed {
-		found = append(
-			found,
-			Violation{
-				"log",
-				fmt.Sprintf(
-					"%s was answered with position %+v, but the log has it at %+v",
-					describeOperation(o),
-					o.LogPosition,
-					o.Committed,
-				),
-			},
-		)
+		found = append(found, Violation{
+			"log",
+			fmt.Sprintf("%s was answered with position %+v, but the log has it at %+v",
+				describeOperation(o), o.LogPosition, o.Committed),
+		})
 	}
 	if !history.SameSeats(o.Unavailable, want.Unavailable) {
 		differs("taken", o.Unavailable, want.Unavailable)
@@ -192,11 +158,9 @@ func replayRead(event *refmodel.Replayer, o *history.Operation) (found []Violati
 	event.SetClock(o.LogPosition.Clock)
 	for i, s := range o.Seats {
 		if want := event.State(s); o.States[i] != want {
-			found = append(
-				found,
+			found = append(found,
 				Violation{"replay", fmt.Sprintf("read of client %d at index %d: seat %d is %s, the model says %s",
-					o.Client, o.LogPosition.Index, s, o.States[i], want)},
-			)
+					o.Client, o.LogPosition.Index, s, o.States[i], want)})
 		}
 	}
 	return found

@@ -45,24 +45,21 @@ func withUnits(spec eventspec.Spec, added history.Layout, price int64) eventspec
 	tiers := len(spec.Tiers)
 	for _, b := range added {
 		for len(spec.Sections) <= int(b.Section) {
-			spec.Sections = append(
-				spec.Sections,
-				eventspec.Section{Name: fmt.Sprint(len(spec.Sections)), Tier: eventspec.TierOf(b.Tier)},
-			)
+			spec.Sections = append(spec.Sections, eventspec.Section{
+				Name: fmt.Sprint(len(spec.Sections)),
+				Tier: eventspec.TierOf(b.Tier),
+			})
 		}
 		s := &spec.Sections[b.Section]
 		if b.General {
 			s.Capacity += uint32(b.Count)
 		} else {
-			s.Rows = append(
-				s.Rows,
-				eventspec.Row{
-					Label: fmt.Sprint(len(s.Rows)),
-					First: 1,
-					Seats: uint16(b.Count),
-					Tier:  eventspec.TierOf(b.Tier),
-				},
-			)
+			s.Rows = append(s.Rows, eventspec.Row{
+				Label: fmt.Sprint(len(s.Rows)),
+				First: 1,
+				Seats: uint16(b.Count),
+				Tier:  eventspec.TierOf(b.Tier),
+			})
 		}
 		tiers = max(tiers, int(b.Tier)+1)
 	}

@@ -29,19 +29,11 @@ func Responsive(h *history.History) (found []Violation) {
 	for _, request := range h.WebHolds {
 		took := request.Return - request.Call
 		if names := attackDuring(h.Faults, &request, limit); names != nil && (request.Error != "" || took > limit) {
-			found = append(
-				found,
-				Violation{
-					"responsive",
-					fmt.Sprintf(
-						"during %v a visitor who asked for a seat at %v waited %v: %s",
-						names,
-						request.Call,
-						took,
-						request.Error,
-					),
-				},
-			)
+			found = append(found, Violation{
+				"responsive",
+				fmt.Sprintf("during %v a visitor who asked for a seat at %v waited %v: %s",
+					names, request.Call, took, request.Error),
+			})
 		}
 	}
 	return found
@@ -52,10 +44,9 @@ func Responsive(h *history.History) (found []Violation) {
 // request.
 func attackDuring(faults []history.Fault, request *history.WebHold, limit time.Duration) (names []string) {
 	for _, f := range faults {
-		other := slices.ContainsFunc(
-			f.Names,
-			func(name string) bool { return !strings.HasPrefix(name, history.HostileFaultPrefix) },
-		)
+		other := slices.ContainsFunc(f.Names, func(name string) bool {
+			return !strings.HasPrefix(name, history.HostileFaultPrefix)
+		})
 		switch {
 		case other && request.Return >= f.From && request.Call <= f.Healed+recoveryTime:
 			return nil

@@ -30,12 +30,8 @@ func TestResponsive(t *testing.T) {
 	} {
 		// Add a request that took 250 ms and ended before the simulated attack. It sets the normal latency.
 		slow := history.WebHold{Call: s, Return: s + s/4}
-		found := Check(
-			&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}},
-		)
-		if len(
-			found,
-		) != c.found {
+		found := Check(&history.History{Faults: []history.Fault{c.fault}, WebHolds: []history.WebHold{c.hold, slow}})
+		if len(found) != c.found {
 			t.Errorf("%s: %v", what, found)
 		}
 	}

@@ -35,16 +35,8 @@ func TestSaleSearchEndsWithManyPendingOperations(t *testing.T) {
 	}
 	// Add later requests with impossible answers, so that the linearizability checker has to try every ordering.
 	for i := range changes {
-		o := op(
-			200+i,
-			history.Hold,
-			byte(200+i),
-			byte(200+i),
-			seats{0},
-			2*time.Second+time.Duration(i)*10*ms,
-			uint64(1000+i),
-			holdfast.EventPaused,
-		)
+		o := op(200+i, history.Hold, byte(200+i), byte(200+i), seats{0}, 2*time.Second+time.Duration(i)*10*ms,
+			uint64(1000+i), holdfast.EventPaused)
 		if i%2 == 0 {
 			o.Outcome = holdfast.OK
 		}

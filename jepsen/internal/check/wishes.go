@@ -17,10 +17,8 @@ func Wishes(h *history.History) (found []Violation) {
 			continue
 		}
 		if problem := misfit(h, o.Selection, o.Seats); problem != "" {
-			found = append(
-				found,
-				Violation{"wish", fmt.Sprintf("%s got the seats %v: %s", describeOperation(o), o.Seats, problem)},
-			)
+			found = append(found,
+				Violation{"wish", fmt.Sprintf("%s got the seats %v: %s", describeOperation(o), o.Seats, problem)})
 		}
 	}
 	return found

@@ -106,8 +106,7 @@ func (c *Cluster) Leader(id holdfast.ShardID) int {
 
 // Digests returns the state hashes of all members at the same index of a shard's log. The cluster must be healthy.
 func (c *Cluster) Digests(
-	ctx context.Context,
-	shard holdfast.ShardID,
+	ctx context.Context, shard holdfast.ShardID,
 ) (at holdfast.LogPosition, sums [][32]byte, err error) {
 	for {
 		if at, err = admin.Of(c.client).HashState(ctx, shard); err != nil {

@@ -97,18 +97,7 @@ func (c *Cluster) CutPower(members []int, nth int, seed uint64) error {
 	for _, i := range members {
 		err = errors.Join(err, c.disks.crashfs[i].Resume())
 	}
-	c.cfg.Logger.Info(
-		"power cut",
-		"members",
-		len(members),
-		"sectors_lost_so_far",
-		lost.WritesLost,
-		"of",
-		lost.Writes,
-		"names_lost",
-		lost.NamesLost,
-		"of",
-		lost.Names,
-	)
+	c.cfg.Logger.Info("power cut", "members", len(members), "sectors_lost_so_far", lost.WritesLost, "of", lost.Writes,
+		"names_lost", lost.NamesLost, "of", lost.Names)
 	return err
 }

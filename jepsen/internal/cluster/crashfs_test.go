@@ -15,10 +15,8 @@ func TestCheckPowerCuts(t *testing.T) {
 	if err := (&Cluster{disks: &disks{}}).CheckPowerCuts(); err == nil || err.Error() != "needs --disk crashfs" {
 		t.Errorf("on other disks: %v", err)
 	}
-	if err := (&Cluster{disks: &disks{crashfsError: crashfs.ErrUnsupported}}).CheckPowerCuts(); !errors.Is(
-		err,
-		crashfs.ErrUnsupported,
-	) {
+	if err := (&Cluster{disks: &disks{crashfsError: crashfs.ErrUnsupported}}).CheckPowerCuts(); !errors.Is(err,
+		crashfs.ErrUnsupported) {
 		t.Errorf("without FUSE: %v", err)
 	}
 }

@@ -63,16 +63,8 @@ func (d *disks) mount(i int) error {
 	if err := errors.Join(f.Truncate(diskBytes), f.Close(), os.MkdirAll(d.folder(i), 0o755)); err != nil {
 		return err
 	}
-	if err := runCommand(
-		"mkfs.ext4",
-		"-q",
-		"-F",
-		"-m",
-		"0",
-		"-E",
-		"lazy_itable_init=1,lazy_journal_init=1",
-		image,
-	); err != nil {
+	if err := runCommand("mkfs.ext4", "-q", "-F", "-m", "0", "-E",
+		"lazy_itable_init=1,lazy_journal_init=1", image); err != nil {
 		return err
 	}
 	if err := runCommand("mount", "-o", "loop", image, d.folder(i)); err != nil {

@@ -138,14 +138,8 @@ func (s *namespaces) drop(from, to int, l Link) error {
 		case link.Cut:
 			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s drop", s.proxyAddress(other)))
 		case link.LossPercent > 0:
-			rules = append(
-				rules,
-				fmt.Sprintf(
-					"add rule inet holdfast out ip daddr %s numgen random mod 100 < %d drop",
-					s.proxyAddress(other),
-					link.LossPercent,
-				),
-			)
+			rules = append(rules, fmt.Sprintf("add rule inet holdfast out ip daddr %s numgen random mod 100 < %d drop",
+				s.proxyAddress(other), link.LossPercent))
 		}
 	}
 	return runCommand(s.nft(from, strings.Join(rules, "; "))...)

@@ -54,15 +54,8 @@ func newNetwork(useNamespaces bool, members []localcluster.Machine) (_ *network,
 		if err != nil {
 			return n, err
 		}
-		n.clients = append(
-			n.clients,
-			newProxy(
-				l,
-				n.dialClients(to, m.ClientAddress),
-				n.directions[[2]int{Clients, to}],
-				n.directions[[2]int{to, Clients}],
-			),
-		)
+		n.clients = append(n.clients, newProxy(l, n.dialClients(to, m.ClientAddress), n.directions[[2]int{Clients, to}],
+			n.directions[[2]int{to, Clients}]))
 		members[to].Endpoint = n.clients[to].address()
 		for from := range members {
 			if from == to {
@@ -71,12 +64,8 @@ func newNetwork(useNamespaces bool, members []localcluster.Machine) (_ *network,
 			if l, err = n.listenFor(to); err != nil {
 				return n, err
 			}
-			n.peers[[2]int{from, to}] = newProxy(
-				l,
-				n.dialAs(from, m.RaftAddress),
-				n.directions[[2]int{from, to}],
-				n.directions[[2]int{to, from}],
-			)
+			n.peers[[2]int{from, to}] = newProxy(l, n.dialAs(from, m.RaftAddress), n.directions[[2]int{from, to}],
+				n.directions[[2]int{to, from}])
 		}
 	}
 	return n, nil

@@ -45,10 +45,7 @@ func (c *Cluster) operatorEnv() []string {
 
 // RunCLI runs the holdfast CLI against the cluster with an operator's certificate, and returns its output.
 func (c *Cluster) RunCLI(args ...string) ([]byte, error) {
-	return c.runCLI(
-		c.operatorEnv(),
-		append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...),
-	)
+	return c.runCLI(c.operatorEnv(), append([]string{c.cfg.Binary, "--timeout", (cliTimeout / 2).String()}, args...))
 }
 
 func (c *Cluster) runCLI(env, command []string) ([]byte, error) {
@@ -156,9 +153,5 @@ func (c *Cluster) Restore() (*client.Client, error) {
 	if err := c.Start(i); err != nil {
 		return nil, err
 	}
-	return client.New(
-		[]string{c.Address(i)},
-		client.WithCredentials(c.Credentials()),
-		client.WithTimeout(cliTimeout),
-	)
+	return client.New([]string{c.Address(i)}, client.WithCredentials(c.Credentials()), client.WithTimeout(cliTimeout))
 }

@@ -88,9 +88,7 @@ type connPair struct {
 
 // newProxy starts a proxy. It must be closed.
 func newProxy(
-	listener net.Listener,
-	dial func(context.Context) (net.Conn, error),
-	toTarget, fromTarget *direction,
+	listener net.Listener, dial func(context.Context) (net.Conn, error), toTarget, fromTarget *direction,
 ) *proxy {
 	p := &proxy{
 		listener:   listener,

@@ -104,16 +104,11 @@ func (s *Shop) SetProviderFaults(faults ...sandbox.Fault) error {
 // SendWebhook sends a frontend a signed webhook about a payment, and waits for the answer.
 func (s *Shop) SendWebhook(ctx context.Context, frontend int) {
 	body := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`
-	at := time.Now().
-		Unix()
+	at := time.Now().Unix()
 	code := hmac.New(sha256.New, []byte(s.Keys.Webhook))
 	fmt.Fprintf(code, "%d.%s", at, body)
-	req, err := http.NewRequestWithContext(
-		ctx,
-		http.MethodPost,
-		s.Addresses[frontend]+"/webhooks/stripe",
-		strings.NewReader(body),
-	)
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.Addresses[frontend]+"/webhooks/stripe",
+		strings.NewReader(body))
 	if err != nil {
 		return
 	}

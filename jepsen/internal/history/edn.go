@@ -22,25 +22,14 @@ func (h *History) WriteEDN(to io.Writer) error {
 	}
 	for _, f := range h.Faults {
 		what := ":" + strings.Join(f.Names, "+")
-		events = append(
-			events,
-			ednEvent{f.From, ":nemesis", "info", what, ":start"},
-			ednEvent{f.Healed, ":nemesis", "info", what, ":stop"},
-		)
+		events = append(events, ednEvent{f.From, ":nemesis", "info", what, ":start"},
+			ednEvent{f.Healed, ":nemesis", "info", what, ":stop"})
 	}
 	slices.SortStableFunc(events, func(a, b ednEvent) int { return cmp.Compare(a.at, b.at) })
 	out := bufio.NewWriter(to)
 	for i, e := range events {
-		fmt.Fprintf(
-			out,
-			"{:index %d, :time %d, :process %s, :type :%s, :f %s, :value %s}\n",
-			i,
-			int64(e.at),
-			e.process,
-			e.kind,
-			e.f,
-			e.value,
-		)
+		fmt.Fprintf(out, "{:index %d, :time %d, :process %s, :type :%s, :f %s, :value %s}\n",
+			i, int64(e.at), e.process, e.kind, e.f, e.value)
 	}
 	return out.Flush()
 }
@@ -56,15 +45,8 @@ func ednEvents(number int, o *Operation) []ednEvent {
 	process := fmt.Sprint(number)
 	f := ":" + o.Kind.String()
 	value := func(more string) string {
-		return fmt.Sprintf(
-			"{:client %d, :hold %q, :buyer %q, :seats %v%s%s}",
-			o.Client,
-			id(o.Hold),
-			id(o.Buyer),
-			o.Seats,
-			ednRequest(o),
-			more,
-		)
+		return fmt.Sprintf("{:client %d, :hold %q, :buyer %q, :seats %v%s%s}",
+			o.Client, id(o.Hold), id(o.Buyer), o.Seats, ednRequest(o), more)
 	}
 	invoke := ednEvent{o.Call, process, "invoke", f, value("")}
 	if o.Unknown() {
@@ -74,13 +56,8 @@ func ednEvents(number int, o *Operation) []ednEvent {
 	if o.Outcome != holdfast.OK {
 		kind = "fail"
 	}
-	more := fmt.Sprintf(
-		", :outcome %d, :text %q, :index %d, :slot %d",
-		o.Outcome,
-		o.Outcome.String(),
-		o.LogPosition.Index,
-		o.LogPosition.Slot,
-	)
+	more := fmt.Sprintf(", :outcome %d, :text %q, :index %d, :slot %d",
+		o.Outcome, o.Outcome.String(), o.LogPosition.Index, o.LogPosition.Slot)
 	if o.Kind == Read {
 		var states []string
 		for _, s := range o.States {
@@ -96,18 +73,9 @@ func ednRequest(o *Operation) (asked string) {
 	if o.Selection != nil {
 		var wants []string
 		for _, selection := range append([]Selection{*o.Selection}, o.MoreSelections...) {
-			wants = append(
-				wants,
-				fmt.Sprintf(
-					"{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %v}",
-					selection.Count,
-					selection.Section,
-					selection.Tier,
-					selection.Adjacent,
-					selection.General,
-					selection.Seats,
-				),
-			)
+			wants = append(wants,
+				fmt.Sprintf("{:count %d, :section %d, :tier %d, :adjacent %v, :general %v, :seats %v}", selection.Count,
+					selection.Section, selection.Tier, selection.Adjacent, selection.General, selection.Seats))
 		}
 		asked += ", :wants [" + strings.Join(wants, " ") + "]"
 		if w := o.Selection.Wish; w != nil {

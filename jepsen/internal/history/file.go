@@ -228,18 +228,11 @@ func (h *History) Write(to io.Writer) error {
 	for i := range h.Faults {
 		put(line{Fault: &h.Faults[i]})
 	}
-	put(
-		line{
-			Final: &finalLine{
-				h.Final.Clock,
-				h.Final.Seats,
-				h.Final.Revision,
-				h.Final.Position,
-				h.Final.Settled,
-				h.Final.Logged,
-			},
+	put(line{
+		Final: &finalLine{
+			h.Final.Clock, h.Final.Seats, h.Final.Revision, h.Final.Position, h.Final.Settled, h.Final.Logged,
 		},
-	)
+	})
 	for _, o := range h.Final.Orders {
 		put(line{Order: &orderLine{id(o.ID), id(o.Buyer), o.Seats, o.Amount, o.Captured, o.Refunded,
 			o.ChargedBack, o.Disputed, o.Cancelled}})

@@ -31,18 +31,7 @@ const (
 )
 
 var kindNames = [kindEnd]string{
-	"?",
-	"hold",
-	"sell",
-	"release",
-	"read",
-	"pay",
-	"swap",
-	"extend",
-	"block",
-	"unblock",
-	"set_sale",
-	"put",
+	"?", "hold", "sell", "release", "read", "pay", "swap", "extend", "block", "unblock", "set_sale", "put",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -12,11 +12,8 @@ func TestTheLongestTimeWithoutAnAnswer(t *testing.T) {
 	for _, at := range []time.Duration{50, 10, 30, 11} { // deliberately unsorted
 		operations = append(operations, Operation{Kind: Sell, Outcome: holdfast.OK, Return: at})
 	}
-	operations = append(
-		operations,
-		Operation{Kind: Read, Outcome: holdfast.OK, Return: 20},
-		Operation{Kind: Hold, Call: 25},
-	)
+	operations = append(operations, Operation{Kind: Read, Outcome: holdfast.OK, Return: 20},
+		Operation{Kind: Hold, Call: 25})
 	answers := AnswerTimesOf(operations)
 	for _, c := range []struct{ from, until, want time.Duration }{
 		{0, 60, 20},  // the longest gap is between the answers at 30 and 50

@@ -17,11 +17,8 @@ var clockFaults = []Fault{
 		Description:  "the leader's wall clock jumps by up to an hour in either direction",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			return skew(
-				target,
-				target.leader(r),
-				testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()},
-			)
+			return skew(target, target.leader(r),
+				testhooks.Skew{OffsetMs: r.Int64N(2*time.Hour.Milliseconds()) - time.Hour.Milliseconds()})
 		},
 	},
 	{

@@ -70,8 +70,7 @@ const logFiles = `(raft\.db|\.wal)$`
 // damage returns a function that injects a fault: it kills a random member, and corrupts those of its files that match
 // a pattern. Healing the fault restarts the member.
 func damage(
-	pattern string,
-	corrupt func(path string, r *rand.Rand) error,
+	pattern string, corrupt func(path string, r *rand.Rand) error,
 ) func(target *Target, r *rand.Rand) (func() error, error) {
 	return func(target *Target, r *rand.Rand) (func() error, error) {
 		i := target.randomMember(r)

@@ -35,8 +35,7 @@ var attackFaults = []Fault{
 		Description: "one address sends requests whose bodies arrive slowly",
 		Unavailable: needsShop,
 		Inject: attack(
-			"POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{",
-		),
+			"POST /api/v1/events/none/holds HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nContent-Length: 16000\r\n\r\n{"),
 	},
 	{
 		Name:        history.HostileFaultPrefix + "silent-provider",

@@ -15,11 +15,10 @@ var linkFaults = []Fault{
 		Name:        "delay",
 		Description: "messages between members take 20 to 120 ms in each direction",
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			return setLinks(
-				target,
-				target.allLinks(),
-				cluster.Link{Delay: 20 * time.Millisecond, Jitter: 100 * time.Millisecond},
-			)
+			return setLinks(target, target.allLinks(), cluster.Link{
+				Delay:  20 * time.Millisecond,
+				Jitter: 100 * time.Millisecond,
+			})
 		},
 	},
 	{
@@ -27,11 +26,10 @@ var linkFaults = []Fault{
 		Description:  "messages from and to one member take 100 to 300 ms",
 		SingleMember: true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
-			return setLinks(
-				target,
-				target.linksOf(target.randomMember(r)),
-				cluster.Link{Delay: 100 * time.Millisecond, Jitter: 200 * time.Millisecond},
-			)
+			return setLinks(target, target.linksOf(target.randomMember(r)), cluster.Link{
+				Delay:  100 * time.Millisecond,
+				Jitter: 200 * time.Millisecond,
+			})
 		},
 	},
 	{
@@ -104,11 +102,8 @@ func flap(target *Target, r *rand.Rand) (func() error, error) {
 		isCut = cut
 		return err
 	}
-	return repeatUntilHealed(
-		50*time.Millisecond,
-		func() error { return set(!isCut) },
-		func() error { return set(false) },
-	)
+	return repeatUntilHealed(50*time.Millisecond, func() error { return set(!isCut) },
+		func() error { return set(false) })
 }
 
 // repeatUntilHealed runs the do function immediately and then periodically. It returns a heal function that stops the

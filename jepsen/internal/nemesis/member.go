@@ -30,8 +30,7 @@ var maintenanceFaults = []Fault{
 			i := target.randomMember(r)
 			target.Cluster.Kill(i)
 			return func() error { return target.Cluster.ReplaceSpareWithMember(i) }, target.Cluster.ReplaceMemberWithSpare(
-				i,
-			)
+				i)
 		},
 	},
 	{
@@ -41,19 +40,8 @@ var maintenanceFaults = []Fault{
 		Exclusive:    true,
 		Inject: func(target *Target, r *rand.Rand) (func() error, error) {
 			name := localcluster.NodeName(target.randomMember(r))
-			return cliCommand(
-					target,
-					"cluster",
-					"members",
-					"promote",
-					name,
-				), cliCommand(
-					target,
-					"cluster",
-					"members",
-					"demote",
-					name,
-				)()
+			return cliCommand(target, "cluster", "members", "promote", name), cliCommand(target, "cluster", "members",
+				"demote", name)()
 		},
 	},
 	{

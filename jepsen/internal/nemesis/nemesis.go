@@ -39,24 +39,9 @@ const DurationDefault = 2 * time.Second
 
 // All returns all faults.
 func All() []Fault {
-	return slices.Concat(
-		killFaults,
-		pauseFaults,
-		partitionFaults,
-		linkFaults,
-		clockFaults,
-		diskFaults,
-		syncFaults,
-		corruptionFaults,
-		voterFaults,
-		powerFaults,
-		restartFaults,
-		transferFaults,
-		maintenanceFaults,
-		snapshotFaults,
-		shopFaults,
-		attackFaults,
-	)
+	return slices.Concat(killFaults, pauseFaults, partitionFaults, linkFaults, clockFaults, diskFaults, syncFaults,
+		corruptionFaults, voterFaults, powerFaults, restartFaults, transferFaults, maintenanceFaults, snapshotFaults,
+		shopFaults, attackFaults)
 }
 
 // IsOutage reports whether the fault only stops members or cuts them off, and changes neither their data nor their votes.

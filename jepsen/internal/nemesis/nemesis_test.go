@@ -90,16 +90,13 @@ func TestStuckFaultIsReported(t *testing.T) {
 				close(freed)
 			},
 		}
-		_, err := s.inject(
-			t.Context(),
-			func() time.Duration { return time.Since(began) },
+		_, err := s.inject(t.Context(), func() time.Duration { return time.Since(began) },
 			[]Fault{{Name: "stuck", Inject: func(*Target, *rand.Rand) (func() error, error) {
 				return func() error {
 					<-freed
 					return errors.New("freed")
 				}, nil
-			}}},
-		)
+			}}})
 		if err == nil || time.Since(began) != stuckMax {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}

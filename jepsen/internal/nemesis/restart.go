@@ -41,9 +41,7 @@ var restartFaults = []Fault{
 			i := target.leader(r)
 			if !target.Cluster.Stop(i, 10*time.Second) {
 				return func() error { return target.Cluster.Start(i) }, fmt.Errorf(
-					"%s did not stop in time and was killed",
-					localcluster.NodeName(i),
-				)
+					"%s did not stop in time and was killed", localcluster.NodeName(i))
 			}
 			return func() error { return target.Cluster.Start(i) }, nil
 		},

@@ -55,9 +55,7 @@ const (
 // Run injects faults until the given end time. The now function returns the time since the run began. An error means
 // that a fault could not be injected or healed, or that the cluster did not recover, so the run cannot continue.
 func (s *Schedule) Run(
-	ctx context.Context,
-	now func() time.Duration,
-	until time.Duration,
+	ctx context.Context, now func() time.Duration, until time.Duration,
 ) (injected []history.Fault, err error) {
 	if len(s.Faults) == 0 {
 		return nil, nil
@@ -101,9 +99,7 @@ func (s *Schedule) draw() []Fault {
 
 // inject injects faults at the same time, heals them, and waits until the cluster is healthy.
 func (s *Schedule) inject(
-	ctx context.Context,
-	now func() time.Duration,
-	faults []Fault,
+	ctx context.Context, now func() time.Duration, faults []Fault,
 ) (record history.Fault, err error) {
 	record.From = now()
 	record.Single = len(faults) == 1 && faults[0].SingleMember
@@ -147,15 +143,8 @@ func (s *Schedule) inject(
 	if err != nil {
 		err = fmt.Errorf("%v: %w", record.Names, err)
 	}
-	s.Log.Info(
-		"healed",
-		"faults",
-		record.Names,
-		"healthy_after",
-		(now() - record.Healed).Round(time.Millisecond),
-		"error",
-		err,
-	)
+	s.Log.Info("healed", "faults", record.Names, "healthy_after", (now() - record.Healed).Round(time.Millisecond),
+		"error", err)
 	return record, err
 }
 

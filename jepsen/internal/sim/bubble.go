@@ -24,9 +24,7 @@ func runBubble(t *testing.T, test func(t *testing.T)) {
 	bubble := ""
 	defer func() {
 		if cause := recover(); cause != nil {
-			left := leakedGoroutines(
-				bubble,
-			)
+			left := leakedGoroutines(bubble)
 			if len(left) > 0 ||
 				!strings.HasPrefix(fmt.Sprint(cause), "deadlock: main bubble goroutine has exited") {
 				panic(fmt.Sprintf("%v\n\n%s", cause, strings.Join(left, "\n\n")))
@@ -44,8 +42,7 @@ var bubbleNumber = regexp.MustCompile(`synctest bubble \d+\]`)
 
 // knownLeaks matches the stacks of goroutines that a failed leadership transfer leaves blocked (hashicorp/raft#696).
 var knownLeaks = regexp.MustCompile(
-	`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`,
-)
+	`raft\.\(\*Raft\)\.(leadershipTransfer|leaderLoop\.func2)\(|node\.\(\*group\)\.awaitFuture\.func`)
 
 // leakedGoroutines returns the stacks of the goroutines that remain in a testing/synctest bubble, except those that
 // match knownLeaks.

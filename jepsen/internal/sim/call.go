@@ -109,9 +109,7 @@ func (c *Cluster) submitFromClient(i int, b node.Batch) node.Reply {
 
 // seats reads the states of all seats from a node.
 func (c *Cluster) seats(
-	i int,
-	event holdfast.EventID,
-	stale bool,
+	i int, event holdfast.EventID, stale bool,
 ) (states []holdfast.SeatState, at holdfast.LogPosition, err error) {
 	type answer struct {
 		states []holdfast.SeatState
@@ -120,11 +118,7 @@ func (c *Cluster) seats(
 	}
 	a, err := request(c, i, func(ctx context.Context, n *node.Node) (a answer) {
 		var view *fsm.StateView
-		view, a.at, a.err = n.StateView(
-			ctx,
-			Shard,
-			stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n),
-		)
+		view, a.at, a.err = n.StateView(ctx, Shard, stale || c.sabotage.StaleReads != nil && c.sabotage.StaleReads(n))
 		if a.err == nil {
 			defer view.Release()
 			a.states, _, _ = view.Seats(event)

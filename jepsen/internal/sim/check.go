@@ -43,9 +43,7 @@ func (sim *simulation) openSale() error {
 		Currency: "eur",
 		Tiers:    []eventspec.Tier{{Name: "all", PriceMinor: priceMinor}},
 		HoldRules: eventspec.HoldRules{
-			HoldTTLMs: ms(
-				sim.plan.Rules.HoldTTL,
-			),
+			HoldTTLMs:    ms(sim.plan.Rules.HoldTTL),
 			PayWindowMs:  ms(sim.plan.Rules.PayWindow),
 			CoolDownMs:   ms(sim.plan.Rules.CoolDown),
 			SkipCoolDown: sim.plan.Rules.CoolDown == 0,
@@ -56,10 +54,10 @@ func (sim *simulation) openSale() error {
 		spec.Sections[0].Rows = append(spec.Sections[0].Rows,
 			eventspec.Row{Label: strconv.Itoa(row), First: 1, Seats: uint16(min(left, rowSeats))})
 	}
-	assigned, _, err := sim.submit(
-		holdfast.Directory,
-		&command.AssignEvent{Header: sim.adminHeader(0, idAssign), Spec: spec},
-	)
+	assigned, _, err := sim.submit(holdfast.Directory, &command.AssignEvent{
+		Header: sim.adminHeader(0, idAssign),
+		Spec:   spec,
+	})
 	if err != nil {
 		return err
 	}
@@ -94,16 +92,12 @@ func (sim *simulation) adminHeader(clock holdfast.Clock, n uint16) command.Heade
 
 // submit sends a command to each member in turn until the leader accepts it.
 func (sim *simulation) submit(
-	shard holdfast.ShardID,
-	cmd command.Command,
+	shard holdfast.ShardID, cmd command.Command,
 ) (result command.Result, at holdfast.LogPosition, err error) {
 	var reply node.Reply
 	err = sim.await(fmt.Sprintf("shard %d decides", shard), func() bool {
 		for i := range Members {
-			reply = sim.cluster.Submit(
-				i,
-				node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1},
-			)
+			reply = sim.cluster.Submit(i, node.Batch{Shard: shard, Commands: command.Append(nil, cmd), Count: 1})
 			if reply.Err == nil {
 				return true
 			}
@@ -249,14 +243,8 @@ func (sim *simulation) compareReplicas(r *Report) {
 		}
 		for i, sum := range sums {
 			if sum != sums[0] {
-				r.violation(
-					"replicas",
-					"%s differs from %s in shard %d at entry %d",
-					testcluster.Name(i),
-					testcluster.Name(0),
-					shard,
-					at.Index,
-				)
+				r.violation("replicas", "%s differs from %s in shard %d at entry %d",
+					testcluster.Name(i), testcluster.Name(0), shard, at.Index)
 			}
 		}
 	}
@@ -270,14 +258,10 @@ func (sim *simulation) compareReplicas(r *Report) {
 // hashes commits a HashState command, which makes every replica hash its state, and returns those hashes. It fails if a
 // replica skipped the command because it was restored from a later snapshot.
 func (sim *simulation) hashes(
-	shard holdfast.ShardID,
-	clock holdfast.Clock,
+	shard holdfast.ShardID, clock holdfast.Clock,
 ) (sums [][32]byte, at holdfast.LogPosition, err error) {
 	sim.hashCommands++
-	_, at, err = sim.submit(
-		shard,
-		&command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)},
-	)
+	_, at, err = sim.submit(shard, &command.HashState{Header: sim.adminHeader(clock, sim.hashCommands)})
 	if err != nil {
 		return nil, at, err
 	}

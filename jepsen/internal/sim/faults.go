@@ -206,13 +206,9 @@ func (c *Cluster) repeatTransfers(f Fault) (end func()) {
 		if from < 0 {
 			from = random.IntN(Members)
 		}
-		_, _ = request(
-			c,
-			from,
-			func(ctx context.Context, n *node.Node) error {
-				return n.TransferLeadership(ctx, shard, testcluster.Name(to))
-			},
-		)
+		_, _ = request(c, from, func(ctx context.Context, n *node.Node) error {
+			return n.TransferLeadership(ctx, shard, testcluster.Name(to))
+		})
 	})
 }
 

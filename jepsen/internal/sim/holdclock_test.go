@@ -133,13 +133,8 @@ func (s *scenario) checkEndsOnTime(h *pendingCommand) {
 	}
 	late := held - h.Return - ttl
 	if most := s.leaderless + time.Duration(s.leaders)*perLeader + tick + slack; late > most {
-		s.t.Errorf(
-			"the hold expired %v late; with %d leader changes and %v without a leader the limit is %v",
-			late,
-			s.leaders,
-			s.leaderless,
-			most,
-		)
+		s.t.Errorf("the hold expired %v late; with %d leader changes and %v without a leader the limit is %v",
+			late, s.leaders, s.leaderless, most)
 	}
 	s.t.Logf("a hold of %v expired %v late: %d leader changes, %v without a leader", ttl, late, s.leaders, s.leaderless)
 }

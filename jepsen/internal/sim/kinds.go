@@ -80,9 +80,7 @@ func (pb *planBuilder) between(least, most time.Duration) time.Duration {
 func lan(pb *planBuilder) {
 	r := pb.random
 	pb.Load = Load{
-		Clients: 4 + r.IntN(
-			12,
-		),
+		Clients:    4 + r.IntN(12),
 		BatchMax:   1 + r.IntN(6),
 		Seats:      pb.seatsFor(5 + r.IntN(40)),
 		Think:      pb.between(20*time.Millisecond, 150*time.Millisecond),
@@ -150,9 +148,7 @@ func wan(pb *planBuilder) {
 	r := pb.random
 	pb.Timing = wanTiming
 	pb.Load = Load{
-		Clients: 2 + r.IntN(
-			3,
-		),
+		Clients:    2 + r.IntN(3),
 		BatchMax:   1 + r.IntN(4),
 		Seats:      pb.seatsFor(1 + r.IntN(3)),
 		Think:      pb.between(200*time.Millisecond, 1200*time.Millisecond),
@@ -174,10 +170,7 @@ func (pb *planBuilder) seatsFor(salesPerSecond int) int {
 // drawRules picks random durations for holds, payments and cool-downs, and multiplies them by the given factor.
 func (pb *planBuilder) drawRules(scale time.Duration) {
 	pb.Rules = Rules{
-		HoldTTL: scale * pb.between(
-			time.Second,
-			8*time.Second,
-		),
+		HoldTTL:   scale * pb.between(time.Second, 8*time.Second),
 		PayWindow: scale * pb.between(time.Second, 6*time.Second),
 		CoolDown:  scale * pb.between(100*time.Millisecond, 3*time.Second),
 	}
@@ -216,16 +209,13 @@ func (pb *planBuilder) addDataLoss(scale time.Duration) {
 		losses = 5
 	}
 	for range losses {
-		pb.Faults = append(
-			pb.Faults,
-			Fault{
-				At:   pb.between(5*time.Second, pb.Length),
-				For:  scale * pb.between(time.Second, 5*time.Second),
-				Kind: kind,
-				Node: Leader,
-				Nth:  pb.random.Int(),
-			},
-		)
+		pb.Faults = append(pb.Faults, Fault{
+			At:   pb.between(5*time.Second, pb.Length),
+			For:  scale * pb.between(time.Second, 5*time.Second),
+			Kind: kind,
+			Node: Leader,
+			Nth:  pb.random.Int(),
+		})
 	}
 }
 

@@ -181,8 +181,7 @@ func (rec *logRecorder) count(until uint64) (commits, leaders uint64) {
 // positions returns the log position at which each command first appears in a shard's log. It reads the log up to index
 // until.
 func (rec *logRecorder) positions(
-	shard holdfast.ShardID,
-	until uint64,
+	shard holdfast.ShardID, until uint64,
 ) (at map[holdfast.CommandID]holdfast.LogPosition, err error) {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()

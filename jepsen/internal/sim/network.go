@@ -64,9 +64,9 @@ func (c *Cluster) impairHosts(link memcluster.Link, affects func(from, to int) b
 	fault := &linkFault{affects, link}
 	c.updateLinks(func() { c.linkFaults = append(c.linkFaults, fault) })
 	return func() {
-		c.updateLinks(
-			func() { c.linkFaults = slices.DeleteFunc(c.linkFaults, func(f *linkFault) bool { return f == fault }) },
-		)
+		c.updateLinks(func() {
+			c.linkFaults = slices.DeleteFunc(c.linkFaults, func(f *linkFault) bool { return f == fault })
+		})
 	}
 }
 

@@ -93,23 +93,8 @@ const (
 var processFaults = []Kind{Crash, Crash, CrashSync, CrashSync, CrashSnapshot, CrashAll, Restart, Pause, Pause}
 
 var otherFaults = []Kind{
-	Isolate,
-	Isolate,
-	Deaf,
-	Mute,
-	Bridge,
-	SlowLinks,
-	NarrowLinks,
-	LossyLinks,
-	Reset,
-	SlowDisk,
-	StuckDisk,
-	FailDisk,
-	FullDisk,
-	WallClockJump,
-	AllWallClocksJump,
-	Transfers,
-	LeaderClockJumps,
+	Isolate, Isolate, Deaf, Mute, Bridge, SlowLinks, NarrowLinks, LossyLinks, Reset, SlowDisk, StuckDisk, FailDisk,
+	FullDisk, WallClockJump, AllWallClocksJump, Transfers, LeaderClockJumps,
 }
 
 // Leader is a special value for Fault.Node. It selects the node that is the leader when the fault starts.
@@ -141,17 +126,8 @@ func (f Fault) String() string {
 
 func (p Plan) String() string {
 	var b strings.Builder
-	fmt.Fprintf(
-		&b,
-		"seed %d: %v of load: %+v\nrules %+v, sluggish %v, drift %v ppm, a snapshot every %d entries\n",
-		p.Seed,
-		p.Length,
-		p.Load,
-		p.Rules,
-		p.Sluggish,
-		p.Drift,
-		p.Snapshot,
-	)
+	fmt.Fprintf(&b, "seed %d: %v of load: %+v\nrules %+v, sluggish %v, drift %v ppm, a snapshot every %d entries\n",
+		p.Seed, p.Length, p.Load, p.Rules, p.Sluggish, p.Drift, p.Snapshot)
 	for _, f := range p.Faults {
 		fmt.Fprintf(&b, "  %v\n", f)
 	}

@@ -79,10 +79,8 @@ func (p *Player) Play(ctx context.Context, j Job) (Summary, error) {
 		return s, err
 	}
 	s.History = outputPath(p.OutputDir, j.Seed) + ".stderr.txt"
-	return s, errors.Join(
-		os.WriteFile(s.History, output, 0o644),
-		savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan),
-	)
+	return s, errors.Join(os.WriteFile(s.History, output, 0o644),
+		savePlan(p.OutputDir, j.Seed, s.Violations[0].String(), plan))
 }
 
 func (p *Player) Close() error {

@@ -76,10 +76,7 @@ func (cl *rawClient) buyer() (id holdfast.BuyerID) {
 }
 
 func (cl *rawClient) newCommand(
-	kind history.Kind,
-	cmd command.Command,
-	hold history.Operation,
-	priority bool,
+	kind history.Kind, cmd command.Command, hold history.Operation, priority bool,
 ) *pendingCommand {
 	id := cmd.Head().ID
 	c := &pendingCommand{Operation: history.Operation{
@@ -116,12 +113,9 @@ func (cl *rawClient) hold(seats []holdfast.SeatIndex) *pendingCommand {
 func (cl *rawClient) pay(h *pendingCommand, attempt holdfast.Attempt) *pendingCommand {
 	on := h.Operation
 	on.Attempt = attempt
-	return cl.newCommand(
-		history.Pay,
+	return cl.newCommand(history.Pay,
 		&command.BeginPayment{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold, Attempt: attempt, Amount: h.amount},
-		on,
-		true,
-	)
+		on, true)
 }
 
 // sell builds the command that sells the seats of hold h. They are paid for by the given payment attempt, or by invoice
@@ -138,23 +132,14 @@ func (cl *rawClient) sell(h *pendingCommand, attempt holdfast.Attempt) *pendingC
 	}
 	if attempt != 0 {
 		cmd.SaleKind = holdfast.SoldByPayment
-		cmd.Payment = "pay_" + strconv.Itoa(
-			int(attempt),
-		) + strings.TrimPrefix(
-			h.Hold.String(),
-			"hold",
-		)
+		cmd.Payment = "pay_" + strconv.Itoa(int(attempt)) + strings.TrimPrefix(h.Hold.String(), "hold")
 	}
 	return cl.newCommand(history.Sell, cmd, on, true)
 }
 
 func (cl *rawClient) release(h *pendingCommand) *pendingCommand {
-	return cl.newCommand(
-		history.Release,
-		&command.Release{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold},
-		h.Operation,
-		true,
-	)
+	return cl.newCommand(history.Release, &command.Release{Header: cl.header(), Buyer: h.Buyer, Hold: h.Hold},
+		h.Operation, true)
 }
 
 // do sends the commands in one batch, and retries until it gets an answer or retryTimeout has passed. It records

@@ -58,19 +58,10 @@ func (r *Report) String() string {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(
-		&b,
+	fmt.Fprintf(&b,
 		"seed %d: %.0f virtual s, %d operations (%d reads, %d repeated, %d unknown), %d entries, %d terms, %d faults;",
-		r.Plan.Seed,
-		r.Virtual.Seconds(),
-		len(r.Operations),
-		reads,
-		repeated,
-		outcomes[0],
-		r.Entries,
-		r.Terms,
-		len(r.Faults),
-	)
+		r.Plan.Seed, r.Virtual.Seconds(), len(r.Operations), reads, repeated, outcomes[0], r.Entries, r.Terms,
+		len(r.Faults))
 	for _, o := range holdfast.Outcomes() {
 		if outcomes[o] > 0 {
 			fmt.Fprintf(&b, " %d %s", outcomes[o], o.String())

@@ -156,9 +156,7 @@ func alterHold(name string, l *raft.Log) {
 // replaceFirstCommand replaces the first command of a log entry with a forged one, if that command is of the given
 // kind.
 func replaceFirstCommand(
-	l *raft.Log,
-	kind command.Kind,
-	another func(d *command.Decoder, cmd []byte) (command.Command, error),
+	l *raft.Log, kind command.Kind, another func(d *command.Decoder, cmd []byte) (command.Command, error),
 ) {
 	e, err := command.OpenEntry(l.Data)
 	if l.Type != raft.LogCommand || err != nil || e.Count == 0 {
@@ -173,10 +171,6 @@ func replaceFirstCommand(
 	if err != nil {
 		panic(fmt.Sprint("a command in the log cannot be decoded: ", err))
 	}
-	l.Data = command.FinishEntry(
-		append(command.Append(command.BeginEntry(nil), forged), rest...),
-		e.ClockDeltaMicros,
-		e.WallMs,
-		e.Count,
-	)
+	l.Data = command.FinishEntry(append(command.Append(command.BeginEntry(nil), forged), rest...), e.ClockDeltaMicros,
+		e.WallMs, e.Count)
 }

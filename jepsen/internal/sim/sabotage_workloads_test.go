@@ -109,15 +109,12 @@ func (p brokenProvider) Capture(ctx context.Context, act payment.Operation) (pay
 // replaceQueueSecret alters a log entry as a member reads it: it replaces the secret that seeds the waiting room's
 // lottery. This simulates an attacker who knows the participants and picks a secret that favours one of them.
 func replaceQueueSecret(_ string, l *raft.Log) {
-	replaceFirstCommand(
-		l,
-		command.KindFor[command.OpenQueue](),
+	replaceFirstCommand(l, command.KindFor[command.OpenQueue](),
 		func(d *command.Decoder, cmd []byte) (command.Command, error) {
 			open, err := command.DecodeAs[command.OpenQueue](d, cmd)
 			if err == nil {
 				open.Secret[0] ^= 1
 			}
 			return open, err
-		},
-	)
+		})
 }

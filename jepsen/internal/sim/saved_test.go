@@ -20,12 +20,8 @@ func TestSavedPlans(t *testing.T) {
 			must(t, err)
 			r := play(t, kept.Plan)
 			if len(r.Faults) != len(kept.Plan.Faults)+len(kept.Plan.FrontFaults) || len(r.Operations) == 0 {
-				t.Errorf(
-					"%d of %d faults were played, %d operations",
-					len(r.Faults),
-					len(kept.Plan.Faults)+len(kept.Plan.FrontFaults),
-					len(r.Operations),
-				)
+				t.Errorf("%d of %d faults were played, %d operations",
+					len(r.Faults), len(kept.Plan.Faults)+len(kept.Plan.FrontFaults), len(r.Operations))
 			}
 		})
 	}

@@ -236,17 +236,12 @@ const (
 // webhook returns the raw text of an HTTP request that delivers a correctly signed Stripe webhook.
 func (s *shop) webhook() string {
 	body := `{"id":"evt_1","type":"payment_intent.succeeded","livemode":false,"data":{"object":{"id":"pi_1"}}}`
-	at := time.Now().
-		Unix()
+	at := time.Now().Unix()
 	code := hmac.New(sha256.New, []byte(s.secret.Reveal()))
 	fmt.Fprintf(code, "%d.%s", at, body)
 	return fmt.Sprintf(
 		"POST /webhooks/stripe HTTP/1.1\r\nHost: shop\r\nStripe-Signature: t=%d,v1=%x\r\nContent-Length: %d\r\n\r\n%s",
-		at,
-		code.Sum(nil),
-		len(body),
-		body,
-	)
+		at, code.Sum(nil), len(body), body)
 }
 
 // attack simulates a denial-of-service attack by keeping many connections to a frontend open. On each connection it
@@ -360,20 +355,17 @@ func (f *frontendHost) serve(ctx context.Context, c *client.Client, network tran
 	if sabotage.Provider != nil {
 		provider = sabotage.Provider(provider)
 	}
-	worker, err := settlement.New(
-		ctx,
-		settlement.Config{
-			Client:               c,
-			Provider:             provider,
-			Name:                 name,
-			ConcurrentEffectsMax: 16,
-			ReconcileEvery:       reconcileEvery,
-			Logger:               logger,
-			Handlers: map[holdfast.EffectKind]settlement.EffectHandler{
-				holdfast.EffectReceipt: s.sendReceipt,
-			},
+	worker, err := settlement.New(ctx, settlement.Config{
+		Client:               c,
+		Provider:             provider,
+		Name:                 name,
+		ConcurrentEffectsMax: 16,
+		ReconcileEvery:       reconcileEvery,
+		Logger:               logger,
+		Handlers: map[holdfast.EffectKind]settlement.EffectHandler{
+			holdfast.EffectReceipt: s.sendReceipt,
 		},
-	)
+	})
 	if err != nil {
 		return err
 	}

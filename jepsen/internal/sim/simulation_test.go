@@ -16,11 +16,8 @@ import (
 var (
 	seedFlag  = flag.Uint64("seed", 1, "the first seed to play")
 	seedsFlag = flag.Uint64("seeds", soak.Pick[uint64](1, 2), "number of seeds of each kind")
-	loadFlag  = flag.Duration(
-		"load",
-		soak.Pick(15*time.Second, 2*time.Minute),
-		"how long each seed's load lasts, in virtual time",
-	)
+	loadFlag  = flag.Duration("load", soak.Pick(15*time.Second, 2*time.Minute),
+		"how long each seed's load lasts, in virtual time")
 	planFlag = flag.String("plan", "", "kind of plan; default: all kinds")
 	logFlag  = flag.Bool("log", false, "print the nodes' logs")
 )
@@ -81,12 +78,7 @@ func reportFailure(t *testing.T, r *Report) {
 	}
 	t.Logf(
 		"repeated %d times, failed %d times; repeat with: go test ./jepsen/internal/sim -run TestSimulation -plan %s -seed %d -seeds 1 -load %v",
-		more,
-		again,
-		r.Plan.Name,
-		r.Plan.Seed,
-		*loadFlag,
-	)
+		more, again, r.Plan.Name, r.Plan.Seed, *loadFlag)
 }
 
 // soakUnless skips a case of a table outside of long runs, unless it is one of those that always run. A virtual second

@@ -16,20 +16,15 @@ var bestAvailable = Workload{
 	Name: "best",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := 3 + int(e.Length.Seconds())/4
-		c, err := openEvent(
-			ctx,
-			e,
-			"best",
-			eventspec.Spec{
-				HoldRules: rulesWithoutExpiry(),
-				Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price / 2}},
-				Sections: []eventspec.Section{
-					{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)},
-					{Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)},
-					{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 12},
-				},
+		c, err := openEvent(ctx, e, "best", eventspec.Spec{
+			HoldRules: rulesWithoutExpiry(),
+			Tiers:     []eventspec.Tier{{Name: "dear", PriceMinor: price}, {Name: "cheap", PriceMinor: price / 2}},
+			Sections: []eventspec.Section{
+				{Name: "stalls", Tier: eventspec.TierOf(0), Rows: rows(n)},
+				{Name: "circle", Tier: eventspec.TierOf(1), Rows: rows(n)},
+				{Name: "floor", Tier: eventspec.TierOf(1), Capacity: 12},
 			},
-		)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -72,18 +67,13 @@ var generalAdmission = Workload{
 	Name: "general-admission",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		n := uint32(100 + int(e.Length.Seconds())*10)
-		c, err := openEvent(
-			ctx,
-			e,
-			"general-admission",
-			eventspec.Spec{
-				HoldRules: rulesWithoutExpiry(),
-				Sections: []eventspec.Section{
-					{Name: "pit", Tier: eventspec.TierOf(0), Capacity: n},
-					{Name: "hill", Tier: eventspec.TierOf(0), Capacity: n},
-				},
+		c, err := openEvent(ctx, e, "general-admission", eventspec.Spec{
+			HoldRules: rulesWithoutExpiry(),
+			Sections: []eventspec.Section{
+				{Name: "pit", Tier: eventspec.TierOf(0), Capacity: n},
+				{Name: "hill", Tier: eventspec.TierOf(0), Capacity: n},
 			},
-		)
+		})
 		if err != nil {
 			return nil, err
 		}

@@ -154,10 +154,12 @@ func (load *visitLoad) runDispute(ctx context.Context, script *disputeScript) er
 			}
 			script.doneAtProvider = true
 		}
-		err := load.Client.ReportDispute(
-			ctx,
-			client.DisputeRequest{Event: load.event, Payment: script.payment, State: step.state, Amount: script.amount},
-		)
+		err := load.Client.ReportDispute(ctx, client.DisputeRequest{
+			Event:   load.event,
+			Payment: script.payment,
+			State:   step.state,
+			Amount:  script.amount,
+		})
 		var refusal *holdfast.Refusal
 		if err != nil && !errors.As(err, &refusal) { // a refusal is fine: a webhook may have reported the step first
 			return err

@@ -71,16 +71,8 @@ func (v *visit) repeatHold(key string, want visitor.SeatSelection, hold string, 
 	case first == undecided || now == undecided:
 	case first == "" && slices.Contains([]string{"hold_expired", "hold_released", "hold_unknown"}, now) && !v.record.Sold:
 	case first != now || hold != again.ID:
-		v.addError(
-			fmt.Errorf(
-				"visitor %d: a request was answered with hold %q %s, and when it was repeated with %q %s",
-				v.record.Number,
-				hold,
-				first,
-				again.ID,
-				now,
-			),
-		)
+		v.addError(fmt.Errorf("visitor %d: a request was answered with hold %q %s, and when it was repeated with %q %s",
+			v.record.Number, hold, first, again.ID, now))
 	}
 }
 
@@ -111,12 +103,10 @@ func (v *visit) pay(hold visitor.Hold) {
 	key := visitor.NewKey()
 	c := visitor.Checkout{}
 	buyer := visitor.NumberedBuyer(v.record.Number)
-	if v.retry(
-		func(ctx context.Context) (err error) {
-			c, err = v.Checkout(ctx, key, hold.ID, buyer)
-			return err
-		},
-	) != nil {
+	if v.retry(func(ctx context.Context) (err error) {
+		c, err = v.Checkout(ctx, key, hold.ID, buyer)
+		return err
+	}) != nil {
 		return
 	}
 	v.record.Amount = c.Quote.Total.AmountMinor

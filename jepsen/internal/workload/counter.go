@@ -36,19 +36,9 @@ func playCounter(s *script) {
 		s.send(holdfast.OK, sale)
 		return sale.Hold.Order()
 	}
-	cash := sell(
-		holdfast.SoldForCash,
-		0,
-		1,
-	)
-	paid := sell(
-		holdfast.SoldByInvoice,
-		2,
-	)
-	unpaid := sell(
-		holdfast.SoldByInvoice,
-		3,
-	)
+	cash := sell(holdfast.SoldForCash, 0, 1)
+	paid := sell(holdfast.SoldByInvoice, 2)
+	unpaid := sell(holdfast.SoldByInvoice, 3)
 	s.send(holdfast.OK, &command.MarkInvoicePaid{Order: paid})
 	s.send(holdfast.InvoiceNotOpen, &command.CancelInvoice{Order: paid})
 	s.send(holdfast.OK, &command.CancelInvoice{Order: unpaid})

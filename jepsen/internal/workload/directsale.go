@@ -16,15 +16,10 @@ import (
 var directSale = Workload{
 	Name: "direct-sale", NeedsShop: true,
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		l, err := openEvent(
-			ctx,
-			e,
-			"direct-sale",
-			eventspec.Spec{
-				HoldRules: eventspec.HoldRules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
-				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(10)}},
-			},
-		)
+		l, err := openEvent(ctx, e, "direct-sale", eventspec.Spec{
+			HoldRules: eventspec.HoldRules{HoldTTLMs: uint32(holdTTL / time.Millisecond), SkipCoolDown: true},
+			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(10)}},
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -53,11 +48,8 @@ type directSaleLoad struct {
 // visit simulates one visitor, who holds a seat and releases it.
 func (load *directSaleLoad) visit(lc *loadClient) {
 	lc.buyerCount++
-	v := load.newVisitor(
-		load.http,
-		int(lc.buyerCount),
-		fmt.Sprintf("10.%d.%d.%d", 100+lc.number, lc.buyerCount>>8&0xFF, lc.buyerCount&0xFF),
-	)
+	v := load.newVisitor(load.http, int(lc.buyerCount),
+		fmt.Sprintf("10.%d.%d.%d", 100+lc.number, lc.buyerCount>>8&0xFF, lc.buyerCount&0xFF))
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	one := history.WebHold{Call: lc.now()}

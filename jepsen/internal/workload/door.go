@@ -88,11 +88,8 @@ func (load *doorLoad) step(lc *loadClient) {
 		op.ID = known.entry.String()
 		cmd = &command.UndoScan{Scan: known.entry}
 	case n < 49:
-		id := holdfast.NewTransferID(
-			load.event.ID,
-			load.Began,
-			[6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())),
-		)
+		id := holdfast.NewTransferID(load.event.ID, load.Began,
+			[6]byte(binary.LittleEndian.AppendUint64(nil, lc.random.Uint64())))
 		op.Kind = history.OfferTicket
 		op.ID = id.String()
 		cmd = &command.OfferTicket{Order: order, Ticket: number, Version: op.Version, Transfer: id}

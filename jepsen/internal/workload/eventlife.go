@@ -112,13 +112,10 @@ func (l *life) draft(name string, pictureBytes int) {
 	l.firstRef = l.event
 	l.send(holdfast.OK, &command.PutPicture{Data: l.picture})
 	l.send(holdfast.OK, &command.Allocate{Allocation: "press", Seats: []holdfast.SeatIndex{6, 7}})
-	l.send(
-		holdfast.OK,
-		&command.PutCodes{
-			CodeTerms: holdfast.CodeTerms{Allocation: 1, UsesMax: 1},
-			Codes:     []holdfast.AccessCode{l.code},
-		},
-	)
+	l.send(holdfast.OK, &command.PutCodes{
+		CodeTerms: holdfast.CodeTerms{Allocation: 1, UsesMax: 1},
+		Codes:     []holdfast.AccessCode{l.code},
+	})
 	l.setSeats(holdfast.Free, 0, 1, 2, 3, 4, 5, 6, 7)
 	l.verify()
 }
@@ -155,14 +152,11 @@ func (l *life) abandonPayments(p purchase) {
 	l.send(holdfast.OK, &command.Release{Buyer: p.buyer, Hold: p.hold})
 	l.send(holdfast.OK, &command.ReportUnmatchedPayment{Hold: p.hold, Attempt: 2, Payment: p.payment() + "_late",
 		Amount: p.total(), Mode: holdfast.ModeTest, Account: scriptAccount})
-	l.send(
-		holdfast.OK,
-		&command.AckEffect{
-			Effect: l.effect(holdfast.EffectVoid, p.hold).ID,
-			Result: holdfast.EffectDone,
-			Amount: euroCents(0),
-		},
-	)
+	l.send(holdfast.OK, &command.AckEffect{
+		Effect: l.effect(holdfast.EffectVoid, p.hold).ID,
+		Result: holdfast.EffectDone,
+		Amount: euroCents(0),
+	})
 	l.verify()
 }
 
@@ -246,18 +240,15 @@ func (l *life) refundFails(p purchase) {
 	o.Refunded = 0
 	l.verify()
 	l.send(holdfast.OK, &command.RetryEffect{Effect: l.effect(holdfast.EffectRefund, p.hold).ID})
-	l.send(
-		holdfast.OK,
-		&command.AckEffect{
-			Effect: l.effect(holdfast.EffectRefund, p.hold).ID,
-			Result: holdfast.EffectFailed,
-			Amount: euroCents(0),
-		},
-	)
-	l.send(
-		holdfast.OK,
-		&command.MarkRefunded{Effect: l.effect(holdfast.EffectRefund, p.hold).ID, Reference: "transfer"},
-	)
+	l.send(holdfast.OK, &command.AckEffect{
+		Effect: l.effect(holdfast.EffectRefund, p.hold).ID,
+		Result: holdfast.EffectFailed,
+		Amount: euroCents(0),
+	})
+	l.send(holdfast.OK, &command.MarkRefunded{
+		Effect:    l.effect(holdfast.EffectRefund, p.hold).ID,
+		Reference: "transfer",
+	})
 	o.Owed = 0
 	o.Refunded = total
 	o.ByHand = total

@@ -44,14 +44,7 @@ func (lc *loadClient) sendInvalid(h *history.Operation) {
 		ok = ok || results[0].Outcome == may
 	}
 	if !ok {
-		lc.addError(
-			fmt.Errorf(
-				"client %d: %s, for %s, was answered %s",
-				lc.number,
-				invalid.description,
-				h.Hold,
-				results[0].Outcome,
-			),
-		)
+		lc.addError(fmt.Errorf("client %d: %s, for %s, was answered %s",
+			lc.number, invalid.description, h.Hold, results[0].Outcome))
 	}
 }

@@ -24,15 +24,10 @@ var limits = Workload{
 		rules.SeatsPerBuyer = limitSeats
 		rules.ManyOpenHolds = true
 		n := 10 + int(e.Length.Seconds())*4
-		c, err := openEvent(
-			ctx,
-			e,
-			"limits",
-			eventspec.Spec{
-				HoldRules: rules,
-				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
-			},
-		)
+		c, err := openEvent(ctx, e, "limits", eventspec.Spec{
+			HoldRules: rules,
+			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
+		})
 		if err != nil {
 			return nil, err
 		}

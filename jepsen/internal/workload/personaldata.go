@@ -27,17 +27,12 @@ import (
 var personalData = Workload{
 	Name: "personal-data",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
-		c, err := openEvent(
-			ctx,
-			e,
-			"personal-data",
-			eventspec.Spec{
-				HoldRules: rulesWithoutExpiry(),
-				Sections: []eventspec.Section{
-					{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(5 + int(e.Length.Seconds())/2)},
-				},
+		c, err := openEvent(ctx, e, "personal-data", eventspec.Spec{
+			HoldRules: rulesWithoutExpiry(),
+			Sections: []eventspec.Section{
+				{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(5 + int(e.Length.Seconds())/2)},
 			},
-		)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -141,9 +136,7 @@ func (load *personalDataLoad) addPerson(lc *loadClient) {
 // record runs one personal data request and adds it to the history. If there is no answer, its result is recorded as
 // unknown.
 func (load *personalDataLoad) record(
-	client int,
-	p *dataSubject,
-	op history.PersonalDataOp,
+	client int, p *dataSubject, op history.PersonalDataOp,
 	do func(ctx context.Context, op *history.PersonalDataOp) error,
 ) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
@@ -156,9 +149,7 @@ func (load *personalDataLoad) record(
 	if err == nil {
 		op.Return = load.now()
 	}
-	kind := holdfast.KindOf(
-		err,
-	)
+	kind := holdfast.KindOf(err)
 	if err != nil && kind != holdfast.Unavailable && kind != holdfast.Unknown &&
 		kind != holdfast.Overloaded {
 		load.addError(fmt.Errorf("%s: %w", op.Kind, err))
@@ -188,34 +179,23 @@ func applyKeyResult(op *history.PersonalDataOp, key holdfast.PersonKey, err erro
 }
 
 func (load *personalDataLoad) put(lc *loadClient, p *dataSubject) {
-	load.record(
-		lc.number,
-		p,
-		history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])},
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.PutKey, Value: keyPrefix(p.key.Wrapped[:])},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			return applyKeyResult(op, p.key, person.StoreOf(load.Client).PutPersonKey(ctx, p.key))
-		},
-	)
+		})
 }
 
 func (load *personalDataLoad) get(client int, p *dataSubject) {
-	load.record(
-		client,
-		p,
-		history.PersonalDataOp{Kind: history.GetKey},
+	load.record(client, p, history.PersonalDataOp{Kind: history.GetKey},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			key, err := person.StoreOf(load.Client).PersonKey(ctx, p.hold, p.key.Salt)
 			return applyKeyResult(op, key, err)
-		},
-	)
+		})
 }
 
 // getFromMember reads a key directly from one member, bypassing the client, to see what that member has stored.
 func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member string) {
-	load.record(
-		client,
-		p,
-		history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member},
+	load.record(client, p, history.PersonalDataOp{Kind: history.GetKeyFromMember, Member: member},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 			defer cancel()
@@ -234,8 +214,7 @@ func (load *personalDataLoad) getFromMember(client int, p *dataSubject, member s
 				op.Value = keyPrefix(answer.GetWrapped())
 			}
 			return nil
-		},
-	)
+		})
 }
 
 // erase erases a person's keys and data.
@@ -244,21 +223,14 @@ func (load *personalDataLoad) erase(lc *loadClient, p *dataSubject) {
 	p.erasureRequested = true
 	load.mu.Unlock()
 	load.eraseKey(lc.number, p)
-	load.record(
-		lc.number,
-		p,
-		history.PersonalDataOp{Kind: history.WriteBlob},
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob},
 		func(ctx context.Context, _ *history.PersonalDataOp) error {
 			return person.StoreOf(load.Client).ErasePerson(ctx, load.event, p.hold)
-		},
-	)
+		})
 }
 
 func (load *personalDataLoad) eraseKey(number int, p *dataSubject) {
-	load.record(
-		number,
-		p,
-		history.PersonalDataOp{Kind: history.EraseKey},
+	load.record(number, p, history.PersonalDataOp{Kind: history.EraseKey},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			f, err := person.StoreOf(load.Client).ErasePersons(ctx, []holdfast.HoldID{p.hold})
 			op.Members = len(f.Members)
@@ -268,34 +240,25 @@ func (load *personalDataLoad) eraseKey(number int, p *dataSubject) {
 				}
 			}
 			return err
-		},
-	)
+		})
 }
 
 // write stores a new random value as p's personal data, and records the operation in the history.
 func (load *personalDataLoad) write(lc *loadClient, p *dataSubject) {
 	value := fmt.Sprintf("%d-%d", lc.number, lc.random.Uint64())
-	load.record(
-		lc.number,
-		p,
-		history.PersonalDataOp{Kind: history.WriteBlob, Value: value},
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.WriteBlob, Value: value},
 		func(ctx context.Context, _ *history.PersonalDataOp) error {
 			return person.StoreOf(load.Client).PutPerson(ctx, load.event, p.hold, []byte(value))
-		},
-	)
+		})
 }
 
 func (load *personalDataLoad) read(lc *loadClient, p *dataSubject) {
-	load.record(
-		lc.number,
-		p,
-		history.PersonalDataOp{Kind: history.ReadBlob},
+	load.record(lc.number, p, history.PersonalDataOp{Kind: history.ReadBlob},
 		func(ctx context.Context, op *history.PersonalDataOp) error {
 			blob, err := person.StoreOf(load.Client).Person(ctx, load.event, p.hold)
 			op.Value = string(blob)
 			return err
-		},
-	)
+		})
 }
 
 // Finish waits for all erasures to complete. It then reads every buyer's encryption key, both through the client and
@@ -316,11 +279,8 @@ func (load *personalDataLoad) Finish(ctx context.Context) (*history.History, err
 	if len(erased) > 0 {
 		f, err := person.StoreOf(load.Client).AwaitErasure(waitCtx, erased)
 		if err == nil && !f.Complete() {
-			err = fmt.Errorf(
-				"after all faults were healed, not every member completed the erasures within %v: %+v",
-				eraseTimeout,
-				f,
-			)
+			err = fmt.Errorf("after all faults were healed, not every member completed the erasures within %v: %+v",
+				eraseTimeout, f)
 		}
 		if err != nil {
 			return h, errors.Join(err, load.close())

@@ -30,19 +30,13 @@ var expiry = Workload{
 	Name: "expiry",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := eventspec.HoldRules{HoldTTLMs: 1500, PayWindowMs: 2000, CoolDownMs: 1000}
-		return startSeats(
-			ctx,
-			e,
-			"expiry",
-			rules,
-			seatLoadOptions{
-				seatsPerSecond: 60,
-				batchSize:      4,
-				clients:        3,
-				meanPause:      10 * time.Millisecond,
-				holdsExpire:    true,
-			},
-		)
+		return startSeats(ctx, e, "expiry", rules, seatLoadOptions{
+			seatsPerSecond: 60,
+			batchSize:      4,
+			clients:        3,
+			meanPause:      10 * time.Millisecond,
+			holdsExpire:    true,
+		})
 	},
 }
 
@@ -65,15 +59,10 @@ type seatLoad struct {
 
 func startSeats(ctx context.Context, e *Env, name string, rules eventspec.HoldRules, o seatLoadOptions) (Job, error) {
 	n := 10 + int(e.Length.Seconds()*float64(o.seatsPerSecond))/100
-	c, err := openEvent(
-		ctx,
-		e,
-		name,
-		eventspec.Spec{
-			HoldRules: rules,
-			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
-		},
-	)
+	c, err := openEvent(ctx, e, name, eventspec.Spec{
+		HoldRules: rules,
+		Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -21,10 +21,10 @@ func playShow(s *script) {
 		spec.Details = eventspec.Details{Show: s.scriptSpec("show", 4).Name, Venue: eventspec.Venue{Name: "Hall"},
 			Starts: eventspec.LocalTime{UnixMs: s.Began.AddDate(1, 0, i).Truncate(time.Minute).UnixMilli()}}
 		s.create(spec)
-		s.send(
-			holdfast.OK,
-			&command.PutCodes{CodeTerms: holdfast.CodeTerms{UsesMax: 1}, Codes: []holdfast.AccessCode{code}},
-		)
+		s.send(holdfast.OK, &command.PutCodes{
+			CodeTerms: holdfast.CodeTerms{UsesMax: 1},
+			Codes:     []holdfast.AccessCode{code},
+		})
 		s.send(holdfast.OK, &command.SetSale{State: holdfast.SaleOpen})
 		dates[i] = s.event
 	}

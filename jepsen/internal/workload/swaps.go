@@ -26,15 +26,10 @@ var swaps = Workload{
 			SeatsPerBuyer: 6,
 		}
 		n := 4 + int(e.Length.Seconds())
-		c, err := openEvent(
-			ctx,
-			e,
-			"swaps",
-			eventspec.Spec{
-				HoldRules: rules,
-				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
-			},
-		)
+		c, err := openEvent(ctx, e, "swaps", eventspec.Spec{
+			HoldRules: rules,
+			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(n)}},
+		})
 		if err != nil {
 			return nil, err
 		}

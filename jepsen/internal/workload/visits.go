@@ -93,11 +93,7 @@ type visitLoad struct {
 // startVisits opens the sale of an event that has a waiting room, and starts the simulated visitors. It calls
 // onAdmitted for each visitor who is admitted to the shop.
 func startVisits(
-	ctx context.Context,
-	e *Env,
-	name string,
-	seatRows []eventspec.Row,
-	onAdmitted func(*visit),
+	ctx context.Context, e *Env, name string, seatRows []eventspec.Row, onAdmitted func(*visit),
 ) (*visitLoad, error) {
 	ms := func(d time.Duration) uint32 { return uint32(d / time.Millisecond) }
 	rules := eventspec.QueueRules{
@@ -265,8 +261,7 @@ func (v *visit) joinAndWait() bool {
 			v.holdTooEarly()
 		}
 		time.Sleep(
-			min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond),
-		)
+			min(max(time.Duration(entry.NextPollMs)*time.Millisecond, 50*time.Millisecond), 500*time.Millisecond))
 		entry, err = poll(v.Visitor.QueueEntry)
 	}
 	return err == nil && entry.State == holdfast.EntryAdmitted.String()
@@ -313,14 +308,11 @@ func (v *visit) holdTooEarly() {
 	ref := entryRef(v.event, visitor.QueueEntry{}, v.record.Key)
 	ctx, cancel := context.WithTimeout(v.ctx, time.Second)
 	defer cancel()
-	_, err := v.Client.Hold(
-		ctx,
-		client.HoldRequest{
-			Event:      v.event,
-			Buyer:      ref.Key.Buyer(),
-			Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}},
-		},
-	)
+	_, err := v.Client.Hold(ctx, client.HoldRequest{
+		Event:      v.event,
+		Buyer:      ref.Key.Buyer(),
+		Selections: []client.Selection{client.Best{Count: 1, AllowSplit: true}},
+	})
 	if err == nil {
 		v.addError(fmt.Errorf("visitor %d holds seats without having been admitted", v.record.Number))
 	}
@@ -412,11 +404,7 @@ func (load *visitLoad) checkLateAdmission(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf(
 				"a visitor who joined after all faults were healed is not admitted: %w: position %d, served %d: %+v",
-				err,
-				turn.Position,
-				turn.CalledUpTo,
-				q.QueueSummary,
-			)
+				err, turn.Position, turn.CalledUpTo, q.QueueSummary)
 		}
 		time.Sleep(500 * time.Millisecond)
 	}
@@ -497,19 +485,16 @@ func Charges(entries []sandbox.PaymentSummary) (all []history.Charge, err error)
 		if err != nil {
 			return nil, err
 		}
-		all = append(
-			all,
-			history.Charge{
-				Payment:  e.Payment,
-				Event:    key.Event,
-				Hold:     key.Hold,
-				Attempt:  int(key.Attempt),
-				Status:   e.Status,
-				Captured: e.CapturedMinor,
-				Refunded: e.RefundedMinor,
-				Disputed: e.DisputedMinor,
-			},
-		)
+		all = append(all, history.Charge{
+			Payment:  e.Payment,
+			Event:    key.Event,
+			Hold:     key.Hold,
+			Attempt:  int(key.Attempt),
+			Status:   e.Status,
+			Captured: e.CapturedMinor,
+			Refunded: e.RefundedMinor,
+			Disputed: e.DisputedMinor,
+		})
 	}
 	return all, nil
 }

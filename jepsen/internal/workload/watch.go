@@ -18,15 +18,10 @@ var watch = Workload{
 	Name: "watch",
 	Start: func(ctx context.Context, e *Env) (Job, error) {
 		rules := eventspec.HoldRules{HoldTTLMs: 2000, PayWindowMs: 2000, SkipCoolDown: true}
-		c, err := openEvent(
-			ctx,
-			e,
-			"watch",
-			eventspec.Spec{
-				HoldRules: rules,
-				Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(4)}},
-			},
-		)
+		c, err := openEvent(ctx, e, "watch", eventspec.Spec{
+			HoldRules: rules,
+			Sections:  []eventspec.Section{{Name: "floor", Tier: eventspec.TierOf(0), Rows: rows(4)}},
+		})
 		if err != nil {
 			return nil, err
 		}

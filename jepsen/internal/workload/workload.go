@@ -47,22 +47,8 @@ type Job interface {
 
 func All() []Workload {
 	return []Workload{
-		seats,
-		expiry,
-		bestAvailable,
-		generalAdmission,
-		limits,
-		swaps,
-		organizer,
-		watch,
-		personalData,
-		queueWorkload,
-		checkout,
-		boxOffice,
-		directSale,
-		door,
-		eventLife,
-		wholeShards,
+		seats, expiry, bestAvailable, generalAdmission, limits, swaps, organizer, watch, personalData, queueWorkload,
+		checkout, boxOffice, directSale, door, eventLife, wholeShards,
 	}
 }
 
@@ -170,13 +156,11 @@ func openEvent(ctx context.Context, e *Env, name string, spec eventspec.Spec) (*
 		Layout:        layoutOf(spec),
 		ManyHolds:     r.ManyOpenHolds,
 		SeatsPerBuyer: int(r.SeatsPerBuyer),
-		HoldTTL: milliseconds(
-			r.HoldTTLMs,
-		),
-		PayWindow: milliseconds(r.PayWindowMs),
-		CoolDown:  milliseconds(r.CoolDownMs),
-		Extension: milliseconds(r.ExtensionMs),
-		Price:     spec.Tiers[0].PriceMinor,
+		HoldTTL:       milliseconds(r.HoldTTLMs),
+		PayWindow:     milliseconds(r.PayWindowMs),
+		CoolDown:      milliseconds(r.CoolDownMs),
+		Extension:     milliseconds(r.ExtensionMs),
+		Price:         spec.Tiers[0].PriceMinor,
 	}}
 	if r.SkipCoolDown {
 		c.head.CoolDown = 0
@@ -190,16 +174,13 @@ func milliseconds(n uint32) time.Duration { return time.Duration(n) * time.Milli
 func layoutOf(spec eventspec.Spec) (layout history.Layout) {
 	first := holdfast.SeatIndex(0)
 	add := func(count int, section int, tier holdfast.TierIndex, general bool) {
-		layout = append(
-			layout,
-			history.UnitBlock{
-				First:   first,
-				Count:   count,
-				Section: holdfast.SectionIndex(section),
-				Tier:    tier,
-				General: general,
-			},
-		)
+		layout = append(layout, history.UnitBlock{
+			First:   first,
+			Count:   count,
+			Section: holdfast.SectionIndex(section),
+			Tier:    tier,
+			General: general,
+		})
 		first += holdfast.SeatIndex(count)
 	}
 	for i, s := range spec.Sections {
@@ -370,9 +351,7 @@ func (lc *loadClient) applyResult(o *history.Operation, r *conn.Result) {
 	o.Return = lc.now()
 	o.Outcome = r.Outcome
 	o.Repeated = r.Repeated
-	o.Unavailable = clone(
-		r.Unavailable,
-	)
+	o.Unavailable = clone(r.Unavailable)
 	o.Deadline = r.Deadline
 	o.LogPosition = r.LogPosition
 	o.Amount = r.Amount.AmountMinor

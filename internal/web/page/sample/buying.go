@@ -37,10 +37,10 @@ func plan() *floorplan.Plan {
 		section := eventspec.Section{Name: s.Name, Tier: eventspec.TierOf(s.Tier), Capacity: uint32(s.Total)}
 		for row := 0; row < 10 && !s.General; row++ {
 			section.Capacity = 0
-			section.Rows = append(
-				section.Rows,
-				eventspec.Row{Label: string(rune('A' + row)), Seats: uint16(s.Total / 10)},
-			)
+			section.Rows = append(section.Rows, eventspec.Row{
+				Label: string(rune('A' + row)),
+				Seats: uint16(s.Total / 10),
+			})
 		}
 		spec.Sections = append(spec.Sections, section)
 	}
@@ -154,10 +154,9 @@ func buying() []State {
 			v.TaxIncluded = euros(1074)
 			v.LineItems = append(v.LineItems, page.LineItem{Text: "Discount", Amount: euros(-1780)})
 		}),
-		checkout(
-			"stripe",
-			func(v *page.CheckoutView) { v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"} },
-		),
+		checkout("stripe", func(v *page.CheckoutView) {
+			v.Pay = page.Pay{Provider: "stripe", PublishableKey: "pk_live_sample"}
+		}),
 		checkout("free", func(v *page.CheckoutView) {
 			v.Pay = page.Pay{}
 			v.Bill = page.Bill{Total: euros(0)}

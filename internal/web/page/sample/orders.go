@@ -12,8 +12,7 @@ import (
 func QR() []byte {
 	var b strings.Builder
 	b.WriteString(
-		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`,
-	)
+		`<svg xmlns="http://www.w3.org/2000/svg" viewBox="-1 -1 27 27" shape-rendering="crispEdges"><path d="`)
 	for i, mix := 0, uint32(7); i < 625; i++ {
 		if mix = mix*1664525 + 1013904223; mix>>31 == 1 && !inCornerMarker(i%25, i/25, 8) {
 			fmt.Fprintf(&b, "M%d %dh1v1h-1z", i%25, i/25)
@@ -47,17 +46,14 @@ func Order() page.OrderView {
 	}
 	for i, s := range seats() {
 		s.Price = euros(9100) // with its fee
-		v.Tickets = append(
-			v.Tickets,
-			page.Ticket{
-				Seat:   s,
-				Name:   fmt.Sprint(v.Code, "-", i+1),
-				Code:   fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
-				QR:     QR(),
-				OneOf:  fmt.Sprint(i+1, " of ", len(seats())),
-				Holder: "Ann Example",
-			},
-		)
+		v.Tickets = append(v.Tickets, page.Ticket{
+			Seat:   s,
+			Name:   fmt.Sprint(v.Code, "-", i+1),
+			Code:   fmt.Sprintf("MS27-%d4F2-9KQ", i+7),
+			QR:     QR(),
+			OneOf:  fmt.Sprint(i+1, " of ", len(seats())),
+			Holder: "Ann Example",
+		})
 	}
 	return v
 }
@@ -144,14 +140,11 @@ func otherPages() []State {
 			v.Sale.MoreMs = instant
 			v.Sale.Zone = Head().Zone
 		}),
-		waitlist(
-			"all-reserved",
-			func(v *page.WaitlistView) {
-				v.Sale.Held = 12
-				v.Sale.Paying = 3
-				v.ReservedUntilMs = instant
-			},
-		),
+		waitlist("all-reserved", func(v *page.WaitlistView) {
+			v.Sale.Held = 12
+			v.Sale.Paying = 3
+			v.ReservedUntilMs = instant
+		}),
 		waitlist("joined", func(v *page.WaitlistView) {
 			v.Joined = true
 			v.AheadKnown = true

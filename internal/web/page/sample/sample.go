@@ -50,15 +50,12 @@ func frame() page.Frame { return page.Frame{Nonce: Nonce, CSRF: CSRF} }
 // Head returns the event that all sample pages show.
 func Head() page.EventHead {
 	return page.EventHead{
-		Name:  "moonlight",
-		Title: "Moonlight Serenade",
-		When:  "Saturday, 12 June 2027, 20:00",
-		Doors: "19:00",
-		Where: "Old Theatre, Harbour Street 4, Bristol",
-		Zone: time.FixedZone(
-			"BST",
-			3600,
-		),
+		Name:    "moonlight",
+		Title:   "Moonlight Serenade",
+		When:    "Saturday, 12 June 2027, 20:00",
+		Doors:   "19:00",
+		Where:   "Old Theatre, Harbour Street 4, Bristol",
+		Zone:    time.FixedZone("BST", 3600),
 		Picture: &page.Picture{URL: "/e/moonlight/picture?v=0011", Width: 1600, Height: 900},
 		About: func() template.HTML {
 			return "<p>An evening with the <em>Harbour Orchestra</em>: Miller, Ellington, and a late set on the terrace.</p>"
@@ -129,26 +126,10 @@ func Sections() []page.Section {
 		}
 	}
 	return []page.Section{
-		section(
-			0,
-			"Stalls left",
-			0,
-			8900,
-			92,
-			260,
-			false,
-		),
+		section(0, "Stalls left", 0, 8900, 92, 260, false),
 		section(1, "Stalls centre", 0, 8900, 120, 380, false),
 		section(2, "Stalls right", 0, 8900, 100, 260, false),
-		section(
-			3,
-			"Circle left",
-			1,
-			6400,
-			140,
-			330,
-			false,
-		),
+		section(3, "Circle left", 1, 6400, 140, 330, false),
 		section(4, "Circle centre", 1, 6400, 212, 440, false),
 		section(5, "Circle right", 1, 6400, 140, 330, false),
 		section(6, "Balcony", 2, 3900, 0, 440, false),

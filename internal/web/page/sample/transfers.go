@@ -38,14 +38,11 @@ func transfers() []State {
 			v.OfferedUntil = deadline
 			v.OfferedTo = "bob@example.org"
 		}),
-		change(
-			"returned",
-			func(v *page.ChangeTicketView) {
-				v.CanPassOn = false
-				v.CanReturn = false
-				v.Returned = true
-			},
-		),
+		change("returned", func(v *page.ChangeTicketView) {
+			v.CanPassOn = false
+			v.CanReturn = false
+			v.Returned = true
+		}),
 		state("accept", (*page.Pages).Accept, page.AcceptView{Frame: frame(), Event: Head(), Seat: seats()[0],
 			Action: "/o/evt_7-12/accept?t=x", Until: deadline}),
 		state("holder", (*page.Pages).Holder, holder),

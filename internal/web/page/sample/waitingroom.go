@@ -44,9 +44,7 @@ func waitingRoom() []State {
 		return queue(name, func(v *page.WaitingRoomView) {
 			v.Screen = page.ScreenJoin
 			v.Join = join
-			v.Draw = DrawFacts(
-				false,
-			)
+			v.Draw = DrawFacts(false)
 			v.Sale = soon()
 			v.Entry = page.QueueEntry{}
 			v.Refresh = 0
@@ -61,35 +59,27 @@ func waitingRoom() []State {
 		outside("join", joinOpen()),
 		outside("join-mail-code", page.JoinForm{Open: true, NeedsMail: true, NeedsCode: true}),
 		outside("join-account", page.JoinForm{Open: true, NeedsAccount: true, SignIn: "/signin?event=moonlight"}),
-		outside(
-			"join-work",
-			page.JoinForm{
-				Open: true,
-				Challenge: page.Challenge{
-					Kind:  "work",
-					Value: "ab12cd",
-					Bits:  12,
-					Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"},
-				},
+		outside("join-work", page.JoinForm{
+			Open: true,
+			Challenge: page.Challenge{
+				Kind:  "work",
+				Value: "ab12cd",
+				Bits:  12,
+				Other: &page.Link{Text: "wait half a minute instead", URL: "/e/moonlight/queue?wait=1"},
 			},
-		),
-		outside(
-			"join-captcha",
-			page.JoinForm{
-				Open: true,
-				Challenge: page.Challenge{
-					Kind:    "captcha",
-					SiteKey: "site-key",
-					Class:   "h-captcha",
-					Script:  "https://captcha.example/api.js",
-				},
+		}),
+		outside("join-captcha", page.JoinForm{
+			Open: true,
+			Challenge: page.Challenge{
+				Kind:    "captcha",
+				SiteKey: "site-key",
+				Class:   "h-captcha",
+				Script:  "https://captcha.example/api.js",
 			},
-		),
+		}),
 		queue("before-draw", func(v *page.WaitingRoomView) {
 			v.Screen = page.ScreenBeforeDraw
-			v.Draw = DrawFacts(
-				false,
-			)
+			v.Draw = DrawFacts(false)
 			v.Sale = soon()
 			v.Entry = page.QueueEntry{
 				Number:     30_117,
@@ -135,20 +125,14 @@ func waitingRoom() []State {
 			v.Screen = page.ScreenTurn
 			v.Entry.CallRemainingMs = 117_000
 		}),
-		queue(
-			"admitted",
-			func(v *page.WaitingRoomView) {
-				v.Screen = page.ScreenAdmitted
-				v.Entry.SessionRemainingMs = 840_000
-			},
-		),
-		queue(
-			"sign-in",
-			func(v *page.WaitingRoomView) {
-				v.SignIn = true
-				v.Join = page.JoinForm{Open: true, NeedsMail: true}
-			},
-		),
+		queue("admitted", func(v *page.WaitingRoomView) {
+			v.Screen = page.ScreenAdmitted
+			v.Entry.SessionRemainingMs = 840_000
+		}),
+		queue("sign-in", func(v *page.WaitingRoomView) {
+			v.SignIn = true
+			v.Join = page.JoinForm{Open: true, NeedsMail: true}
+		}),
 		queue("requeued", func(v *page.WaitingRoomView) {
 			v.Screen = page.ScreenRequeued
 			v.Entry.Ahead = 64
@@ -160,13 +144,10 @@ func waitingRoom() []State {
 			v.Screen = page.ScreenLeft
 			v.Join = joinOpen()
 		}),
-		queue(
-			"sale-closed",
-			func(v *page.WaitingRoomView) {
-				v.Screen = page.ScreenSaleClosed
-				v.Sale.State = holdfast.SaleClosed
-			},
-		),
+		queue("sale-closed", func(v *page.WaitingRoomView) {
+			v.Screen = page.ScreenSaleClosed
+			v.Sale.State = holdfast.SaleClosed
+		}),
 		queue("sold-out", func(v *page.WaitingRoomView) {
 			v.Screen = page.ScreenSoldOut
 			v.Sale = page.Sale{State: holdfast.SaleOpen, Total: 2840}
