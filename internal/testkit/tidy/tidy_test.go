@@ -209,6 +209,9 @@ func TestRules(t *testing.T) {
 		for _, c := range checkLeftovers(name, source) {
 			t.Error(c)
 		}
+		for _, c := range checkStatements(fset, f) {
+			t.Error(c)
+		}
 		if strings.HasSuffix(name, "_test.go") {
 			return
 		}
