@@ -48,7 +48,8 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 		ip -n %[2]s link set eth0 up; ip -n %[2]s link set lo up`, m.prefix+"hub", m.namespace(name), number))
 	m.hosts += fmt.Sprintf("10.0.0.%d %s.holdfast-node.tickets.svc.cluster.local\n", number, name)
 	must(m.T, os.WriteFile(m.root+"/etc/hosts", []byte(m.hosts), 0o644))
-	folders, mounts := map[string]string{"data": m.TempDir(), "settings": volumes + "/settings"}, map[string]string{}
+	folders := map[string]string{"data": m.TempDir(), "settings": volumes + "/settings"}
+	mounts := map[string]string{}
 	must(m.T, os.Chmod(folders["data"], 0o770))
 	for _, v := range pod.Volumes {
 		if v.EmptyDir != nil {
@@ -112,7 +113,8 @@ func TestPodsRunInTheImage(t *testing.T) {
 		holdfast ca issue settlement frontend --out holdfast-frontend-identity
 		holdfast ca issue operator anna --out anna; chown -R 65532 anna
 		echo "$2" >settings/settings.yaml; echo "$3" >holdfast-frontend/secret`, "sh", volumes, settings, strings.Repeat("ab", 32))
-	frontend, node := pods[0].Spec, pods[1].Spec
+	frontend := pods[0].Spec
+	node := pods[1].Spec
 	all := []core.PodSpec{node, node, node, frontend}
 	for i, pod := range all {
 		m.startPod(fmt.Sprintf("holdfast-%s-%d", pod.Containers[0].Name, i), i+1, pod, volumes)

@@ -69,15 +69,18 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	replace(s.self, s.nodes[0])
 
 	must(t, stop())
-	c, orders := s.connect(), 0
+	c := s.connect()
+	orders := 0
 	for _, name := range []string{"direct", "queued"} {
 		s.do("payments reconcile " + name + " --payments sandbox --sandbox " + s.bankURL)
 		event, err := c.Event(t.Context(), client.Named(name))
-		if orders += event.Orders; err != nil || event.Orders == 0 {
+		orders += event.Orders
+		if err != nil || event.Orders == 0 {
 			t.Errorf("%s has %d orders: %v", name, event.Orders, err)
 		}
 	}
-	if t.Logf("%d purchases, none failed", s.bought.Load()); int64(orders) != s.bought.Load() {
+	t.Logf("%d purchases, none failed", s.bought.Load())
+	if int64(orders) != s.bought.Load() {
 		t.Errorf("the cluster has %d orders", orders)
 	}
 	s.stop(s.nodes[0])
