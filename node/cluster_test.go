@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-db/holdfast/fsm"
@@ -29,7 +28,7 @@ type cluster struct {
 // inCluster starts a cluster, waits until it is ready, and runs test against it in virtual time (testing/synctest).
 func inCluster(t *testing.T, members int, config node.Config, test func(*testing.T, *cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
+	testcluster.InBubble(t, func(t *testing.T) {
 		c := newNodes(t, members, config)
 		defer c.closeAll()
 		c.openAll()

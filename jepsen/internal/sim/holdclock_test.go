@@ -9,6 +9,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/testkit/soak"
 	"github.com/holdfast-db/holdfast/jepsen/internal/history"
+
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
 )
 
 // These tests check when holds expire. The hold clock runs only while the shard has a leader, so no fault can make a
@@ -31,7 +33,7 @@ type scenario struct {
 
 func runScenario(t *testing.T, ttl time.Duration, sluggish [Members]bool, scene func(s *scenario)) {
 	t.Helper()
-	runBubble(t, func(t *testing.T) {
+	testcluster.InBubble(t, func(t *testing.T) {
 		p := Plan{Seed: 1, Rules: Rules{HoldTTL: ttl, PayWindow: ttl}, Load: Load{Seats: 100}, Sluggish: sluggish}
 		sim := &simulation{
 			cluster:  NewCluster(p, Sabotage{}, logger()),
