@@ -411,8 +411,8 @@ func (tr *trial) tryRoutes(own *tenant) {
 		return response.Cookies()[0].Value
 	}
 
-	// try sends a request that names the event of one tenant, and the other objects of another, in its path and its form.
-	try := func(session, pattern string, eventOf, objectsOf *tenant) (status int, body []byte) {
+	// send sends a request that names the event of one tenant, and the other objects of another, in its path and its form.
+	send := func(session, pattern string, eventOf, objectsOf *tenant) (status int, body []byte) {
 		values := url.Values{
 			"event":        {eventOf.spec.Name},
 			"organization": {objectsOf.spec.Organization},
@@ -467,6 +467,17 @@ func (tr *trial) tryRoutes(own *tenant) {
 			tr.must(err)
 		}
 		return response.StatusCode, body
+	}
+	// try waits out the rate limit of staff, whose answer says nothing about tenants.
+	try := func(session, pattern string, eventOf, objectsOf *tenant) (status int, body []byte) {
+		for range 20 {
+			status, body = send(session, pattern, eventOf, objectsOf)
+			if status != http.StatusTooManyRequests {
+				break
+			}
+			time.Sleep(100 * time.Millisecond)
+		}
+		return status, body
 	}
 	v := tr.victim
 	nobody := tr.imaginary("nobody")
