@@ -109,20 +109,3 @@ type DeliveryRef struct {
 	Webhook  string `json:"-" path:"webhook"`
 	Delivery string `json:"-" path:"delivery"`
 }
-
-// WebhookMessage is the body that a webhook gets.
-type WebhookMessage struct {
-	Version int         `json:"version"` // rises when a field is removed or changes its meaning, but not when one is added
-	ID      string      `json:"id"`      // the header webhook-id
-	Type    string      `json:"type"`    // "order." and the topic, such as order.paid
-	Data    OrderChange `json:"data"`
-}
-
-// OrderChange is what a webhook is told about.
-type OrderChange struct {
-	// As it was when the message was sent, and without its url. It has the buyer's name, address and answers only if the
-	// webhook gets personal data.
-	Order       Order    `json:"order"`
-	Tickets     []string `json:"tickets,omitempty"`      // the names of those that were refunded, moved, passed on or returned
-	RefundMinor int64    `json:"refund_minor,omitempty"` // what the buyer got back this time
-}

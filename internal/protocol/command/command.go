@@ -1,7 +1,7 @@
 // Package command defines the commands that change a shard, their results, and the log entries that carry them. The
 // client encodes commands, the node copies them into log entries unchanged, and the state machines decode them.
 //
-// Start with kind.go, which has one row for each command. A command is a struct that embeds Header, in the file of its
+// Start with kindsandroles.go, which has one row for each command. A command is a struct that embeds Header, in the file of its
 // topic. Its body is the struct in CBOR (see package codec), and an optional method Validate refuses values that would
 // be invalid for every event. Only the six claims (claims.go) and the results are encoded by hand, with little-endian
 // integers. The format is canonical: each value has exactly one encoding. See docs/internals/new-command.md.
