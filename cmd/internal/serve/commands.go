@@ -1,5 +1,5 @@
 // Package serve has the commands that run a server: "node run" (node.go), "frontend run" (frontend.go), and "serve",
-// which runs both in one process (serve.go). All three share one settings file (settings.go) and the setup of logs,
+// which runs both in one process (serve.go). All three share one settings file (settingsfile.go) and the setup of logs,
 // metrics and traces (monitoring.go). The other files are features of "serve": backups, a domain, joining, the sandbox.
 package serve
 
