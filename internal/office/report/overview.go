@@ -126,10 +126,7 @@ func addFunnel(o *organizer.Overview, s *view.Sales) {
 	checkouts := o.Orders + int(d.Cancelled+d.NotPaid)
 	holds := checkouts + int(d.Released+d.Expired) + s.Event.Holds
 	o.Reasons = []organizer.Count{
-		{
-			"gave the seats back before checkout",
-			int(d.Released),
-		},
+		count("gave the seats back before checkout", int(d.Released)),
 		count("let the hold expire before checkout", int(d.Expired)),
 		count("gave the seats back at payment", int(d.Cancelled)),
 		count("were declined or did not pay in time", int(d.NotPaid)),

@@ -266,7 +266,10 @@ func (f *shopFuzzer) buy(v *fuzzedVisitor) {
 		var in shop.PriceTypesRequest
 		for _, seat := range call("GET /api/v1/holds/{hold}", nil).hold().Seats {
 			if !seat.Extra {
-				in.Seats = append(in.Seats, shop.SeatPriceTypeRequest{seat.Index, pick(f, "Adult", "Child")})
+				in.Seats = append(in.Seats, shop.SeatPriceTypeRequest{
+					Index:     seat.Index,
+					PriceType: pick(f, "Adult", "Child"),
+				})
 			}
 		}
 		call("POST /api/v1/holds/{hold}/price-types", in)

@@ -222,7 +222,10 @@ func (w *repeatWorld) request(t *rapid.T) {
 		r.method = "PATCH"
 		r.body = seats
 	case "price types":
-		seat := shop.SeatPriceTypeRequest{seats.Seats[0], rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type")}
+		seat := shop.SeatPriceTypeRequest{
+			Index:     seats.Seats[0],
+			PriceType: rapid.SampledFrom([]string{"Adult", "Child"}).Draw(t, "type"),
+		}
 		r.method = "POST"
 		r.path = r.path + "/price-types"
 		r.body = shop.PriceTypesRequest{Seats: []shop.SeatPriceTypeRequest{seat}}

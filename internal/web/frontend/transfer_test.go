@@ -177,12 +177,12 @@ func TestAFriendGetsOneTicketAndNothingElse(t *testing.T) {
 	if !slices.Equal(guests, []any{"Ann Vogel", 1, "Bob Baum", 1}) {
 		t.Errorf("guests: %v", guests)
 	}
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{"eve@example.org"}).want(204)
-	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{"eve@example.org"}).
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{Mail: "eve@example.org"}).want(204)
+	b.api(s, "POST", apiOf(bobs, "/tickets/2/offer"), orders.OfferRequest{Mail: "eve@example.org"}).
 		wantError(409, "transfer_pending")
 	_, accept = w.mailTo("eve@example.org", "is offered to you")
 	var eves orders.AcceptResponse
-	b.api(s, "POST", apiOf(accept, ""), orders.AcceptRequest{"Eve"}).want(200).into(&eves)
+	b.api(s, "POST", apiOf(accept, ""), orders.AcceptRequest{Name: "Eve"}).want(200).into(&eves)
 	b.get(s, bobs).want(410)
 	w.mailTo("bob@example.org", "was passed on")
 
