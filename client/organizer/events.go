@@ -229,21 +229,21 @@ var GetProgress = define[EventRef, holdfast.RefundProgress](
 )
 
 // BlockSeats takes free seats off sale: all of them or none.
-var BlockSeats = define[SeatsRequest, Event](Row{Name: "blockSeats", Route: "POST /events/{event}/block",
+var BlockSeats = define[SeatsRequest, SeatsChanged](Row{Name: "blockSeats", Route: "POST /events/{event}/block",
 	Roles: SeatManagers, Command: "event block",
 	Summary: "Take free seats off sale: all of them or none",
 	Args:    "EVENT SEAT...",
-	Columns: "event name total.blocked total.free",
+	Columns: "event name changed total.blocked total.free",
 	Example: `holdfast event block hamlet 104/A/10 104/A/11
 holdfast event block hamlet 104/B    # a whole row`,
 })
 
 // UnblockSeats puts blocked seats back on sale.
-var UnblockSeats = define[SeatsRequest, Event](Row{Name: "unblockSeats", Route: "POST /events/{event}/unblock",
+var UnblockSeats = define[SeatsRequest, SeatsChanged](Row{Name: "unblockSeats", Route: "POST /events/{event}/unblock",
 	Roles: SeatManagers, Command: "event unblock",
 	Summary: "Put blocked seats back on sale",
 	Args:    "EVENT SEAT...",
-	Columns: "event name total.blocked total.free",
+	Columns: "event name changed total.blocked total.free",
 })
 
 // SeatsRequest names seats.
@@ -252,12 +252,18 @@ type SeatsRequest struct {
 	Seats []string `json:"seats" cli:"seat"` // each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW
 }
 
+// SeatsChanged is the event after a change of some of its seats.
+type SeatsChanged struct {
+	Event
+	Changed int `json:"changed"` // the number of seats that the request names
+}
+
 // AllocateSeats moves seats that no buyer has into an allocation: all of them or none.
-var AllocateSeats = define[AllocateRequest, Event](Row{Name: "allocateSeats", Route: "POST /events/{event}/allocate",
+var AllocateSeats = define[AllocateRequest, SeatsChanged](Row{Name: "allocateSeats", Route: "POST /events/{event}/allocate",
 	Roles: Owners, Command: "event allocate",
 	Summary: "Move seats that no buyer has into an allocation: all of them or none",
 	Args:    "EVENT SEAT...",
-	Columns: "event name total.blocked total.free",
+	Columns: "event name changed total.blocked total.free",
 	Help: `The seats stay there even if the event's file has them on public sale, until they are moved to public. Seats
 that the file has in an allocation return to it with the next "event apply".`,
 	Example: "holdfast event allocate hamlet 104/B 104/A/10 --to sponsor",

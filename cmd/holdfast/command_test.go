@@ -341,7 +341,7 @@ func TestSeatsAreBlockedAndUnblocked(t *testing.T) {
 	out := s.must("event", "block", "club", "Stalls/A", "Stalls/B/4", "-o", "json") // a row of ten seats and one more
 	mustContain(t, out, `"blocked": 11`, `"free": 39`)
 	s.exits(exitDenied, "hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
-	s.must("event", "unblock", "club", "Stalls/A/2")
+	s.prints(exitOK, `"changed": 1`, "event", "unblock", "club", "Stalls/A/2", "-o", "json")
 	s.must("hold", "create", "club", "--buyer", "ada", "--seat", "Stalls/A/2")
 	s.prints(exitConflict, "row A, seat 2", "event", "block", "club", "Stalls/A")
 	s.prints(exitUsage, "Stalls/Z", "event", "block", "club", "Stalls/Z")

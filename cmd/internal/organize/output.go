@@ -130,9 +130,16 @@ type column struct {
 	index []int
 }
 
+// allColumns returns the fields that a type has in JSON. reflect.VisibleFields would leave out the field Event of an
+// embedded Event.
 func allColumns(of reflect.Type) (all []column) {
-	for _, f := range reflect.VisibleFields(of) {
-		if name := jsonName(f.Tag); name != "" && name != "-" {
+	for f := range of.Fields() {
+		switch name := jsonName(f.Tag); {
+		case name == "" && f.Anonymous && f.Type.Kind() == reflect.Struct:
+			for _, inner := range allColumns(f.Type) {
+				all = append(all, column{name: inner.name, index: slices.Concat(f.Index, inner.index)})
+			}
+		case name != "" && name != "-":
 			all = append(all, column{name: name, index: f.Index})
 		}
 	}

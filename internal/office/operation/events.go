@@ -67,14 +67,14 @@ func init() {
 			return err
 		}
 		return c.send(&command.Block{Seats: seats})
-	}, showEvent)
+	}, showSeatsChanged)
 	handleChange(organizer.UnblockSeats, func(c *Call, in *organizer.SeatsRequest) error {
 		seats, err := c.seatsListed(in.Seats)
 		if err != nil {
 			return err
 		}
 		return c.send(&command.Block{Unblock: true, Seats: seats})
-	}, showEvent)
+	}, showSeatsChanged)
 	handleChange(organizer.AllocateSeats, func(c *Call, in *organizer.AllocateRequest) error {
 		seats, err := c.seatsListed(in.Seats)
 		if err != nil {
@@ -85,7 +85,18 @@ func init() {
 			return err
 		}
 		return c.send(&command.Allocate{Allocation: c.Event.Spec.AllocationName(to), Seats: seats})
-	}, showEvent)
+	}, func(c *Call, in *organizer.AllocateRequest) (organizer.SeatsChanged, error) {
+		return showSeatsChanged(c, &organizer.SeatsRequest{Seats: in.Seats})
+	})
+}
+
+func showSeatsChanged(c *Call, in *organizer.SeatsRequest) (organizer.SeatsChanged, error) {
+	seats, err := c.seatsListed(in.Seats)
+	if err != nil {
+		return organizer.SeatsChanged{}, err
+	}
+	event, err := showEvent(c, in)
+	return organizer.SeatsChanged{Event: event, Changed: len(seats)}, err
 }
 
 // showEvent returns the call's event as it is after a change.

@@ -133,7 +133,7 @@ paths:
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/AllocateRequest"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsChanged"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/attendance:
@@ -170,7 +170,7 @@ paths:
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsChanged"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/box-office-holds:
@@ -982,7 +982,7 @@ paths:
         - {name: Idempotency-Key, in: header, required: false, schema: {type: string}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsRequest"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/Event"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/SeatsChanged"}}}}
         "4XX": {$ref: "#/components/responses/Failure"}
         default: {$ref: "#/components/responses/Failure"}
   /api/v1/organizer/events/{event}/venue:
@@ -2699,6 +2699,42 @@ components:
       type: object
       required: [seat, state]
       description: SeatState is the new state of a seat.
+    SeatsChanged:
+      properties:
+        event: {type: string}
+        name: {type: string}
+        title: {type: string}
+        show: {type: string, description: events with the same show are its dates}
+        shard: {type: integer}
+        doors_at: {type: string, format: date-time}
+        starts_at: {type: string, format: date-time}
+        ends_at: {type: string, format: date-time}
+        time_zone: {type: string}
+        venue: {type: string}
+        status: {type: string, description: 'draft, published or cancelled'}
+        sale: {type: string}
+        version: {type: integer, description: rises with each change of the event file}
+        revision: {type: integer}
+        index: {type: integer}
+        currency: {type: string, pattern: '^[a-z]{3}$'}
+        holds: {type: integer}
+        orders: {type: integer}
+        waitlisted: {type: integer}
+        suspended: {type: boolean}
+        cancelled: {type: boolean}
+        over: {type: boolean}
+        total: {$ref: '#/components/schemas/Counts'}
+        sections: {items: {$ref: '#/components/schemas/SectionCounts'}, type: array}
+        tiers: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        allocations: {items: {$ref: '#/components/schemas/AllocationCounts'}, type: array}
+        extras: {items: {$ref: '#/components/schemas/TierCounts'}, type: array}
+        phases: {items: {$ref: '#/components/schemas/Phase'}, type: array}
+        payment_problem: {type: string, description: 'Only after the event''s file was applied: why buyers could not pay, if they could not.'}
+        changed: {type: integer, description: the number of seats that the request names}
+      additionalProperties: false
+      type: object
+      required: [event, name, title, show, shard, sale, version, revision, index, currency, holds, orders, total, sections, tiers, allocations, phases, changed]
+      description: SeatsChanged is the event after a change of some of its seats.
     SeatsRequest:
       properties:
         seats: {items: {type: string}, type: array, description: 'each as SECTION/ROW/NUMBER, or a whole row as SECTION/ROW'}
