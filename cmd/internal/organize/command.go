@@ -52,7 +52,7 @@ func newCommand(a *cli.App, description *cobra.Command) *command {
 		if err := c.fillRequest(); err != nil {
 			return err
 		}
-		return c.run()
+		return c.inTypedTerms(c.run())
 	}
 	return c
 }

@@ -17,9 +17,10 @@ import (
 
 // A field is a field of a request. It is a pflag.Value.
 type field struct {
-	name  string // of its flag, or of its argument in lower case
-	in    string // path, query or header; empty for the body
-	value reflect.Value
+	apiName string // what an error of the API calls it
+	name    string // of its flag, or of its argument in lower case
+	in      string // path, query or header; empty for the body
+	value   reflect.Value
 
 	help     string
 	initial  string // the default
@@ -58,6 +59,7 @@ func newField(tag reflect.StructTag, value reflect.Value) *field {
 			name = parameter
 		}
 	}
+	f.apiName = strings.ToLower(name)
 	if name == "Idempotency-Key" {
 		name = "key"
 	}

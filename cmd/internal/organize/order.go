@@ -35,8 +35,11 @@ func parseOrderName(text string) error {
 	if _, err := holdfast.ParseOrderCode(text); err == nil {
 		return nil
 	}
-	_, err := holdfast.ParseOrderID(text)
-	return err
+	if _, err := holdfast.ParseOrderID(text); err == nil {
+		return nil
+	}
+	return &holdfast.Error{Kind: holdfast.Invalid, Field: "order",
+		Message: fmt.Sprintf("%q is neither an order's code, such as K7M3QXA, nor its id, which begins with ord_", text)}
 }
 
 func drawOrder(w io.Writer, o organizer.Order) {
