@@ -278,7 +278,10 @@ func TestWaitlistOffersReturnedSeats(t *testing.T) {
 	second.check("cluster-sold-out")
 	second.open("/e/pair/waitlist")
 	second.check("cluster-returns")
-	second.do("join the waitlist", click(`form[action$="/waitlist"] button.main`))
+	second.do("join the waitlist", chromedp.SetValue(chromedp.CSS("#w-mail"), "bob@example.org"),
+		click(`form[action$="/waitlist"] button.main`))
+	second.open(s.mailedLink("to get offers", `/e/pair/waitlist\?[^\s"<]+`))
+	second.do("confirm the address", click("main form button.main"))
 	second.untilText("the page shows the position", "main", "You're next")
 	second.check("cluster-returns-joined")
 	s.must("order", "refund", "pair", order)
@@ -433,23 +436,27 @@ func TestFindOrderByEmail(t *testing.T) {
 	stranger := visit(t, s.Addresses[1], desktop)
 	stranger.open("/find")
 	stranger.do("enter an invalid address", chromedp.SendKeys(chromedp.CSS("#mail"), "ada"), click("form button.main"))
-	stranger.untilText("the address is refused", ".error", "not a mail address")
+	stranger.untilText("the address is refused", ".error", "Please enter an email address")
 	stranger.do("ask", chromedp.SetValue(chromedp.CSS("#mail"), "ada@example.org"), click("form button.main"))
 	stranger.untilText("the page asks to check the email", ".notice", "Check your email")
 	stranger.check("cluster-find")
-	var link string
-	s.until("a mail with a link to the order", func() bool {
-		for _, m := range s.mails.Mails() {
-			text, err := io.ReadAll(quotedprintable.NewReader(bytes.NewReader(m.Raw)))
-			if err == nil && bytes.Contains(text, []byte("You asked for your orders")) {
-				link = regexp.MustCompile(`/o/[^\s"<]+`).FindString(string(text))
-			}
-		}
-		return link != ""
-	})
-	stranger.open(link)
+	stranger.open(s.mailedLink("You asked for your orders", `/o/[^\s"<]+`))
 	if found := stranger.orderShown(); found != order {
 		t.Errorf("the link leads to %s, not to %s", found, order)
 	}
 	s.until("the receipt has arrived", func() bool { return len(s.mails.Mails()) >= 2 })
+}
+
+// mailedLink waits for a mail that has these words, and returns what the pattern matches in it.
+func (s *demoCluster) mailedLink(words, pattern string) (link string) {
+	s.until("a mail that says "+words, func() bool {
+		for _, m := range s.mails.Mails() {
+			text, err := io.ReadAll(quotedprintable.NewReader(bytes.NewReader(m.Raw)))
+			if err == nil && bytes.Contains(text, []byte(words)) {
+				link = regexp.MustCompile(pattern).FindString(string(text))
+			}
+		}
+		return link != ""
+	})
+	return link
 }
