@@ -7,6 +7,8 @@
 // "bench checkout" (checkout.go) measures whole orders over HTTP. Its ceiling is a shop that stores nothing
 // (bareshop.go).
 //
+// "bench year" (year.go) measures what the same answers cost at companies of different sizes.
+//
 // BenchmarkSnapshots, for developers, measures how snapshots delay holds, and how long restarts take.
 package bench
 
@@ -42,7 +44,7 @@ import (
 func Command(out *console.Console) *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Measure the performance of this machine"}
 	c.AddCommand(claimsCommand(out), checkoutCommand(out), doorCommand(out), demo.MinuteCommand(out),
-		plainRaftMemberCommand())
+		yearCommand(out), plainRaftMemberCommand())
 	return c
 }
 

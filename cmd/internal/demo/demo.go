@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/web/queue"
 )
@@ -62,6 +63,9 @@ type demoFlags struct {
 	seed          uint64
 	noKill        bool
 
+	asCompany     bool
+	companyEvents int // of the company; 0 means that the site has no past
+
 	noCrowd               bool
 	prequeue              time.Duration
 	mailConfig            string
@@ -89,15 +93,28 @@ audit found an error, or no claim was possible for more than 2 s after the leade
 On a terminal the cluster keeps running after the sale until you press q or Ctrl-C. Its data is deleted at the end.
 
 With --no-crowd there are no simulated buyers: open the printed address in a browser and buy tickets yourself. Processes
-that you kill are restarted.`,
+that you kill are restarted.
+
+With --company there is no crowd either. The site has a year behind it: three organizations, past and coming events,
+orders in every state, and staff in every role, each with a link that signs in to the dashboard.`,
 		Example: `  holdfast demo
   holdfast demo --exit --buyers 3000 --seats 4000 -o json
-  holdfast demo --no-crowd --prequeue 1m`,
+  holdfast demo --no-crowd --prequeue 1m
+  holdfast demo --company`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if f.buyers < 0 || f.nodes < 1 || f.seats < 0 {
 				return console.Usage(cmd, "--nodes must be at least 1, --buyers and --seats at least 0")
 			}
+			switch {
+			case f.companyEvents < company.EventsMin || f.companyEvents > companyEventsMax:
+				return console.Usage(cmd, "--events must be %d to %d", company.EventsMin, companyEventsMax)
+			case f.asCompany:
+				return runCompany(cmd.Context(), out, f)
+			case cmd.Flags().Changed("events"):
+				return console.Usage(cmd, "--events needs --company")
+			}
+			f.companyEvents = 0
 			return runDemo(cmd.Context(), out, f)
 		},
 	}
@@ -122,6 +139,11 @@ that you kill are restarted.`,
 		"write the addresses of the metrics to this file, for file_sd_configs of Prometheus")
 	c.Flags().StringVar(&f.mailConfig, "mail-config", "",
 		"file with the mail server that the frontends use; see frontend run")
+	c.Flags().BoolVar(&f.asCompany, "company", false, "serve a company with a year behind it, until Ctrl-C")
+	c.Flags().IntVar(&f.companyEvents, "events", companyEventsDefault, "with --company: number of its events")
+	for _, ofSale := range []string{"event", "buyers", "seats", "arrival-window", "no-kill", "no-crowd", "prequeue"} {
+		c.MarkFlagsMutuallyExclusive("company", ofSale)
+	}
 	return c
 }
 
@@ -168,6 +190,7 @@ type demonstration struct {
 	keepDir      bool // set when a process fails, so that its log is not deleted
 	cluster      *localcluster.Cluster
 	shop         *localcluster.Shop
+	company      *company.Company // nil if the site has no past
 	client       *client.Client
 	spec         eventspec.Spec
 	event        view.Event
@@ -279,8 +302,12 @@ func (d *demonstration) createDir() (cleanUp func() error, err error) {
 
 // open starts the cluster, creates the event, and starts the frontends and the test payment provider.
 func (d *demonstration) open(ctx context.Context) (err error) {
-	d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
-	d.cluster, err = localcluster.Start(localcluster.Config{Dir: d.dir, Nodes: d.nodes, Program: d.program})
+	if d.companyEvents > 0 {
+		err = d.startCompany(ctx, company.Config{Size: company.Size{Events: d.companyEvents}})
+	} else {
+		d.screen.log("starting %d nodes, each a process with its own data folder in %s", d.nodes, d.dir)
+		d.cluster, err = localcluster.Start(localcluster.Config{Dir: d.dir, Nodes: d.nodes, Program: d.program})
+	}
 	if err != nil {
 		return err
 	}
@@ -306,11 +333,7 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 	if err := queue.Open(ctx, d.client, d.event.EventRef); err != nil {
 		return err
 	}
-	shop := localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(d.seed, d.providerLimit)}
-	if d.mailConfig != "" {
-		shop.Flags = []string{"--mail-config", d.mailConfig}
-	}
-	if d.shop, err = d.cluster.StartShop(shop); err != nil {
+	if d.shop, err = d.cluster.StartShop(d.shopConfig()); err != nil {
 		return err
 	}
 	if err := d.shop.Ready(ctx, d.spec.Name); err != nil {
@@ -321,6 +344,14 @@ func (d *demonstration) open(ctx context.Context) (err error) {
 		d.screen.log("shop: %s/e/%s", address, d.spec.Name)
 	}
 	return errors.Join(d.cluster.WriteTargets(d.prometheusTargetsFile), d.openDashboard(ctx))
+}
+
+func (f demoFlags) shopConfig() localcluster.ShopConfig {
+	shop := localcluster.ShopConfig{Sandbox: localcluster.SandboxConfig(f.seed, f.providerLimit)}
+	if f.mailConfig != "" {
+		shop.Flags = []string{"--mail-config", f.mailConfig}
+	}
+	return shop
 }
 
 // blockSeats takes up to ten seats of the last row off sale, as an arena does for cameras.

@@ -22,6 +22,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/process/timing"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 )
 
@@ -37,6 +38,8 @@ type minuteFlags struct {
 	baselineBinary string
 	ratioMax       float64
 	profileDir     string
+	crawlTime      time.Duration
+	rateMin        float64
 }
 
 const (
@@ -56,11 +59,15 @@ schedule, however slow the shop is, and load what browsers load through a simula
 draw; what they cost is the cost of a waiting visitor. Payments take 1 to 3 s, 10 % of the cards are declined, and 10 %
 of the payments are abandoned. The leader is killed during the sale. docs/concepts/performance.md explains the figures.
 
+With --company the site has a year of events behind it, and a crawler opens their pages all the time. The same crowd
+then buys on an empty site, and the two runs are compared.
+
 Exit code 3: the audit of "holdfast demo" found an error, seats stayed unsold, holds expired under a --provider-limit,
-or a cost exceeds --max-ratio. CPU times need Linux.`,
+the crawler missed a page, or --max-ratio or --min-rate was missed. CPU times need Linux.`,
 		Example: `  holdfast bench minute -o json
   holdfast bench minute --provider-limit 100
   holdfast bench minute --wishes 80
+  holdfast bench minute --short --company 10000 --min-rate 0.9
   holdfast bench minute --buyers 10000 --seats 1000 --duration 10s --against ./holdfast-old`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -75,6 +82,12 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 				return console.Usage(cmd, "--provider-limit must be 10 to 100000")
 			case f.wishPercent < 0 || f.wishPercent > 100:
 				return console.Usage(cmd, "--wishes must be 0 to 100")
+			case f.companyEvents != 0 && (f.companyEvents < company.EventsMin || f.companyEvents > company.EventsMax):
+				return console.Usage(cmd, "--company must be %d to %d", company.EventsMin, company.EventsMax)
+			case f.crawlTime <= 0:
+				return console.Usage(cmd, "--crawl-time must be positive")
+			case f.rateMin < 0 || f.rateMin > 0 && f.companyEvents == 0:
+				return console.Usage(cmd, "--min-rate must be positive, and needs --company")
 			case f.ratioMax < 0 || f.ratioMax > 0 && f.baselineBinary == "":
 				return console.Usage(cmd, "--max-ratio must be positive, and needs --against")
 			}
@@ -100,6 +113,11 @@ or a cost exceeds --max-ratio. CPU times need Linux.`,
 		"fail if an order or a waiting visitor costs more than this many times the CPU of --against")
 	flags.StringVar(&f.profileDir, "profiles", "",
 		"folder for a CPU profile of each process, before the draw and during the sale")
+	flags.IntVar(&f.companyEvents, "company", 0, "number of events that the site has already, as in bench year")
+	flags.DurationVar(&f.crawlTime, "crawl-time", 90*time.Second, "with --company: in this time the crawler opens every event")
+	flags.Float64Var(&f.rateMin, "min-rate", 0,
+		"fail if the company sells fewer orders per second than this many times those of the empty site")
+	c.MarkFlagsMutuallyExclusive("company", "against")
 	return c
 }
 
@@ -123,6 +141,16 @@ func benchMinute(ctx context.Context, out *console.Console, f minuteFlags) error
 			return fmt.Errorf("--against: %w", err)
 		}
 		report.compare(other, f.ratioMax)
+	}
+	if f.companyEvents > 0 {
+		out.Progress("the same on an empty site")
+		f.companyEvents = 0
+		f.profileDir = ""
+		empty, err := runMinute(ctx, out, f)
+		if err != nil {
+			return fmt.Errorf("on an empty site: %w", err)
+		}
+		report.compareWithEmpty(empty, f.rateMin)
 	}
 	return out.PrintCheck(report, report.OK, "checks failed: %s", report.failedChecks())
 }
@@ -190,7 +218,17 @@ func runMinute(ctx context.Context, out *console.Console, f minuteFlags) (r *Min
 		return nil, err
 	}
 	var m measurements
-	if err := d.measureSale(ctx, &m, &f); err != nil {
+	crawling, stopCrawling := context.WithCancel(ctx)
+	defer stopCrawling()
+	finishCrawl := func() *crawlReport { return nil }
+	if d.company != nil {
+		finishCrawl = d.crawl(crawling, f.crawlTime)
+	}
+	if err = d.measureSale(ctx, &m, &f); err != nil {
+		stopCrawling()
+	}
+	r.Crawler = finishCrawl()
+	if err != nil {
 		return nil, err
 	}
 	d.screen.close()

@@ -50,8 +50,10 @@ type MinuteReport struct {
 	ProviderLimited      uint64             `json:"provider_requests_limited"`
 	HoldsExpiredPaying   int                `json:"holds_expired_while_paying"`
 
-	Against *MinuteReport      `json:"against,omitempty"`
-	Ratios  map[string]float64 `json:"ratios,omitempty"` // this build's figures divided by those of Against
+	Crawler *crawlReport `json:"crawler,omitempty"` // only with --company
+
+	Against *MinuteReport      `json:"against,omitempty"` // another build; with --company, the empty site
+	Ratios  map[string]float64 `json:"ratios,omitempty"`  // this build's figures divided by those of Against
 }
 
 func ms(d time.Duration) float64 { return d.Seconds() * 1000 }
@@ -112,6 +114,10 @@ func (r *MinuteReport) checkSale(short bool) {
 	if !short && r.Buyers >= 2*r.Capacity {
 		r.check("the event sold out", r.Sold == r.Capacity, "%d of %d seats were sold", r.Sold, r.Capacity)
 	}
+	if c := r.Crawler; c != nil {
+		r.check("the crawler opened every event", c.Failed == 0 && c.Pages >= int64(c.Events),
+			"%d pages of %d events, %.0f a second; %d failed %s", c.Pages, c.Events, c.PagesPerS, c.Failed, c.FirstError)
+	}
 	if r.ProviderLimit < localcluster.ProviderLimitDefault {
 		r.check("no hold expired under the provider's rate limit", r.HoldsExpiredPaying == 0,
 			"%d holds expired while their buyers paid; the provider refused %d requests",
@@ -169,11 +175,23 @@ func (r *MinuteReport) compare(other *MinuteReport, ratioMax float64) {
 	r.OK = r.failedChecks() == ""
 }
 
+// compareWithEmpty is compare for the run on an empty site. If rateMin is positive, it checks the rate of orders.
+func (r *MinuteReport) compareWithEmpty(empty *MinuteReport, rateMin float64) {
+	if rateMin > 0 {
+		ratio := per(r.OrdersPerS, empty.OrdersPerS)
+		r.check("the company sells as fast as an empty site", ratio >= rateMin,
+			"%.2f times its orders per second; the limit is %.2f", ratio, rateMin)
+	}
+	r.compare(empty, 0)
+}
+
 // Table prints the results of the sale and its audit, followed by the measured resource usage.
 func (r *MinuteReport) Table(w io.Writer) {
 	r.demoReport.Table(w)
 	console.Row(w)
-	if r.Against != nil {
+	if r.Against != nil && r.Crawler != nil {
+		console.Row(w, "", "COMPANY", "EMPTY SITE", "RATIO")
+	} else if r.Against != nil {
 		console.Row(w, "", "THIS BUILD", "OTHER BUILD", "RATIO")
 	}
 	for i, f := range r.figures() {

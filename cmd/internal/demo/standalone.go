@@ -73,6 +73,11 @@ func (d *demonstration) serveVisitors(ctx context.Context) error {
 		d.console.Progress("\nThe sale is open. You can kill any process: it is restarted after %v.", restartDelay)
 		d.printInstructions("Ctrl-C")
 	}
+	return d.restartProcesses(ctx)
+}
+
+// restartProcesses restarts any process that exits, until ctx is cancelled.
+func (d *demonstration) restartProcesses(ctx context.Context) error {
 	for timing.Sleep(ctx, 100*time.Millisecond) {
 		for _, m := range d.cluster.Processes() {
 			if m.Running() {

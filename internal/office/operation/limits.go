@@ -51,7 +51,7 @@ func (a *caller) admit(row *organizer.Row, bodyBytes int64) (done func(), err er
 		return nil, errEvent
 	}
 	first := a.roles[0]
-	if !row.Unlimited {
+	if !row.Unlimited && !a.NoRateLimit {
 		if wait, ok := a.perStaff.Take([2]string{first.Organization, first.Mail}); !ok {
 			return nil, &holdfast.Error{Kind: holdfast.Overloaded, Subcode: "too_many_calls", RetryAfter: wait, Err: ErrRate,
 				Message: "too many requests with this key or account; nothing was changed"}

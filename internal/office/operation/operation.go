@@ -37,17 +37,18 @@ type Config struct {
 	// DataClient has the program's own certificate, with which it may read and write personal data.
 	DataClient *client.Client
 	// Identity signs the tokens of users. It is nil if the cluster has no certificates: the tokens are then unsigned.
-	Identity  *identity.Identity
-	Vault     *person.Vault
-	PublicURL string
-	Now       func() time.Time // nil means time.Now
-	OrderPath func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
-	Signer    func(context.Context) (*ticketcode.Signer, error)
-	Printer   *ticket.Printer // nil means one that reports nothing
-	Locale    *locale.Locale  // of buyers who chose none; nil means English
-	Members   []string        // the nodes whose health the checks of an event include; only operators may ask them
-	Brands    *brand.Cache    // is told of changes; may be nil
-	Webhooks  webhook.Config  // its endpoints are not used
+	Identity    *identity.Identity
+	Vault       *person.Vault
+	PublicURL   string
+	Now         func() time.Time // nil means time.Now
+	OrderPath   func(event holdfast.EventID, order holdfast.OrderID, ticketVersion uint16) string
+	Signer      func(context.Context) (*ticketcode.Signer, error)
+	Printer     *ticket.Printer // nil means one that reports nothing
+	Locale      *locale.Locale  // of buyers who chose none; nil means English
+	Members     []string        // the nodes whose health the checks of an event include; only operators may ask them
+	Brands      *brand.Cache    // is told of changes; may be nil
+	Webhooks    webhook.Config  // its endpoints are not used
+	NoRateLimit bool            // lets staff make any number of calls; for package company, which plays a year in minutes
 	// MailInvitation tells a person of an invitation. It returns why it could not, or "". It may be nil.
 	MailInvitation func(ctx context.Context, organization string, i organizer.Invitation) string
 }

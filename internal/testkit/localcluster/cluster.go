@@ -62,13 +62,18 @@ const (
 // Start starts the nodes of a new cluster, and does not wait for them: Connect does. The caller must stop the cluster.
 func Start(cfg Config) (*Cluster, error) {
 	c := &Cluster{cfg: cfg}
-	if err := c.start(); err != nil {
+	err := c.prepare()
+	if err == nil {
+		err = c.launch()
+	}
+	if err != nil {
 		return nil, errors.Join(err, c.Stop())
 	}
 	return c, nil
 }
 
-func (c *Cluster) start() (err error) {
+// prepare chooses the program and the machines, and creates the certificate authority.
+func (c *Cluster) prepare() (err error) {
 	if c.cfg.Program == "" {
 		if c.cfg.Program, err = os.Executable(); err != nil {
 			return err
@@ -80,10 +85,13 @@ func (c *Cluster) start() (err error) {
 		}
 	}
 	if c.cfg.TLS {
-		if err := c.createAuthority(); err != nil {
-			return err
-		}
+		return c.createAuthority()
 	}
+	return nil
+}
+
+// launch starts the nodes.
+func (c *Cluster) launch() error {
 	for i, machine := range c.cfg.Machines {
 		args, err := c.nodeArgs(i)
 		if err != nil {
@@ -126,13 +134,18 @@ func loopbackMachines(dir string, nodes int) (machines []Machine, _ error) {
 	return machines, nil
 }
 
+// peers returns the Raft addresses of the members.
+func (c *Cluster) peers() (addresses []string) {
+	for _, peer := range c.cfg.Machines[:c.cfg.Nodes] {
+		addresses = append(addresses, peer.RaftAddress)
+	}
+	return addresses
+}
+
 // nodeArgs returns the command line of node i.
 func (c *Cluster) nodeArgs(i int) ([]string, error) {
 	machine := c.cfg.Machines[i]
-	var peers []string
-	for _, peer := range c.cfg.Machines[:c.cfg.Nodes] {
-		peers = append(peers, peer.RaftAddress)
-	}
+	peers := c.peers()
 	if c.cfg.NodeArgs != nil {
 		return c.cfg.NodeArgs(machine, peers), nil
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -35,10 +36,8 @@ func (c *Cluster) StartFrontend(cfg FrontendConfig) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := os.Stat(c.SecretFile()); errors.Is(err, fs.ErrNotExist) {
-		if err := os.WriteFile(c.SecretFile(), []byte(randomHex(32)), 0o600); err != nil {
-			return nil, err
-		}
+	if _, err := c.Secrets(); err != nil {
+		return nil, err
 	}
 	return c.startOther(cfg.Name, machine, slices.Concat([]string{
 		"frontend", "run",
@@ -53,6 +52,16 @@ func (c *Cluster) StartFrontend(cfg FrontendConfig) (*Process, error) {
 
 // SecretFile returns the path of the secret that the frontends share. The first StartFrontend creates it.
 func (c *Cluster) SecretFile() string { return filepath.Join(c.cfg.Dir, "frontends.secret") }
+
+// Secrets returns the secrets that the frontends share. It creates their file if there is none.
+func (c *Cluster) Secrets() (*clustersecret.Secrets, error) {
+	if _, err := os.Stat(c.SecretFile()); errors.Is(err, fs.ErrNotExist) {
+		if err := os.WriteFile(c.SecretFile(), []byte(randomHex(32)), 0o600); err != nil {
+			return nil, err
+		}
+	}
+	return clustersecret.Read(c.SecretFile(), nil)
+}
 
 // URL returns the base URL of a frontend that serves plain HTTP, such as http://127.0.0.1:20001.
 func (p *Process) URL() string { return "http://" + p.ClientAddress }

@@ -28,6 +28,8 @@ import (
 type ShopConfig struct {
 	// Sandbox configures the payment sandbox, which runs in this process. The frontends keep to its rate limits.
 	Sandbox sandbox.Config
+	// Server, if not nil, is a sandbox that was made with these settings, and has payments already. The shop closes it.
+	Server *sandbox.Server
 	// SandboxFlags, if not nil, runs the sandbox as a process instead, so that it can be killed. They are added to
 	// "payments sandbox". After a restart, the sandbox still has its payments.
 	SandboxFlags []string
@@ -125,6 +127,12 @@ func (c *Cluster) StartShop(cfg ShopConfig) (*Shop, error) {
 }
 
 func (s *Shop) start(cfg ShopConfig) error {
+	if cfg.Server != nil {
+		secret, publishable := cfg.Server.Keys()
+		s.Keys.Secret = secret.Reveal()
+		s.Keys.Publishable = publishable.Reveal()
+		s.Sandbox = cfg.Server
+	}
 	flags, err := s.writeFiles(cmp.Or(cfg.Settings, shopSettings))
 	if err != nil {
 		return err
@@ -194,12 +202,16 @@ func (s *Shop) writeFiles(settings string) (flags []string, _ error) {
 func (s *Shop) startSandbox(cfg sandbox.Config, webhooks []string) (err error) {
 	cfg.SecretKey = payment.NewSecret(s.Keys.Secret)
 	cfg.PublishableKey = payment.NewSecret(s.Keys.Publishable)
-	for _, url := range webhooks {
-		cfg.Endpoints = append(cfg.Endpoints, sandbox.Endpoint{URL: url, Secret: payment.NewSecret(s.Keys.Webhook)})
-	}
 	s.limits = cfg.RateLimits()
-	if s.Sandbox, err = sandbox.New(cfg); err != nil {
-		return err
+	if s.Sandbox == nil {
+		if s.Sandbox, err = sandbox.New(cfg); err != nil {
+			return err
+		}
+	}
+	for _, url := range webhooks {
+		if err := s.Sandbox.AddEndpoint(sandbox.Endpoint{URL: url, Secret: payment.NewSecret(s.Keys.Webhook)}); err != nil {
+			return err
+		}
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -16,9 +16,7 @@ import (
 )
 
 // Secrets returns the secrets that the frontends share.
-func (s *Shop) Secrets() (*clustersecret.Secrets, error) {
-	return clustersecret.Read(s.cluster.SecretFile(), nil)
-}
+func (s *Shop) Secrets() (*clustersecret.Secrets, error) { return s.cluster.Secrets() }
 
 // SignInLink adds a user, and returns a link that signs that user in to the dashboard.
 func (s *Shop) SignInLink(ctx context.Context, c *client.Client, user holdfast.User) (string, error) {

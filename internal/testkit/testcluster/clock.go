@@ -12,7 +12,7 @@ import (
 
 // This file moves the clocks of the members.
 
-// wallStart is the wall-clock time at which every test cluster starts.
+// wallStart is the wall-clock time at which a test cluster starts by default.
 var wallStart = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
 // clock is the node.Clock of all members.

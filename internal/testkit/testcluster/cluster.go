@@ -44,6 +44,8 @@ type Config struct {
 	Loopback bool
 	// Identity is the members' certificate. Without it, the members do not check permissions.
 	Identity *identity.Identity
+	// Wall is the time at which the wall clock starts. The default is the beginning of 2026.
+	Wall time.Time
 }
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.
@@ -90,6 +92,9 @@ func Start(cfg Config, fail func(error)) *Cluster {
 	cfg.Members = cmp.Or(cfg.Members, 1)
 	c := &Cluster{cfg: cfg, fail: fail, turn: make(chan struct{}, 1)}
 	c.faults.init()
+	if !cfg.Wall.IsZero() {
+		c.clock.wallAhead.Store(int64(cfg.Wall.Sub(wallStart)))
+	}
 	c.members = NewLauncher(LauncherConfig{
 		Members:   cfg.Members,
 		DiskBytes: 64 << 30,

@@ -170,6 +170,8 @@ type Buyer struct {
 	Mail  string `json:"mail"`
 	Name  string `json:"name"`
 	Promo string `json:"promo,omitempty"`
+	// Answers has the answers to the event's questions, by their names.
+	Answers map[string]string `json:"answers,omitempty"`
 }
 
 // Checkout is the API's response to starting a checkout. It describes the new payment, or names the order if there was

@@ -1,0 +1,238 @@
+package company
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+)
+
+// This file sells the orders, and makes of each what its fate says.
+
+// Fate says how an order was sold, and what became of it. Unless it says otherwise, the order was paid online.
+type Fate string
+
+// The fates. What happens to one ticket happens to the first.
+const (
+	Paid             Fate = "paid"
+	Cash             Fate = "cash" // at the box office, like the next five
+	Card             Fate = "card"
+	Complimentary    Fate = "complimentary"
+	InvoiceOpen      Fate = "invoice open"
+	InvoicePaid      Fate = "invoice paid"
+	InvoiceCancelled Fate = "invoice cancelled"
+	WithExtras       Fate = "with extras" // and a child's ticket and a promotion code
+	Unpaid           Fate = "unpaid"      // the capture has failed
+	PartlyRefunded   Fate = "partly refunded"
+	Refunded         Fate = "refunded"
+	RefundFailed     Fate = "refund failed"
+	Disputed         Fate = "disputed"
+	ChargedBack      Fate = "charged back"
+	Offered          Fate = "offered" // to a friend, who has not answered
+	PassedOn         Fate = "passed on"
+	Returned         Fate = "returned" // for resale
+	Reseated         Fate = "reseated"
+	Moved            Fate = "moved" // to another date
+)
+
+var (
+	// settledFates leave no work, so their event can be offloaded.
+	settledFates = []Fate{
+		Paid, Cash, Card, Complimentary, InvoicePaid, InvoiceCancelled, PartlyRefunded, Refunded, ChargedBack, PassedOn,
+		Reseated,
+	}
+	// openFates are only for Company.Everything. Returned is last, so that no later order buys its seat.
+	openFates = []Fate{WithExtras, InvoiceOpen, Unpaid, RefundFailed, Disputed, Offered, Paid, Paid, Returned}
+
+	// boxOfficeWays has the way of payment of each fate that begins at the box office.
+	boxOfficeWays = map[Fate]string{Cash: "cash", Card: "card", Complimentary: "complimentary", InvoiceOpen: "invoice",
+		InvoicePaid: "invoice", InvoiceCancelled: "invoice"}
+)
+
+const ticketsMax = 4 // of one order
+
+// regularOrders returns one order for each regular. The first have these fates, and the others are Paid.
+func (b *builder) regularOrders(s *show, fates ...Fate) (orders []*Order) {
+	for i, buyer := range b.Regulars {
+		o := &Order{Buyer: buyer, Fate: Paid, tickets: 1 + s.random.IntN(ticketsMax)}
+		if i < len(fates) {
+			o.Fate = fates[i]
+			o.tickets = 2
+		}
+		orders = append(orders, o)
+	}
+	return orders
+}
+
+// randomOrders returns orders of which one in ten is not simply Paid.
+func randomOrders(random *rand.Rand, count int) (orders []*Order) {
+	for range count {
+		o := &Order{Buyer: randomPerson(random), Fate: Paid, tickets: 1 + random.IntN(ticketsMax)}
+		if random.IntN(10) == 0 {
+			o.Fate = pick(random, []Fate{Cash, Cash, Card, InvoicePaid, Complimentary, PartlyRefunded, Refunded, PassedOn})
+			o.tickets = 2
+		}
+		orders = append(orders, o)
+	}
+	return orders
+}
+
+// planSales spreads an event's orders over some days. An order meets its fate a day after its sale.
+func (b *builder) planSales(s *show, e *Event, orders []*Order, days ...int) {
+	e.Orders = orders
+	for i, o := range orders {
+		day := days[i*len(days)/len(orders)]
+		about := func(step func(context.Context) error) task {
+			return func(ctx context.Context) error {
+				if err := step(ctx); err != nil {
+					return fmt.Errorf("order %d of %s, %s: %w", i+1, e.Name, o.Fate, err)
+				}
+				return nil
+			}
+		}
+		sell := b.sellOnline
+		if boxOfficeWays[o.Fate] != "" {
+			sell = b.sellAtBoxOffice
+		}
+		b.plan(b.officeHour(day), s, about(func(ctx context.Context) error { return sell(ctx, e, o, i < s.seated) }))
+		if o.Fate != Paid {
+			b.plan(b.officeHour(day+1), s, about(func(ctx context.Context) error { return b.meetFate(ctx, s, e, o) }))
+		}
+	}
+}
+
+func (b *builder) sellAtBoxOffice(ctx context.Context, e *Event, o *Order, seated bool) error {
+	request := organizer.SellRequest{
+		EventAction:   organizer.EventAction{Event: e.Name},
+		Selection:     organizer.Selection{General: o.tickets},
+		By:            boxOfficeWays[o.Fate],
+		Name:          o.Buyer.Name,
+		Mail:          o.Buyer.Mail,
+		SkipQuestions: true,
+	}
+	if seated {
+		request.Selection = organizer.Selection{Best: o.tickets, Section: "Stalls", AllowApart: true}
+	}
+	sold, err := organizer.Sell.Call(ctx, b.as(e.Organization, holdfast.RoleBoxOffice), request)
+	if err != nil {
+		return err
+	}
+	o.ID, err = holdfast.ParseOrderID(sold.Order)
+	return err
+}
+
+// sellOnline sends the commands of a frontend's checkout.
+func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated bool) error {
+	wanted := client.HoldRequest{Event: e.EventRef, Buyer: holdfast.BuyerOf(o.Buyer.Mail),
+		Selections: []client.Selection{client.General{Count: o.tickets}}}
+	if seated {
+		wanted.Selections[0] = client.Best{Count: o.tickets, Section: "Stalls", AllowSplit: true}
+	}
+	if o.Fate == WithExtras {
+		wanted.Selections = append(wanted.Selections, client.Extra{Name: "Parking", Count: 1})
+	}
+	hold, err := b.Frontend.Hold(ctx, wanted)
+	if err != nil {
+		return err
+	}
+
+	request := client.PaymentRequest{Event: e.EventRef, Buyer: wanted.Buyer, Hold: hold.ID, Attempt: 1, Amount: hold.Total(),
+		CaptureMethod: holdfast.CaptureAutomatic, MailHash: b.vault.MailHash(e.ID, o.Buyer.Mail)}
+	buyer := o.Buyer
+	if e == b.Everything {
+		buyer.Answers, _ = person.NewAnswers([]person.Answer{
+			{Question: "guest", Seat: hold.Seats[0], Value: buyer.Name},
+			{Question: "heard", Seat: person.WholeOrder, Value: "Friends"},
+			{Question: "terms", Seat: person.WholeOrder, Value: person.Yes},
+		})
+	}
+	switch o.Fate {
+	case Unpaid:
+		request.CaptureMethod = holdfast.CaptureManual
+	case WithExtras:
+		if err := b.bringChildAndCode(ctx, &request, hold.Seats[0]); err != nil {
+			return err
+		}
+	}
+	if request.Person, err = b.vault.Encrypt(ctx, e.ID, hold.ID, buyer); err != nil {
+		return err
+	}
+	if _, err := b.Frontend.BeginPayment(ctx, request); err != nil {
+		return err
+	}
+
+	o.ID = hold.ID.Order()
+	o.amount = request.Amount
+	if o.payment, err = b.charge(ctx, o, &request); err != nil {
+		return err
+	}
+	_, err = b.Frontend.Sell(ctx, client.SellRequest{Event: e.EventRef, Hold: hold.ID, SaleKind: holdfast.SoldByPayment,
+		Attempt: 1, Amount: o.amount, Payment: o.payment, Mode: holdfast.ModeTest, Account: b.Account})
+	return err
+}
+
+// bringChildAndCode makes a seat a child's, and enters PromoCode.
+func (b *builder) bringChildAndCode(ctx context.Context, r *client.PaymentRequest, seat holdfast.SeatIndex) error {
+	_, err := b.Frontend.SetPriceTypes(ctx, client.PriceTypesRequest{Event: r.Event, Buyer: r.Buyer, Hold: r.Hold,
+		Types: map[holdfast.SeatIndex]string{seat: "Child"}})
+	if err != nil {
+		return err
+	}
+	r.Promo = eventspec.PromoOf(PromoCode)
+	quote, err := b.Frontend.Quote(ctx, r.Event, r.Hold, r.Promo)
+	r.Amount = quote.Total
+	return err
+}
+
+func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) error {
+	order := organizer.OrderAction{Event: e.Name, Order: o.ID.String()}
+	cashier := b.as(e.Organization, holdfast.RoleBoxOffice)
+	support := b.as(e.Organization, holdfast.RoleSupport)
+	first := client.TicketRequest{Event: e.EventRef, Ticket: holdfast.TicketID{Order: o.ID, Number: 1}}
+	switch o.Fate {
+	case InvoicePaid:
+		return call(cashier, organizer.MarkInvoicePaid, order)(ctx)
+	case InvoiceCancelled:
+		return call(cashier, organizer.CancelInvoice, order)(ctx)
+	case PartlyRefunded, RefundFailed:
+		return call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, Tickets: []string{"1"}})(ctx)
+	case Refunded:
+		return call(support, organizer.Refund, organizer.RefundRequest{OrderAction: order, All: true})(ctx)
+	case Disputed, ChargedBack:
+		if err := b.dispute(ctx, e, o, holdfast.DisputeOpened); err != nil || o.Fate == Disputed {
+			return err
+		}
+		return b.dispute(ctx, e, o, holdfast.DisputeLost)
+	case Offered, PassedOn:
+		return b.passOn(ctx, first, randomPerson(s.random), o.Fate == PassedOn)
+	case Returned:
+		return b.Frontend.ReturnTicket(ctx, first)
+	case Reseated:
+		return call(cashier, organizer.Reseat,
+			organizer.ReseatRequest{OrderAction: order, Tickets: []string{"1"}, To: []string{"Gallery/A/1"}})(ctx)
+	case Moved:
+		return call(support, organizer.MoveTickets, organizer.MoveRequest{OrderAction: order, Date: s.dates[1].Name,
+			Seats: []string{"Gallery/A/1", "Gallery/A/2"}})(ctx)
+	}
+	return nil
+}
+
+// passOn offers a ticket to a friend, who may accept it.
+func (b *builder) passOn(ctx context.Context, ticket client.TicketRequest, friend person.Person, accepts bool) (err error) {
+	event := ticket.Event
+	offer := client.OfferRequest{TicketRequest: ticket, Transfer: client.NewTransferID(event.ID),
+		MailHash: b.vault.MailHash(event.ID, friend.Mail)}
+	if offer.Person, err = b.vault.Encrypt(ctx, event.ID, offer.Transfer.Hold(), friend); err != nil {
+		return err
+	}
+	if _, err := b.Frontend.OfferTicket(ctx, offer); err != nil || !accepts {
+		return err
+	}
+	return b.Frontend.AcceptTicket(ctx,
+		client.AcceptRequest{Event: event, Order: ticket.Ticket.Order, Transfer: offer.Transfer, Person: offer.Person})
+}
