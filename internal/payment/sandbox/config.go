@@ -25,7 +25,7 @@ type Config struct {
 	Account string
 	// PublicURL is the address at which browsers reach the sandbox. Default: the host that each request names.
 	PublicURL string
-	// Seed determines ids, latencies, random faults and the order of webhooks.
+	// Seed determines latencies, random faults and the order of webhooks.
 	Seed uint64
 	// Journal is a file in which the sandbox stores its data across restarts. The file is not synced, so a crash of the
 	// machine can lose data. If Journal is set, SecretKey and PublishableKey must be set too.

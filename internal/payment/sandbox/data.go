@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 )
 
 // This file defines the objects that the sandbox stores. Their exported fields match the JSON of Stripe's API version
@@ -124,6 +125,7 @@ type data struct {
 	refundsOf    map[string][]*refund // keyed by intent id, in order of creation
 	disputeOf    map[string]*dispute  // keyed by intent id; an intent has at most one
 	random       *rand.Rand
+	startedNs    uint64 // when the sandbox started; part of every id
 }
 
 func newData(seed uint64) *data {
@@ -135,13 +137,15 @@ func newData(seed uint64) *data {
 		refundsOf: map[string][]*refund{},
 		disputeOf: map[string]*dispute{},
 		random:    rand.New(rand.NewPCG(seed, 0x5eed)),
+		startedNs: uint64(time.Now().UnixNano()),
 	}
 }
 
-// newID returns a new id. Ids are unique across restarts.
+// newID returns a new id. Ids are unique across restarts, even if the journal is lost or an older copy: the shop
+// may still have the earlier payments.
 func (b *data) newID(prefix string) string {
 	b.lastID++
-	return fmt.Sprintf("%s_%08dS%012x", prefix, b.lastID, b.random.Uint64()&0xffff_ffff_ffff)
+	return fmt.Sprintf("%s_%08dS%012x", prefix, b.lastID, (b.random.Uint64()^b.startedNs)&0xffff_ffff_ffff)
 }
 
 func (b *data) putIntent(in *intent) {
