@@ -183,11 +183,25 @@ func (l Listing) Find(name string, at time.Time) (Manifest, error) {
 	if name == "" && !at.IsZero() && len(l.Backups) > 0 && at.Before(l.Backups[0].Since) {
 		return l.Backups[0], nil
 	}
+	if name == "" && !at.IsZero() && len(l.Backups) > 0 {
+		return Manifest{}, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Field: "at",
+			Message: "nothing was restored, because no backup has that moment; the last one before it that can be " +
+				"restored is " + l.lastMomentBefore(at).UTC().Format(time.RFC3339Nano)}
+	}
 	return Manifest{}, &holdfast.Error{
 		Kind:    holdfast.NotFound,
 		Op:      "backup",
 		Message: "there is no such backup: list them with holdfast backup list",
 	}
+}
+
+func (l Listing) lastMomentBefore(at time.Time) (last time.Time) {
+	for _, m := range l.Backups {
+		if m.Until.Before(at) && m.Until.After(last) {
+			last = m.Until
+		}
+	}
+	return last
 }
 
 func (m Manifest) covers(at time.Time) bool { return !at.Before(m.Since) && !at.After(m.Until) }

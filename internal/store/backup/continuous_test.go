@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -145,6 +146,11 @@ func TestCopiedLogIsRestored(t *testing.T) {
 	if err != nil || damage == nil || reached.After(between) {
 		t.Errorf("restored up to %s without the file after %s: %v; damage: %v", reached, between, err, damage)
 	}
+	cfg := nodeConfig(t, filepath.Join(dir, "after the gap"))
+	_, err = backup.Restore(t.Context(), to, m, backup.RestoreOptions{Key: key, At: m.Until}, cfg)
+	if left, _ := os.ReadDir(cfg.Dir); !errors.Is(err, holdfast.NotFound) || len(left) > 0 {
+		t.Errorf("a moment after the missing file: %v, and the folder has %v", err, left)
+	}
 }
 
 func (s server) soldAt(t *testing.T, seat holdfast.SeatIndex) time.Time {
@@ -197,5 +203,18 @@ func TestLogIsNotContinuedAfterANewShardOrARestore(t *testing.T) {
 		m.Files[1].Index, 1<<20)
 	if !errors.Is(err, holdfast.NotFound) {
 		t.Errorf("the log of the old backup, from the restored cluster: %v", err)
+	}
+}
+
+func TestAMomentThatNoBackupHasIsRefusedWithTheLastOneBefore(t *testing.T) {
+	at := func(hour int) time.Time { return time.Date(2030, 1, 1, hour, 0, 0, 0, time.UTC) }
+	all := backup.Listing{Backups: []backup.Manifest{
+		{Name: "a", Since: at(1), Until: at(2)},
+		{Name: "b", Since: at(4), Until: at(5)},
+	}}
+	for hour, before := range map[int]string{3: "T02:00:00Z", 6: "T05:00:00Z"} {
+		if m, err := all.Find("", at(hour)); !errors.Is(err, holdfast.NotFound) || !strings.Contains(err.Error(), before) {
+			t.Errorf("%d o'clock: %q, %v", hour, m.Name, err)
+		}
 	}
 }

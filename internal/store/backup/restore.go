@@ -84,7 +84,7 @@ type RestoreOptions struct {
 	// unreadable after the restore. Data that was erased stays erased.
 	PersonalKey age.Identity
 	// OnDamage is optional. It is called for a copy of log entries or keys that is damaged or missing. The restore goes
-	// on without it, and without the entries after it.
+	// on without it, and without the entries after it, unless At needs them.
 	OnDamage func(error)
 }
 
@@ -152,7 +152,12 @@ func replay(
 	if reached, err = unpack(ctx, from, m, opts.Key, dir, directoryUntil, opts.OnDamage); err != nil {
 		return nil, reached, err
 	}
-	if !opts.At.IsZero() && opts.At.Before(reached) {
+	if reached.Before(opts.At) {
+		return nil, reached, &holdfast.Error{Kind: holdfast.NotFound, Op: "backup", Field: "at",
+			Message: fmt.Sprintf("nothing was restored, because the backup %s can be read only until %s: choose that moment",
+				m.Name, reached.UTC().Format(time.RFC3339Nano))}
+	}
+	if !opts.At.IsZero() {
 		reached = opts.At
 	}
 	for _, f := range m.Files {
