@@ -171,8 +171,9 @@ func (n *Node) bootstrapGroups(ctx context.Context) {
 	}
 }
 
-// watchForAddedShards runs as a goroutine. It opens each shard that is added while the cluster is running.
-func (n *Node) watchForAddedShards(ctx context.Context) {
+// watchDirectory runs as a goroutine. It opens each shard that is added while the cluster is running.
+// It also follows the removals of members.
+func (n *Node) watchDirectory(ctx context.Context) {
 	// Also poll, because no signal comes when the list of shards changes through a Raft snapshot.
 	ticker := time.NewTicker(n.cfg.Timing.PeerPoll)
 	defer ticker.Stop()
@@ -183,7 +184,7 @@ func (n *Node) watchForAddedShards(ctx context.Context) {
 		case <-ticker.C:
 		case <-n.directoryChanged:
 		}
-		if err := n.openAddedShards(ctx); err != nil {
+		if err := errors.Join(n.saveRemovals(), n.openAddedShards(ctx)); err != nil {
 			n.diskFailed(err)
 			return
 		}

@@ -62,6 +62,9 @@ type Config struct {
 	// LogStore selects the storage engine for the Raft logs in Dir. The default is disk.WAL.
 	LogStore disk.LogStore
 
+	// OnRemovals is called with all removed members before the node listens, and when there are more. It may be nil.
+	OnRemovals func([]holdfast.Removal)
+
 	Logger  *slog.Logger // if nil, nothing is logged
 	Timing  Timing
 	Clock   Clock             // defaults to SystemClock

@@ -51,7 +51,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	n.openDuration = n.cfg.Clock.Monotonic() - n.openedAt
 	n.goroutines.Go(func() { n.runBootstrap(n.ctx) })
 	n.goroutines.Go(func() { n.followClusterVersion(n.ctx) })
-	n.goroutines.Go(func() { n.watchForAddedShards(n.ctx) })
+	n.goroutines.Go(func() { n.watchDirectory(n.ctx) })
 	n.goroutines.Go(func() { n.personKeys.Run(n.ctx) })
 	n.goroutines.Go(func() { n.personKeys.RunSync(n.ctx, pollsPerKeySync*n.cfg.Timing.PeerPoll, n.keySyncMembers) })
 	return nil
@@ -62,6 +62,7 @@ func (n *Node) openStorageAndTransport() error {
 	if err := n.openStorage(); err != nil {
 		return err
 	}
+	n.reportRemovals()
 	return n.openTransport()
 }
 

@@ -228,3 +228,43 @@ func (n *Node) Leave(ctx context.Context) error {
 	// Wait for two polling intervals, so that the other members have time to see that this node has left.
 	return sleep(ctx, 2*n.cfg.Timing.PeerPoll, nil)
 }
+
+// saveRemovals takes over the removals that the directory has, and that this node has not seen yet.
+func (n *Node) saveRemovals() error {
+	dir := n.shards()[holdfast.Directory].currentGroup()
+	if dir == nil {
+		return nil
+	}
+	var all []holdfast.Removal
+	// withMachine fails only if the directory has halted on this node, which then learns nothing new.
+	_, _ = dir.applier.withMachine(func(m machine) { all = m.(directoryMachine).Removals() })
+	known := n.storage.Identity().Removals
+	all = holdfast.MergeRemovals(known, all)
+	if slices.Equal(all, known) {
+		return nil
+	}
+	err := n.storage.UpdateIdentity(func(id *storage.Identity) { id.Removals = all })
+	n.reportRemovals()
+	return err
+}
+
+func (n *Node) reportRemovals() {
+	if n.cfg.OnRemovals != nil {
+		n.cfg.OnRemovals(n.storage.Identity().Removals)
+	}
+}
+
+// isOutside reports whether this node knows the members of every shard, and the node with this id is none of them.
+func (n *Node) isOutside(id string) bool {
+	for _, s := range n.shards() {
+		g := s.currentGroup()
+		if g == nil {
+			return false
+		}
+		servers := g.servers()
+		if len(servers) == 0 || slices.ContainsFunc(servers, func(s raft.Server) bool { return string(s.ID) == id }) {
+			return false
+		}
+	}
+	return true
+}

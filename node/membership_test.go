@@ -364,11 +364,18 @@ func TestAddedShardSurvivesCrashes(t *testing.T) {
 func TestDeadMemberStaysRemoved(t *testing.T) {
 	inCluster(t, 3, node.Config{}, func(t *testing.T, c *cluster) {
 		dead := c.Nodes[2].Status().ID
+		time.Sleep(2 * time.Second) // so that the others have polled it
 		c.Kill(2)
 		c.awaitLeader(0)
 		c.awaitLeader(1)
+		isListed := func(i int) bool {
+			return slices.ContainsFunc(c.Nodes[i].Status().Members, func(m node.MemberStatus) bool { return m.ID == dead })
+		}
 		c.change(node.Remove, dead)
 		time.Sleep(10 * time.Second)
+		if isListed(0) || isListed(1) {
+			t.Error("the removed member is still listed")
+		}
 		for _, s := range c.Nodes[c.awaitLeader(1)].Status().Shards {
 			if slices.Contains(append(s.Voters, s.Learners...), dead) {
 				t.Errorf("shard %s has the removed member again", s.Shard)

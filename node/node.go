@@ -33,7 +33,7 @@ type Node struct {
 	personKeys        *personkeys.Store        // encryption keys of buyers' personal data
 	coldCache         *coldstore.Cache         // offloaded events that were read recently
 	shardList         atomic.Pointer[[]*shard] // all shards, indexed by id
-	directoryChanged  chan struct{}            // capacity 1: wakes watchForAddedShards
+	directoryChanged  chan struct{}            // capacity 1: wakes watchDirectory
 	snapshotSemaphore chan struct{}            // capacity 1: lets one shard at a time take a snapshot
 	openedAt          time.Duration            // Clock.Monotonic when Open was called
 	openDuration      time.Duration            // how long Open took

@@ -178,7 +178,9 @@ func (n *Node) members() (all []MemberStatus) {
 		})
 	}
 	for _, p := range n.peers.All() {
-		if p.LeftCluster {
+		// A dead member cannot say that it has left.
+		isGone := p.HasAnswered && !p.Reachable(n.cfg.Timing.PeerPoll) && n.isOutside(p.ID)
+		if p.LeftCluster || isGone {
 			continue
 		}
 		all = append(all, MemberStatus{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/input/timezone"
+	"github.com/holdfast-db/holdfast/internal/protocol/permission"
 	"github.com/holdfast-db/holdfast/internal/store/archive"
 	"github.com/holdfast-db/holdfast/internal/store/disk"
 	"github.com/holdfast-db/holdfast/node"
@@ -118,6 +119,11 @@ func (s *clusterService) ChangeMember(
 			Op:      "change member",
 			Field:   "id",
 			Message: "a member's id and a known change are required",
+		}
+	}
+	if caller, ok := callerOf(ctx); ok && change != node.Promote {
+		if err := permission.CheckRemoval(caller); err != nil {
+			return nil, err
 		}
 	}
 	return &api.ChangeMemberResponse{}, s.node.ChangeMember(ctx, holdfast.ShardID(req.GetShard()), change, req.GetId())

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/protocol/conn"
 	"github.com/holdfast-db/holdfast/rpc/api"
 )
@@ -58,6 +59,12 @@ func (c *Client) ChangeMember(ctx context.Context, change MemberChange, id strin
 			return err
 		}
 	}
+}
+
+// EndCertificates makes all programs refuse the certificates that a member had at the time of its removal, and their
+// renewals. It cannot be undone, so demote the member first. A node of that name needs a new certificate.
+func (c *Client) EndCertificates(ctx context.Context, removal holdfast.Removal) error {
+	return c.conn().SubmitToDirectory(ctx, &command.PutRemoval{Removal: removal})
 }
 
 // Drain makes the member at the given address hand over the leadership of all its shards, so that it can be stopped

@@ -19,6 +19,6 @@ type Secrets uint8
 
 // The secrets that the handler of an operation may need.
 const (
-	MasterKeys Secrets = 1 << iota // for buyers' names and addresses
+	MasterKeys Secrets = 1 << iota // for buyers' names and addresses, and the secrets of webhooks
 	Secret                         // for ticket codes, and the links to orders
 )

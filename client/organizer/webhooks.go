@@ -8,6 +8,7 @@ var CreateWebhook = define[WebhookSettings, Webhook](Row{Name: "createWebhook", 
 	Roles: Owners, Command: "webhook create",
 	Summary: "Add a webhook",
 	Args:    "ORGANIZATION URL",
+	Needs:   MasterKeys,
 	Help: `Its signing secret is printed once. It gets the orders of each event whose file has "notify: true".
 docs/developers/notifications.md describes the requests.`,
 	Example: "holdfast webhook create acme https://shop.example.org/hooks --topics paid,refunded",

@@ -21,6 +21,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/cmd/internal/join"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/internal/cluster/authority"
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
@@ -28,6 +31,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/testkit/e2e"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/visitor"
+	"github.com/holdfast-db/holdfast/rpc/api"
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
@@ -54,6 +58,16 @@ func (m guideMachine) command(t *testing.T, line, input string) *exec.Cmd {
 	cmd.Dir = m.home
 	cmd.Env = m.env
 	cmd.Stdin = strings.NewReader(input)
+	return cmd
+}
+
+// script returns the command for a block of shell lines. The last line replaces the shell.
+func (m guideMachine) script(t *testing.T, block string) *exec.Cmd {
+	last := strings.LastIndexByte(block, '\n') + 1
+	block = block[:last] + "exec " + strings.Replace(block[last:], "holdfast serve", e2e.Binary(t)+" serve", 1)
+	cmd := exec.Command("sh", "-ec", block)
+	cmd.Dir = m.home
+	cmd.Env = m.env
 	return cmd
 }
 
@@ -120,12 +134,14 @@ func TestGrowingGuide(t *testing.T) {
 	startsProcesses(t)
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(readFile(t,
 		"../../docs/operating/growing.md"), -1)
+	mnt := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(mnt, "safe"), 0o700))
 	next := func(begins string) (line string) {
 		t.Helper()
 		if len(blocks) == 0 || !strings.HasPrefix(blocks[0][1], begins) {
 			t.Fatalf("the guide does not go on with %q, but with %q", begins, blocks)
 		}
-		line = blocks[0][1]
+		line = strings.ReplaceAll(blocks[0][1], "/mnt", mnt)
 		blocks = blocks[1:]
 		return line
 	}
@@ -171,8 +187,7 @@ func TestGrowingGuide(t *testing.T) {
 	awaitPurchases()
 
 	token := m1.output(t, next("holdfast cluster token"))
-	start2 := next("holdfast serve")
-	s2 := watchServe(t, m2.command(t, start2, token))
+	s2 := watchServe(t, m2.command(t, next("holdfast serve"), token))
 	sellAt(s2.shop)
 	awaitPurchases()
 	mustContain(t, newSurfer(t).open(http.StatusOK, s2.shop+"/e/big"), "City Theatre")
@@ -209,6 +224,18 @@ func TestGrowingGuide(t *testing.T) {
 		}
 	}
 
+	for _, line := range []string{"event list", "user list", "cluster members demote n2", "cluster members remove n2"} {
+		refused := m3.command(t, "holdfast "+line, "")
+		if out, _ := refused.CombinedOutput(); refused.ProcessState.ExitCode() != exitDenied {
+			t.Errorf("%s on the machine that runs only a node: %s", line, out)
+		}
+	}
+	if out, err := m1.command(t, "holdfast cluster members remove n1", "").CombinedOutput(); err == nil ||
+		!strings.Contains(string(out), "run it on another machine") {
+		t.Errorf("a machine removes itself: %v, %s", err, out)
+	}
+	must(t, m1.script(t, next("cp ")).Run())
+
 	s1.kill()
 	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
 	first, err := m2.command(t, "holdfast order find big --mail", "b1@example.org\n").CombinedOutput()
@@ -217,27 +244,117 @@ func TestGrowingGuide(t *testing.T) {
 	}
 	m2.output(t, next("holdfast cluster members remove"))
 
-	// The second machine takes over the authority, and renews the certificate of the third.
-	must(t, os.CopyFS(m2.dir.Path(servedir.Authority), os.DirFS(m1.dir.Path(servedir.Authority))))
+	await(t, "a list without n1", 20*time.Second, func() bool {
+		return !strings.Contains(m2.output(t, "holdfast cluster members list"), "n1") || sleep(500*time.Millisecond)
+	})
+
+	// The second machine takes over the authority and the backups, and renews the certificate of the third.
+	s2.stop()
+	s2 = watchServe(t, m2.script(t, next("cp ")))
+	s3.stop()
 	ageCertificate(t, m2.dir.Path(servedir.Authority), m3.dir.Identity(identity.Member))
-	s2.kill()
-	s3.kill()
-	restarted := m3.command(t,
-		"holdfast serve --authority "+find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " ")), "")
-	must(t, restarted.Start())
-	defer func() {
-		_ = restarted.Process.Kill()
-		_ = restarted.Wait()
-	}()
-	s2 = watchServe(t, m2.command(t, start2, ""))
+	joinAddress := find(t, `HOLDFAST_LISTEN_JOIN=(\S+)`, strings.Join(m2.env, " "))
+	watchServe(t, m3.script(t, strings.Replace(next("holdfast serve --authority"), "10.0.0.2:7500", joinAddress, 1)))
+	if membership, err := m3.dir.Membership(); err != nil || membership.Authority != joinAddress {
+		t.Errorf("the next start would ask %s: %v", membership.Authority, err)
+	}
 	await(t, "a renewed certificate", time.Minute, func() bool {
 		cert, err := authority.Installed(m3.dir.Identity(identity.Member))
 		return err == nil && time.Until(cert.NotAfter) > servedir.CertificateLife/2
 	})
 	must(t, purchase(t.Context(), s2.shop, stripe.URL, started.Add(1)))
+	await(t, "a backup of the second machine", time.Minute, func() bool {
+		verify := "holdfast backup verify " + mnt + "/backups --key " + mnt + "/safe/secrets/backup.key"
+		return m2.command(t, verify, "").Run() == nil || sleep(500*time.Millisecond)
+	})
+
+	m4 := newGuideMachine(t)
+	token = m2.output(t, next("holdfast cluster token"))
+	s4 := watchServe(t, m4.command(t, next("holdfast serve"), token))
+	await(t, "three voters again", time.Minute, func() bool {
+		out, err := m4.command(t, health, "").CombinedOutput()
+		report = string(out)
+		return err == nil || sleep(500*time.Millisecond)
+	})
+	mustContain(t, report, "1 of 3 members")
+	must(t, purchase(t.Context(), s4.shop, stripe.URL, started.Add(1)))
 	if len(blocks) > 0 {
 		t.Errorf("not run: %q", blocks)
 	}
+	checkEnded(t, m1, m2)
+	checkEnded(t, m1, m4) // it came after the removal
+}
+
+// checkEnded tries the certificates of a removed machine at each port of a running one.
+func checkEnded(t *testing.T, removed, running guideMachine) {
+	t.Helper()
+	state, err := running.dir.State()
+	must(t, err)
+	for _, role := range servedir.Roles(false) {
+		if !removed.dir.Has("identity/" + string(role)) {
+			continue
+		}
+		// In TLS 1.3 a client learns of its refusal at its first read. The control shows that the check can tell.
+		refuses := func(m guideMachine, address string) bool {
+			self, err := identity.Load(m.dir.Identity(role), nil)
+			must(t, err)
+			defer self.Close()
+			conn, err := self.DialMember(t.Context(), address)
+			must(t, err)
+			defer conn.Close()
+			must(t, conn.SetReadDeadline(time.Now().Add(time.Second)))
+			_, err = conn.Read(make([]byte, 1))
+			return err != nil && strings.Contains(err.Error(), "bad certificate")
+		}
+		addresses := []string{state.ClientAddress}
+		if role == identity.Member {
+			addresses = append(addresses, state.RaftAddress)
+		}
+		if role != identity.Settlement && running.dir.Has(servedir.Authority) {
+			addresses = append(addresses, state.JoinAddress)
+		}
+		for _, address := range addresses {
+			await(t, fmt.Sprint("the refusal of a removed ", role, " at ", address), 20*time.Second,
+				func() bool { return refuses(removed, address) })
+			if refuses(running, address) {
+				t.Errorf("%s refuses its own %s", address, role)
+			}
+		}
+	}
+}
+
+func TestARemovedMachineLosesItsOpenConnectionsAndStaysOutAfterARestart(t *testing.T) {
+	startsProcesses(t)
+	m1 := newGuideMachine(t)
+	m2 := newGuideMachine(t)
+	s1 := watchServe(t, m1.command(t, "holdfast serve", ""))
+	watchServe(t, m2.command(t, "holdfast serve --join-token-file -", m1.output(t, "holdfast cluster token --node-only")))
+	await(t, "a learner", time.Minute, func() bool {
+		return strings.Contains(m1.output(t, "holdfast cluster members list"), "n2") || sleep(200*time.Millisecond)
+	})
+	state, err := m1.dir.State()
+	must(t, err)
+	member, err := identity.Load(m2.dir.Identity(identity.Member), nil)
+	must(t, err)
+	defer member.Close()
+	open, err := grpc.NewClient(state.ClientAddress, grpc.WithTransportCredentials(member.ClientCredentials()))
+	must(t, err)
+	defer open.Close()
+	status := func() error {
+		_, err := api.NewClusterClient(open).Status(t.Context(), &api.StatusRequest{})
+		return err
+	}
+	renewal := join.Client{Dir: m2.dir, Address: state.JoinAddress, Self: member, NodeOnly: true}
+	must(t, errors.Join(status(), renewal.Renew(t.Context())))
+
+	m1.output(t, "holdfast cluster members remove n2")
+	await(t, "the end of the connection", 20*time.Second, func() bool { return status() != nil })
+	if renewal.Renew(t.Context()) == nil {
+		t.Error("the removed machine's certificate is renewed")
+	}
+	s1.kill()
+	watchServe(t, m1.command(t, "holdfast serve", ""))
+	checkEnded(t, m2, m1)
 }
 
 // In test mode the second machine uses the sandbox of the first. Until a third one comes, its failure stops no sale.

@@ -3,7 +3,10 @@
 package main
 
 import (
+	"bytes"
+	"encoding/base64"
 	"io"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -77,4 +80,42 @@ func TestServeCallsAWebhookThatAProgramHasAdded(t *testing.T) {
 		t.Errorf("%+v, %v", invited, err)
 	}
 	mustContain(t, owner.open(http.StatusOK, s.shop+"/dashboard/mail"), "You are invited to work for", "API key shop")
+
+	// A backup is encrypted as a whole, so search the snapshots that its restore writes.
+	keyFile := filepath.Join(t.TempDir(), "key")
+	recipient := find(t, `(age1\w+)`, onFolder(t, dir, "backup key "+keyFile))
+	backups := t.TempDir()
+	restored := t.TempDir()
+	onFolder(t, dir, "backup create "+backups+" --recipient "+recipient)
+	s.kill()
+	code, _, errs := execute(t, "backup", "restore", backups, "--key", keyFile, "--name", "n1", "--data-dir", restored)
+	if code != exitOK {
+		t.Fatal(errs)
+	}
+	text := strings.TrimPrefix(hook.Secret, "whsec_")
+	secret, err := base64.StdEncoding.DecodeString(text)
+	must(t, err)
+	for _, folder := range []string{dir, restored} {
+		if len(filesWith(t, folder, []byte(receiver.URL))) == 0 {
+			t.Errorf("the search does not even find the webhook's address in %s", folder)
+		}
+		if found := append(filesWith(t, folder, secret), filesWith(t, folder, []byte(text))...); len(found) > 0 {
+			t.Errorf("the webhook's secret is in %s", found)
+		}
+	}
+}
+
+// filesWith returns the files below a folder that contain the bytes.
+func filesWith(t *testing.T, folder string, part []byte) (found []string) {
+	must(t, filepath.WalkDir(folder, func(path string, file fs.DirEntry, err error) error {
+		if err != nil || !file.Type().IsRegular() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		if bytes.Contains(content, part) {
+			found = append(found, path)
+		}
+		return err
+	}))
+	return found
 }

@@ -6,6 +6,6 @@
 // step-ca, cert-manager or SPIRE.
 //
 // An Identity holds the certificate of this program. It reads its files again when they change. New connections use the
-// new files at once. Open connections are closed when their peer's certificate has been revoked, or its authority is no
-// longer trusted.
+// new files at once. Open connections are closed when their peer's certificate has been revoked, its member has been
+// removed, or its authority is no longer trusted.
 package identity

@@ -65,7 +65,7 @@ func readFiles(dir string, known *files) (*files, error) {
 }
 
 func (f *files) parse() (err error) {
-	key, err := toPKCS8(f.raw[1])
+	key, err := keyOf(f.raw[0], f.raw[1])
 	if err != nil {
 		return fmt.Errorf("%s: %w", KeyFile, err)
 	}

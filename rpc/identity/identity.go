@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 )
 
 // Identity holds a program's TLS certificate and the certificate authorities that the program trusts. It is safe for
@@ -21,8 +23,9 @@ type Identity struct {
 	log     *slog.Logger
 	current atomic.Pointer[files]
 
-	mu    sync.Mutex
-	conns map[*conn]struct{} // open connections whose peer has been verified
+	mu       sync.Mutex
+	conns    map[*conn]struct{} // open connections whose peer has been verified
+	removals []holdfast.Removal // replaced on every change
 
 	stop    chan struct{}
 	once    sync.Once
@@ -95,7 +98,7 @@ func (i *Identity) reloadLoop() {
 			i.current.Store(next)
 			i.log.Info("loaded new certificate files", "dir", i.dir, "name", next.name, "expires",
 				next.svid.Certificates[0].NotAfter)
-			i.closeUntrusted(next)
+			i.closeUntrusted()
 		}
 		cert := i.current.Load().svid.Certificates[0]
 		if ExpiresSoon(cert) && time.Since(warnedAt) > time.Hour {
@@ -105,14 +108,14 @@ func (i *Identity) reloadLoop() {
 	}
 }
 
-// closeUntrusted closes each connection whose peer is no longer trusted according to the reloaded files. An expired
-// certificate alone does not close a connection, because peers renew their certificates without reconnecting.
-func (i *Identity) closeUntrusted(reloaded *files) {
+// closeUntrusted closes each connection whose peer is no longer trusted. An expired certificate alone does
+// not close a connection, because peers renew their certificates without reconnecting.
+func (i *Identity) closeUntrusted() {
 	i.mu.Lock()
 	open := slices.Collect(maps.Keys(i.conns))
 	i.mu.Unlock()
 	for _, c := range open {
-		if _, err := reloaded.verify(c.peer, c.verifiedAt); err != nil {
+		if _, err := i.Verify(c.peer, c.verifiedAt); err != nil {
 			i.log.Warn("closed a connection whose peer is no longer trusted", "remote", c.RemoteAddr(), "error", err)
 			c.Close()
 		}
@@ -149,27 +152,34 @@ func (i *Identity) config(c *conn, roles []Role) *tls.Config {
 		InsecureSkipVerify:     true, // VerifyConnection checks the SPIFFE name instead of a host name
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			current := i.current.Load()
-			name, err := current.verify(state.PeerCertificates, time.Now())
-			if err != nil {
-				return err
-			}
-			if !slices.Contains(roles, name.Role) {
-				return fmt.Errorf("%s may not use this connection", name)
-			}
+			// Track the connection first, so that a removal during the check cannot miss it.
 			i.mu.Lock()
-			defer i.mu.Unlock()
 			c.peer = state.PeerCertificates
 			c.verifiedAt = time.Now()
 			i.conns[c] = struct{}{}
-			return nil
+			i.mu.Unlock()
+			err := i.verifyRole(c.peer, roles)
+			if err != nil {
+				i.mu.Lock()
+				delete(i.conns, c)
+				i.mu.Unlock()
+			}
+			return err
 		},
 	}
 }
 
-// AdminConfig returns the TLS configuration of the admin port. Clients need no certificate, but if they have one it
-// must be an operator's or a monitor's.
-func (i *Identity) AdminConfig() *tls.Config {
+func (i *Identity) verifyRole(certs []*x509.Certificate, roles []Role) error {
+	name, err := i.Verify(certs, time.Now())
+	if err == nil && !slices.Contains(roles, name.Role) {
+		return fmt.Errorf("%s may not use this connection", name)
+	}
+	return err
+}
+
+// HTTPConfig returns the TLS configuration of an HTTP server. Clients need no certificate, but if they have one it must
+// have one of the roles. A connection can outlive the trust in its certificate, so handlers must call HasRole.
+func (i *Identity) HTTPConfig(roles ...Role) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return i.certificate(), nil },
@@ -179,19 +189,14 @@ func (i *Identity) AdminConfig() *tls.Config {
 			if len(state.PeerCertificates) == 0 {
 				return nil
 			}
-			name, err := i.current.Load().verify(state.PeerCertificates, time.Now())
-			if err == nil && name.Role != Operator && name.Role != Monitor {
-				err = fmt.Errorf("%s is no operator", name)
-			}
-			return err
+			return i.verifyRole(state.PeerCertificates, roles)
 		},
 	}
 }
 
-// IsOperator reports whether a verified certificate is an operator's.
-func IsOperator(cert *x509.Certificate) bool {
-	name, err := nameOf(cert)
-	return err == nil && name.Role == Operator
+// HasRole reports whether the peer of a connection has a certificate that is trusted now, with one of the roles.
+func (i *Identity) HasRole(state *tls.ConnectionState, roles ...Role) bool {
+	return len(state.PeerCertificates) > 0 && i.verifyRole(state.PeerCertificates, roles) == nil
 }
 
 func (i *Identity) certificate() *tls.Certificate {

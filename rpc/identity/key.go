@@ -2,9 +2,11 @@ package identity
 
 import (
 	"crypto"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
+	"slices"
 	"strings"
 )
 
@@ -42,12 +44,23 @@ func ParseKeys(text []byte) (keys []crypto.Signer, err error) {
 	return keys, nil
 }
 
-// toPKCS8 converts the first key of a PEM text to the only form that the SPIFFE library reads.
-func toPKCS8(text []byte) ([]byte, error) {
-	keys, err := ParseKeys(text)
+// keyOf returns the key of a certificate among those in a PEM text, in the only form that the SPIFFE library reads. A
+// file has two keys while the certificate is being replaced. If none fits it returns the first, and the library says so.
+func keyOf(certText, keysText []byte) ([]byte, error) {
+	keys, err := ParseKeys(keysText)
 	if err != nil {
 		return nil, err
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(keys[0])
-	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+	var text []byte
+	for _, key := range slices.Backward(keys) {
+		der, err := x509.MarshalPKCS8PrivateKey(key)
+		if err != nil {
+			return nil, err
+		}
+		text = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
+		if _, err := tls.X509KeyPair(certText, text); err == nil {
+			break
+		}
+	}
+	return text, nil
 }

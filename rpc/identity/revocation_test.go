@@ -98,7 +98,7 @@ func accepts(t *testing.T, server, client *identity.Identity) bool {
 	far, err := l.Accept()
 	must(t, err)
 	defer far.Close()
-	own, err := client.AdminConfig().GetCertificate(nil)
+	own, err := client.HTTPConfig().GetCertificate(nil)
 	must(t, err)
 	go tls.Client(near, &tls.Config{Certificates: []tls.Certificate{*own}, InsecureSkipVerify: true}).Handshake()
 	_, _, err = server.ServerCredentials().ServerHandshake(far)

@@ -56,7 +56,7 @@ func (i *Identity) VerifyStaffToken(signed []byte) (text []byte, ok bool) {
 	if err != nil || len(certs) == 0 || len(certs) > chainLengthMax {
 		return nil, false
 	}
-	signer, err := i.current.Load().verify(certs, time.Unix(s.At, 0))
+	signer, err := i.Verify(certs, time.Unix(s.At, 0))
 	if err != nil || signer.Role != Settlement && signer.Role != Operator {
 		return nil, false
 	}

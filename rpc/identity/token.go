@@ -74,7 +74,7 @@ func (i *Identity) VerifyUser(token string) (UserToken, error) {
 		if err != nil {
 			return nil, err
 		}
-		if signer, err = own.verify(certs, time.Now()); err != nil {
+		if signer, err = i.Verify(certs, time.Now()); err != nil {
 			return nil, err
 		}
 		if signer.Role != Settlement {

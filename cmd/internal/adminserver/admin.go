@@ -79,7 +79,7 @@ func Serve(cfg Config) (*Server, error) {
 		defer close(s.stopped)
 		var err error
 		if cfg.Identity != nil {
-			s.http.TLSConfig = cfg.Identity.AdminConfig()
+			s.http.TLSConfig = cfg.Identity.HTTPConfig(identity.Operator, identity.Monitor)
 			err = s.http.ServeTLS(listener, "", "")
 		} else {
 			err = s.http.Serve(listener)
@@ -107,12 +107,15 @@ func handler(cfg Config) http.Handler {
 	mux := http.NewServeMux()
 	inFlight := make(chan struct{}, concurrentRequestsMax)
 	// restricted wraps a handler so that it requires an operator's certificate, and limits concurrent requests. For
-	// /metrics any certificate is enough, because the TLS handshake accepts only those of operators and monitors.
+	// /metrics a monitor's certificate is enough.
 	// Without TLS, no certificate is needed, because the server then listens only on loopback.
 	restricted := func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if cfg.Identity != nil && (len(r.TLS.PeerCertificates) == 0 ||
-				r.Pattern != "GET /metrics" && !identity.IsOperator(r.TLS.PeerCertificates[0])) {
+			roles := []identity.Role{identity.Operator}
+			if r.Pattern == "GET /metrics" {
+				roles = append(roles, identity.Monitor)
+			}
+			if cfg.Identity != nil && !cfg.Identity.HasRole(r.TLS, roles...) {
 				http.Error(w, "this needs the certificate of an operator", http.StatusForbidden)
 				return
 			}

@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/console"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
-	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // UseServeDir points a command at the shop of "holdfast serve", as its operator. named is the folder that the user gave.
@@ -37,7 +36,7 @@ func (a *App) UseServeDir(cmd *cobra.Command, named string) error {
 	a.Served = &state
 	a.ConnectDirectly = true
 	a.Endpoints = []string{state.ClientAddress}
-	a.IdentityDir = dir.Identity(identity.Operator)
+	a.IdentityDir = dir.Identity(dir.CommandRole())
 	// The provider's key and address belong together: use them only if the command needs a provider and names no other.
 	provider := cmd.Flags().Lookup("payments")
 	ownProvider := provider == nil || provider.Changed && provider.Value.String() != state.Flags["payments"]

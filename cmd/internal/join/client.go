@@ -101,7 +101,7 @@ func Join(ctx context.Context, dir servedir.Dir, t Token, name string) error {
 type Client struct {
 	Dir      servedir.Dir
 	Address  string             // of the machine with the authority
-	Operator *identity.Identity // this machine's certificate as an operator
+	Self     *identity.Identity // this machine's certificate: as a member for Renew, and as an operator for Sandbox
 	NodeOnly bool
 }
 
@@ -110,7 +110,7 @@ func (c Client) transport() *http.Transport {
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
-			return c.Operator.DialMember(ctx, address)
+			return c.Self.DialMember(ctx, address)
 		}}
 }
 
@@ -125,7 +125,7 @@ func (c Client) Renew(ctx context.Context) error {
 		}
 		installed[role] = cert
 	}
-	request := renewRequest{Member: installed[identity.Member].Raw, Due: map[identity.Role][]byte{}}
+	request := renewRequest{Due: map[identity.Role][]byte{}}
 	answer, err := post(ctx, c.transport(), c.Address, "/renew", request)
 	if err != nil {
 		return err

@@ -122,10 +122,10 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 	ctx := t.Context()
 	token := newToken(t, first, time.Hour, true)
 	must(t, Join(ctx, dir, token, ""))
-	if _, err := os.Stat(dir.Identity(identity.Settlement)); err == nil {
-		t.Error("a node has the certificate of a frontend")
+	if roles, err := os.ReadDir(dir.Path("identity")); err != nil || len(roles) != 1 {
+		t.Errorf("a node has the certificates %v: %v", roles, err)
 	}
-	c := Client{Dir: dir, Address: token.Address, Operator: load(t, dir.Identity(identity.Operator)), NodeOnly: true}
+	c := Client{Dir: dir, Address: token.Address, Self: load(t, dir.Identity(identity.Member)), NodeOnly: true}
 	serial := func(role identity.Role) string {
 		cert, err := authority.Installed(dir.Identity(role))
 		must(t, err)
@@ -149,9 +149,19 @@ func TestJoinedMachinesFollowTheAuthority(t *testing.T) {
 	member, err := authority.Installed(dir.Identity(identity.Member))
 	must(t, err)
 	_, err = post(ctx, c.transport(), c.Address, "/renew",
-		renewRequest{Member: member.Raw, Due: map[identity.Role][]byte{identity.Settlement: member.Raw}})
+		renewRequest{Due: map[identity.Role][]byte{identity.Settlement: member.Raw}})
 	refused(t, err, holdfast.Denied, "has not issued")
 
+	c.Self = load(t, dir.Identity(identity.Member)) // without waiting for it to read the renewed certificate
 	must(t, ca.Revoke(serial(identity.Member)))
 	refused(t, c.Renew(ctx), holdfast.Denied, "revoked")
+}
+
+func TestATokenDoesNotWorkWithACopyOfTheAuthority(t *testing.T) {
+	first := firstMachine(t)
+	second := firstMachine(t)
+	token := newToken(t, second, time.Hour, false)
+	token.secret = newToken(t, first, time.Hour, false).secret
+	must(t, os.CopyFS(second.Path(servedir.Tokens), os.DirFS(first.Path(servedir.Tokens))))
+	refused(t, Join(t.Context(), newDir(t), token, ""), holdfast.Denied, "has been used")
 }

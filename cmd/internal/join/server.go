@@ -36,8 +36,7 @@ type joinRequest struct {
 
 // renewRequest is the body of POST /renew. Without Due, it only fetches the authority's files.
 type renewRequest struct {
-	Member []byte                   // shows that the caller is a machine, and not a person with an operator's certificate
-	Due    map[identity.Role][]byte // certificates to renew
+	Due map[identity.Role][]byte // certificates to renew
 }
 
 // response answers both requests. Certificates are in DER form.
@@ -60,7 +59,7 @@ const (
 // Server is the side of the machine that has the authority. Fill in the exported fields, then call Serve.
 type Server struct {
 	Dir  servedir.Dir
-	Self *identity.Identity // the machine's certificate as a member
+	Self *identity.Identity // the certificate of the machine's node, which knows the removed members
 	// Files returns the settings and secrets for a new machine, by their paths in its folder.
 	Files func(nodeOnly bool) (map[string][]byte, error)
 	// Members returns the names of the cluster's members, and the Raft addresses of those that answer.
@@ -75,9 +74,9 @@ type Server struct {
 func (s *Server) Serve(ctx context.Context, listener net.Listener) {
 	mux := http.NewServeMux()
 	mux.Handle("POST /join", handle(s, s.join))
-	mux.Handle("POST /renew", withCertificate(handle(s, s.renew)))
+	mux.Handle("POST /renew", s.only(identity.Member, handle(s, s.renew)))
 	if s.Sandbox != nil {
-		mux.Handle("/", withCertificate(s.Sandbox))
+		mux.Handle("/", s.only(identity.Operator, s.Sandbox))
 	}
 	server := &http.Server{
 		Handler:           mux,
@@ -88,13 +87,14 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) {
 		ErrorLog:          slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug),
 	}
 	context.AfterFunc(ctx, func() { server.Close() })
-	_ = server.Serve(tls.NewListener(netutil.LimitListener(listener, connsMax), s.Self.AdminConfig())) // until Close
+	encryption := s.Self.HTTPConfig(identity.Member, identity.Operator)
+	_ = server.Serve(tls.NewListener(netutil.LimitListener(listener, connsMax), encryption)) // until Close
 }
 
-// withCertificate admits only operators' certificates. The handshake has verified them.
-func withCertificate(next http.Handler) http.Handler {
+// only admits the requests of one role.
+func (s *Server) only(role identity.Role, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if len(r.TLS.PeerCertificates) == 0 || !identity.IsOperator(r.TLS.PeerCertificates[0]) {
+		if !s.Self.HasRole(r.TLS, role) {
 			http.Error(w, "a machine's TLS certificate is required", http.StatusForbidden)
 			return
 		}
@@ -139,7 +139,11 @@ func handle[Q any](s *Server, answer func(*http.Request, *authority.Authority, Q
 func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (out response, err error) {
 	file := grantPath(s.Dir, q.Secret)
 	g, ok := readGrant(file)
-	if !ok {
+	own, err := authority.Installed(s.Dir.Identity(identity.Member))
+	if err != nil {
+		return out, err
+	}
+	if !ok || g.Machine != digestOf(own) {
 		return out, refuse(holdfast.Denied,
 			`the token has expired or has been used: print a new one with "holdfast cluster token"`)
 	}
@@ -168,7 +172,7 @@ func (s *Server) join(r *http.Request, ca *authority.Authority, q joinRequest) (
 	m.NodeOnly = g.NodeOnly
 	out.Certificates = map[identity.Role][]byte{}
 	for role, key := range keys {
-		cert, err := ca.Sign(role, m.Name, key, servedir.CertificateLife)
+		cert, err := ca.ForMachine().Sign(role, m.Name, key, servedir.CertificateLife)
 		if err != nil {
 			return out, err
 		}
@@ -208,12 +212,8 @@ func chooseName(ca *authority.Authority, members []string, wanted string) (strin
 func (s *Server) renew(r *http.Request, ca *authority.Authority, q renewRequest) (out response, err error) {
 	caller := r.TLS.PeerCertificates[0]
 	name := path.Base(caller.URIs[0].Path)
-	member, err := x509.ParseCertificate(q.Member)
-	if err == nil {
-		// The handshake's list of revoked certificates can be a minute old, so check the caller again.
-		err = errors.Join(ca.Check(identity.Member, name, member), ca.Check(identity.Operator, name, caller))
-	}
-	if err != nil {
+	// The handshake's list of revoked certificates can be a minute old, so check the caller again.
+	if err := ca.Check(identity.Member, name, caller); err != nil {
 		return out, refuse(holdfast.Denied, "%v", err)
 	}
 	if len(q.Due) == 0 {

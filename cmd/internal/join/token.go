@@ -77,6 +77,9 @@ func digestOf(cert *x509.Certificate) string {
 type grant struct {
 	Expires  time.Time `json:"expires_at"`
 	NodeOnly bool      `json:"node_only"`
+	// Machine is the digest of the key of the machine that printed the token. A copy of the authority's folder may have
+	// tokens that were used since, and they must not work again on the machine that takes over.
+	Machine string `json:"machine"`
 }
 
 func grantPath(dir servedir.Dir, secret string) string {
@@ -129,7 +132,7 @@ func NewToken(dir servedir.Dir, expires time.Time, nodeOnly bool) (Token, error)
 			dir.Path(servedir.Tokens))
 	}
 	t := Token{Address: state.JoinAddress, digest: digestOf(own), secret: rand.Text()}
-	text, err := json.Marshal(grant{expires, nodeOnly})
+	text, err := json.Marshal(grant{expires, nodeOnly, t.digest})
 	if err != nil {
 		return Token{}, err
 	}

@@ -2,6 +2,7 @@ package operate
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -173,8 +174,9 @@ func (a *app) membersRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a member, which can be dead",
-		Long: `Remove a member, which can be dead. A running member is told to stay out: then stop it. A dead one must not come back with
-its data folder, or it is a learner again. If two members have the name, give the id from "members list".`,
+		Long: `Remove a member, which can be dead. Its certificate ends, and with "holdfast serve" all those of its machine, unless another
+member has the same name; then give the id from "members list". A running member is told to stay out: then stop it. In a
+cluster without certificates, a dead one must not come back with its data folder, or it is a learner again.`,
 		Args: cobra.ExactArgs(1),
 		RunE: a.WithClient(func(cmd *cobra.Command, c *client.Client, args []string) error {
 			m, err := a.findMember(cmd, c, args[0], anyMember)
@@ -187,18 +189,41 @@ its data folder, or it is a learner again. If two members have the name, give th
 }
 
 func (a *app) removeMember(cmd *cobra.Command, c *client.Client, m clusterstatus.Member) error {
+	ctx := cmd.Context()
+	status, err := a.surveyLeaders(cmd, c)
+	if err != nil {
+		return err
+	}
+	// A node that has come back with an empty disk still uses the certificate of its name.
+	hasNamesake := slices.ContainsFunc(clusterstatus.MembersOf(status).Items, func(other clusterstatus.Member) bool {
+		return other.Name == m.Name && other.ID != m.ID
+	})
+	endsCertificates := a.Identity != nil && !hasNamesake
+	removal := holdfast.Removal{Name: m.Name, AtMs: time.Now().UnixMilli()}
+	if endsCertificates && a.Identity.EndsWith(removal) {
+		return &holdfast.Error{Kind: holdfast.Invalid, Op: "cluster members", Field: "name",
+			Message: "this command uses a certificate of " + m.Name + ", which the removal ends; nothing was changed: " +
+				"run it on another machine"}
+	}
 	a.Progress("removing %s", m)
+	// Leaving and the end of certificates cannot be undone. The demotion can, and the shards refuse it whenever they would
+	// refuse the removal.
+	if err := admin.Of(c).ChangeMember(ctx, admin.Demote, m.ID); err != nil && !errors.Is(err, holdfast.NotFound) {
+		return err
+	}
 	if m.Reachable {
-		// Leaving cannot be undone. The demotion can, and the shards refuse it whenever they would refuse the removal.
-		if err := admin.Of(c).ChangeMember(cmd.Context(), admin.Demote, m.ID); err != nil &&
-			!errors.Is(err, holdfast.NotFound) {
-			return err
-		}
-		if err := admin.Of(c).Leave(cmd.Context(), m.ClientAddress); err != nil {
+		// A member that was taken over must not be able to prevent its removal.
+		if err := admin.Of(c).Leave(ctx, m.ClientAddress); err != nil && !endsCertificates {
 			return err
 		}
 	}
-	if err := admin.Of(c).ChangeMember(cmd.Context(), admin.Remove, m.ID); err != nil {
+	if endsCertificates {
+		if err := admin.Of(c).EndCertificates(ctx, removal); err != nil {
+			return err
+		}
+		a.Progress("the certificates of %s have ended", m.Name)
+	}
+	if err := admin.Of(c).ChangeMember(ctx, admin.Remove, m.ID); err != nil {
 		return err
 	}
 	a.Progress("%s (%s) is removed from all shards", m.Name, m.ID)

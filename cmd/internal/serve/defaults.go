@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-db/holdfast/cmd/internal/payments"
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
 	"github.com/holdfast-db/holdfast/cmd/internal/settings"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/process/loopback"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
@@ -114,6 +115,17 @@ func (f *serveFlags) inTestMode() bool {
 		name == payments.ProviderStripe && checkout.IsTestKey(f.frontend.publishableKey)
 }
 
+// paymentMode returns 0 for a shop without payments.
+func (f *serveFlags) paymentMode() holdfast.PaymentMode {
+	switch {
+	case f.inTestMode():
+		return holdfast.ModeTest
+	case f.frontend.provider.Name == payments.ProviderStripe:
+		return holdfast.ModeLive
+	}
+	return 0
+}
+
 // keepsMail reports whether mails are shown in the dashboard instead of being sent.
 func (f *serveFlags) keepsMail() bool {
 	return f.inTestMode() && f.frontend.sections.SMTP == nil && f.frontend.mailMode == ""
@@ -133,6 +145,9 @@ func (f *serveFlags) checkCombinations(cmd *cobra.Command) error {
 			`buyers would get no mail with their tickets: add the section smtp to %s, or "mail: none"`,
 			f.dir.Path(servedir.Settings),
 		)
+	case f.membership.NodeOnly && f.backups.to != settings.None && !f.dir.Has(servedir.Authority):
+		return console.Usage(cmd, "--backup-to: this machine runs only a node, and may not read the cluster's data: "+
+			"make the backups on a full machine")
 	case f.domain.name != "" && front.tlsCert != "":
 		return console.Usage(cmd, "--domain gets its own certificate: remove it, or --tls-cert")
 	case f.last.Name != "" && f.last.Name != front.Name && f.dir.Has(servedir.Node):

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,8 +21,12 @@ import (
 	"github.com/holdfast-db/holdfast/internal/office/webhook"
 	"github.com/holdfast-db/holdfast/internal/payment"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/process/timing"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // frontendFlags exposes frontend.Config as flags. Secrets come from files.
@@ -153,6 +158,9 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 	if f.Identity, err = a.OpenIdentity(f.Logger); err != nil {
 		return err
 	}
+	if f.Identity != nil {
+		defer followRemovals(cmd.Context(), c, f.Identity)()
+	}
 	stop, err := f.openPayments(cmd, c)
 	if err != nil {
 		return err
@@ -194,6 +202,27 @@ func (a *app) runFrontend(cmd *cobra.Command, f *frontendFlags) (err error) {
 		return err
 	}
 	return nil
+}
+
+// removalsEvery is how long a frontend may go on trusting a removed machine, and the sessions that it has signed. Nodes
+// stop at once.
+const removalsEvery = 5 * time.Second
+
+// followRemovals keeps the identity's removed members current. stop ends that, and waits.
+func followRemovals(ctx context.Context, c *client.Client, self *identity.Identity) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for pause := time.Duration(0); timing.Sleep(ctx, pause); pause = removalsEvery {
+			if removals, err := conn.AskDirectory(ctx, c, query.Removals, query.None{}); err == nil {
+				self.AddRemovals(removals)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 // openListener listens for browsers, unless the frontend does already.

@@ -25,6 +25,9 @@ import (
 	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
 	"github.com/holdfast-db/holdfast/internal/payment/settlement"
 	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/checkout"
 	"github.com/holdfast-db/holdfast/internal/web/person"
 )
@@ -63,8 +66,37 @@ func (f *frontendFlags) openPayments(cmd *cobra.Command, c *client.Client) (stop
 	if err != nil {
 		return nil, err
 	}
+	if err := claimPaymentMode(cmd, c, p.Mode()); err != nil {
+		return nil, err
+	}
 	f.openedProvider = p
 	return f.startWorker(cmd, c, p, sender)
+}
+
+// claimPaymentMode refuses live keys for the data of a rehearsal, whose tickets cost nothing and would get in, and test
+// keys for a real shop. The directory has the mode, so it also holds after a restore and on a machine that has joined.
+func claimPaymentMode(cmd *cobra.Command, c *client.Client, mode holdfast.PaymentMode) error {
+	if mode == 0 {
+		return nil
+	}
+	ctx := cmd.Context()
+	has, err := conn.AskDirectory(ctx, c, query.PaymentMode, query.None{})
+	if err != nil || has == mode {
+		return err
+	}
+	if err := conn.Of(c).SubmitToDirectory(ctx, &command.PutPaymentMode{Mode: mode}); err != nil {
+		return err
+	}
+	has, err = conn.AskDirectory(ctx, c, query.PaymentMode, query.None{})
+	if err != nil || has == mode {
+		return err
+	}
+	if has == holdfast.ModeTest {
+		return console.Usage(cmd, "the payment keys are live, but this shop's data is from test mode, and its test "+
+			`tickets would get in: begin with a new data folder, as docs/start.md says under "Going live"`)
+	}
+	return console.Usage(cmd, "this shop's data is live, but its payments are now in test mode, so no buyer could pay "+
+		"and no refund be made: set payments to stripe with the live keys, or rehearse with another data folder")
 }
 
 // paymentAccount asks the provider for the shop's account. It returns "" if this frontend has no provider.

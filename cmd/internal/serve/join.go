@@ -52,7 +52,7 @@ func (j *joinFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&j.listen, "listen-join", "",
 		"address at which other machines join and renew their certificates; default: port 7500 beside --listen-raft")
 	flags.StringVar(&j.authority, "authority", "",
-		"the --listen-join of the machine that has the authority; default: the one at which this machine has joined")
+		"the --listen-join of the machine that has the authority; default: as at the last start, at first where it has joined")
 }
 
 // joinShop fills the folder if a token is given. It runs before the settings are read, because it brings them. A folder
@@ -199,9 +199,7 @@ func (f *serveFlags) admitMachines(
 	}
 	server.Dir = f.dir
 	server.Log = f.frontend.monitoring.log
-	if server.Self, err = identity.Load(f.dir.Identity(identity.Member), nil); err != nil {
-		return errors.Join(err, listener.Close())
-	}
+	server.Self = f.member
 	server.Members = func(ctx context.Context) (names, addresses []string, err error) {
 		routes, err := admin.Of(c).Routes(ctx)
 		for _, m := range routes.GetMembers() {
@@ -212,28 +210,25 @@ func (f *serveFlags) admitMachines(
 		}
 		return names, addresses, err
 	}
-	running.Go(func() {
-		defer server.Self.Close()
-		server.Serve(ctx, listener)
-	})
+	running.Go(func() { server.Serve(ctx, listener) })
 	return nil
 }
 
 // firstMachine returns the way to the machine that has the authority.
-func (f *serveFlags) firstMachine(operator *identity.Identity) join.Client {
-	return join.Client{Dir: f.dir, Address: f.join.authority, Operator: operator, NodeOnly: f.membership.NodeOnly}
+func (f *serveFlags) firstMachine(self *identity.Identity) join.Client {
+	return join.Client{Dir: f.dir, Address: f.join.authority, Self: self, NodeOnly: f.membership.NodeOnly}
 }
 
 // renewEvery is also how long a revocation, or a step of "ca rotate", takes to reach this machine.
 const renewEvery = time.Minute
 
 // renewCertificates keeps this machine's certificates and its list of revoked ones current, until ctx ends.
-func (f *serveFlags) renewCertificates(ctx context.Context, operator *identity.Identity) {
+func (f *serveFlags) renewCertificates(ctx context.Context) {
 	var loggedAt time.Time
 	for pause, retry := time.Duration(0), time.Second; timing.Sleep(ctx, pause); {
 		err := f.dir.RenewCertificates(f.frontend.Name)
 		if f.joined() && !f.dir.Has(servedir.Authority) {
-			err = f.firstMachine(operator).Renew(ctx)
+			err = f.firstMachine(f.member).Renew(ctx)
 		}
 		if err == nil {
 			pause = renewEvery
@@ -245,7 +240,7 @@ func (f *serveFlags) renewCertificates(ctx context.Context, operator *identity.I
 		if pause == renewEvery && ctx.Err() == nil && time.Since(loggedAt) > time.Hour {
 			loggedAt = time.Now()
 			f.frontend.monitoring.log.Warn("this machine's TLS certificates cannot be renewed now, and it cannot sell "+
-				"once they have expired: see docs/operating/growing.md", "expires", operator.NotAfter(), "error", err)
+				"once they have expired: see docs/operating/growing.md", "expires", f.member.NotAfter(), "error", err)
 		}
 	}
 }

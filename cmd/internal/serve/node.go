@@ -105,6 +105,7 @@ func (f *nodeFlags) listenForClients(self *identity.Identity) (net.Listener, err
 			return refuse("identity", fmt.Sprintf("the certificate is for %s, but this is the member %s", name, f.Name))
 		}
 		f.Network = identity.Network{Identity: self, Bind: f.bind}
+		f.OnRemovals = self.AddRemovals
 	}
 	host, port, err := net.SplitHostPort(f.listenClient)
 	if err != nil || host == "" || net.ParseIP(host).IsUnspecified() {

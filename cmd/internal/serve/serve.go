@@ -68,6 +68,12 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	if err := f.dir.RenewCertificates(front.Name); err != nil {
 		return err
 	}
+	if f.joined() && f.join.authority != f.membership.Authority {
+		f.membership.Authority = f.join.authority
+		if err := f.dir.SaveMembership(f.membership); err != nil {
+			return err
+		}
+	}
 	if f.last.Name == "" {
 		// The node's folder will have the name, so the next start needs it even if this one fails.
 		if err := f.dir.Save(f.state(cmd)); err != nil {
@@ -87,7 +93,7 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 		return err
 	}
 	defer func() { err = errors.Join(ignoreCancelled(err), stopNode()) }()
-	operator := a.as(f, identity.Operator)
+	operator := a.as(f, f.dir.CommandRole())
 	settlement := a.as(f, identity.Settlement)
 	defer operator.close()
 	defer settlement.close()
@@ -100,10 +106,16 @@ func (a *app) serve(cmd *cobra.Command, f *serveFlags, s *settings.Settings) (er
 	untilNodeStops, stopBackground := context.WithCancel(context.WithoutCancel(ctx))
 	defer background.Wait()
 	defer stopBackground()
-	background.Go(func() { f.renewCertificates(untilNodeStops, operator.Identity) })
-	users, err := awaitUsers(ctx, c)
-	if err != nil {
-		return err
+	background.Go(func() { f.renewCertificates(untilNodeStops) })
+	var users []holdfast.User
+	if !f.membership.NodeOnly {
+		if users, err = awaitUsers(ctx, c); err != nil {
+			return err
+		}
+		// The frontend checks this too, but by then a rehearsal would be in the real shop's place for backups.
+		if err := claimPaymentMode(cmd, c, f.paymentMode()); err != nil {
+			return err
+		}
 	}
 	if f.joined() {
 		background.Go(func() { f.keepMembership(untilNodeStops, c) })
@@ -199,6 +211,7 @@ func (a *app) startNode(ctx context.Context, f *serveFlags, failed func()) (stop
 	} else if err != nil {
 		return nil, err
 	}
+	f.member = self
 	opened := make(chan struct{})
 	ended := make(chan error, 1)
 	n.opened = func() { close(opened) }

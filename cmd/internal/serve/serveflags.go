@@ -5,10 +5,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/holdfast-db/holdfast/cmd/internal/servedir"
+	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
 // serveFlags are the flags of a node and of a frontend, and serve's own.
 type serveFlags struct {
+	member *identity.Identity // the certificate of the running node
+
 	node     nodeFlags
 	frontend frontendFlags
 	domain   domainFlags

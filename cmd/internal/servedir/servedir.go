@@ -67,6 +67,15 @@ func (d Dir) Path(name string) string { return filepath.Join(string(d), filepath
 // Identity returns the folder with this machine's certificate for a role.
 func (d Dir) Identity(role identity.Role) string { return d.Path("identity/" + string(role)) }
 
+// CommandRole returns the role in which commands on this machine act. On one that runs only a node it is a member's, which
+// can ask for the cluster's status.
+func (d Dir) CommandRole() identity.Role {
+	if d.Has(Joined) && !d.Has("identity/"+string(identity.Operator)) {
+		return identity.Member
+	}
+	return identity.Operator
+}
+
 // Has reports whether one of the folder's files exists.
 func (d Dir) Has(name string) bool {
 	_, err := os.Stat(d.Path(name))
@@ -219,7 +228,7 @@ const CertificateLife = 90 * 24 * time.Hour
 // Roles returns the roles for which a machine has a certificate. Member is the last.
 func Roles(nodeOnly bool) []identity.Role {
 	if nodeOnly {
-		return []identity.Role{identity.Operator, identity.Member}
+		return []identity.Role{identity.Member}
 	}
 	return []identity.Role{identity.Settlement, identity.Operator, identity.Member}
 }
@@ -243,15 +252,24 @@ func (d Dir) RenewCertificates(name string) error {
 		if err := authority.Install(d.Identity(role), trust, nil, nil); err != nil {
 			return err
 		}
+		// A renewal ends with the certificate that it renews, so a removed machine does not let itself back in.
+		old, err := authority.Installed(d.Identity(role))
+		if err == nil && trust.IsDue(old) && ca.Check(role, name, old) == nil {
+			cert, err := ca.Renew(role, name, old, CertificateLife)
+			if err != nil {
+				return err
+			}
+			if err := authority.Install(d.Identity(role), trust, nil, cert.Raw); err != nil {
+				return err
+			}
+		}
 		if have, err := identity.Load(d.Identity(role), nil); err == nil {
 			have.Close()
-			cert, err := authority.Installed(d.Identity(role))
-			if err == nil && have.Name().Instance == name &&
-				!trust.IsDue(cert) {
+			if have.Name().Instance == name {
 				continue
 			}
 		}
-		if _, err := ca.Issue(role, name, d.Identity(role), CertificateLife); err != nil {
+		if _, err := ca.ForMachine().Issue(role, name, d.Identity(role), CertificateLife); err != nil {
 			return err
 		}
 	}
@@ -266,7 +284,7 @@ const settingsTemplate = `# Settings of "holdfast serve". Without any, the shop 
 
 #domain: tickets.example.org     # gets its HTTPS certificate from Let's Encrypt
 
-#payments: stripe
+#payments: stripe                # live keys need a new folder: see "Going live" in docs/start.md
 #publishable_key: pk_live_...
 #payments_key_file: secrets/stripe-key
 #payments_webhook_file: secrets/stripe-webhook

@@ -4,8 +4,9 @@
 //
 // An authority is a folder:
 //
-//	ca.crt        the certificates that all programs trust: normally one, but two while the key is rotated
-//	ca.key        their private keys, in the same order. The first one signs. Keep this file off the servers
+//	ca.key        the private keys with their certificates: one, or two while the key is rotated. The first one signs.
+//	              Keep this file off the servers
+//	ca.crt        a copy of those certificates, which all programs trust
 //	issued/       every certificate that was issued
 //	revoked.crl   the list of revoked certificates; copy it to all programs
 package authority
@@ -50,6 +51,8 @@ const (
 type Authority struct {
 	dir     string
 	signers []signer // the first issues certificates; each signs a revocation list
+
+	forMachine bool
 }
 
 type signer struct {
@@ -72,8 +75,11 @@ func Create(dir, cluster string) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &Authority{dir, []signer{first}}
-	return a, a.write(nil)
+	a := &Authority{dir: dir, signers: []signer{first}}
+	if err := a.writeRevoked(nil); err != nil {
+		return nil, err
+	}
+	return a, a.write()
 }
 
 // newSigner generates a CA key and its self-signed certificate. When a key is rotated, oldNotBefore is the NotBefore
@@ -110,9 +116,9 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// Open opens an existing certificate authority in dir.
+// Open opens an existing certificate authority in dir. It completes a change of the keys that a crash has interrupted.
 func Open(dir string) (*Authority, error) {
-	certs, err := readCerts(filepath.Join(dir, identity.CAFile))
+	certs, err := readCerts(filepath.Join(dir, keyFile))
 	if err != nil {
 		return nil, fmt.Errorf("no authority: %w", err)
 	}
@@ -127,7 +133,7 @@ func Open(dir string) (*Authority, error) {
 	for i := range certs {
 		a.signers = append(a.signers, signer{certs[i], keys[i]})
 	}
-	return a, nil
+	return a, a.publish()
 }
 
 // RotationStep is a step in the replacement of an authority's key.
@@ -142,8 +148,7 @@ const (
 // Rotate performs the next step of replacing the authority's key. Distribute the new files to every program before
 // calling it again.
 func (a *Authority) Rotate() (RotationStep, error) {
-	revoked, err := a.revoked()
-	if err != nil {
+	if _, err := a.revoked(); err != nil {
 		return 0, err
 	}
 	if len(a.signers) == 1 {
@@ -152,14 +157,14 @@ func (a *Authority) Rotate() (RotationStep, error) {
 			return 0, err
 		}
 		a.signers = append(a.signers, next)
-		return NewKeyTrusted, a.write(revoked)
+		return NewKeyTrusted, a.write()
 	}
 	if a.signers[0].cert.NotBefore.Before(a.signers[1].cert.NotBefore) {
 		a.signers[0], a.signers[1] = a.signers[1], a.signers[0]
-		return NewKeySigns, a.write(revoked)
+		return NewKeySigns, a.write()
 	}
 	a.signers = a.signers[:1]
-	return OldKeyDeleted, a.write(revoked)
+	return OldKeyDeleted, a.write()
 }
 
 // Stranded returns the owners that the next call of Rotate would lock out: it would delete the old key, and they have a
@@ -180,27 +185,46 @@ func (a *Authority) Stranded() (names []string, err error) {
 	return slices.Compact(names), err
 }
 
-// write saves the authority's keys, certificates and revocation lists to its folder, in that order.
-func (a *Authority) write(revoked []x509.RevocationListEntry) error {
-	var keys, certs bytes.Buffer
+// write saves the keys together with their certificates, so that one rename changes both.
+func (a *Authority) write() error {
+	var text []byte
 	for _, s := range a.signers {
-		der, err := x509.MarshalPKCS8PrivateKey(s.key)
+		key, err := encodeKey(s.key)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(pem.Encode(&keys, &pem.Block{Type: "PRIVATE KEY", Bytes: der}),
-			pem.Encode(&certs, &pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw})); err != nil {
-			return err
-		}
+		text = slices.Concat(text, key, encodeCert(s.cert.Raw))
 	}
-	if err := atomicfile.Write(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(keys.Bytes())); err != nil {
+	if err := writeFile(filepath.Join(a.dir, keyFile), 0o600, bytes.NewReader(text)); err != nil {
 		return err
 	}
-	err := atomicfile.Write(filepath.Join(a.dir, identity.CAFile), 0o644, bytes.NewReader(certs.Bytes()))
+	return a.publish()
+}
+
+// publish makes the files for programs follow the keys. It writes the certificates last, so they show that it is done.
+func (a *Authority) publish() error {
+	var certs []byte
+	for _, s := range a.signers {
+		certs = append(certs, encodeCert(s.cert.Raw)...)
+	}
+	path := filepath.Join(a.dir, identity.CAFile)
+	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, certs) {
+		return nil
+	}
+	revoked, err := a.revoked()
 	if err != nil {
 		return err
 	}
-	return a.writeRevoked(revoked)
+	if err := a.writeRevoked(revoked); err != nil {
+		return err
+	}
+	return writeFile(path, 0o644, bytes.NewReader(certs))
+}
+
+// ForMachine returns the same authority, but the certificates that it issues belong to a machine: all of them end when
+// the member of their name is removed.
+func (a *Authority) ForMachine() *Authority {
+	return &Authority{dir: a.dir, signers: a.signers, forMachine: true}
 }
 
 // Cluster returns the name of the authority's cluster.
@@ -228,6 +252,12 @@ func (a *Authority) Issue(role identity.Role, instance, dir string, validFor tim
 func (a *Authority) Sign(
 	role identity.Role, instance string, key crypto.PublicKey, validFor time.Duration,
 ) (*x509.Certificate, error) {
+	return a.sign(role, instance, identity.Subject(instance, time.Now(), a.forMachine), key, validFor)
+}
+
+func (a *Authority) sign(
+	role identity.Role, instance string, subject pkix.Name, key crypto.PublicKey, validFor time.Duration,
+) (*x509.Certificate, error) {
 	name, err := identity.NewName(a.Cluster(), role, instance)
 	if err != nil {
 		return nil, err
@@ -244,7 +274,7 @@ func (a *Authority) Sign(
 	}
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(),
-		Subject:      pkix.Name{CommonName: instance},
+		Subject:      subject,
 		URIs:         []*url.URL{id},
 		DNSNames:     []string{instance, identity.ServerName}, // for programs that check host names, such as Prometheus
 		NotBefore:    time.Now().Add(-backdate),
@@ -261,21 +291,21 @@ func (a *Authority) Sign(
 		return nil, err
 	}
 	// Save a copy of the certificate before handing it out, because only saved certificates can be revoked.
-	if err := writePEM(a.issuedPath(cert.SerialNumber), 0o644, "CERTIFICATE", der); err != nil {
+	if err := writeCert(a.issuedPath(cert.SerialNumber), der); err != nil {
 		return nil, err
 	}
 	return cert, nil
 }
 
-// Renew issues a certificate with the key of old. It fails unless this authority has issued old for the role and the
-// instance, and has not revoked it. old may have expired.
+// Renew issues a certificate with the key and the subject of old. It fails unless this authority has issued old for the
+// role and the instance, and has not revoked it. old may have expired.
 func (a *Authority) Renew(
 	role identity.Role, instance string, old *x509.Certificate, validFor time.Duration,
 ) (*x509.Certificate, error) {
 	if err := a.Check(role, instance, old); err != nil {
 		return nil, err
 	}
-	return a.Sign(role, instance, old.PublicKey, validFor)
+	return a.sign(role, instance, old.Subject, old.PublicKey, validFor)
 }
 
 // Check returns an error unless this authority has issued cert for the role and the instance, and has not revoked it.
@@ -401,7 +431,7 @@ func (a *Authority) revoked() (all []x509.RevocationListEntry, err error) {
 func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 	now := time.Now()
 	var lists bytes.Buffer
-	err := readPEM(filepath.Join(a.dir, identity.RevokedFile), func(der []byte) error {
+	err := readPEM(filepath.Join(a.dir, identity.RevokedFile), "X509 CRL", func(der []byte) error {
 		list, err := x509.ParseRevocationList(der)
 		if err != nil ||
 			slices.ContainsFunc(a.signers, func(s signer) bool { return list.CheckSignatureFrom(s.cert) == nil }) {
@@ -427,7 +457,7 @@ func (a *Authority) writeRevoked(entries []x509.RevocationListEntry) error {
 			return err
 		}
 	}
-	return atomicfile.Write(filepath.Join(a.dir, identity.RevokedFile), 0o644, bytes.NewReader(lists.Bytes()))
+	return writeFile(filepath.Join(a.dir, identity.RevokedFile), 0o644, bytes.NewReader(lists.Bytes()))
 }
 
 func (a *Authority) issuedPath(serial *big.Int) string {

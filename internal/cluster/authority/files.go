@@ -3,7 +3,6 @@ package authority
 import (
 	"bytes"
 	"crypto"
-	"crypto/ecdsa"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -13,28 +12,33 @@ import (
 	"github.com/holdfast-db/holdfast/rpc/identity"
 )
 
-// readPEM calls read with the content of each PEM block in a file. It returns an error if the file has no blocks.
-func readPEM(path string, read func(der []byte) error) error {
+// writeFile writes every file of this package. Tests replace it, to stop between two files.
+var writeFile = atomicfile.Write
+
+// readPEM calls read with the content of each PEM block of a kind in a file. It returns an error if there is none.
+func readPEM(path, kind string, read func(der []byte) error) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	for n := 0; ; n++ {
-		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
-			if n == 0 {
-				return fmt.Errorf("%s has nothing in PEM form", path)
-			}
-			return nil
+	found := false
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != kind {
+			continue
 		}
+		found = true
 		if err := read(block.Bytes); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
+	if !found {
+		return fmt.Errorf("%s has no %s in PEM form", path, kind)
+	}
+	return nil
 }
 
 func readCerts(path string) (certs []*x509.Certificate, err error) {
-	err = readPEM(path, func(der []byte) error {
+	err = readPEM(path, "CERTIFICATE", func(der []byte) error {
 		cert, err := x509.ParseCertificate(der)
 		certs = append(certs, cert)
 		return err
@@ -54,14 +58,27 @@ func readKeys(path string) ([]crypto.Signer, error) {
 	return keys, nil
 }
 
-func writeKey(path string, key *ecdsa.PrivateKey) error {
+func encodeKey(key crypto.Signer) ([]byte, error) {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		return err
-	}
-	return writePEM(path, 0o600, "PRIVATE KEY", der)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-func writePEM(path string, mode os.FileMode, kind string, der []byte) error {
-	return atomicfile.Write(path, mode, bytes.NewReader(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})))
+func encodeCert(der []byte) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+}
+
+func writeKeys(path string, keys ...crypto.Signer) error {
+	var text []byte
+	for _, key := range keys {
+		encoded, err := encodeKey(key)
+		if err != nil {
+			return err
+		}
+		text = append(text, encoded...)
+	}
+	return writeFile(path, 0o600, bytes.NewReader(text))
+}
+
+func writeCert(path string, der []byte) error {
+	return writeFile(path, 0o644, bytes.NewReader(encodeCert(der)))
 }

@@ -55,7 +55,7 @@ func Installed(dir string) (*x509.Certificate, error) {
 }
 
 // Install writes the files that identity.Load reads, the certificate last. cert is in DER form. A nil key or cert keeps
-// the present one.
+// the present one. After a crash, the folder has a certificate with its key: the old or the new.
 func Install(dir string, trust Trust, key *ecdsa.PrivateKey, cert []byte) error {
 	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -65,19 +65,25 @@ func Install(dir string, trust Trust, key *ecdsa.PrivateKey, cert []byte) error 
 		if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, text) {
 			continue
 		}
-		if err := atomicfile.Write(path, 0o644, bytes.NewReader(text)); err != nil {
-			return err
-		}
-	}
-	// The key and the certificate are not replaced atomically. A program that reloads between the two writes sees a
-	// mismatch, and tries again later.
-	if key != nil {
-		if err := writeKey(filepath.Join(dir, identity.KeyFile), key); err != nil {
+		if err := writeFile(path, 0o644, bytes.NewReader(text)); err != nil {
 			return err
 		}
 	}
 	if cert == nil {
 		return nil
 	}
-	return writePEM(filepath.Join(dir, identity.CertFile), 0o644, "CERTIFICATE", cert)
+	certPath := filepath.Join(dir, identity.CertFile)
+	keyPath := filepath.Join(dir, identity.KeyFile)
+	if key == nil {
+		return writeCert(certPath, cert)
+	}
+	// Two files cannot be renamed at once, so the old key stays beside the new one until the certificate is replaced.
+	old, _ := readKeys(keyPath) // keys that cannot be read are of no use
+	if err := writeKeys(keyPath, append(old, key)...); err != nil {
+		return err
+	}
+	if err := writeCert(certPath, cert); err != nil || len(old) == 0 {
+		return err
+	}
+	return writeKeys(keyPath, key)
 }

@@ -266,7 +266,7 @@ func TestOwnersManageWebhooksAndSendAgain(t *testing.T) {
 
 	order := s.sell(1)
 	worker, err := webhook.New(webhook.Options{Client: s.client, Orders: ordersummary.NewOrderReader(s.client),
-		Config: webhook.Config{AllowPrivate: true}})
+		Config: webhook.Config{AllowPrivate: true}, Vault: s.vault})
 	s.must(err)
 	defer worker.Close()
 	for effect, err := range s.client.Effects(t.Context(), s.event) {

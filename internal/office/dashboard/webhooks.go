@@ -163,6 +163,7 @@ func deliveryResult(d organizer.Delivery) string {
 		"certificate": "Your server's certificate is not valid",
 		"private":     "The address is not in the public internet",
 		"url":         "The address is not allowed",
+		"secret":      "This site cannot decrypt the webhook's secret; delete the webhook and add it again",
 	}[d.Result]; ok {
 		return text
 	}

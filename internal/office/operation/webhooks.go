@@ -24,11 +24,15 @@ import (
 func init() {
 	handleOrganization(organizer.CreateWebhook,
 		func(c *Call, in *organizer.WebhookSettings) (organizer.Webhook, error) {
-			var secret organization.Secret
-			_, _ = rand.Read(secret[:]) // crypto/rand does not fail
-			out, err := c.putWebhook("wh_"+strings.ToLower(rand.Text()[:12]), in, secret)
+			if c.Vault == nil {
+				return organizer.Webhook{}, apierror.Invalid("master-keys-file",
+					"the webhook's secret is encrypted with the master keys; nothing was changed")
+			}
+			id := "wh_" + strings.ToLower(rand.Text()[:12])
+			text, secret := webhook.NewSecret(c.Vault, c.User.Organization, id)
+			out, err := c.putWebhook(id, in, secret)
 			if err == nil {
-				out.Secret = webhook.SecretText(secret)
+				out.Secret = text
 			}
 			return out, err
 		})
@@ -37,7 +41,7 @@ func init() {
 		if err != nil {
 			return organizer.Webhook{}, err
 		}
-		out, err := c.putWebhook(in.Webhook, &in.WebhookSettings, organization.Secret{})
+		out, err := c.putWebhook(in.Webhook, &in.WebhookSettings, nil)
 		out.Failed = webhookOf(e).Failed
 		return out, err
 	})
@@ -114,7 +118,7 @@ func deliveryOf(d organization.Delivery) organizer.Delivery {
 		At:   time.UnixMilli(d.AtMs).UTC(), Tries: d.Tries, Delivered: d.Delivered, Result: d.Result}
 }
 
-func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organization.Secret) (
+func (c *Call) putWebhook(id string, in *organizer.WebhookSettings, secret organization.EncryptedSecret) (
 	none organizer.Webhook, _ error) {
 	var m mistakes
 	w := organization.Webhook{

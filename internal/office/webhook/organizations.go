@@ -3,6 +3,7 @@ package webhook
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"net/netip"
@@ -20,6 +21,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // This file sends to the webhooks that owners have added themselves, and records each try in the directory.
@@ -32,9 +34,17 @@ func Topics() (names []string) {
 	return names
 }
 
-// SecretText returns a secret in the form that receivers use.
-func SecretText(s organization.Secret) string {
-	return secretPrefix + base64.StdEncoding.EncodeToString(s[:])
+// NewSecret makes the signing secret of an organization's webhook. It returns the text for the receiver, and the form
+// that the directory stores.
+func NewSecret(vault *person.Vault, name, webhook string) (text string, stored organization.EncryptedSecret) {
+	secret := make([]byte, 32)
+	rand.Read(secret)
+	text = secretPrefix + base64.StdEncoding.EncodeToString(secret)
+	return text, vault.EncryptSecret(secretName(name, webhook), secret)
+}
+
+func secretName(name, webhook string) person.SecretName {
+	return person.SecretName{Organization: name, Purpose: "webhook", ID: webhook}
 }
 
 // CheckURL says in a sentence for the organizer why a webhook cannot have an address, or returns "". A name that resolves
@@ -87,13 +97,7 @@ const recordTimeout = 5 * time.Second
 // deliver posts one message. If it has tried, it records the try and returns it, together with the receiver's failure.
 func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id string, n ordersummary.Notification,
 	s ordersummary.Summary) (d organization.Delivery, err error) {
-	// An owner can store any address with a command of their own, so check it again.
-	status := ""
-	err = sendError(payment.Invalid, "url", "the endpoint's address is not allowed")
-	if CheckURL(e.Webhook.URL, w.cfg.Config.AllowPrivate) == "" {
-		status, err = w.send(ctx, endpoint{secrets: [][]byte{e.Secret[:]}, Endpoint: Endpoint{URL: e.Webhook.URL,
-			IncludePersonalData: e.Webhook.PersonalData, AllowPrivate: w.cfg.Config.AllowPrivate}}, id, n, s)
-	}
+	status, err := w.sendToStored(ctx, e, id, n, s)
 	if failure, ok := errors.AsType[*payment.Error](err); ok {
 		status = failure.Code
 	} else if err != nil {
@@ -109,6 +113,21 @@ func (w *Webhooks) deliver(ctx context.Context, e organization.Endpoint, id stri
 		w.cfg.Logger.Warn("a webhook's delivery was not recorded", "message", id, "err", err)
 	}
 	return d, err
+}
+
+// sendToStored is like send, for a webhook of the directory.
+func (w *Webhooks) sendToStored(ctx context.Context, e organization.Endpoint, id string, n ordersummary.Notification,
+	s ordersummary.Summary) (status string, err error) {
+	// An owner can store any address with a command of their own, so check it again.
+	if CheckURL(e.Webhook.URL, w.cfg.Config.AllowPrivate) != "" {
+		return "", sendError(payment.Invalid, "url", "the endpoint's address is not allowed")
+	}
+	secret, err := w.cfg.Vault.DecryptSecret(secretName(s.Spec.Organization, e.Webhook.ID), e.Secret)
+	if err != nil {
+		return "", sendError(payment.Invalid, "secret", "the endpoint's secret cannot be decrypted with the master keys")
+	}
+	to := Endpoint{URL: e.Webhook.URL, IncludePersonalData: e.Webhook.PersonalData, AllowPrivate: w.cfg.Config.AllowPrivate}
+	return w.send(ctx, endpoint{Endpoint: to, secrets: [][]byte{secret}}, id, n, s)
 }
 
 // Resend posts a recorded message again, with the order as it is now, and returns the result. A receiver's failure is not

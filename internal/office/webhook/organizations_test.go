@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/state/organization"
 	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
 )
 
 // acme is a cluster in which the organization acme has sold one order of two free tickets.
@@ -27,11 +28,15 @@ type acme struct {
 	client *client.Client
 	event  holdfast.EventRef
 	order  holdfast.Order
+
+	vault   *person.Vault
+	secrets map[string]string // by ORGANIZATION/ID
 }
 
 func newAcme(t *testing.T) *acme {
 	cluster := testcluster.New(t, testcluster.Config{})
-	a := &acme{T: t, client: cluster.Client()}
+	a := &acme{T: t, client: cluster.Client(), secrets: map[string]string{}}
+	a.vault = person.NewVault(person.RandomMasterKeys(), nil)
 	a.event = cluster.LoadEvent(eventspec.Spec{Name: "concert", Organization: "acme", Currency: "eur", Notify: true,
 		Transfers: eventspec.Handover{Enabled: true}, Resale: eventspec.Handover{Enabled: true},
 		Tiers:    []eventspec.Tier{{Name: "seat"}},
@@ -46,12 +51,14 @@ func newAcme(t *testing.T) *acme {
 }
 
 func (a *acme) add(name, id, url string, topics ...string) {
+	text, secret := NewSecret(a.vault, name, id)
+	a.secrets[name+"/"+id] = text
 	must(a, conn.Of(a.client).SubmitToDirectory(a.Context(), &command.PutWebhook{Organization: name,
-		Webhook: organization.Webhook{ID: id, URL: url, Topics: topics}, Secret: organization.Secret{1}}))
+		Webhook: organization.Webhook{ID: id, URL: url, Topics: topics}, Secret: secret}))
 }
 
 func (a *acme) sender(allowPrivate bool) *Webhooks {
-	w, err := New(Options{Client: a.client, Orders: ordersummary.NewOrderReader(a.client),
+	w, err := New(Options{Client: a.client, Orders: ordersummary.NewOrderReader(a.client), Vault: a.vault,
 		Config: Config{AllowPrivate: allowPrivate}})
 	must(a, err)
 	a.Cleanup(w.Close)
@@ -167,7 +174,7 @@ func TestEachWebhookGetsAMessageUntilItHasIt(t *testing.T) {
 	}
 
 	first := good.last(t)
-	id, err := Verify(SecretText(organization.Secret{1}), first.header, first.body, time.Now())
+	id, err := Verify(a.secrets["acme/good"], first.header, first.body, time.Now())
 	must(t, err)
 	if _, err := w.Resend(t.Context(), "rival", "good", id); holdfast.KindOf(err) != holdfast.NotFound {
 		t.Errorf("another organization sends the message again: %v", err)

@@ -36,7 +36,7 @@ type Options struct {
 	Client       *client.Client // reads the organizations' own webhooks; nil means that they get nothing
 	Orders       *ordersummary.OrderReader
 	PersonalData person.CiphertextReader // required if an endpoint gets personal data
-	Vault        *person.Vault           // required if an endpoint gets personal data
+	Vault        *person.Vault           // required with Client, or if an endpoint gets personal data
 	Logger       *slog.Logger            // nil means no logs
 }
 
@@ -65,6 +65,10 @@ func New(o Options) (*Webhooks, error) {
 	}
 	if o.Orders == nil {
 		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "orders", Message: "required"}
+	}
+	if o.Client != nil && o.Vault == nil {
+		return nil, &holdfast.Error{Kind: holdfast.Invalid, Op: "notify", Field: "master-keys-file",
+			Message: "the secrets of webhooks need the master keys"}
 	}
 	for _, e := range endpoints {
 		if e.IncludePersonalData && (o.PersonalData == nil || o.Vault == nil) {

@@ -107,6 +107,27 @@ func (c *PutTicketSalt) Validate() error {
 	return nil
 }
 
+// PutPaymentMode says whether the cluster's payments move real money. It has no effect once the cluster has a mode and
+// an event.
+type PutPaymentMode struct {
+	Header `cbor:"-"`
+	Mode   holdfast.PaymentMode `cbor:"1,keyasint,omitzero"`
+}
+
+func (c *PutPaymentMode) Validate() error {
+	return inRange("mode", c.Mode, holdfast.ModeTest, holdfast.ModeLive)
+}
+
+// PutRemoval ends the certificates of a removed member. It cannot be undone.
+type PutRemoval struct {
+	Header  `cbor:"-"`
+	Removal holdfast.Removal `cbor:"1,keyasint,omitzero"`
+}
+
+func (c *PutRemoval) Validate() error {
+	return cmp.Or(validText("name", c.Removal.Name, 1, holdfast.NameBytesMax), inRange("at_ms", c.Removal.AtMs, 1, 1<<50))
+}
+
 // AddShard adds a shard to the cluster. Result.Shard is then the new number of shards.
 type AddShard struct {
 	Header `cbor:"-"`

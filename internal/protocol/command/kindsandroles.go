@@ -98,6 +98,8 @@ var table = [256]row{
 	66: define[PutUser]("put_user", owners, directory|audited),
 	60: define[PutOrganization]("put_organization", role.Operator, directory|audited),
 	61: define[PutTicketSalt]("put_ticket_salt", settlement, directory),
+	33: define[PutPaymentMode]("put_payment_mode", settlement, directory),
+	34: define[PutRemoval]("put_removal", role.Operator, directory|audited),
 	67: define[AddShard]("add_shard", role.Operator, directory|audited),
 
 	62: define[PutProfile]("put_profile", owners, directory|long|audited),

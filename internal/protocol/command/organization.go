@@ -118,8 +118,8 @@ type PutWebhook struct {
 	Header       `cbor:"-"`
 	Organization string               `cbor:"1,keyasint,omitzero"`
 	Webhook      organization.Webhook `cbor:"2,keyasint,omitzero"`
-	// Secret: if it is zero, the webhook must exist, and keeps its secret.
-	Secret organization.Secret `cbor:"3,keyasint,omitzero" audit:"secret"`
+	// Secret: if it is empty, the webhook must exist, and keeps its secret.
+	Secret organization.EncryptedSecret `cbor:"3,keyasint,omitempty" audit:"secret"`
 }
 
 func (c *PutWebhook) Validate() error {
@@ -129,6 +129,7 @@ func (c *PutWebhook) Validate() error {
 		validText("webhook", w.ID, 1, holdfast.NameBytesMax),
 		validText("url", w.URL, 0, organization.URLBytesMax),
 		inRange("topics", len(w.Topics), 0, organization.TopicsMax),
+		inRange("secret", len(c.Secret), 0, organization.EncryptedSecretBytesMax),
 	)
 	for _, topic := range w.Topics {
 		err = cmp.Or(err, validText("topics", topic, 1, holdfast.NameBytesMax))

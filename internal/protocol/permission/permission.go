@@ -85,13 +85,13 @@ var methodRoles = map[string]role.Set{
 	"/holdfast.v1.Reads/Get":               role.Frontend | role.Operator | role.AnyUser, // CheckRead also checks the read
 	"/holdfast.v1.Reads/GetMany":           role.Frontend | role.Operator | role.AnyUser,
 	"/holdfast.v1.Reads/Stream":            role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Cluster/Routes":          role.Frontend | role.Operator | role.AnyUser,
-	"/holdfast.v1.Cluster/Status":          role.Settlement | role.Operator,
+	"/holdfast.v1.Cluster/Routes":          role.Member | role.Frontend | role.Operator | role.AnyUser,
+	"/holdfast.v1.Cluster/Status":          role.Member | role.Settlement | role.Operator,
 	"/holdfast.v1.Cluster/Backup":          role.Operator,
 	"/holdfast.v1.Cluster/CopyLog":         role.Operator,
 	"/holdfast.v1.Cluster/NoteBackup":      role.Operator,
 	"/holdfast.v1.Cluster/Digest":          role.Operator,
-	"/holdfast.v1.Cluster/ChangeMember":    role.Operator,
+	"/holdfast.v1.Cluster/ChangeMember":    role.Member | role.Operator, // see CheckRemoval
 	"/holdfast.v1.Cluster/FinalizeUpgrade": role.Operator,
 	"/holdfast.v1.Cluster/Drain":           role.Operator,
 	"/holdfast.v1.Cluster/Leave":           role.Operator,
@@ -113,6 +113,15 @@ func CheckMethod(caller Caller, method string) error {
 		return nil
 	}
 	return denied(caller, "call "+method)
+}
+
+// CheckRemoval returns an error if the caller may not take a member's vote away. Members may only promote: that is how
+// a machine that has joined gets its vote.
+func CheckRemoval(caller Caller) error {
+	if caller.Role() == role.Operator {
+		return nil
+	}
+	return denied(caller, "demote or remove members")
 }
 
 // CheckRead returns an error if the caller's role may not make a read.

@@ -109,6 +109,9 @@ var (
 		role.Operator|role.Owner|role.Auditor, OfDirectory|NeverStale)
 	TicketSalt = define[None, [32]byte]("ticket_salt", trusted, OfDirectory|NeverStale) // see command.PutTicketSalt
 	Move       = define[MoveRequest, MoveState]("move", role.Operator, OfShard|NeverStale)
+
+	PaymentMode = define[None, holdfast.PaymentMode]("payment_mode", trusted, OfDirectory|NeverStale) // 0: none yet
+	Removals    = define[None, []holdfast.Removal]("removals", programs, OfDirectory)
 )
 
 // What an organization's owners have set.

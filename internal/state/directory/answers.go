@@ -22,6 +22,14 @@ var answers = query.Table(
 		return m.ticketSalt, nil
 	}),
 
+	query.Answer(query.PaymentMode, func(m *Machine, _ *query.Call, _ query.None) (holdfast.PaymentMode, error) {
+		return m.cluster.PaymentMode, nil
+	}),
+
+	query.Answer(query.Removals, func(m *Machine, _ *query.Call, _ query.None) ([]holdfast.Removal, error) {
+		return m.Removals(), nil
+	}),
+
 	query.Answer(query.Users, func(m *Machine, c *query.Call, q query.UsersRequest) (users []holdfast.User, _ error) {
 		for _, u := range m.Users() {
 			if matches(c, q, u) {
@@ -65,7 +73,7 @@ var answers = query.Table(
 			}
 			for _, e := range m.recordsOf(q.Organization).Endpoints {
 				if c.User.Role != holdfast.NoRole {
-					e.Secret = organization.Secret{}
+					e.Secret = nil
 				}
 				if !q.Deliveries {
 					e.Deliveries = nil

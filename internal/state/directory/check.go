@@ -29,6 +29,7 @@ const (
 	ruleOrganizations = "organizations" // the organizations are valid, ordered and unique
 	ruleRecords       = "records"       // what owners have set is valid, ordered and within its limits
 	ruleShards        = "shards"        // each added shard has a valid list of initial members
+	ruleCluster       = "cluster"       // the payment mode is known, and the removals are ordered and unique
 	ruleLimits        = "limits"
 )
 
@@ -78,6 +79,7 @@ func (m *Machine) Check() []Violation {
 		broken(ruleLimits, "%d events with %d bytes exceed the limits", len(m.assignments), specBytes)
 	}
 	m.checkShards(broken)
+	m.checkCluster(broken)
 	m.checkKeys(broken)
 	m.checkUsers(broken)
 	m.checkOrganizations(broken)

@@ -50,6 +50,7 @@ type Machine struct {
 	ticketSalt    [32]byte                // see command.PutTicketSalt; zero until it is set
 	records       []*records              // sorted by organization; views copy the slice
 	recordsBytes  int                     // the sum of their sizes
+	cluster       cluster
 
 	// The next four fields are derived from the list of events and their shards (assignments).
 	byName         map[string]holdfast.EventID
@@ -157,6 +158,10 @@ func (m *Machine) execute(cmd []byte, author string) command.Result {
 	case *command.PutTicketSalt:
 		m.ticketSalt = cmp.Or(m.ticketSalt, c.Salt)
 		return command.Result{Outcome: holdfast.OK}
+	case *command.PutPaymentMode:
+		return command.Result{Outcome: m.putPaymentMode(c)}
+	case *command.PutRemoval:
+		return command.Result{Outcome: m.putRemoval(c)}
 	case *command.AddShard:
 		return m.addShard(c)
 	case *command.ReassignEvent:

@@ -172,8 +172,10 @@ func (m *Machine) putWebhook(c *command.PutWebhook) holdfast.Outcome {
 	case at >= 0:
 		e := &r.Endpoints[at]
 		e.Webhook = c.Webhook
-		e.Secret = cmp.Or(c.Secret, e.Secret)
-	case c.Secret == organization.Secret{}:
+		if len(c.Secret) > 0 {
+			e.Secret = c.Secret
+		}
+	case len(c.Secret) == 0:
 		return holdfast.WebhookUnknown
 	case len(r.Endpoints) == organization.WebhooksMax:
 		return holdfast.OrganizationFull

@@ -117,7 +117,7 @@ func TestFailedDeliveriesOutlastSuccesses(t *testing.T) {
 	hook := organization.Webhook{ID: "hook", URL: "https://example.org"}
 	d.expect(holdfast.WebhookUnknown, operator, &command.PutWebhook{Organization: "acme", Webhook: hook})
 	d.expect(holdfast.OK, operator,
-		&command.PutWebhook{Organization: "acme", Webhook: hook, Secret: organization.Secret{7}})
+		&command.PutWebhook{Organization: "acme", Webhook: hook, Secret: organization.EncryptedSecret{7}})
 	record := func(want holdfast.Outcome, in, message string, at int64, delivered bool) {
 		t.Helper()
 		d.expect(want, "settlement/f1", &command.RecordDelivery{Organization: in, Webhook: "hook",
@@ -134,7 +134,7 @@ func TestFailedDeliveriesOutlastSuccesses(t *testing.T) {
 	d.expect(holdfast.OK, operator, &command.PutWebhook{Organization: "acme", Webhook: hook})
 	e := d.restored().recordsOf("acme").Endpoints[0]
 	if last := e.Deliveries[len(e.Deliveries)-1]; last.Message != "failed" || last.Tries != 2 ||
-		len(e.Deliveries) != organization.DeliveriesMax || e.Secret != (organization.Secret{7}) {
+		len(e.Deliveries) != organization.DeliveriesMax || string(e.Secret) != "\x07" {
 		t.Errorf("%d deliveries, and the last is %+v", len(e.Deliveries), last)
 	}
 	for i := range 2 * organization.DeliveriesMax {
@@ -153,7 +153,7 @@ func TestKeysAndWebhooksHaveNamesOfTheirOwn(t *testing.T) {
 		return &command.PutUser{User: holdfast.User{Organization: in, Mail: address, Role: holdfast.RoleViewer}}
 	}
 	hook := func(in, id string) *command.PutWebhook {
-		return &command.PutWebhook{Organization: in, Secret: organization.Secret{7},
+		return &command.PutWebhook{Organization: in, Secret: organization.EncryptedSecret{7},
 			Webhook: organization.Webhook{ID: id, URL: "https://example.org"}}
 	}
 	first := key("acme", "shop")

@@ -50,6 +50,7 @@ type StateView struct {
 	organizations []holdfast.Organization
 	ticketSalt    [32]byte
 	records       []*records
+	cluster       cluster
 }
 
 // StateView returns the current state. It shares the machine's slices, whose elements the machine never modifies in
@@ -69,6 +70,7 @@ func (m *Machine) StateView() *StateView {
 		organizations: m.organizations,
 		ticketSalt:    m.ticketSalt,
 		records:       slices.Clone(m.records),
+		cluster:       m.cluster,
 	}
 }
 
@@ -121,7 +123,7 @@ func (v *StateView) WriteTo(w io.Writer) (int64, error) {
 	}
 	tables := codec.Append(nil,
 		&snapshotTables{Keys: v.keys, Users: v.users, Audit: v.audit, AddedShards: v.addedShards,
-			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records})
+			Organizations: v.organizations, TicketSalt: v.ticketSalt, Records: v.records, Cluster: v.cluster})
 	b = append(binary.LittleEndian.AppendUint32(b, uint32(len(tables))), tables...)
 	if err := flush(); err != nil {
 		return total, err
@@ -224,11 +226,12 @@ type snapshotTables struct {
 	Organizations []holdfast.Organization `cbor:"20,keyasint,omitempty"`
 	TicketSalt    [32]byte                `cbor:"21,keyasint,omitzero"`
 	Records       []*records              `cbor:"22,keyasint,omitempty"`
+	Cluster       cluster                 `cbor:"30,keyasint,omitzero"`
 }
 
-// tablesBytesMax is more than the tables can take. A key, a user, an organization and a shard's member each take less
-// than 1 KiB.
-const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax +
+// tablesBytesMax is more than the tables can take. A key, a user, an organization, a removal and a shard's member each
+// take less than 1 KiB.
+const tablesBytesMax = auditlog.AllBytesMax + AllRecordsBytesMax + holdfast.RemovalsMax<<10 +
 	(holdfast.FrontendKeysMax+holdfast.UsersMax+holdfast.OrganizationsMax+holdfast.ShardsMax*holdfast.MembersMax)<<10
 
 func (m *Machine) restoreTables(in *checksumReader) error {
@@ -255,6 +258,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.organizations = tables.Organizations
 	m.ticketSalt = tables.TicketSalt
 	m.records = tables.Records
+	m.cluster = tables.Cluster
 	for _, r := range m.records {
 		r.bytes = r.size()
 		m.recordsBytes += r.bytes
@@ -268,6 +272,7 @@ func (m *Machine) restoreTables(in *checksumReader) error {
 	m.checkOrganizations(broken)
 	m.checkRecords(broken)
 	m.checkShards(broken)
+	m.checkCluster(broken)
 	return err
 }
 

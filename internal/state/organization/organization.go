@@ -97,14 +97,18 @@ func (w *Webhook) Wants(topic holdfast.NotificationReason) bool {
 	return len(w.Topics) == 0 || slices.Contains(w.Topics, topic.String())
 }
 
-// Secret signs the requests of one webhook.
-type Secret [32]byte
+// EncryptedSecret is a secret that a frontend has encrypted with the master keys, which nodes do not have: see
+// person.Vault.EncryptSecret. It is empty for no secret, and is never modified.
+type EncryptedSecret []byte
+
+// EncryptedSecretBytesMax limits an EncryptedSecret.
+const EncryptedSecretBytesMax = 512
 
 // Endpoint is a stored webhook.
 type Endpoint struct {
-	Webhook    Webhook    `cbor:"1,keyasint,omitzero"`
-	Secret     Secret     `cbor:"2,keyasint,omitzero"`
-	Deliveries []Delivery `cbor:"3,keyasint,omitempty"` // the one that was tried last comes first
+	Webhook    Webhook         `cbor:"1,keyasint,omitzero"`
+	Secret     EncryptedSecret `cbor:"2,keyasint,omitempty"` // signs its requests
+	Deliveries []Delivery      `cbor:"3,keyasint,omitempty"` // the one that was tried last comes first
 }
 
 // Delivery is one message to a webhook, with the result of its last try. It has what is needed to send the message

@@ -34,6 +34,9 @@ type Identity struct {
 	ClusterVersion uint8 `json:"version,omitempty"`
 	// LeftCluster is true if an operator has removed the node from the cluster.
 	LeftCluster bool `json:"left,omitempty"`
+	// Removals are the removed members that this node has ever seen in the directory. They are kept here, because a node
+	// accepts connections before it has applied its log.
+	Removals []holdfast.Removal `json:"removals,omitempty"`
 	// ShardsWithLog lists the shards whose Raft logs this node has created, so that a lost log is reported as an error
 	// instead of being recreated empty.
 	ShardsWithLog []holdfast.ShardID `json:"stores,omitempty"`

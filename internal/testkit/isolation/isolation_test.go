@@ -102,7 +102,7 @@ func (tr *trial) stateSeenBy(owner caller) map[string]string {
 
 // plainTypes are the arrays and the types called …ID that name no object.
 var plainTypes = []reflect.Type{reflect.TypeFor[holdfast.QueueSecret](), reflect.TypeFor[holdfast.ShardID](),
-	reflect.TypeFor[organization.Secret](),
+	reflect.TypeFor[organization.EncryptedSecret](),
 	reflect.TypeFor[holdfast.ScanID](), reflect.TypeFor[holdfast.IdempotencyKey]()} // each event has its own
 
 // aim makes every field of v that names an object name the tenant's. It returns the types of those fields, and of the fields

@@ -271,7 +271,7 @@ func (w *world) tenant(name string) *tenant {
 	t.orderCode = order.Code
 	do(&command.PutInvitation{ExpiresMs: math.MaxInt64,
 		User: holdfast.User{Organization: name, Mail: "invited@" + name + ".example", Role: holdfast.RoleViewer}})
-	do(&command.PutWebhook{Organization: name, Secret: organization.Secret{1},
+	do(&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 		Webhook: organization.Webhook{ID: "wh_" + name, URL: "https://hooks." + name + ".invalid"}})
 	do(&command.RecordDelivery{Organization: name, Webhook: "wh_" + name, Delivery: organization.Delivery{
 		Message: "msg_" + t.spec.Name, Event: t.event, Order: t.order, OrderCode: t.orderCode.String()}})

@@ -53,7 +53,8 @@ func (s *script) addShards() {
 	s.expect("the shard was added", len(s.shards()) >= s.Shards, true)
 }
 
-// setUpOrganization sends the commands of an organization's owners. Each must bear a repeat after a lost answer.
+// setUpOrganization sends the commands of an organization's owners, and others of the directory. Each must bear a
+// repeat after a lost answer.
 func (s *script) setUpOrganization() {
 	const (
 		name = "acme"
@@ -66,10 +67,12 @@ func (s *script) setUpOrganization() {
 		&command.PutInvitation{User: holdfast.User{Organization: name, Mail: mail, Role: holdfast.RoleViewer},
 			ExpiresMs: math.MaxInt64},
 		&command.AnswerInvitation{Organization: name, Mail: mail, Accept: true},
-		&command.PutWebhook{Organization: name, Secret: organization.Secret{1},
+		&command.PutWebhook{Organization: name, Secret: organization.EncryptedSecret{1},
 			Webhook: organization.Webhook{ID: "hook", URL: "https://example.invalid"}},
 		&command.RecordDelivery{Organization: name, Webhook: "hook", Delivery: organization.Delivery{Message: "one"}},
 		&command.PutWebhook{Organization: name, Webhook: organization.Webhook{ID: "hook"}},
+		&command.PutPaymentMode{Mode: holdfast.ModeTest},
+		&command.PutRemoval{Removal: holdfast.Removal{Name: "gone", AtMs: 1}},
 	} {
 		s.step(command.KindOfCommand(cmd).String(), func(ctx context.Context) error {
 			*cmd.Head() = command.Header{}

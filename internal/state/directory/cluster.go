@@ -1,0 +1,39 @@
+package directory
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/command"
+)
+
+// This file stores what is true of the whole cluster: whether it is a rehearsal, and which members were removed.
+
+// cluster is copied into views and snapshots as a whole.
+type cluster struct {
+	PaymentMode holdfast.PaymentMode `cbor:"1,keyasint,omitzero"`
+	Removals    []holdfast.Removal   `cbor:"2,keyasint,omitempty"` // sorted by name; replaced on every change
+}
+
+func (m *Machine) putPaymentMode(c *command.PutPaymentMode) holdfast.Outcome {
+	if _, hasEvents := m.ByID(1); !hasEvents || m.cluster.PaymentMode == 0 {
+		m.cluster.PaymentMode = c.Mode
+	}
+	return holdfast.OK
+}
+
+func (m *Machine) putRemoval(c *command.PutRemoval) holdfast.Outcome {
+	m.cluster.Removals = holdfast.MergeRemovals(m.cluster.Removals, []holdfast.Removal{c.Removal})
+	return holdfast.OK
+}
+
+// Removals returns the removed members, sorted by name. The slice is never modified.
+func (m *Machine) Removals() []holdfast.Removal { return m.cluster.Removals }
+
+// checkCluster verifies the mode and the removals, and calls broken for each violated invariant.
+func (m *Machine) checkCluster(broken func(rule, format string, args ...any)) {
+	c := &m.cluster
+	if c.PaymentMode > holdfast.ModeLive || !slices.Equal(c.Removals, holdfast.MergeRemovals(c.Removals, nil)) {
+		broken(ruleCluster, "the mode is %v, and the removals are %v", c.PaymentMode, c.Removals)
+	}
+}
