@@ -93,7 +93,7 @@ func TestSystemd(t *testing.T) {
 	binary, err := exec.LookPath("holdfast")
 	must(t, err)
 	run(t, "systemd-sysusers", "--dry-run", "--root", dir, dir+"/sysusers.conf")
-	for _, role := range []string{"node", "frontend"} {
+	for _, role := range []string{"node", "frontend", "backup"} {
 		path := filepath.Join(dir, "holdfast-"+role+".service")
 		unit := strings.NewReplacer("/usr/local/bin/holdfast", binary, "\\\n", "").Replace(read(t, path))
 		verify := func(text string) (string, error) {

@@ -41,8 +41,8 @@ func (m *machines) command(name string, mounts map[string]string, args ...string
 }
 
 // startPod starts a pod as the kubelet would. The volumes directory must contain one subdirectory per Kubernetes
-// secret, plus one named "settings".
-func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes string) {
+// secret, plus one named "settings". It returns the folders that the pod has mounted.
+func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes string) map[string]string {
 	run(m.T, "sh", "-ec", fmt.Sprintf(`ip link add v%[3]d netns %[1]s type veth peer name eth0 netns %[2]s
 		ip -n %[1]s link set v%[3]d master br0 up; ip -n %[2]s addr add 10.0.0.%[3]d/24 dev eth0
 		ip -n %[2]s link set eth0 up; ip -n %[2]s link set lo up`, m.prefix+"hub", m.namespace(name), number))
@@ -54,6 +54,7 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 	for _, v := range pod.Volumes {
 		if v.EmptyDir != nil {
 			folders[v.Name] = m.TempDir()
+			must(m.T, os.Chmod(folders[v.Name], 0o770))
 		}
 		if v.Secret != nil {
 			folders[v.Name] = volumes + "/" + v.Secret.SecretName
@@ -64,8 +65,16 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 		mounts[v.MountPath] = folders[v.Name]
 		run(m.T, "chgrp", "-R", fmt.Sprint(*pod.SecurityContext.FSGroup), folders[v.Name])
 	}
-	args := strings.NewReplacer("$(POD)", name, "$(NAMESPACE)",
-		"tickets").Replace(strings.Join(pod.Containers[0].Args, " "))
+	variables := []string{"$(POD)", name, "$(NAMESPACE)", "tickets"}
+	for _, from := range pod.Containers[0].EnvFrom {
+		files, err := os.ReadDir(volumes + "/" + from.SecretRef.Name)
+		must(m.T, err)
+		for _, file := range files {
+			value := read(m.T, volumes+"/"+from.SecretRef.Name+"/"+file.Name())
+			variables = append(variables, "$("+file.Name()+")", strings.TrimSpace(value))
+		}
+	}
+	args := strings.NewReplacer(variables...).Replace(strings.Join(pod.Containers[0].Args, " "))
 	var log strings.Builder
 	cmd := m.command(name, mounts, strings.Fields(args)...)
 	cmd.Stderr = &log
@@ -77,6 +86,7 @@ func (m *machines) startPod(name string, number int, pod core.PodSpec, volumes s
 			m.Errorf("%s: %v\n%s", name, err, &log)
 		}
 	})
+	return mounts
 }
 
 func (m *machines) await(command func() *exec.Cmd) {
@@ -91,7 +101,7 @@ func (m *machines) await(command func() *exec.Cmd) {
 }
 
 // This test runs the Helm chart's pods from the real image, with the chart's flags, mounts and file modes. The pods
-// must form a cluster and pass their probes.
+// must form a cluster, pass their probes, and make a backup.
 func TestPodsRunInTheImage(t *testing.T) {
 	if *image == "" {
 		t.Skip("needs -image: see .ci/deploy")
@@ -111,11 +121,12 @@ func TestPodsRunInTheImage(t *testing.T) {
 	run(t, "sh", "-ec", `cd "$1"; holdfast ca init --cluster test; mkdir settings holdfast-frontend
 		for n in 0 1 2; do holdfast ca issue member holdfast-node-$n --out holdfast-node-$n-identity; done
 		holdfast ca issue settlement frontend --out holdfast-frontend-identity
+		holdfast ca issue operator backup --out holdfast-backup-identity; mkdir holdfast-backup
+		holdfast backup key backup.key | tee holdfast-backup/RECIPIENT >holdfast-backup/PERSONAL_RECIPIENT
+		echo /tmp/backups >holdfast-backup/LOCATION
 		holdfast ca issue operator anna --out anna; chown -R 65532 anna
 		echo "$2" >settings/settings.yaml; echo "$3" >holdfast-frontend/secret`, "sh", volumes, settings, strings.Repeat("ab", 32))
-	frontend := pods[0].Spec
-	node := pods[1].Spec
-	all := []core.PodSpec{node, node, node, frontend}
+	all := []core.PodSpec{pods["node"], pods["node"], pods["node"], pods["frontend"]}
 	for i, pod := range all {
 		m.startPod(fmt.Sprintf("holdfast-%s-%d", pod.Containers[0].Name, i), i+1, pod, volumes)
 	}
@@ -133,6 +144,10 @@ func TestPodsRunInTheImage(t *testing.T) {
 	m.await(func() *exec.Cmd {
 		return m.command("hub", map[string]string{"/identity": volumes + "/anna"}, "cluster", "health",
 			"--identity=/identity", "--endpoints=10.0.0.1:7400")
+	})
+	backups := m.startPod("holdfast-backup", len(all)+1, pods["backup"], volumes)["/tmp"] + "/backups"
+	m.await(func() *exec.Cmd {
+		return exec.Command("holdfast", "backup", "verify", backups, "--key", volumes+"/backup.key")
 	})
 	// Check that the time zone database embedded in the binary is current. "holdfast version" prints the release of the
 	// database in use. Inside the image that is the embedded one; on this host it is the system's, if that is newer. So

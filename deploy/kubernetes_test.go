@@ -40,13 +40,15 @@ func decode(text string) (all []runtime.Object, err error) {
 	return all, nil
 }
 
-// check decodes manifests and verifies that each pod has valid holdfast flags, a service, a disruption budget and a
-// network policy.
-func check(t *testing.T, text string) (pods []core.PodTemplateSpec, settings string) {
+// check decodes manifests and verifies that each pod has valid holdfast flags and a network policy, and that each server
+// has a service and a disruption budget. It returns the pods by the name of their container.
+func check(t *testing.T, text string) (byName map[string]core.PodSpec, settings string) {
 	t.Helper()
 	objects, err := decode(text)
 	must(t, err)
+	var pods []core.PodTemplateSpec
 	selected := map[string]int{}
+	reachNodes := map[string]bool{}
 	for _, object := range objects {
 		switch o := object.(type) {
 		case *apps.StatefulSet:
@@ -61,21 +63,34 @@ func check(t *testing.T, text string) (pods []core.PodTemplateSpec, settings str
 			selected[labels.FormatLabels(o.Spec.Selector.MatchLabels)]++
 		case *networking.NetworkPolicy:
 			selected[labels.FormatLabels(o.Spec.PodSelector.MatchLabels)]++
+			for _, rule := range o.Spec.Ingress {
+				for _, from := range rule.From {
+					if rule.Ports[0].Port.StrVal == "client" {
+						reachNodes[labels.FormatLabels(from.PodSelector.MatchLabels)] = true
+					}
+				}
+			}
 		}
 	}
-	if len(pods) != 2 {
+	if len(pods) != 3 {
 		t.Fatalf("%d kinds of pods", len(pods))
 	}
+	byName = map[string]core.PodSpec{}
 	for _, pod := range pods {
 		c := pod.Spec.Containers[0]
+		byName[c.Name] = pod.Spec
 		if !accepts(c.Args...) {
 			t.Errorf("holdfast refuses %v", c.Args)
 		}
-		if n := selected[labels.FormatLabels(pod.Labels)]; n != 3 {
+		own := labels.FormatLabels(pod.Labels)
+		if n := selected[own]; n != map[string]int{"node": 3, "frontend": 3, "backup": 1}[c.Name] {
 			t.Errorf("%d objects select %s", n, c.Name)
 		}
+		if c.Name != "node" && !reachNodes[own] {
+			t.Errorf("the network policy keeps %s from the nodes", c.Name)
+		}
 	}
-	return pods, settings
+	return byName, settings
 }
 
 func TestWrongCapitalsAreFound(t *testing.T) {
@@ -94,8 +109,9 @@ func TestHelm(t *testing.T) {
 otlpEndpoint: http://collector:4318
 imagePullSecrets: [{name: pull}]
 node: {replicas: 5, ordersPerSecond: 1000000, storageClass: fast, extraArgs: [--log-level=warn]}
+backup: {claim: backups, keep: 1000000, extraArgs: [--personal-days=14]}
 frontend:
-  {payments: stripe, publishableKey: pk_test_1, connections: 1048576, settings: {limits: {streams: 2097152}}, extraArgs: [--mail=log]}
+  {ingress: {className: nginx}, payments: stripe, publishableKey: pk_test_1, connections: 1048576, settings: {limits: {streams: 2097152}}, extraArgs: [--mail=log]}
 `), 0o644))
 	text := run(t, "helm", "template", "shop", "helm/holdfast", "-f", values)
 	_, settings := check(t, text)
@@ -103,7 +119,14 @@ frontend:
 		settings != `{"limits":{"connections":1048576,"frontends":2,"streams":2097152}}` {
 		t.Errorf("large numbers are changed:\n%s", text)
 	}
-	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe"} {
+	if !strings.Contains(text, `proxy-body-size":"32m"`) || !strings.Contains(text, `host: "tickets.example.org"`) {
+		t.Errorf("no ingress takes uploads:\n%s", text)
+	}
+	if without := run(t, "helm", "template", "helm/holdfast", "--set", "backup.enabled=false"); strings.Contains(without,
+		"--recipient") {
+		t.Error("the backups cannot be turned off")
+	}
+	for _, wrong := range []string{"node.replicas=2", "node.replica=3", "frontend.payments=stripe", "backup.every=0"} {
 		if _, err := try("helm", "template", "helm/holdfast", "--set", wrong); err == nil {
 			t.Errorf("%s was accepted", wrong)
 		}

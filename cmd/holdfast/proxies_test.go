@@ -4,10 +4,14 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/tls"
 	"flag"
 	"fmt"
+	"image"
+	"image/jpeg"
 	"io"
+	"mime/multipart"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -17,6 +21,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/holdfast-db/holdfast/client/eventfile"
+	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/internal/testkit/localcluster"
 	"github.com/holdfast-db/holdfast/internal/testkit/proxytest"
 	"github.com/holdfast-db/holdfast/rpc/identity"
@@ -42,6 +48,7 @@ func TestBehindProxy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newProxiedSite(t, name)
 			s.checkCommands()
+			s.checkUploads()
 			s.checkStream()
 			if name != "caddy" && name != "traefik" {
 				s.checkPolls()
@@ -149,6 +156,50 @@ func (s *proxiedSite) checkCommands() {
 		inARow++
 		return inARow > 8
 	})
+}
+
+// checkUploads sends a photo of 2 MB and the largest one to the dashboard, and the largest event file to the API.
+func (s *proxiedSite) checkUploads() {
+	t := s.t
+	event := func(name string) string {
+		return dated + "name: " + name + "\ntitle: Upload\norganization: acme\ncurrency: eur\n" +
+			"tiers: [{name: seat, price: 0}]\nsections: [{name: floor, tier: seat, capacity: 9}]\n"
+	}
+	link, err := s.command("operator", "user", "link", s.address, "anna@example.org",
+		"--secret-file", s.cluster.SecretFile()).Output()
+	must(t, err)
+	owner := newSurferAt(t, s.address)
+	owner.Transport = s.browser.Transport
+	owner.open(http.StatusOK, strings.TrimSpace(string(link)))
+	for name, size := range map[string]int{"usual": 2 << 20, "largest": 24<<20 - 8<<10} {
+		var photo, body bytes.Buffer
+		must(t, jpeg.Encode(&photo, image.NewGray(image.Rect(0, 0, 40, 30)), nil))
+		photo.Write(make([]byte, size)) // decoders ignore what follows a picture
+		form := multipart.NewWriter(&body)
+		page := owner.open(http.StatusOK, s.address+"/dashboard/new/file")
+		must(t, form.WriteField("csrf", find(t, `name="csrf" value="(.*?)"`, page)))
+		for file, content := range map[string]string{"p.jpg": photo.String(), "e.yaml": event(name) + "picture: p.jpg"} {
+			part, err := form.CreateFormFile("files", file)
+			must(t, err)
+			_, err = io.WriteString(part, content)
+			must(t, err)
+		}
+		must(t, form.Close())
+		status := owner.read(owner.Post(s.address+"/dashboard/new/file", form.FormDataContentType(), &body))
+		if status != http.StatusOK {
+			t.Errorf("the %s photo: status %d\n%s", name, status, owner.page)
+			continue
+		}
+		mustContain(t, owner.open(http.StatusOK, s.address+"/dashboard/events/"+name+"/picture"), "\xff\xd8")
+	}
+
+	comments := strings.Repeat("# "+strings.Repeat("x", 1021)+"\n", eventfile.BytesMax>>10-1)
+	key, err := s.command("operator", "api-key", "create", "acme", "uploads", "owner").Output()
+	must(t, err)
+	api := &organizer.Client{URL: s.address, Token: strings.TrimSpace(string(key)), HTTP: s.browser}
+	if _, err := organizer.CreateEvent.Call(t.Context(), api, organizer.EventFile{File: comments + event("long")}); err != nil {
+		t.Errorf("the largest event file: %v", err)
+	}
 }
 
 // checkStream checks that each message of a stream arrives while the stream is open.

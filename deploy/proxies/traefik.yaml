@@ -8,6 +8,8 @@ entryPoints:
         entryPoint: {to: websecure, scheme: https}
   websecure:
     address: "0.0.0.0:443"
+    transport:
+      respondingTimeouts: {readTimeout: 180s} # an organizer's upload may take that long; the default is 60 s
 serversTransport:
   forwardingTimeouts: {dialTimeout: 2s, idleConnTimeout: 60s} # frontends close idle connections after 75 s
 providers:

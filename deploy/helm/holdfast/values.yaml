@@ -1,5 +1,5 @@
 # docs/operating/deployment.md says which secrets must exist, and how to choose the sizes.
-image: holdfast:v0.1.0 # for the nodes
+image: holdfast:v0.1.0 # for the nodes and the backups
 imagePullSecrets: []
 clusterDomain: cluster.local
 otlpEndpoint: "" # such as http://collector.monitoring:4318
@@ -25,6 +25,20 @@ frontend:
   settings: {} # extra entries for the settings file: see docs/reference/settings.md
   resources: {requests: {cpu: "1", memory: 1Gi}, limits: {memory: 1Gi}}
   extraArgs: [] # such as --mail-config=/secrets/mail.yaml
+  ingress:
+    className: "" # such as nginx; empty: no Ingress
+    annotations: # other controllers need their own, if they limit requests: see docs/operating/proxies.md
+      nginx.ingress.kubernetes.io/proxy-body-size: 32m
+      nginx.ingress.kubernetes.io/proxy-request-buffering: "off"
+      nginx.ingress.kubernetes.io/proxy-buffer-size: 16k
+
+backup: # the location and the recipients are in the secret RELEASE-backup
+  enabled: true
+  every: 1h
+  keep: 48
+  claim: "" # a PersistentVolumeClaim to mount at /backups, instead of S3
+  resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 1Gi}}
+  extraArgs: [] # such as --personal-days=14
 
 # Namespaces that the network policies let in.
 ingressNamespace: ingress

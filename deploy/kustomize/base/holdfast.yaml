@@ -1,4 +1,16 @@
 ---
+# Source: holdfast/templates/backup.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: holdfast-backup
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
+  policyTypes: [Ingress] # nothing comes in; egress is open for S3
+
+---
 # Source: holdfast/templates/frontend.yaml
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -41,6 +53,8 @@ spec:
       from:
         - podSelector:
             matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-frontend}
+        - podSelector:
+            matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
         - podSelector:
             matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-client}
     - ports: [{port: admin}]
@@ -109,6 +123,62 @@ spec:
   publishNotReadyAddresses: true # members must find each other before they are ready
   selector: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-node}
   ports: [{name: raft, port: 7300}, {name: client, port: 7400}]
+---
+# Source: holdfast/templates/backup.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: holdfast-backup
+  labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
+spec:
+  replicas: 1
+  strategy: {type: Recreate} # only one program may write to a location
+  selector:
+    matchLabels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/instance: "holdfast", app.kubernetes.io/name: holdfast-backup}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets: []
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: backup # it has no probes: the nodes report the age of the last backup, and two alerts watch that
+          image: "holdfast:v0.1.0"
+          args:
+            - backup
+            - create
+            - $(LOCATION)
+            - --recipient=$(RECIPIENT)
+            - --personal-recipient=$(PERSONAL_RECIPIENT)
+            - --every=1h
+            - --keep=48
+            - --identity=/identity
+            - --endpoints=holdfast-node-0.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --endpoints=holdfast-node-1.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+            - --endpoints=holdfast-node-2.holdfast-node.$(NAMESPACE).svc.cluster.local:7400
+          envFrom:
+            - secretRef: {name: holdfast-backup}
+          resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"100m","memory":"256Mi"}}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: identity, mountPath: /identity, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: identity
+          secret: {secretName: holdfast-backup-identity, defaultMode: 288} # 0440
+        - {name: tmp, emptyDir: {sizeLimit: 8Gi}}
 ---
 # Source: holdfast/templates/frontend.yaml
 apiVersion: apps/v1

@@ -2,7 +2,7 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: tickets
-resources: [namespace.yaml, ../base]
+resources: [namespace.yaml, ingress.yaml, ../base]
 images:
   - {name: holdfast, newName: images.example.org/holdfast, newTag: v0.1.0}
 patches:

@@ -35,6 +35,9 @@ env:
   - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
   - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- end }}
+
+{{- define "holdfast.probes" -}}
 # No probe needs a leader. Otherwise an election would restart pods, or take the waiting room offline.
 livenessProbe:
   httpGet: {path: /livez, port: admin, scheme: HTTPS}

@@ -56,6 +56,7 @@ spec:
           ports: [{name: http, containerPort: 8080}, {name: admin, containerPort: 7500}]
           resources: {{ toJson $f.resources }}
           {{- include "holdfast.container" . | nindent 10 }}
+          {{- include "holdfast.probes" . | nindent 10 }}
           startupProbe: # needs one answer from any member, so that a wrong certificate stops a rollout
             httpGet: {path: /readyz, port: admin, scheme: HTTPS}
             periodSeconds: 2

@@ -54,6 +54,7 @@ spec:
             - {name: admin, containerPort: 7500}
           resources: {{ toJson .Values.node.resources }}
           {{- include "holdfast.container" . | nindent 10 }}
+          {{- include "holdfast.probes" . | nindent 10 }}
           volumeMounts:
             - {name: data, mountPath: /data}
             {{- range until (int .Values.node.replicas) }}
@@ -113,6 +114,8 @@ spec:
       from:
         - podSelector:
             matchLabels: {{ include "holdfast.labels" (list . "frontend") }}
+        - podSelector:
+            matchLabels: {{ include "holdfast.labels" (list . "backup") }}
         - podSelector:
             matchLabels: {{ include "holdfast.labels" (list . "client") }}
     - ports: [{port: admin}]
