@@ -21,6 +21,15 @@ func (req *request) TestMode() bool { return req.d.TestMode }
 // KeepsMail reports whether mails are shown in the dashboard instead of being sent.
 func (req *request) KeepsMail() bool { return req.d.Mailbox != nil }
 
+// ReadsMail reports whether the signed-in user may open the page of kept mails.
+func (req *request) ReadsMail() bool {
+	if !req.KeepsMail() || !req.IsOwner() {
+		return false
+	}
+	ownsAll, err := req.d.Staff.OwnsEveryOrganization(req.Context(), req.users)
+	return err == nil && ownsAll
+}
+
 // IsOwner reports whether the signed-in user is an owner.
 func (req *request) IsOwner() bool { return req.hasRole(owners) }
 

@@ -99,6 +99,8 @@ func (b *builder) planTenEvents() {
 	b.Queued = s.dates[0]
 	b.announce(s, -12, b.standardFile(s, OrdersDefault)+fmt.Sprintf("queue: {opens: %s, draw: %s, sale: %s}\n",
 		local(b.day(-1, 10, 0)), local(b.day(2, 9, 55)), local(b.day(2, 10, 0))))
+	b.plan(b.officeHour(-12), s,
+		call(b.as(theatre, holdfast.RoleOwner), organizer.OpenQueue, organizer.EventAction{Event: s.name}))
 	b.planSales(s, b.Queued, b.regularOrders(s, Complimentary, InvoicePaid)[:2], -8)
 
 	s = b.newShow(b.Organizations[2], "Late Laughs", evening(3))

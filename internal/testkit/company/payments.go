@@ -3,6 +3,7 @@ package company
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/admin"
@@ -42,6 +43,7 @@ func (b *builder) charge(ctx context.Context, o *Order, r *client.PaymentRequest
 		Key:           payment.Key{Cluster: quote.Cluster, Event: r.Event.ID, Hold: r.Hold, Attempt: r.Attempt},
 		Amount:        r.Amount,
 		CaptureMethod: r.CaptureMethod,
+		FirstSentAt:   time.Now(),
 	})
 	if err != nil {
 		return "", err

@@ -78,8 +78,9 @@ type ListedEvent struct {
 // EventView is an event's page: /e/EVENT.
 type EventView struct {
 	Frame
-	Extras []Extra
-	Event  EventHead
+	NoWaitlist bool // this visitor cannot join the waitlist
+	Extras     []Extra
+	Event      EventHead
 	// Ends is the time of day at which the event ends. Ends, Performers and the contact fields may be empty.
 	Ends        string
 	Performers  []string
@@ -251,10 +252,11 @@ type Draw struct {
 // SeatsView is the seat map: /e/EVENT/seats.
 type SeatsView struct {
 	Frame
-	Event    EventHead
-	Sale     Sale
-	Tiers    []Tier
-	Sections []Section
+	NoWaitlist bool // this visitor cannot join the waitlist
+	Event      EventHead
+	Sale       Sale
+	Tiers      []Tier
+	Sections   []Section
 	// PriceTypes gives the script the names in the page's language.
 	PriceTypes []PriceType
 	Plan       *floorplan.Plan // the drawing of the hall; may be nil

@@ -88,6 +88,7 @@ func (s *Service) personalEventView(p *server.PageRequest) page.EventView {
 	} else if v.HasQueue {
 		v.Join = s.cfg.Queue.JoinFormView(p)
 	}
+	v.NoWaitlist = !s.mayJoinWaitlist(v.InQueue)
 	if h, ok := s.OpenHold(p); ok {
 		v.Hold = present.Hold(p, h)
 		ShowTimer(p, h, queue.Status{})

@@ -41,6 +41,7 @@ func (s *Service) seatsPage(p *server.PageRequest) error {
 	v := page.SeatsView{Request: seatRequest(p.Request), ReadOnly: p.View.Event.Spec.Queue.Enabled &&
 		session.State != holdfast.EntryAdmitted && session.State != holdfast.EntryOffered}
 	v.Nearest = nearestChoices(p)
+	v.NoWaitlist = !s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled && !v.ReadOnly)
 	render := func(w io.Writer, frame page.Frame) error { return s.cfg.Pages.Seats(w, completeSeatsView(p, v, frame)) }
 	h, held := s.OpenHold(p)
 	ShowTimer(p, h, session)
@@ -178,7 +179,8 @@ func (s *Service) holdForm(p *server.PageRequest) error {
 	case errors.Is(err, holdfast.SoldOut) && hasFreeSeats(p, seatRequest(p.Request)):
 		p.SetNotice(page.NoticeRefusal, p.Locale.Text("No seats match. Try fewer tickets or another price."))
 		return p.Redirect("/seats" + seatQuery(p.Request))
-	case errors.Is(err, holdfast.SoldOut):
+	// With a waiting room, only a visitor who has a queue entry gets this answer.
+	case errors.Is(err, holdfast.SoldOut) && s.mayJoinWaitlist(p.View.Event.Spec.Queue.Enabled):
 		return p.RedirectError(err, "/waitlist"+seatQuery(p.Request))
 	case err != nil:
 		return p.RedirectError(err, "/seats")

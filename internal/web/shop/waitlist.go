@@ -229,7 +229,7 @@ func (s *Service) waitlistPage(p *server.PageRequest) error {
 		v.Length = int(p.View.Queue.Waitlisted)
 	}
 	entry, err := s.waitlistPageVisitor(p)
-	v.Joinable = v.Sale.State != holdfast.SaleClosed && (v.NeedsMail || entry.TokenText != "")
+	v.Joinable = v.Sale.State != holdfast.SaleClosed && s.mayJoinWaitlist(entry.TokenText != "")
 	if err == nil && !p.IsFirstVisit {
 		if record, err := queue.ReadVisitor(p.Context(), s.cfg.Client, p.Event.Ref, entry.Token.Key.Buyer()); err == nil {
 			v.Joined = record.Waitlisted
@@ -275,3 +275,6 @@ func (s *Service) waitlistForm(p *server.PageRequest) error {
 
 // canMailOffers reports whether visitors can leave a mail address, to which offers are then sent.
 func (s *Service) canMailOffers() bool { return s.cfg.Mailer.CanSend() && s.cfg.Persons != nil }
+
+// mayJoinWaitlist reports whether a visitor could learn of an offer: by mail, or else on the page of the waiting room.
+func (s *Service) mayJoinWaitlist(hasQueueEntry bool) bool { return hasQueueEntry || s.canMailOffers() }

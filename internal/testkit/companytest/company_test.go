@@ -1,0 +1,69 @@
+package companytest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
+)
+
+// The company is what package company says, as its owner sees it through the API, and a seed makes the same one again.
+func TestCompanyHasAYearBehindIt(t *testing.T) {
+	t.Parallel()
+	size := company.Size{Events: 18, Coming: 2, Orders: 3, Seed: 7}
+	s := New(t, size)
+	owner := s.Serve().APIKey(company.Theatre, "test", holdfast.RoleOwner)
+
+	events, err := s.Operator.Events(t.Context())
+	s.must(err)
+	offloaded := slices.IndexFunc(events, func(e holdfast.EventSummary) bool { return e.ID == s.Offloaded.ID })
+	if len(s.Events) != size.Events || offloaded >= 0 && events[offloaded].OffloadedAt.IsZero() {
+		t.Errorf("%d events, want %d, of which %s is offloaded", len(s.Events), size.Events, s.Offloaded.Name)
+	}
+
+	for fate, want := range map[company.Fate]string{company.Paid: "paid", company.InvoiceOpen: "invoice_open",
+		company.InvoiceCancelled: "cancelled", company.Unpaid: "unpaid", company.Refunded: "refunded",
+		company.RefundFailed: "refund_failed", company.Disputed: "disputed"} {
+		o, err := organizer.GetOrder.Call(t.Context(), owner,
+			organizer.OrderRef{Event: s.Everything.Name, Order: s.Everything.Order(fate).ID.String()})
+		if err != nil || o.Status != want || o.Name != s.Everything.Order(fate).Buyer.Name {
+			t.Errorf("an order that is %s has the status %q and the buyer %q, want %q: %v", fate, o.Status, o.Name, want, err)
+		}
+	}
+
+	totalsOf := func(month time.Time) int {
+		ledger, err := organizer.GetLedger.Call(t.Context(), owner, organizer.LedgerRequest{Period: month.Format("2006-01")})
+		s.must(err)
+		return len(ledger.Months[0].Totals)
+	}
+	if sale := s.Offloaded.Starts.AddDate(0, 0, -14); totalsOf(sale) == 0 || totalsOf(s.QuietMonth) != 0 {
+		t.Errorf("the ledger has %d totals in %v, and %d in the quiet month", totalsOf(sale), sale, totalsOf(s.QuietMonth))
+	}
+	attendance, err := organizer.GetAttendance.Call(t.Context(), owner, organizer.EventRef{Event: s.Finished.Name})
+	if err != nil || attendance.Arrived == 0 || attendance.Arrived == attendance.Tickets {
+		t.Errorf("%d of %d guests came, want most: %v", attendance.Arrived, attendance.Tickets, err)
+	}
+
+	first := story(s)
+	for i, line := range story(New(t, size)) {
+		if line != first[i] {
+			t.Fatalf("the same seed gave %s, and then %s", first[i], line)
+		}
+	}
+}
+
+// story has a line for each order, without its ids.
+func story(s *Site) (lines []string) {
+	for _, e := range s.Events {
+		for _, o := range e.Orders {
+			sold, err := s.Operator.GetOrder(s.tb.Context(), e.EventRef, o.ID)
+			s.must(err)
+			lines = append(lines, fmt.Sprint(e.Name, o.Buyer.Mail, sold.Seats, sold.Amount, sold.State))
+		}
+	}
+	return lines
+}

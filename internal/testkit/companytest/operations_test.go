@@ -1,0 +1,218 @@
+package companytest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"image"
+	"image/png"
+	"io"
+	"net/http"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
+	"github.com/holdfast-db/holdfast/internal/testkit/soak"
+)
+
+// Each role calls every operation of the table, and the owner for events in every state. No answer may be a server error. A role that
+// the row lists is never refused for its role, and any other always is. A new row needs no edit here; a line in samples
+// makes its call get further.
+func TestEveryRoleCallsEveryOperation(t *testing.T) {
+	t.Parallel()
+	s := New(t, Small)
+	site := s.Serve()
+	edge := site.Edge()
+	events := []*company.Event{s.Everything, s.Offloaded, s.Cancelled, s.Show[0], s.Queued, s.Draft}
+	if soak.Enabled() {
+		events = append(events, s.Finished, s.Tonight)
+	}
+	c := &caller{T: t, Frontend: site, keys: map[holdfast.UserRole]*organizer.Client{}, calls: map[holdfast.UserRole]int{}}
+
+	rows := organizer.All()
+	slices.SortStableFunc(rows, func(a, b *organizer.Row) int { return cmp.Compare(harm(a), harm(b)) })
+	var neverDone []string
+	for _, row := range rows {
+		done := false
+		for _, role := range slices.Backward(company.Roles) {
+			for i, e := range events {
+				triesAll := role == holdfast.RoleOwner || soak.Enabled() && slices.Contains(row.Roles, role)
+				if i > 0 && (!triesAll || !strings.Contains(row.Route, "{event}")) {
+					break
+				}
+				done = c.try(row, role, e) || done
+			}
+		}
+		atEdge := *c.key(holdfast.RoleOwner)
+		atEdge.URL = edge.URL
+		if status, err := c.call(&atEdge, row, s.Everything); status < 400 || status >= 500 {
+			t.Errorf("%s at an edge frontend: %d %v, want a refusal", row.Name, status, err)
+		}
+		if !done {
+			neverDone = append(neverDone, row.Name)
+		}
+	}
+	t.Logf("always refused: %v", neverDone)
+	if len(neverDone) > len(rows)/5 {
+		t.Errorf("%d of %d operations were always refused: add to samples", len(neverDone), len(rows))
+	}
+}
+
+var harmful = regexp.MustCompile(`^DELETE|/(cancel|close|revoke|release|pause|freeze)$`)
+
+// harm sorts reads first, and last what leaves other operations less to work on.
+func harm(row *organizer.Row) int {
+	switch {
+	case row == organizer.CancelEvent.Row || row == organizer.CloseSale.Row:
+		return 3
+	case harmful.MatchString(row.Route):
+		return 2
+	case strings.HasPrefix(row.Route, "GET"):
+		return 0
+	}
+	return 1
+}
+
+type caller struct {
+	*testing.T
+	*Frontend
+	keys  map[holdfast.UserRole]*organizer.Client
+	calls map[holdfast.UserRole]int
+	made  int // requests so far
+}
+
+// key returns an API key, and a new one before that would reach its rate limit.
+func (c *caller) key(role holdfast.UserRole) *organizer.Client {
+	const callsMax = 100
+	if c.calls[role]%callsMax == 0 {
+		c.keys[role] = c.APIKey(company.Theatre, fmt.Sprint(role, "-", c.calls[role]), role)
+	}
+	c.calls[role]++
+	return c.keys[role]
+}
+
+// try reports whether the call has succeeded.
+func (c *caller) try(row *organizer.Row, role holdfast.UserRole, e *company.Event) bool {
+	status, err := c.call(c.key(role), row, e)
+	may := slices.Contains(row.Roles, role)
+	// A file with promotion codes is only for those who may see them.
+	hidesCodes := row == organizer.ExportEvent.Row && e == c.site.Everything && role != holdfast.RoleOwner
+	switch isDenied := status == http.StatusForbidden || status == http.StatusUnauthorized; {
+	case status >= http.StatusInternalServerError, may && isDenied && !hidesCodes:
+		c.Errorf("%s of %s as %s: %d %v", row.Name, e.Name, role, status, err)
+	case !may && !isDenied:
+		c.Errorf("%s as %s: %d %v, want a refusal of the role", row.Name, role, status, err)
+	}
+	return err == nil
+}
+
+func (c *caller) call(key *organizer.Client, row *organizer.Row, e *company.Event) (status int, _ error) {
+	ctx, cancel := context.WithCancel(c.Context())
+	defer cancel()
+	out := reflect.New(row.Response).Interface()
+	err := key.Do(ctx, row, c.request(key, row, e), out)
+	if file, ok := out.(*organizer.File); ok && err == nil {
+		err = file.Write(io.Discard)
+	}
+	if refusal, ok := errors.AsType[*organizer.Error](err); ok {
+		return refusal.Status, err
+	} else if err != nil {
+		return http.StatusBadGateway, err
+	}
+	return http.StatusOK, nil
+}
+
+// request fills the fields that a request needs, and those that samples has for its row.
+func (c *caller) request(key *organizer.Client, row *organizer.Row, e *company.Event) any {
+	c.made++
+	samples := c.samples(key, row, e)
+	in := reflect.New(row.Request)
+	for _, field := range reflect.VisibleFields(row.Request) {
+		inJSON, options, _ := strings.Cut(field.Tag.Get("json"), ",")
+		name := cmp.Or(field.Tag.Get("path"), field.Tag.Get("query"), inJSON)
+		isNeeded := field.Tag.Get("path")+field.Tag.Get("required") != "" || inJSON != "-" && options == ""
+		sample, ok := samples[row.Name+"."+name]
+		if !ok && isNeeded {
+			sample, ok = samples[name]
+		}
+		value := in.Elem().FieldByIndex(field.Index)
+		switch {
+		case field.Anonymous:
+		case ok:
+			text, _ := json.Marshal(sample)
+			_ = json.Unmarshal(text, value.Addr().Interface()) // another field of this name may have another type
+		case isNeeded && value.Kind() == reflect.String:
+			value.SetString("anything")
+		}
+	}
+	return in.Interface()
+}
+
+// samples returns values for fields, by the field's name, or by that of the row and the field.
+func (c *caller) samples(key *organizer.Client, row *organizer.Row, e *company.Event) map[string]any {
+	s := c.site
+	order := &company.Order{}
+	if len(e.Orders) > 0 {
+		order = e.Orders[0]
+	}
+	fates := map[*organizer.Row]company.Fate{organizer.RecallTicket.Row: company.PassedOn,
+		organizer.MarkInvoicePaid.Row: company.InvoiceOpen, organizer.CancelInvoice.Row: company.InvoiceOpen}
+	order = cmp.Or(e.Order(fates[row]), order)
+	var picture bytes.Buffer
+	s.must(png.Encode(&picture, image.NewGray(image.Rect(0, 0, 4, 3))))
+	file := fmt.Sprintf("{name: new-%d, title: New, currency: eur, tiers: [{name: all, price: 0}], "+
+		"sections: [{name: Floor, tier: all, capacity: 9}]}", c.made)
+	samples := map[string]any{
+		"event": e.Name, "order": order.ID.String(), "date": s.Show[1].Name, "ticket": 1,
+		"day": time.Now().Format(time.DateOnly), "period": s.Finished.Starts.Format("2006"), "report": "guests",
+		"language": "de", "mail": "anna@example.org", "role": "viewer", "name": fmt.Sprint("name-", c.made),
+		"seats": []string{"Gallery/A/9"}, "to": "public", "codes": []string{"CODE-123456"}, "text": "Zwirnemann",
+		"starts": "2041-05-02 19:30", "by": "cash", "url": fmt.Sprint("https://hooks.example.invalid/", c.made),
+		"data": picture.Bytes(), "door": "North", "price_type": "Child", "value": 5, "reference": "SEPA 47",
+		"exportLedger.report": "receipts", "getReport.format": "csv", "revokeAPIKey.name": "website",
+		"createEvent.file": file, "planEvent.file": file, "findOrders.query": s.Regulars[0].Mail,
+		"sellTickets.best": 1, "sellTickets.skip_questions": true, "createHold.best": 1, "holdAtBoxOffice.best": 1,
+		"refund.amount_minor": 1_00, "previewRefund.all": true, "retryEffects.all": true, "changeBuyer.name": "Anna",
+		"reseat.tickets": []string{"1"}, "reseat.to": []string{"Gallery/A/7"}, "moveTickets.tickets": []string{"1"},
+		"moveTickets.seats": []string{"Gallery/A/6"}, "postponeEvent.confirm": true, "changeVenue.confirm": true,
+		"cancelEvent.confirm": true,
+	}
+	if row == organizer.GetReport.Row && key == c.keys[holdfast.RoleViewer] {
+		samples["report"] = "sales" // each report is for some roles
+	}
+
+	// These exist only if an earlier call has made them. If that is refused, so is this one.
+	owner := func() organizer.Caller { return c.key(holdfast.RoleOwner) }
+	event := organizer.EventAction{Event: e.Name}
+	ref := organizer.EventRef{Event: e.Name}
+	switch ctx := c.Context(); {
+	case strings.Contains(row.Route, "{hold}"):
+		h, _ := organizer.HoldAtBoxOffice.Call(ctx, owner(),
+			organizer.BoxOfficeHoldRequest{EventAction: event, Selection: organizer.Selection{Best: 1}})
+		samples["hold"] = cmp.Or(h.Hold, holdfast.HoldID{1}.String())
+	case strings.Contains(row.Route, "{webhook}"):
+		if list, _ := organizer.ListWebhooks.Call(ctx, owner(), organizer.None{}); len(list.Items) > 0 {
+			samples["webhook"] = list.Items[0].ID
+		}
+	case row == organizer.ScanTicket.Row || row == organizer.UndoScan.Row:
+		o, _ := organizer.GetOrder.Call(ctx, owner(), organizer.OrderRef{Event: e.Name, Order: order.ID.String()})
+		samples["scanTicket.ticket"] = o.Code + "-1"
+		if list, _ := organizer.ListScans.Call(ctx, owner(), organizer.ScansRequest{EventRef: ref}); len(list.Scans) > 0 {
+			samples["scan"] = list.Scans[0].ID
+		}
+	case row == organizer.UpdateEvent.Row:
+		exported, _ := organizer.ExportEvent.Call(ctx, owner(), ref)
+		samples["updateEvent.file"] = strings.Replace(exported.File, "title: ", "title: New ", 1)
+		samples["version"] = exported.Version
+	}
+	return samples
+}

@@ -1,0 +1,221 @@
+// Package companytest serves a small company (package company) for a test: a cluster in memory, with certificates, and
+// real frontends on loopback. Its own test opens every page and calls every operation in every role.
+package companytest
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/cluster/authority"
+	"github.com/holdfast-db/holdfast/internal/document/mail"
+	"github.com/holdfast-db/holdfast/internal/office/operation"
+	"github.com/holdfast-db/holdfast/internal/payment/sandbox"
+	"github.com/holdfast-db/holdfast/internal/payment/settlement"
+	"github.com/holdfast-db/holdfast/internal/payment/stripe"
+	"github.com/holdfast-db/holdfast/internal/process/secretfile"
+	"github.com/holdfast-db/holdfast/internal/testkit/company"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/checkout"
+	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
+	"github.com/holdfast-db/holdfast/internal/web/frontend"
+	"github.com/holdfast-db/holdfast/internal/web/officehttp"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/rpc/identity"
+)
+
+// Account is the company's account at the payment sandbox.
+const Account = "acct_sandbox"
+
+// Small is the size that most tests want: the ten events, and a past and a coming one of another organization each.
+var Small = company.Size{Events: 12, Coming: 1, Orders: 4}
+
+// Site is a company whose year has ended just now. The cluster's clocks stand still from then on. It has no frontend until
+// Serve is called. Everything stops when the test ends.
+type Site struct {
+	*company.Company
+	Cluster  *testcluster.Cluster
+	Operator *client.Client
+	Secrets  *clustersecret.Secrets
+	Vault    *person.Vault
+	Sandbox  *sandbox.Server // has all payments of the year
+	Mailbox  *mail.Mailbox   // has the mails that the frontends send themselves, such as sign-in codes
+
+	tb         testing.TB
+	authority  *authority.Authority
+	settlement *identity.Identity
+}
+
+// New makes a company of this size.
+func New(tb testing.TB, size company.Size) *Site {
+	tb.Helper()
+	s := &Site{tb: tb, Secrets: clustersecret.New(secretfile.Secret{1}), Mailbox: &mail.Mailbox{}}
+	var err error
+	s.authority, err = authority.Create(tb.TempDir(), "tickets.example.org")
+	s.must(err)
+	now := time.Now()
+	s.Cluster = testcluster.New(tb,
+		testcluster.Config{Identity: s.Identity(identity.Member), Loopback: true, Wall: company.Founded(now)})
+	s.Operator = s.client(s.Identity(identity.Operator))
+	s.settlement = s.Identity(identity.Settlement)
+	s.Vault = s.vault(s.Operator)
+	const limit = 100_000
+	s.Sandbox, err = sandbox.New(
+		sandbox.Config{Account: Account, ReadsPerSecond: limit, WritesPerSecond: limit, TotalPerSecond: limit})
+	s.must(err)
+	tb.Cleanup(func() { s.Sandbox.Close() })
+
+	s.Company, err = company.Build(tb.Context(), company.Config{
+		Size:     size,
+		Operator: s.Operator,
+		Frontend: s.client(s.settlement),
+		Identity: s.settlement,
+		Secrets:  s.Secrets,
+		Account:  Account,
+		Sandbox:  s.Sandbox,
+		Now:      now,
+		SetClock: func(to time.Time) error {
+			s.Cluster.SetWall(to)
+			return nil
+		},
+	})
+	s.must(err)
+	return s
+}
+
+// Identity issues a certificate.
+func (s *Site) Identity(role identity.Role) *identity.Identity {
+	dir := s.tb.TempDir()
+	_, err := s.authority.Issue(role, "n1", dir, time.Hour)
+	s.must(err)
+	i, err := identity.Load(dir, nil)
+	s.must(err)
+	s.tb.Cleanup(func() { i.Close() })
+	return i
+}
+
+func (s *Site) client(i *identity.Identity) *client.Client {
+	return s.Cluster.Client(client.WithCredentials(i.ClientCredentials()))
+}
+
+func (s *Site) vault(c *client.Client) *person.Vault {
+	return person.NewVault(person.NewMasterKeys(s.Secrets.Set), person.StoreOf(c))
+}
+
+// Frontend is a frontend of a Site.
+type Frontend struct {
+	*frontend.Server
+	URL string
+
+	site     *Site
+	provider checkout.ProviderInfo
+}
+
+// Serve starts a settlement frontend, which also serves the sandbox. Its worker captures and refunds payments, and sends
+// no receipts or webhooks. The changes are applied to its configuration.
+func (s *Site) Serve(changes ...func(*frontend.Config)) *Frontend {
+	s.tb.Helper()
+	c := s.client(s.settlement)
+	secret, publishable := s.Sandbox.Keys()
+	provider, err := stripe.New(stripe.Config{APIKey: secret, BaseURL: "http://127.0.0.1", Transport: s.Sandbox.Transport()})
+	s.must(err)
+	worker, err := settlement.New(s.tb.Context(),
+		settlement.Config{Client: c, Provider: provider, Name: "companytest", ReconcileEvery: -1})
+	s.must(err)
+	var running sync.WaitGroup
+	running.Go(func() { _ = worker.Run(s.tb.Context()) })
+	s.tb.Cleanup(func() {
+		running.Wait()
+		worker.Close()
+	})
+
+	info := checkout.ProviderInfo{Name: "sandbox", PublishableKey: publishable.Reveal(), TestMode: true}
+	for _, m := range sandbox.Methods() {
+		if m.Type == "card" {
+			info.TestCards = append(info.TestCards, checkout.TestCard{ID: m.ID, Number: m.Number, Text: m.Description})
+		}
+	}
+	cfg := frontend.Config{Client: c, Identity: s.settlement, Persons: s.vault(c), Mail: s.Mailbox, Mailbox: s.Mailbox,
+		Payments: checkout.NewDirectPayments(c, provider, worker, info), Sandbox: s.Sandbox.Handler()}
+	for _, change := range changes {
+		change(&cfg)
+	}
+	return s.serve(cfg, info)
+}
+
+// Edge starts an edge frontend that uses this settlement frontend.
+func (f *Frontend) Edge() *Frontend {
+	s := f.site
+	s.tb.Helper()
+	info := f.provider
+	info.SandboxURL = f.URL
+	forwarded, err := checkout.NewForwardedPayments(s.Secrets.SettlementKeys, []string{f.URL}, info)
+	s.must(err)
+	edge := s.Identity(identity.Edge)
+	c := s.client(edge)
+	return s.serve(frontend.Config{Client: c, Identity: edge, Persons: s.vault(c), Mail: s.Mailbox, Payments: forwarded,
+		Settlement: forwarded}, info)
+}
+
+func (s *Site) serve(cfg frontend.Config, provider checkout.ProviderInfo) *Frontend {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	f := &Frontend{URL: "http://" + listener.Addr().String(), site: s, provider: provider}
+	cfg.Name = listener.Addr().String()
+	cfg.Listener = listener
+	cfg.PublicURL = f.URL
+	cfg.Secret = s.Secrets
+	cfg.Limits.SessionPerSecond = 1000 // a test clicks faster than a person
+	cfg.Limits.SessionBurst = 1000
+	cfg.LeaderTimeout = time.Minute // also on a busy machine
+	f.Server, err = frontend.New(cfg)
+	s.must(err)
+	s.must(f.Open(context.WithoutCancel(s.tb.Context())))
+	s.tb.Cleanup(func() {
+		http.DefaultClient.CloseIdleConnections()
+		s.must(f.Close())
+	})
+	return f
+}
+
+// SignInLink returns a link that signs a member of staff in to the dashboard.
+func (f *Frontend) SignInLink(user holdfast.User) string {
+	link, err := officehttp.DashboardLink(f.site.Secrets, f.site.settlement, f.URL, user.Mail, time.Hour)
+	f.site.must(err)
+	return link
+}
+
+// SignIn returns a browser in which a member of staff is signed in.
+func (f *Frontend) SignIn(user holdfast.User) *http.Client {
+	jar, _ := cookiejar.New(nil) // it never fails
+	browser := &http.Client{Jar: jar}
+	response, err := browser.Get(f.SignInLink(user))
+	f.site.must(err)
+	response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		f.site.tb.Fatalf("%s cannot sign in: %s", user.Mail, response.Status)
+	}
+	return browser
+}
+
+// APIKey makes a key as an operator does, and returns a client of the organizers' API that uses it.
+func (f *Frontend) APIKey(organization, name string, role holdfast.UserRole) *organizer.Client {
+	operator := operation.New(operation.Config{DataClient: f.site.Operator}).AsOperator(organization)
+	key, err := organizer.CreateAPIKey.Call(f.site.tb.Context(), operator, organizer.APIKeyRequest{Name: name, Role: role})
+	f.site.must(err)
+	return &organizer.Client{URL: f.URL, Token: key.Key}
+}
+
+func (s *Site) must(err error) {
+	s.tb.Helper()
+	if err != nil {
+		s.tb.Fatal(err)
+	}
+}
