@@ -75,6 +75,12 @@ var machineAnswers = query.Table(
 		return o, found(ok, "order", q.Code)
 	}),
 	query.Answer(query.OrderHistory, answerOrderHistory),
+	query.Answer(query.OrderPosition, answerOrderPosition),
+	query.Answer(query.OrderChanges, answerOrderChanges),
+	query.Answer(query.EventsWithOrders, answerEventsWithOrders),
+	query.Answer(query.EventsOfAddress, answerEventsOfAddress),
+	query.Answer(query.EventsOfOrder, answerEventsOfOrder),
+	query.Answer(query.Sellers, answerSellers),
 	query.Answer(query.KeyOutcome, func(m *Machine, c *query.Call, q query.KeyRequest) (holdfast.Outcome, error) {
 		if first := m.state.requestOutcomes.Find(q.Key, c.Event); first != nil {
 			return first.Outcome, nil
@@ -168,11 +174,7 @@ var viewAnswers = query.Table(
 
 	query.Pages(query.OrdersOf,
 		func(sv *StateView, c *query.Call, q query.OrdersOfRequest, send func([]holdfast.Order) error) error {
-			if q.AsHolder {
-				return query.InPages(sv.ordersHeldBy(c.Event, q.MailHash), ordersPerPage, nil, send)
-			}
-			matches := func(o *orderRecord) bool { return sv.state.detailsOf(o).MailHash == q.MailHash }
-			return query.InPages(sv.ordersWhere(c.Event, matches), ordersPerPage, nil, send)
+			return query.InPages(sv.ordersOfAddress(c.Event, q, c.Pause), ordersPerPage, nil, send)
 		}),
 
 	query.Pages(query.Orders,
@@ -299,18 +301,26 @@ func (sv *StateView) ordersWhere(id holdfast.EventID, matches func(*orderRecord)
 	}
 }
 
-// ordersHeldBy returns the orders with a ticket that was passed on to an address, each with only those transfers.
-func (sv *StateView) ordersHeldBy(id holdfast.EventID, mail holdfast.MailHash) iter.Seq[holdfast.Order] {
-	holds := func(x *transferRecord) bool { return x.State == holdfast.TransferAccepted && x.MailHash == mail }
-	matches := func(o *orderRecord) bool {
-		return o.Details != 0 && sv.state.findTransfer(sv.state.orderDetails.At(o.Details), holds) != 0
+// ordersOfAddress returns the orders that were placed with an address. For a holder, it returns those with a ticket that
+// was passed on to the address, each with only those transfers. It calls step for each order that it looks at.
+func (sv *StateView) ordersOfAddress(id holdfast.EventID, q query.OrdersOfRequest, step func()) iter.Seq[holdfast.Order] {
+	isOfOthers := func(t holdfast.Transfer) bool {
+		return t.State != holdfast.TransferAccepted || t.MailHash != q.MailHash
 	}
 	return func(yield func(holdfast.Order) bool) {
-		for o := range sv.ordersWhere(id, matches) {
-			o.Transfers = slices.DeleteFunc(o.Transfers, func(t holdfast.Transfer) bool {
-				return t.State != holdfast.TransferAccepted || t.MailHash != mail
-			})
-			if !yield(o) {
+		e := sv.event(id)
+		for position := range sv.state.orderIndex.OrdersWithAddress(q.MailHash, id) {
+			if int(position) >= len(e.orders) {
+				return // Check reports it
+			}
+			step()
+			o := sv.state.orderView(e.orders[position])
+			matches := o.MailHash == q.MailHash
+			if q.AsHolder {
+				o.Transfers = slices.DeleteFunc(o.Transfers, isOfOthers)
+				matches = len(o.Transfers) > 0
+			}
+			if matches && !yield(o) {
 				return
 			}
 		}

@@ -204,7 +204,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 	s := &sv.state
 	e := sv.event(id)
 	counts := func(o *orderRecord, ms int64) bool {
-		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff() && s.holds.At(o.Hold).Event == e.index
+		return ms >= fromMs && ms < untilMs && o.Kind.ByStaff()
 	}
 	for _, o := range s.ordersOf(e) {
 		if o.Kind == holdfast.SoldByInvoice {
@@ -229,7 +229,7 @@ func (sv *StateView) Takings(id holdfast.EventID, fromMs, untilMs int64) (all vi
 		}
 		all.Add(sale)
 	}
-	for _, r := range s.manualRefunds {
+	for r := range s.manualRefundsIn(e) {
 		if r.Order != 0 && counts(s.orders.At(r.Order), r.AtMs) {
 			all.Add(view.CashierTotal{Cashier: r.Author, By: s.orders.At(r.Order).Kind.String(),
 				Currency: e.spec.Currency, RefundedMinor: r.AmountMinor})

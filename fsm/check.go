@@ -24,6 +24,7 @@ func (m *Machine) Check() []Violation {
 	c.checkShows()
 	c.checkDedupTable()
 	c.checkQueues()
+	c.checkAcrossEvents()
 	for _, wrong := range c.state.accessCodes.Check(func(id holdfast.HoldID) bool {
 		slot := c.findHold(id)
 		return slot != 0 && c.state.holds.At(slot).UsesCode

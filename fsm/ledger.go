@@ -194,10 +194,13 @@ func (m *Machine) book(order uint32, entry entryRecord) {
 		return
 	}
 	details := m.editDetails(order)
-	if o := m.state.orders.At(order); m.state.movesMoney(o, &details.Quote, &entry) {
-		entry.Receipt = m.state.nextReceipt(m.state.events[m.state.holds.At(o.Hold).Event])
+	o := m.state.orders.At(order)
+	e := m.state.events[m.state.holds.At(o.Hold).Event]
+	if m.state.movesMoney(o, &details.Quote, &entry) {
+		entry.Receipt = m.state.nextReceipt(e)
 	}
 	m.state.appendEntry(details, entry)
+	m.state.indexEntry(&m.state.orderIndex, e, o, &details.Quote, &entry)
 }
 
 // bookNote adds an entry that changes no revenue, such as the opening of a dispute. It does nothing if order is 0.
@@ -229,8 +232,13 @@ func (s *state) entriesOf(details *orderDetails) (all []*entryRecord) {
 
 // ledgerOfOrder returns an order's whole ledger, oldest first: a record for the first sale, and entriesOf.
 func (s *state) ledgerOfOrder(o *orderRecord, details *orderDetails) []*entryRecord {
-	return append([]*entryRecord{{AtMs: o.SoldAtMs, Kind: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor,
-		Tickets: s.allTickets(o), OrderFee: true, Receipt: o.Receipt}}, s.entriesOf(details)...)
+	return append([]*entryRecord{new(s.saleEntry(o, details))}, s.entriesOf(details)...)
+}
+
+// saleEntry returns the record that the first sale of an order would have.
+func (s *state) saleEntry(o *orderRecord, details *orderDetails) entryRecord {
+	return entryRecord{AtMs: o.SoldAtMs, Kind: holdfast.LedgerSale, AmountMinor: details.Quote.TotalMinor,
+		Tickets: s.allTickets(o), OrderFee: true, Receipt: o.Receipt}
 }
 
 // entryViews returns an order's whole ledger, oldest first.

@@ -37,6 +37,8 @@ type eventLife struct {
 	FirstDate holdfast.EventID `cbor:"17,keyasint,omitzero"`
 	// ReloadedMs is the wall clock at which the event came back from a cold file; 0 if its sale has opened since.
 	ReloadedMs int64 `cbor:"20,keyasint,omitzero"`
+	// ArrivalChange is the change number at which the event came from another shard, or 0: see placeInFeed.
+	ArrivalChange uint64 `cbor:"30,keyasint,omitzero"`
 }
 
 // lifeBytesMax limits an encoded eventLife. A remembered seat has up to four names.

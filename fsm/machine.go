@@ -123,6 +123,8 @@ type Machine struct {
 	auditedAuthor string      // author while an audited command is executed, and otherwise empty
 	closedLongAgo bool        // the current command is refused without its handler: see refuseIfOffloaded
 
+	changeBeforeEntry uint64 // the highest change number of an order before the current entry
+
 	// Scratch memory, reused between commands.
 	toPrefetch          prefetchList // records to load into the CPU cache for the next commands
 	decoder             command.Decoder

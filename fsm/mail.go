@@ -60,8 +60,8 @@ func (m *Machine) mailOrder(c *command.MailOrder) holdfast.Outcome {
 	}
 	if c.MailHash != (holdfast.MailHash{}) {
 		corrected := m.hasAddress(o) && m.state.detailsOf(o).MailHash != c.MailHash
+		m.setMailHash(order, c.MailHash)
 		details := m.editDetails(order)
-		details.MailHash = c.MailHash
 		if corrected && details.TicketVersion < math.MaxUint16 {
 			details.TicketVersion++
 			m.reissueTickets(order)

@@ -71,6 +71,8 @@ func (m *Machine) exportEvent(e *event, move moves.Move) holdfast.Outcome {
 		}
 	}
 	m.state.audit = ofOthers
+	m.state.orderIndex.Remove(m.state.indexOf(e, false))
+	move.Organization = e.spec.Organization
 	move.Data = m.extractEvent(e, move.To, ofEvent)
 	m.state.moves = m.state.moves.With(move)
 	return holdfast.OK
@@ -90,6 +92,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	exported.commandOutcomes = dedup.NewTable(1)
 	exported.endedHolds = dedup.NewEndedHolds()
 	exported.audit = audit
+	exported.orderIndex = *old.indexOf(e, false)
 	exported.takeEvents(&old, e)
 	var data bytes.Buffer
 	_, err := (&StateView{shard: to, state: exported, pin: &container.Pin{}}).WriteTo(&data)
@@ -99,6 +102,7 @@ func (m *Machine) extractEvent(e *event, to holdfast.ShardID, audit auditlog.Log
 	m.state.audit = old.audit
 	m.state.moves = old.moves
 	m.state.cold = old.cold
+	m.state.orderIndex = old.orderIndex
 	m.state.requestOutcomes.SetSeed(m.hashSeed)
 	m.state.accessCodes.SetSeed(m.hashSeed)
 	m.state.takeEvents(&old, others...)
@@ -151,6 +155,8 @@ func (m *Machine) importEvent(move moves.Move) holdfast.Outcome {
 
 	move.Data = nil
 	m.state.moves = m.state.moves.With(move)
+	m.state.orderIndex.LastChange = max(m.state.orderIndex.LastChange, from.state.orderIndex.LastChange)
+	from.event(move.Event).life.ArrivalChange = m.state.nextChange()
 	m.adoptEvent(from, move.Event)
 	return holdfast.OK
 }
@@ -178,6 +184,8 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 	from.state.wallMs = m.state.wallMs
 	from.state.restoreEpoch = m.state.restoreEpoch
 	from.state.lastEffectID = m.state.lastEffectID
+	from.state.orderIndex.LastChange = m.state.orderIndex.LastChange
+	from.changeBeforeEntry = m.state.orderIndex.LastChange
 	from.applyDueSchedules()
 	from.publishQueueChanges()
 	m.state.endedHolds.AddAll(&from.state.endedHolds)                            // only those that have just ended: an export has none
@@ -185,6 +193,8 @@ func (m *Machine) adoptEvent(from *Machine, id holdfast.EventID) {
 		m.output.result.Effect = from.state.lastEffectID
 	}
 	m.state.lastEffectID = from.state.lastEffectID
+	m.state.orderIndex.Add(from.state.indexOf(from.event(id), false))
+	m.changeBeforeEntry = m.state.orderIndex.LastChange // readers may have seen the numbers of the event's orders
 	m.applyDueSchedules()
 	m.publishQueueChanges()
 

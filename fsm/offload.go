@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"slices"
 
@@ -40,54 +39,9 @@ type ColdEvent struct {
 	Units, AccessCodes, SpecBytes int
 	OffloadedMs                   int64 // wall clock of the OffloadEvent command
 	closedMs                      int64 // wall clock since which the sale is known to be closed
-	mails                         mailFilter
+	indexed                       indexedEvent
 	show                          eventspec.ShowKey
 	firstDate                     holdfast.EventID // see eventLife
-}
-
-// MayHaveOrdersOf returns false if no order of the event has this hash of a mail address. A search through all events
-// thus reads few files.
-func (c *ColdEvent) MayHaveOrdersOf(mail holdfast.MailHash) bool {
-	for _, bit := range c.mails.bitsOf(mail) {
-		if c.mails[bit/8]&(1<<(bit%8)) == 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// mailFilter is a Bloom filter (Bloom, 1970) that is never empty. With 16 bits for each order, and 4 of them set, it is
-// wrong for one address in 400.
-type mailFilter []byte
-
-// bitsOf uses the words of the mail hash, which is keyed and so is uniformly distributed.
-func (f mailFilter) bitsOf(mail holdfast.MailHash) (bits [4]uint32) {
-	for i := range bits {
-		bits[i] = binary.LittleEndian.Uint32(mail[4*i:]) % uint32(8*len(f))
-	}
-	return bits
-}
-
-func (s *state) mailFilterOf(e *event) mailFilter {
-	var hashes []holdfast.MailHash
-	for _, o := range s.ordersOf(e) {
-		if o.Details != 0 {
-			details := s.orderDetails.At(o.Details)
-			hashes = append(hashes, details.MailHash)
-			for _, x := range s.transfersOf(details) {
-				if x.State == holdfast.TransferAccepted {
-					hashes = append(hashes, x.MailHash)
-				}
-			}
-		}
-	}
-	f := make(mailFilter, 2*len(e.orders)+1)
-	for _, hash := range hashes {
-		for _, bit := range f.bitsOf(hash) {
-			f[bit/8] |= 1 << (bit % 8)
-		}
-	}
-	return f
 }
 
 // Export returns the event's export if the state has all of it, and otherwise nil.
@@ -172,7 +126,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	}
 
 	cold := ColdEvent{Event: e.id, Sold: int(e.units.Total()[holdfast.Sold]), OffloadedMs: m.state.wallMs,
-		closedMs: m.state.wallMs, mails: m.state.mailFilterOf(e), show: e.spec.ShowKey(), firstDate: e.life.FirstDate}
+		closedMs: m.state.wallMs, show: e.spec.ShowKey(), firstDate: e.life.FirstDate}
 	if e.life.Over {
 		cold.closedMs = e.endMs()
 	}
@@ -180,6 +134,7 @@ func (m *Machine) offloadEvent(c *command.OffloadEvent) holdfast.Outcome {
 	cold.Units = e.spec.Units()
 	cold.AccessCodes = m.CodeCount(e.id)
 	cold.SpecBytes = len(e.spec.Append(nil))
+	cold.indexed = m.state.indexForOffload(e)
 	cold.Data = m.extractEvent(e, m.shard, auditlog.Log{})
 	cold.Hash = sha256.Sum256(cold.Data)
 	cold.Bytes = len(cold.Data)
@@ -279,6 +234,7 @@ func (m *Machine) reloadEvent(c *command.ReloadEvent) holdfast.Outcome {
 		return holdfast.EventsFull
 	}
 	m.state.cold = m.state.cold.without(c.Event)
+	m.state.orderIndex.Remove(from.state.indexOf(from.event(c.Event), true))
 	from.event(c.Event).life.ReloadedMs = m.state.wallMs
 	m.adoptEvent(from, c.Event)
 	return holdfast.OK
@@ -379,8 +335,6 @@ func (t coldEvents) write(f *frame.Writer) {
 		f.U32(uint32(c.firstDate))
 		f.U32(uint32(len(c.Title)))
 		f.U32(uint32(len(c.Data)))
-		f.U32(uint32(len(c.mails)))
-		f.Long(c.mails)
 		f.Long([]byte(c.Title))
 		f.Long(c.Data)
 		for _, name := range []string{c.show.Organization, c.show.Name} {
@@ -388,6 +342,7 @@ func (t coldEvents) write(f *frame.Writer) {
 			f.U32(uint32(len(name)))
 			f.Long([]byte(name))
 		}
+		c.indexed.write(f)
 	}
 }
 
@@ -407,13 +362,13 @@ func (s *state) readColdEvents(f *frame.Reader) {
 		c.firstDate = holdfast.EventID(f.U32())
 		title := f.Count("bytes of a title", holdfast.SpecBytesMax)
 		data := f.Count("bytes of an export", c.Bytes)
-		c.mails = f.Long(f.Count("bytes of a filter", 2*moveRecordsMax+1))
 		c.Title = string(f.Long(title))
 		c.Data = f.Long(data)
 		for _, name := range []*string{&c.show.Organization, &c.show.Name} {
 			*name = string(f.Long(f.Count("bytes of a name", eventspec.DetailBytesMax)))
 		}
-		if c.Event == 0 || len(c.mails) == 0 || len(s.cold) > 0 && s.cold[len(s.cold)-1].Event >= c.Event {
+		c.indexed.read(f)
+		if c.Event == 0 || len(s.cold) > 0 && s.cold[len(s.cold)-1].Event >= c.Event {
 			f.Fail("the offloaded %s is invalid or out of order", c.Event)
 		}
 		if f.Failed() {

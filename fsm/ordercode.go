@@ -26,20 +26,20 @@ func candidateCode(id holdfast.HoldID, try uint64) holdfast.OrderCode {
 
 // findOrderByCode returns the slot in state.orders of the event's order with this code, or 0 if there is none.
 func (m *Machine) findOrderByCode(event uint16, code holdfast.OrderCode) uint32 {
-	return m.orderByCode.Find(m.hashOrderCode(event, code), func(slot uint32) bool {
+	return m.orderByCode.Find(m.hashOrderCode(code), func(slot uint32) bool {
 		o := m.state.orders.At(slot)
 		return o.Code == code && m.state.holds.At(o.Hold).Event == event
 	})
 }
 
 func (m *Machine) indexOrderCode(slot uint32) {
-	o := m.state.orders.At(slot)
-	m.orderByCode.Add(m.hashOrderCode(m.state.holds.At(o.Hold).Event, o.Code), slot)
+	m.orderByCode.Add(m.hashOrderCode(m.state.orders.At(slot).Code), slot)
 }
 
-func (m *Machine) hashOrderCode(event uint16, code holdfast.OrderCode) uint64 {
+// hashOrderCode leaves out the event, so that a code can be found in all events at once.
+func (m *Machine) hashOrderCode(code holdfast.OrderCode) uint64 {
 	var key [16]byte
-	binary.LittleEndian.PutUint64(key[:], uint64(event)<<32|uint64(code))
+	binary.LittleEndian.PutUint64(key[:], uint64(code))
 	return container.HashID(m.hashSeed, key)
 }
 

@@ -2,27 +2,78 @@ package fsm
 
 import (
 	"cmp"
+	"iter"
 	"slices"
+	"sort"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/protocol/query"
 )
 
-// This file numbers the changes of an event's orders, and lists orders page by page.
+// This file numbers the changes of orders, and lists an event's orders page by page.
 //
 // An order stores the number of its latest change, so the numbers survive whatever the order survives: a failover, a
 // move to another shard, offloading. A number is at least the wall clock in microseconds. So after a restore from a
 // backup, new changes still come after the cursors that readers got before it.
 
-// orderChanged gives an order the event's next change number. It does nothing if order is 0.
+// orderChange is an entry of event.changes. It is outdated once its order has another number.
+type orderChange struct {
+	number   uint64
+	position uint32 // of the order in event.orders
+}
+
+// nextChange returns a number that is higher than all that the shard has given out.
+func (s *state) nextChange() uint64 {
+	s.orderIndex.LastChange = max(s.orderIndex.LastChange+1, uint64(s.wallMs)*1000)
+	return s.orderIndex.LastChange
+}
+
+// orderChanged gives an order the shard's next change number. It does nothing if order is 0, or if the order got a number
+// in the same log entry, which no reader can have seen yet.
 func (m *Machine) orderChanged(order uint32) {
-	if order == 0 {
+	s := &m.state
+	if order == 0 || s.orders.At(order).Change > m.changeBeforeEntry {
 		return
 	}
-	o := m.state.orders.Edit(order)
-	e := m.state.events[m.state.holds.At(o.Hold).Event]
-	e.lastOrderChange = max(e.lastOrderChange+1, uint64(m.state.wallMs)*1000)
-	o.Change = e.lastOrderChange
+	e, name := s.orderIn(order)
+	o := s.orders.Edit(order)
+	if o.Change != 0 {
+		s.orderIndex.RemoveChange(e.spec.Organization, e.placeInFeed(o, name))
+	}
+	o.Change = s.nextChange()
+	s.orderIndex.AddChange(e.spec.Organization, e.placeInFeed(o, name))
+	e.changes = append(e.changes, orderChange{o.Change, name.Position})
+	if len(e.changes) > 2*len(e.orders) {
+		e.changes = slices.Collect(s.changesAfter(e, 0))
+	}
+}
+
+// placeInFeed returns an order's place in the feed of its organization on this shard. When an event arrives from another
+// shard, all its orders go to the end: a reader may be past their numbers here, and not have read them there.
+func (e *event) placeInFeed(o *orderRecord, name orderindex.Order) orderindex.Change {
+	return orderindex.Change{Number: max(o.Change, e.life.ArrivalChange), Order: name}
+}
+
+// changesAfter yields the latest change of each order of an event, if its number is higher than the given one.
+func (s *state) changesAfter(e *event, number uint64) iter.Seq[orderChange] {
+	return func(yield func(orderChange) bool) {
+		first := sort.Search(len(e.changes), func(i int) bool { return e.changes[i].number > number })
+		for _, change := range e.changes[first:] {
+			if s.orders.At(e.orders[change.position]).Change == change.number && !yield(change) {
+				return
+			}
+		}
+	}
+}
+
+// sortedChanges computes event.changes from the orders.
+func (s *state) sortedChanges(e *event) (changes []orderChange) {
+	for position, slot := range e.orders {
+		changes = append(changes, orderChange{s.orders.At(slot).Change, uint32(position)})
+	}
+	slices.SortStableFunc(changes, func(a, b orderChange) int { return cmp.Compare(a.number, b.number) })
+	return changes
 }
 
 // editPayment returns a writable pointer to a payment, and counts that as a change of its order.
@@ -39,48 +90,64 @@ func (m *Machine) personChanged(hold holdfast.HoldID, how holdfast.HistoryKind) 
 	}
 }
 
-// OrderFeed returns one page of an event's orders, with their buyers' encrypted data. ok is false if the event has no order
-// q.AfterOrder. The callback `step` runs for each record scanned, so that the caller can throttle the scan.
-func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage, ok bool) {
+// OrderFeed returns one page of an event's orders, with their buyers' encrypted data. The callback `step` runs for each
+// order, so that the caller can throttle the read.
+func (sv *StateView) OrderFeed(id holdfast.EventID, q query.FeedRequest, step func()) (page query.FeedPage) {
 	s := &sv.state
 	e := sv.event(id)
-	if e == nil || q.ByChange && q.AfterChange >= e.lastOrderChange {
-		return page, e != nil
+	if e == nil {
+		return page
 	}
-	limit := int(min(q.Limit, query.FeedOrdersMax))
-	var slots []uint32
-	ok = q.AfterOrder == holdfast.OrderID{}
-	for slot, o := range s.ordersOf(e) {
-		step()
-		switch {
-		case !ok:
-			ok = s.holds.At(o.Hold).ID.Order() == q.AfterOrder
-		case o.Change > q.AfterChange:
-			slots = append(slots, slot)
-		}
-		if !q.ByChange && len(slots) > limit {
+	for position := range s.positionsFor(e, q) {
+		page.More = len(page.Orders) == int(min(q.Limit, query.FeedOrdersMax))
+		if page.More {
 			break
 		}
-	}
-	if q.ByChange {
-		slices.SortFunc(slots, func(a, b uint32) int {
-			return cmp.Compare(s.orders.At(a).Change, s.orders.At(b).Change)
-		})
-	}
-	page.More = len(slots) > limit
-	for _, slot := range slots[:min(len(slots), limit)] {
-		o := s.orders.At(slot)
-		page.Orders = append(page.Orders, s.orderView(slot))
+		step()
+		o := s.orders.At(e.orders[position])
+		page.Orders = append(page.Orders, s.orderView(e.orders[position]))
 		page.Changes = append(page.Changes, o.Change)
 		page.Persons = append(page.Persons, s.buyerOf(o))
 	}
-	return page, ok
+	return page
+}
+
+// positionsFor yields the positions in e.orders that a request asks for. It ends before one that does not exist.
+func (s *state) positionsFor(e *event, q query.FeedRequest) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		count := uint32(len(e.orders))
+		switch {
+		case q.ByChange:
+			for change := range s.changesAfter(e, q.AfterChange) {
+				if !yield(change.position) {
+					return
+				}
+			}
+		case len(q.Positions) > 0:
+			for _, position := range q.Positions {
+				if position >= count || !yield(position) {
+					return
+				}
+			}
+		default:
+			for position := q.From; position < count; position++ {
+				if !yield(position) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func answerOrderFeed(sv *StateView, c *query.Call, q query.FeedRequest) (query.FeedPage, error) {
-	page, ok := sv.OrderFeed(c.Event, q, c.Pause)
-	if !ok {
-		return page, &holdfast.Error{Kind: holdfast.Invalid, Field: "cursor", Message: "it is not from this list"}
+	return sv.OrderFeed(c.Event, q, c.Pause), nil
+}
+
+func answerOrderPosition(m *Machine, c *query.Call, q query.OrderRequest) (uint32, error) {
+	_, hold, outcome := m.findOrder(c.Event, q.Order)
+	if outcome != holdfast.OK {
+		return 0, query.NotFound("order", q.Order)
 	}
-	return page, nil
+	_, name := m.state.orderIn(m.state.holds.At(hold).Order)
+	return name.Position, nil
 }

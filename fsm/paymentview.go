@@ -382,7 +382,7 @@ func (s *state) failedRefundsOf(payment uint32) (views []holdfast.FailedRefund) 
 // manualRefundsOf returns the refunds that the organizer paid by hand for the order with this index, oldest first.
 func (s *state) manualRefundsOf(order uint32) (views []holdfast.ManualRefund) {
 	payment := s.orders.At(order).Payment
-	for _, r := range s.manualRefunds {
+	for r := range s.manualRefundsIn(s.events[s.holds.At(s.orders.At(order).Hold).Event]) {
 		if r.Order == order || payment != 0 && r.Payment == payment {
 			views = append(views, holdfast.ManualRefund{
 				At:          holdfast.WallTime(r.AtMs),

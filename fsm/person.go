@@ -62,7 +62,41 @@ func (m *Machine) erasePerson(c *command.ErasePerson) holdfast.Outcome {
 		}
 		m.deletePerson(c.Hold)
 	}
+	if slot != 0 && m.state.holds.At(slot).State == holdfast.HoldSold {
+		m.eraseBuyersHash(m.state.holds.At(slot).Order)
+	} else if c.Hold.IsTransfer() && c.Hold.Event() == e.id {
+		m.eraseFriendsHash(e, holdfast.TransferID(c.Hold))
+	}
 	return holdfast.OK
+}
+
+// eraseBuyersHash erases the hash of the address of an order's buyer. It is the same in all events of the organization, so
+// it would lead to the buyer's other orders, and to their name.
+func (m *Machine) eraseBuyersHash(order uint32) {
+	if m.hasAddress(m.state.orders.At(order)) {
+		m.setMailHash(order, holdfast.MailHash{})
+	}
+	h := *m.state.holds.At(m.state.orders.At(order).Hold)
+	for attempt := holdfast.Attempt(1); attempt <= h.Attempt; attempt++ {
+		if slot := m.findAttempt(h.ID, attempt); slot != 0 {
+			m.state.payments.Edit(slot).MailHash = holdfast.MailHash{}
+		}
+	}
+}
+
+// eraseFriendsHash is eraseBuyersHash for a transfer.
+func (m *Machine) eraseFriendsHash(e *event, id holdfast.TransferID) {
+	s := &m.state
+	hasHash := func(x *transferRecord) bool { return x.ID == id && x.MailHash != holdfast.MailHash{} }
+	for order, o := range s.ordersOf(e) {
+		if o.Details == 0 {
+			continue
+		}
+		if slot := s.findTransfer(s.orderDetails.At(o.Details), hasHash); slot != 0 {
+			s.changeAddresses(order, func() { s.transfers.Edit(slot).MailHash = holdfast.MailHash{} })
+			return
+		}
+	}
 }
 
 func (m *Machine) deletePerson(hold holdfast.HoldID) {

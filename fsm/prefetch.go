@@ -70,10 +70,8 @@ func (m *Machine) planReads(cmd []byte) {
 	hash := container.HashID(m.hashSeed, command.HoldOf(cmd))
 	reads.indexReads = append(reads.indexReads, indexRead{&m.holdByID, hash})
 	if command.KindOf(cmd) == command.KindSell {
-		if e := m.event(command.EventOf(cmd)); e != nil {
-			codeHash := m.hashOrderCode(e.index, candidateCode(command.HoldOf(cmd), 0))
-			reads.indexReads = append(reads.indexReads, indexRead{&m.orderByCode, codeHash})
-		}
+		codeHash := m.hashOrderCode(candidateCode(command.HoldOf(cmd), 0))
+		reads.indexReads = append(reads.indexReads, indexRead{&m.orderByCode, codeHash})
 	}
 	if command.KindOf(cmd) != command.KindHold {
 		reads.holdHashes = append(reads.holdHashes, hash)

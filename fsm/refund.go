@@ -382,9 +382,18 @@ func (m *Machine) addFailedRefund(payment uint32, amount int64, code string) {
 }
 
 func (m *Machine) addManualRefund(payment uint32, amount int64, reference string) {
-	m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Payment: payment, AtMs: m.state.wallMs,
-		AmountMinor: amount, Author: m.author, Reference: strings.Clone(reference)})
+	m.storeManualRefund(manualRefund{Payment: payment, AmountMinor: amount, Reference: strings.Clone(reference)})
 	m.editPayment(payment).ManuallyRefunded += amount
+}
+
+// storeManualRefund stores a manual refund with the current time and author.
+func (m *Machine) storeManualRefund(r manualRefund) {
+	s := &m.state
+	r.AtMs = s.wallMs
+	r.Author = m.author
+	s.manualRefunds = append(s.manualRefunds, r)
+	e := s.listManualRefund(len(s.manualRefunds) - 1)
+	s.indexManualRefund(&s.orderIndex, e, &r)
 }
 
 // settleManualRefundDue adds to a manual refund what the organizer still owes because the event was cancelled.
@@ -403,8 +412,7 @@ func (m *Machine) recordManualRefund(plan *refundPlan, reference string) {
 		m.addManualRefund(payment, plan.owed, reference)
 		m.editPayment(payment).Refunded += plan.owed
 	} else {
-		m.state.manualRefunds = append(m.state.manualRefunds, manualRefund{Order: plan.order, AtMs: m.state.wallMs,
-			AmountMinor: plan.owed, Author: m.author, Reference: strings.Clone(reference)})
+		m.storeManualRefund(manualRefund{Order: plan.order, AmountMinor: plan.owed, Reference: strings.Clone(reference)})
 		m.editDetails(plan.order).ManuallyRefunded += plan.owed
 	}
 	m.notifyAbout(plan.order, holdfast.NotificationRefunded, plan.tickets, plan.owed)

@@ -130,7 +130,7 @@ func (m *Machine) replacePayment(e *event, slot, payment uint32, ref string) {
 	// corrected. A payment that began before the correction still has the wrong address.
 	if c := m.state.payments.At(payment).MailHash; c != (holdfast.MailHash{}) &&
 		m.state.detailsOf(o).TicketVersion == 0 {
-		m.editDetails(order).MailHash = c
+		m.setMailHash(order, c)
 	}
 	m.holdTimers.Remove(slot)
 	m.state.holds.Edit(slot).Deadline = 0
@@ -266,6 +266,7 @@ func (m *Machine) addOrder(e *event, o orderRecord) uint32 {
 		m.orderByProviderPaymentID.Add(container.Hash(m.hashSeed, o.ref()), slot)
 	}
 	e.orders = append(e.orders, slot)
+	m.state.indexNewOrder(slot)
 	m.orderChanged(slot)
 	buyerSlot := m.state.holds.At(o.Hold).Buyer
 	m.orderCounts.increment(buyerSlot)

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/protocol/command"
 	"github.com/holdfast-db/holdfast/internal/state/container"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
@@ -22,7 +23,8 @@ import (
 // A snapshot contains the machine's state, and the state hash is the SHA-256 of a snapshot. Machines that applied the
 // same entries write the same bytes, even if one was restored in between. To ensure this, a snapshot contains
 // everything that influences later results, even the order in which free records are reused and the progress of
-// incremental cleanups. It omits whatever can be recomputed.
+// incremental cleanups. It omits whatever can be recomputed, except for state.orderIndex, which also covers offloaded
+// events.
 //
 // A snapshot starts with snapshotMagic and the format number. Its parts, which snapshot_records.go lists, follow in
 // checksummed frames (see package frame). A build refuses every format that it does not know.
@@ -87,6 +89,8 @@ func (s *state) write(f *frame.Writer, shard holdfast.ShardID) {
 	f.Begin(partCodes)
 	s.accessCodes.Write(f)
 	s.writePayments(f)
+	f.Begin(partOrderIndex)
+	s.orderIndex.Write(f)
 }
 
 func (e *event) write(f *frame.Writer) {
@@ -213,6 +217,8 @@ func (s *state) read(f *frame.Reader, shard holdfast.ShardID) (seed uint64) {
 	}
 	s.accessCodes.Read(f)
 	s.readPayments(f)
+	f.Begin(partOrderIndex)
+	s.orderIndex.Read(f)
 	return seed
 }
 
@@ -339,6 +345,7 @@ func New(cfg Config) *Machine {
 			commandOutcomes: dedup.NewTable(outcomesMax),
 			requestOutcomes: dedup.NewRequests(),
 			endedHolds:      dedup.NewEndedHolds(),
+			orderIndex:      orderindex.New(),
 		},
 		eventIndex: map[holdfast.EventID]uint16{},
 		resales:    map[resaleSeat]uint32{},
@@ -353,7 +360,7 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for index, e := range m.state.events {
 		e.index = uint16(index)
 		e.holdCount = 0
-		e.lastOrderChange = 0
+		e.manualRefunds = nil
 		e.orders = nil
 		e.payments = container.List{}
 		e.effects = container.List{}
@@ -391,8 +398,6 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	for slot, h := range m.state.holds.All() {
 		m.holdByID.Add(container.HashID(m.hashSeed, h.ID), slot)
 		if h.State == holdfast.HoldSold {
-			e := m.state.events[h.Event]
-			e.lastOrderChange = max(e.lastOrderChange, m.state.orders.At(h.Order).Change)
 			m.orderCounts.increment(h.Buyer)
 		} else {
 			m.state.events[h.Event].holdCount++
@@ -403,6 +408,9 @@ func (m *Machine) rebuildIndexes(seed uint64) {
 	}
 	for _, e := range m.state.events {
 		m.rebuildScanIndexes(e)
+		if e.changes == nil { // they name no slots, so they outlast a move
+			e.changes = m.state.sortedChanges(e)
+		}
 	}
 	m.rebuildPaymentIndexes()
 	m.linkPersons()
@@ -444,7 +452,8 @@ func (m *Machine) rebuildPaymentIndexes() {
 			m.state.payments.Edit(x.Payment).EarlierRefunds += x.Amount
 		}
 	}
-	for _, r := range m.state.manualRefunds {
+	for i, r := range m.state.manualRefunds {
+		m.state.listManualRefund(i)
 		if r.Payment != 0 {
 			m.state.payments.Edit(r.Payment).ManuallyRefunded += r.AmountMinor
 		}

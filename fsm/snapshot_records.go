@@ -33,6 +33,7 @@ const (
 	partWaitlist   uint8 = 17
 	partCodes      uint8 = 18
 	partScans      uint8 = 19 // written once per event that has scans
+	partOrderIndex uint8 = 50
 	partMoves      uint8 = 61
 	partCold       uint8 = 62 // written only if an event is offloaded
 
@@ -61,6 +62,7 @@ var partNames = map[uint8]string{
 	partWaitlist:      "waitlist",
 	partCodes:         "codes",
 	partScans:         "scans",
+	partOrderIndex:    "order index",
 	partMoves:         "moves",
 	partCold:          "offloaded events",
 	partOutbox:        "outbox",

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/internal/activity"
 	"github.com/holdfast-db/holdfast/fsm/internal/dedup"
 	"github.com/holdfast-db/holdfast/fsm/internal/moves"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/fsm/internal/pictures"
 	"github.com/holdfast-db/holdfast/internal/state/auditlog"
 	"github.com/holdfast-db/holdfast/internal/state/container"
@@ -67,6 +68,8 @@ type state struct {
 
 	paymentLists, effectLists container.Lists // one list for each event; derived, see byevent.go
 
+	orderIndex orderindex.Index // across events, offloaded ones included: see acrossevents.go
+
 	commandOutcomes dedup.Table      // the deduplication table: outcomes by command id, until the id expires
 	requestOutcomes dedup.Requests   // outcomes by idempotency key, for 24 hours
 	endedHolds      dedup.EndedHolds // whether each recently ended hold expired or was released
@@ -109,6 +112,7 @@ func (s *state) freeze(pin *container.Pin) state {
 	view.chunks = s.chunks.Freeze(pin)
 	view.paymentLists = s.paymentLists.Freeze(pin)
 	view.effectLists = s.effectLists.Freeze(pin)
+	view.orderIndex = s.orderIndex.Freeze(pin)
 	view.accessCodes = s.accessCodes.Freeze(pin)
 	view.manualRefunds = s.manualRefunds[:len(s.manualRefunds):len(s.manualRefunds)]
 	view.audit = s.audit.Freeze()
@@ -268,12 +272,13 @@ type event struct {
 
 	activity activity.Activity // abandoned holds and the queue's length over time, for the dashboard
 
-	// The event's records, which are derived: see byevent.go. A StateView shares orders, so only append to it.
-	orders            []uint32 // slots in state.orders, in the order of sale
+	// The event's records, which are derived: see byevent.go. A StateView shares the slices, so only append to them.
+	orders            []uint32      // slots in state.orders, in the order of sale
+	changes           []orderChange // sorted by number: see orderfeed.go
+	manualRefunds     []uint32      // indexes in state.manualRefunds, oldest first
 	payments, effects container.List
 
 	holdCount         uint32 // number of unsold holds; derived from the records
-	lastOrderChange   uint64 // the highest orderRecord.Change; derived from the records
 	letterheadVersion uint32 // the version of spec that nextReceipt has last seen; a cache, which snapshots do not store
 	dueEffectCount    int    // number of the event's effects that are ready to run; derived from state.effects
 

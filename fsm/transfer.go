@@ -181,7 +181,7 @@ func (m *Machine) offerTicket(c *command.OfferTicket) holdfast.Outcome {
 	if len(c.Person) > 0 {
 		x.Person = m.setPerson(c.Transfer.Hold(), c.Person)
 	}
-	m.state.appendTransfer(m.editDetails(t.order), x)
+	m.state.changeAddresses(t.order, func() { m.state.appendTransfer(m.editDetails(t.order), x) })
 	m.addHistory(t.order, historyRecord{Kind: holdfast.HistoryOffered, Tickets: 1 << t.index})
 	m.mailFriend(t.order, &x, holdfast.NotificationTransferOffered)
 	return holdfast.OK

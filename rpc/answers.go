@@ -30,6 +30,8 @@ var nodeAnswers = query.Table(
 	query.Answer(query.Sales, (*reading).sales),
 	query.Answer(query.Takings, (*reading).takings),
 	query.Answer(query.Ledger, (*reading).ledger),
+	query.Answer(query.DailySales, (*reading).dailySales),
+	query.Answer(query.EventsWithTakings, (*reading).eventsWithTakings),
 	query.Pages(query.Receipts, (*reading).receipts),
 	query.Pages(query.Watch, (*reading).watch),
 	query.Pages(query.DirectoryAudit, (*reading).directoryAudit),

@@ -36,16 +36,17 @@ func (r *reading) coldFile(c *query.Call, q query.ColdFileID, send func([]byte) 
 }
 
 // findsNoColdOrders reports whether the call searches an offloaded event for a mail address that it certainly lacks.
-// "Find my orders" asks every event, and must not load them all.
+// Anybody can ask for that, so it must not load a file.
 func (r *reading) findsNoColdOrders(c *query.Call) (none bool) {
 	q, ok := c.Request.(*query.OrdersOfRequest)
 	if !ok {
 		return false
 	}
-	look := func(stale bool) bool {
-		var cold *fsm.ColdEvent
-		r.at, _ = r.node.Read(node.ForEvent(r.ctx, 0), c.Shard, stale, func(m *fsm.Machine) { cold = m.Cold(c.Event) })
-		return cold != nil && !cold.MayHaveOrdersOf(q.MailHash)
+	look := func(stale bool) (none bool) {
+		r.at, _ = r.node.Read(node.ForEvent(r.ctx, 0), c.Shard, stale, func(m *fsm.Machine) {
+			none = m.Cold(c.Event) != nil && !m.MayHaveOrdersOf(c.Event, q.MailHash)
+		})
+		return none
 	}
 	return look(true) && (c.Stale || look(false))
 }

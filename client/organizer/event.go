@@ -10,34 +10,35 @@ import (
 
 // Event is the state of an event and its sale.
 type Event struct {
-	Event       string             `json:"event"`
-	Name        string             `json:"name"`
-	Title       string             `json:"title"`
-	Show        string             `json:"show"` // events with the same show are its dates
-	Shard       holdfast.ShardID   `json:"shard"`
-	DoorsAt     *time.Time         `json:"doors_at,omitempty"`
-	StartsAt    *time.Time         `json:"starts_at,omitempty"`
-	EndsAt      *time.Time         `json:"ends_at,omitempty"`
-	TimeZone    string             `json:"time_zone,omitempty"`
-	Venue       string             `json:"venue,omitempty"`
-	Status      string             `json:"status,omitempty"` // draft, published or cancelled
-	Sale        string             `json:"sale"`
-	Version     uint32             `json:"version"` // rises with each change of the event file
-	Revision    holdfast.Revision  `json:"revision"`
-	Index       uint64             `json:"index"`
-	Currency    holdfast.Currency  `json:"currency"`
-	Holds       int                `json:"holds"`
-	Orders      int                `json:"orders"`
-	Waitlisted  int                `json:"waitlisted,omitempty"`
-	Suspended   bool               `json:"suspended,omitempty"`
-	Cancelled   bool               `json:"cancelled,omitempty"`
-	Over        bool               `json:"over,omitempty"`
-	Total       Counts             `json:"total"`
-	Sections    []SectionCounts    `json:"sections"`
-	Tiers       []TierCounts       `json:"tiers"`
-	Allocations []AllocationCounts `json:"allocations"`
-	Extras      []TierCounts       `json:"extras,omitempty"`
-	Phases      []Phase            `json:"phases"`
+	Event        string             `json:"event"`
+	Name         string             `json:"name"`
+	Title        string             `json:"title"`
+	Show         string             `json:"show"` // events with the same show are its dates
+	Organization string             `json:"organization,omitempty"`
+	Shard        holdfast.ShardID   `json:"shard"`
+	DoorsAt      *time.Time         `json:"doors_at,omitempty"`
+	StartsAt     *time.Time         `json:"starts_at,omitempty"`
+	EndsAt       *time.Time         `json:"ends_at,omitempty"`
+	TimeZone     string             `json:"time_zone,omitempty"`
+	Venue        string             `json:"venue,omitempty"`
+	Status       string             `json:"status,omitempty"` // draft, published or cancelled
+	Sale         string             `json:"sale"`
+	Version      uint32             `json:"version"` // rises with each change of the event file
+	Revision     holdfast.Revision  `json:"revision"`
+	Index        uint64             `json:"index"`
+	Currency     holdfast.Currency  `json:"currency"`
+	Holds        int                `json:"holds"`
+	Orders       int                `json:"orders"`
+	Waitlisted   int                `json:"waitlisted,omitempty"`
+	Suspended    bool               `json:"suspended,omitempty"`
+	Cancelled    bool               `json:"cancelled,omitempty"`
+	Over         bool               `json:"over,omitempty"`
+	Total        Counts             `json:"total"`
+	Sections     []SectionCounts    `json:"sections"`
+	Tiers        []TierCounts       `json:"tiers"`
+	Allocations  []AllocationCounts `json:"allocations"`
+	Extras       []TierCounts       `json:"extras,omitempty"`
+	Phases       []Phase            `json:"phases"`
 	// Only after the event's file was applied: why buyers could not pay, if they could not.
 	PaymentProblem string `json:"payment_problem,omitempty"`
 }

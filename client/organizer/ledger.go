@@ -24,6 +24,24 @@ var (
 		Summary: "Download the receipts and credit notes of an order as a PDF"})
 )
 
+// GetDailySales adds up each of some days over all events of the organization. Its amounts are those of the ledger.
+var GetDailySales = define[DailySalesRequest, DailySales](Row{Name: "getDailySales", Route: "GET /sales",
+	Roles: FigureReaders, Command: "report days", Summary: "Read the sales of each day, across events",
+	Example: "holdfast report days --from 2027-03-08 --days 7",
+})
+
+// DailySalesRequest names some days, in the time zone of each venue.
+type DailySalesRequest struct {
+	From string `json:"-" query:"from" help:"the first day, such as 2027-03-08; by default the last day is today, in UTC"`
+	Days int    `json:"-" query:"days" help:"how many days, up to 366; by default 7"`
+}
+
+// DailySales has a total for each currency and mode.
+type DailySales struct {
+	Days   []view.DayTotal `json:"days"`   // of each day on which something was booked, oldest first
+	Totals []view.DayTotal `json:"totals"` // of all these days together
+}
+
 // LedgerRequest names a part of the ledger.
 type LedgerRequest struct {
 	Period string `json:"-" query:"period" required:"true"` // a month such as 2027-03, or a year; in the time zone of each venue

@@ -2,9 +2,9 @@ package organizer
 
 import "time"
 
-// FindOrders searches all events of the organization, the newest first, and forgives mistakes of spelling. One request
-// reads about 50,000 orders or 200 events. If events are left, the response has a cursor for them, even without items.
-// It uses POST to keep buyers' names out of URLs.
+// FindOrders searches all events of the organization, the newest first, and forgives mistakes of spelling. A code or a
+// whole address is looked up in an index. For any other text, one request reads about 50,000 orders or 200 events. If
+// events are left, the response has a cursor for them, even without items. It uses POST to keep buyers' names out of URLs.
 var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route: "POST /orders/search",
 	Roles: OrderReaders, Command: "order search",
 	Summary: "Find a caller's orders in all events, by name, address, code or seat",
@@ -15,7 +15,8 @@ var FindOrders = define[FindRequest, FoundOrders](Row{Name: "findOrders", Route:
 after the others, marked with ~. A seat can be C12, "row c seat 12" or "Stalls C-12".
 
 Without TEXT it is read from standard input: do that for names and addresses, so that the list of processes does not
-show them. One call reads about 50,000 orders, and prints a cursor if older events are left.`,
+show them. A code or a whole address is found at once. For other text, one call reads about 50,000 orders, and prints a
+cursor if older events are left.`,
 	Example: `echo anna muller | holdfast order search
 holdfast order search K7M3QXA`,
 })

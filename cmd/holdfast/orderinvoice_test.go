@@ -113,7 +113,7 @@ func TestOrderFindReadsMailFromStdin(t *testing.T) {
 	must(t, err)
 	_, err = s.client.BeginPayment(t.Context(),
 		client.PaymentRequest{Event: s.event, Buyer: operation.ParseBuyer("ann"), Hold: hold, Attempt: 1, Amount: q.Total,
-			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash(s.event.ID, "ann@example.org")})
+			MailHash: person.NewVault(masters, person.StoreOf(s.client)).MailHash("", "ann@example.org")})
 	must(t, err)
 	_, err = s.client.Sell(t.Context(), client.SellRequest{Event: s.event, Hold: hold, SaleKind: holdfast.SoldByPayment,
 		Attempt: 1, Amount: q.Total, Payment: "pi_1", Mode: holdfast.ModeTest, Account: "acct_sandbox"})

@@ -38,33 +38,14 @@ type LedgerTotals []LedgerTotal
 
 // Add adds t to the total of its month, mode, currency, way of payment and rate.
 func (all *LedgerTotals) Add(t LedgerTotal) {
-	mode := func(t LedgerTotal) int {
-		if t.Test {
-			return 1
-		}
-		return 0
-	}
 	at, found := slices.BinarySearchFunc(*all, t, func(a, b LedgerTotal) int {
-		return cmp.Or(cmp.Compare(a.Month, b.Month), mode(a)-mode(b), cmp.Compare(a.Currency, b.Currency),
+		return cmp.Or(cmp.Compare(a.Month, b.Month), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency),
 			cmp.Compare(a.By, b.By), cmp.Compare(a.TaxBps, b.TaxBps))
 	})
 	if found {
 		(*all)[at].AddAmounts(t)
 	} else {
 		*all = slices.Insert(*all, at, t)
-	}
-}
-
-// AddReceipt adds a document of the given month.
-func (all *LedgerTotals) AddReceipt(month holdfast.Period, r *holdfast.Receipt) {
-	for _, sum := range r.Taxes() {
-		t := LedgerTotal{Month: month, Test: r.Test, Currency: r.Currency, By: r.SaleKind.String(), TaxBps: sum.TaxBps,
-			SalesMinor: sum.GrossMinor, NetMinor: sum.NetMinor(), TaxMinor: sum.TaxMinor, GrossMinor: sum.GrossMinor}
-		if r.IsCreditNote() {
-			t.SalesMinor = 0
-			t.CreditsMinor = sum.GrossMinor
-		}
-		all.Add(t)
 	}
 }
 

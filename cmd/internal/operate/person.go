@@ -1,11 +1,13 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -30,25 +32,35 @@ const eraseBatchSize = 1000
 
 // eraseFlags select whose data to erase. Exactly one of mail, abandoned, all or a list of orders must be given.
 type eraseFlags struct {
-	mail, abandoned, all, yes bool
-	masterKeysFile            string
+	mail, abandoned, all, yes    bool
+	organization, masterKeysFile string
 }
 
 func (a *app) personErase() *cobra.Command {
 	var f eraseFlags
 	c := &cobra.Command{
-		Use:   "erase EVENT [ORDER...]",
+		Use:   "erase [EVENT] [ORDER...]",
 		Short: "Erase buyers' names and addresses for good",
 		Long: `Erase buyers' names and addresses for good, by destroying the keys that decrypt them on all nodes. The data is then
 unreadable in logs, snapshots and backups too. Orders, seats and payments do not change.
+
+With --mail and without EVENT, it erases the address in every event in which it has bought or was offered a ticket. To
+erase a waitlist entry of another event, name that event.
 
 Exit code 3: not all nodes have confirmed yet; the output names them. They receive the erasure from the other nodes when
 they are back. Run the same command again to check.`,
 		Example: `  holdfast person erase concert ord_0000018b0a5e4f1c9d2a6b3c8e7f0011
   echo anna@example.org | holdfast person erase concert --mail --master-keys-file keys
+  echo anna@example.org | holdfast person erase --mail --organization acme --master-keys-file keys
   holdfast person erase concert --abandoned`,
-		Args: cobra.MinimumNArgs(1),
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return a.eraseEverywhere(cmd, f)
+			}
+			if f.organization != "" {
+				return console.Usage(cmd, "give either an event or --organization")
+			}
 			c, event, err := a.ConnectEventRef(cmd.Context(), args[0])
 			if err != nil {
 				return err
@@ -69,16 +81,61 @@ they are back. Run the same command again to check.`,
 				}
 			}
 			a.Progress("erasing %s", what)
-			return a.erase(cmd.Context(), c, event, holds)
+			return a.erase(cmd.Context(), c, f, []eventHolds{{event, holds}})
 		},
 	}
 	c.Flags().BoolVar(&f.mail, "mail", false, "all orders of the mail address on standard input")
+	c.Flags().StringVar(&f.organization, "organization", "", "with --mail and no event: only in the events of this organization")
 	c.Flags().BoolVar(&f.abandoned, "abandoned", false, "everyone who entered an address and did not buy")
 	c.Flags().BoolVar(&f.all, "all", false, "everyone who bought or began to buy: for an event that is over")
 	c.Flags().BoolVar(&f.yes, "yes", false, "with --all: although the event is not over")
 	c.Flags().StringVar(&f.masterKeysFile, "master-keys-file", os.Getenv(cli.MasterKeysEnv),
 		"file with the master keys, for --mail; also from "+cli.MasterKeysEnv)
 	return c
+}
+
+// eventHolds names holds of one event.
+type eventHolds struct {
+	event holdfast.EventRef
+	holds []holdfast.HoldID
+}
+
+// readAddress returns the address on standard input, and a vault that can find it.
+func (f eraseFlags) readAddress(cmd *cobra.Command, c *client.Client) (*person.Vault, string, error) {
+	masters, err := person.ReadMasterKeys(f.masterKeysFile)
+	if err != nil {
+		return nil, "", err
+	}
+	mail, err := cli.ReadLine(cmd.InOrStdin())
+	return person.NewVault(masters, person.StoreOf(c)), mail, err
+}
+
+// eraseEverywhere erases an address in all events that the shards' indexes have it in.
+func (a *app) eraseEverywhere(cmd *cobra.Command, f eraseFlags) error {
+	if !f.mail || f.abandoned || f.all {
+		return console.Usage(cmd, "name an event; only --mail works without one")
+	}
+	return a.WithClient(func(cmd *cobra.Command, c *client.Client, _ []string) error {
+		ctx := cmd.Context()
+		vault, mail, err := f.readAddress(cmd, c)
+		if err != nil {
+			return err
+		}
+		events, err := vault.EventsOf(ctx, c, mail, query.EventsRequest{Organization: f.organization})
+		if err != nil {
+			return err
+		}
+		var found []eventHolds
+		for _, e := range events {
+			holds, err := vault.FindByMail(ctx, c, e.Ref(), mail)
+			if err != nil {
+				return err
+			}
+			found = append(found, eventHolds{e.Ref(), holds})
+		}
+		a.Progress("erasing the name and the address in %d events", len(found))
+		return a.erase(ctx, c, f, found)
+	})(cmd, nil)
 }
 
 // find returns the holds whose personal data is to be erased.
@@ -96,15 +153,11 @@ func (f eraseFlags) find(
 	case selectors != 1:
 		return nil, console.Usage(cmd, "select whom to erase: give orders, or one of --mail, --abandoned, --all")
 	case f.mail:
-		masters, err := person.ReadMasterKeys(f.masterKeysFile)
+		vault, mail, err := f.readAddress(cmd, c)
 		if err != nil {
 			return nil, err
 		}
-		mail, err := cli.ReadLine(cmd.InOrStdin())
-		if err != nil {
-			return nil, err
-		}
-		return person.NewVault(masters, person.StoreOf(c)).FindByMail(ctx, c, event, mail)
+		return vault.FindByMail(ctx, c, event, mail)
 	case f.abandoned:
 		return person.AbandonedHolds(ctx, c, event, person.PersonHoldsMax)
 	case f.all:
@@ -136,10 +189,16 @@ func (f eraseFlags) find(
 }
 
 // erase erases the buyers' personal data for the given holds. It first destroys the encryption keys on all nodes, which
-// makes the data unreadable, and then deletes the encrypted data to save space.
-func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventRef, holds []holdfast.HoldID) error {
+// makes the data unreadable, and then deletes the encrypted data and the hash of the address.
+func (a *app) erase(ctx context.Context, c *client.Client, f eraseFlags, found []eventHolds) error {
+	var events []string
+	var holds []holdfast.HoldID
+	for _, x := range found {
+		events = append(events, x.event.ID.String())
+		holds = append(holds, x.holds...)
+	}
 	out := erasedOutput{
-		Event:    event.ID.String(),
+		Event:    strings.Join(events, " "),
 		Holds:    len(holds),
 		Orders:   []string{},
 		Complete: true,
@@ -156,7 +215,12 @@ func (a *app) erase(ctx context.Context, c *client.Client, event holdfast.EventR
 	for _, hold := range holds {
 		out.Orders = append(out.Orders, hold.Order().String())
 	}
-	failure := deleteCiphertexts(ctx, c, event, holds)
+	var failure error
+	if out.Complete || !f.mail { // the hash goes with the ciphertext, and the next run needs it to find the orders
+		for _, x := range found {
+			failure = cmp.Or(failure, deleteCiphertexts(ctx, c, x.event, x.holds))
+		}
+	}
 	if err := a.Print(out); err != nil {
 		return err
 	}
@@ -193,7 +257,7 @@ func deleteCiphertexts(
 }
 
 type erasedOutput struct {
-	Event string `json:"event"`
+	Event string `json:"event"` // several are separated by spaces
 	Holds int    `json:"holds"`
 	// Orders has one order id for each hold whose personal data was erased. Holds that were never sold are included,
 	// under the id that their order would have had.

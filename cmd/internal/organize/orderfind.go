@@ -1,6 +1,7 @@
 package organize
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ func init() {
 	screen(drawOrders)
 	screen(drawOrderChanges)
 	screen(drawFoundOrders)
+	screen(drawDailySales)
 }
 
 const orderFormats = `With -o json each order is one line. -o csv and xlsx are like "report orders"; the list of
@@ -112,8 +114,7 @@ func exactAddress(c *command, event organizer.EventRef, address string) (string,
 	if err != nil {
 		return "", err
 	}
-	id, err := holdfast.ParseEventID(e.Event)
-	return person.NewVault(masters, nil).MailHash(id, address).String(), err
+	return person.NewVault(masters, nil).MailHash(e.Organization, address).String(), nil
 }
 
 // seesBuyers reports whether operations can decrypt names and addresses: at the site, or with the operator's master keys.
@@ -185,6 +186,21 @@ func drawOrderChanges(w io.Writer, list organizer.OrderList) {
 	console.Row(w)
 	console.Row(w, "cursor", list.NextCursor)
 	console.Row(w, "more", console.YesNo(list.HasMore))
+}
+
+func drawDailySales(w io.Writer, o organizer.DailySales) {
+	console.Row(w, "DAY", "MODE", "ORDERS", "TICKETS", "BACK", "SALES", "CREDITS", "GROSS")
+	for _, t := range slices.Concat(o.Days, o.Totals) {
+		mode := holdfast.ModeLive
+		if t.Test {
+			mode = holdfast.ModeTest
+		}
+		money := func(minor int64) string {
+			return console.Money(holdfast.Money{AmountMinor: minor, Currency: t.Currency})
+		}
+		console.Row(w, cmp.Or(t.Day, "total"), mode, t.Orders, t.Tickets, t.TicketsBack, money(t.SalesMinor),
+			money(t.CreditsMinor), money(t.GrossMinor))
+	}
 }
 
 func drawFoundOrders(w io.Writer, o organizer.FoundOrders) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
 	"github.com/holdfast-db/holdfast/internal/state/frame"
 )
 
@@ -23,6 +24,8 @@ type Move struct {
 	Event  holdfast.EventID
 	Number uint16           // counts the event's moves across all shards, from 1
 	To     holdfast.ShardID // the target shard
+	// Organization owns the event. Only the source shard knows it.
+	Organization string
 	// Data is the exported event, and must not be modified. The source shard keeps it until the move is finished. On
 	// the target shard, it holds the bytes received so far, and is cleared by the import.
 	Data []byte
@@ -75,6 +78,7 @@ func (t Table) Write(f *frame.Writer) {
 		f.U32(uint32(m.To))
 		f.U32(uint32(len(m.Data)))
 		f.Long(m.Data)
+		orderindex.WriteName(f, m.Organization)
 	}
 }
 
@@ -83,6 +87,7 @@ func Read(f *frame.Reader) (t Table) {
 	for range f.Count("moves", Max) {
 		m := Move{Event: holdfast.EventID(f.U32()), Number: f.U16(), To: holdfast.ShardID(f.U32())}
 		m.Data = f.Long(f.Count("bytes of an exported event", DataBytesMax))
+		m.Organization = orderindex.ReadName(f)
 		if m.Number == 0 || len(t) > 0 && t[len(t)-1].Event >= m.Event {
 			f.Fail("move %d of %s is invalid or out of order", m.Number, m.Event)
 		}

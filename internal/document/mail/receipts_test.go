@@ -203,7 +203,7 @@ func TestMailsHaveTheCurrentTickets(t *testing.T) {
 		}
 	}
 	must(t,
-		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash(s.cause.Event.ID, anna.Mail)))
+		s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, s.vault.MailHash("acme", anna.Mail)))
 	contact, err := s.vault.ChangeMail(t.Context(), s.client, s.cause.Event, s.cause.Order, "new@example.org")
 	must(t, err)
 	must(t, s.client.MailOrder(t.Context(), s.cause.Event, s.cause.Order, contact))

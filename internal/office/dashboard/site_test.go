@@ -124,7 +124,7 @@ func (s *site) sell(seats ...holdfast.SeatIndex) holdfast.OrderID {
 	s.must(err)
 	s.must(person.StoreOf(s.client).PutPerson(ctx, s.event, h.ID, blob))
 	_, err = s.client.Sell(ctx, client.SellRequest{Event: s.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Total(), Payment: "invoice-7", MailHash: s.vault.MailHash(s.event.ID, buyer.Mail)})
+		Amount: h.Total(), Payment: "invoice-7", MailHash: s.vault.MailHash("acme", buyer.Mail)})
 	s.must(err)
 	return h.ID.Order()
 }

@@ -142,7 +142,7 @@ func (c *Call) sellHold(in *organizer.SellRequest, by holdfast.SaleKind, h *hold
 		if customer, err = person.Clean(customer); err != nil {
 			return err
 		}
-		sale.MailHash = c.Vault.MailHash(c.Event.ID, customer.Mail)
+		sale.MailHash = c.Vault.MailHash(c.Event.Spec.Organization, customer.Mail)
 	}
 	if customer != (person.Person{}) && !isSold {
 		blob, err := c.Vault.Encrypt(c, c.Event.ID, h.ID, customer)
@@ -213,15 +213,9 @@ func takings(c *Call, in *organizer.TakingsRequest) (out organizer.Takings, err 
 		return out, &holdfast.Error{Kind: holdfast.Invalid, Field: "day", Message: "give a date such as 2027-03-12"}
 	}
 	out = organizer.Takings{Day: in.Day, Totals: []view.CashierTotal{}}
-	all, err := c.events()
+	events, err := report.EventsWithTakings(c, c.Client, c.User.Organization, day)
 	if err != nil {
 		return out, err
-	}
-	var events []holdfast.EventRef
-	for _, e := range all { // an event has had no sale or refund since it was offloaded
-		if e.OffloadedAt.IsZero() || e.OffloadedAt.After(day.AddDate(0, 0, -1)) {
-			events = append(events, e.EventRef)
-		}
 	}
 	totals, err := report.Takings(c, c.Client, day, events...)
 	for _, total := range totals {

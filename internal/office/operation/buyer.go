@@ -36,9 +36,9 @@ func changeBuyer(c *Call, in *organizer.BuyerChange) error {
 	//
 	// So when the address changes, store the next ticket version in TicketVersionMin, and keep passing the hash until
 	// the order has reached that version. A retry then works even if the new address is already stored.
-	mailHash := c.Vault.MailHash(c.Event.ID, buyer.Mail)
+	mailHash := c.Vault.MailHash(c.Event.Spec.Organization, buyer.Mail)
 	hadAddress := o.Person.Mail != "" || o.MailHash != holdfast.MailHash{}
-	if hadAddress && mailHash != c.Vault.MailHash(c.Event.ID, o.Person.Mail) {
+	if hadAddress && mailHash != c.Vault.MailHash(c.Event.Spec.Organization, o.Person.Mail) {
 		buyer.TicketVersionMin = o.TicketVersion + 1
 		buyer.PreviousMail = o.Person.Mail
 	}

@@ -20,6 +20,7 @@ import (
 func init() {
 	handle(organizer.GetLedger, getLedger)
 	handle(organizer.ExportLedger, exportLedger)
+	handle(organizer.GetDailySales, getDailySales)
 	handle(organizer.GetReceipts, getReceipts)
 	handle(organizer.PrintReceipts, printReceipts)
 }
@@ -78,6 +79,26 @@ func exportLedger(c *Call, in *organizer.LedgerExport) (file organizer.File, err
 	context.AfterFunc(c, free)
 	all := report.Receipts(c, c.Client, c.ledgerRequest(&in.LedgerRequest))
 	return TableFile("receipts-"+in.Period, format, report.ReceiptTable(all)), nil
+}
+
+func getDailySales(c *Call, in *organizer.DailySalesRequest) (out organizer.DailySales, err error) {
+	days := cmp.Or(in.Days, 7)
+	if days < 1 || days > query.DaysMax {
+		return out, apierror.Invalid("days", "it is 1 to %d", query.DaysMax)
+	}
+	first := c.Now().UTC().AddDate(0, 0, 1-days)
+	if in.From != "" {
+		if first, err = time.Parse(time.DateOnly, in.From); err != nil {
+			return out, apierror.Invalid("from", "give a date such as 2027-03-08")
+		}
+	}
+	byDay, err := report.DailySales(c, c.Client, c.User.Organization, first, days)
+	totals := view.DayTotals{}
+	for _, total := range byDay {
+		total.Day = ""
+		totals.Add(total)
+	}
+	return organizer.DailySales{Days: append([]view.DayTotal{}, byDay...), Totals: totals}, err
 }
 
 // receipts reads an order and its documents.

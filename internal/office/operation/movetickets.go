@@ -50,7 +50,7 @@ func moveTickets(c *Call, in *organizer.MoveRequest) error {
 		cmd.Tickets = append(cmd.Tickets, t.Number)
 	}
 	if buyer := buyerOn(o.Person, tickets, h.Seats); buyer != (person.Person{}) {
-		cmd.MailHash = c.Vault.MailHash(date.ID, buyer.Mail)
+		cmd.MailHash = c.Vault.MailHash(date.Spec.Organization, buyer.Mail)
 		err = there.storeBuyer(h.ID.Order(), buyer)
 	}
 	if err == nil {

@@ -53,12 +53,12 @@ func newShop(t *testing.T) *shop {
 }
 
 // frontend returns an owner at a new frontend.
-func (s *shop) frontend(organization string) organizer.Caller {
+func (s *shop) frontend(organization string, opts ...client.Option) organizer.Caller {
 	owner := holdfast.User{Organization: organization, Mail: "ann@example.org", Role: holdfast.RoleOwner}
 	s.must(conn.Of(s.client).SubmitToDirectory(s.Context(), &command.PutUser{User: owner}))
 	s.must(admin.Of(s.client).PutOrganization(s.Context(),
 		holdfast.Organization{Name: organization, PaymentAccounts: []string{"acct_acme"}}))
-	service := New(Config{DataClient: s.cluster.Client(), Vault: s.vault})
+	service := New(Config{DataClient: s.cluster.Client(opts...), Vault: s.vault})
 	service.perStaff = overload.NewBuckets[[2]string](1e6, 1e6) // these tests read the whole state after each step
 	s.Cleanup(service.Close)
 	return service.As([]holdfast.User{owner}, "")

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"slices"
 	"strconv"
@@ -26,14 +27,28 @@ import (
 func listOrders(c *Call, in *organizer.OrderListRequest) (list organizer.OrderList, err error) {
 	var q query.FeedRequest
 	if in.Cursor != "" {
-		if q.AfterOrder, err = holdfast.ParseOrderID(in.Cursor); err != nil {
-			return list, errCursor
+		if q.From, err = c.positionOf(in.Cursor); err != nil {
+			return list, err
 		}
+		q.From++
 	}
 	if list, _, err = c.orderPage(q, in.Limit); len(list.Items) > 0 {
 		list.NextCursor = list.Items[len(list.Items)-1].Order
 	}
 	return list, err
+}
+
+// positionOf returns the position, in the order of sale, of the order that a cursor names.
+func (c *Call) positionOf(cursor string) (uint32, error) {
+	id, err := holdfast.ParseOrderID(cursor)
+	if err != nil {
+		return 0, errCursor
+	}
+	position, err := conn.Ask(c, c.DataClient, c.Event.EventRef, query.OrderPosition, query.OrderRequest{Order: id})
+	if errors.Is(err, holdfast.NotFound) {
+		return 0, errCursor
+	}
+	return position, err
 }
 
 // listOrderChanges has cursors that name their event, because that of another event would skip changes.

@@ -100,7 +100,7 @@ func newDesk(t *testing.T) (d desk, orders []holdfast.OrderID, other view.Event)
 			sale.Payment = fmt.Sprintf("pi_%d_%d", i, sale.Attempt)
 			must(
 				c.BeginPayment(ctx, client.PaymentRequest{Event: event, Buyer: buyer, Hold: h.ID, Attempt: sale.Attempt,
-					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash(event.ID, p.Mail)}),
+					Amount: sale.Amount, Promo: promo, MailHash: d.Vault.MailHash("", p.Mail)}),
 			)
 			must(0, c.AttachPayment(ctx, client.AttemptRef{
 				Event:   event,
@@ -205,7 +205,7 @@ func TestChangesKeepTheRest(t *testing.T) {
 	if o.TicketVersion != 1 {
 		t.Errorf("the ticketVersion is %d after one change of the address", o.TicketVersion)
 	}
-	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.ID, "jg@example.org"))
+	finds(t, d, orders[:1], d.Vault.MailHash(d.Event.Spec.Organization, "jg@example.org"))
 }
 
 func TestOnlyANewAddressRevokesTickets(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
+	"iter"
 	"strings"
 	"time"
 
@@ -12,18 +12,29 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/fsm/view"
 	"github.com/holdfast-db/holdfast/internal/office/ordersearch"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 )
 
-// This file searches the orders of all events. Names are encrypted with a key for each order, and an index of them would
-// outlive an erasure. So a search for a name decrypts every order, and stops when it has used up its budget.
+// This file searches the orders of all events. The shards' indexes say which events have a code or a whole address. Names
+// are encrypted with a key for each order, and an index of them would outlive an erasure. So a search for a name decrypts
+// the orders of one event after the other, and stops when it has used up its budget.
 
 // Costs are counted in decrypted orders.
 const (
-	searchBudget  = 50_000
 	eventCost     = 250
 	offloadedCost = 2_500 // a node loads the event's file
+	// similarBudget is what an address that has no orders may cost at first, in search of similar ones. The cursor then
+	// leads to all.
+	similarBudget = 2_500
 )
+
+// searchBudget is what one request may cost, apart from its last event. Tests lower it.
+var searchBudget = 50_000
+
+// leaderWait is how long a search waits for the shards' leaders to name the events, before any member may.
+const leaderWait = 3 * time.Second
 
 // SearchTimeMax ends a search before a proxy gives up. It is a variable so that tests can lower it.
 var SearchTimeMax = 25 * time.Second
@@ -43,71 +54,119 @@ func findOrders(c *Call, in *organizer.FindRequest) (out organizer.FoundOrders, 
 		return out, err
 	}
 	defer free()
-	events, err := s.eventsToSearch()
-	if err != nil {
-		return out, err
-	}
 	ctx, cancel := context.WithTimeout(c, SearchTimeMax)
 	defer cancel()
-	// A code or a whole address is looked up without decrypting anything else, so try that in all events first.
-	if len(events) > 1 && ordersearch.CanLookUp(in.Query) {
-		if out, err = s.run(ctx, events, true); err != nil || len(out.Items) > 0 {
+	if in.Event != "" {
+		e, err := s.eventNamed(in.Event)
+		if err != nil {
+			return out, err
+		}
+		return s.run(ctx, []query.EventWithOrders{{ID: e.ID, Shard: e.Shard, Name: e.Name, Orders: e.Orders}}, false)
+	}
+	s.scope = query.EventsRequest{Organization: c.User.Organization, Show: in.Show}
+	if s.scope.Before, err = holdfast.ParseEventID(in.Cursor); err != nil && in.Cursor != "" {
+		return out, errCursor
+	}
+	s.keys = ordersearch.KeysOf(in.Query)
+	if s.keys != (ordersearch.Keys{}) {
+		out, err = s.runOn(ctx, s.eventsWithKeys, true)
+		if err != nil || len(out.Items) > 0 || out.HasMore || s.keys.NamesOrder {
 			return out, err
 		}
 	}
-	return s.run(ctx, events, false)
+	return s.runOn(ctx, s.newestEvents, false)
 }
 
 type orderSearch struct {
 	*Call
 	in    *organizer.FindRequest
 	limit int
+	scope query.EventsRequest
+	keys  ordersearch.Keys
 }
 
-// eventsToSearch returns the events after the cursor, the newest first.
-func (s *orderSearch) eventsToSearch() ([]holdfast.EventSummary, error) {
-	if s.in.Event != "" {
-		e, err := s.eventNamed(s.in.Event)
-		return []holdfast.EventSummary{{EventRef: e.EventRef}}, err
+// An eventLister returns the events of the search's scope that are worth reading, the newest first.
+type eventLister func(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error)
+
+func (s *orderSearch) scopeBefore(id holdfast.EventID) query.EventsRequest {
+	scope := s.scope
+	scope.Before = cmp.Or(id, scope.Before)
+	return scope
+}
+
+func (s *orderSearch) eventsWithKeys(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error) {
+	switch {
+	case s.keys.IsAddress && s.Vault == nil:
+		return nil, nil
+	case s.keys.IsAddress:
+		return s.Vault.EventsOf(ctx, s.DataClient, strings.TrimSpace(s.in.Query), s.scope, opts...)
 	}
-	after, err := holdfast.ParseEventID(s.in.Cursor)
-	if err != nil && s.in.Cursor != "" {
-		return nil, errCursor
+	request := func(before holdfast.EventID) query.NamedOrderRequest {
+		return query.NamedOrderRequest{EventsRequest: s.scopeBefore(before), Code: s.keys.Code, Order: s.keys.Order}
 	}
-	all, err := s.events()
-	all = slices.DeleteFunc(all, func(e holdfast.EventSummary) bool {
-		return after != 0 && e.ID >= after || s.in.Show != "" && e.Show != s.in.Show
-	})
-	slices.SortFunc(all, func(a, b holdfast.EventSummary) int { return cmp.Compare(b.ID, a.ID) })
-	return all, err
+	return withinBudget(conn.EventsWithOrders(ctx, s.DataClient, query.EventsOfOrder, request, opts...))
+}
+
+func (s *orderSearch) newestEvents(ctx context.Context, opts ...conn.ReadOption) ([]query.EventWithOrders, error) {
+	return withinBudget(conn.EventsWithOrders(ctx, s.DataClient, query.EventsWithOrders, s.scopeBefore, opts...))
+}
+
+// withinBudget returns the first events: more than one request can search, if there are as many.
+func withinBudget(all iter.Seq2[query.EventWithOrders, error]) (events []query.EventWithOrders, _ error) {
+	for e, err := range all {
+		if err != nil || len(events) > searchBudget/eventCost+1 {
+			return events, err
+		}
+		events = append(events, e)
+	}
+	return events, nil
+}
+
+// runOn searches the events of a list. Its followers can name the events of a shard that has no leader, so that the other
+// shards are searched, and the response says what is missing.
+func (s *orderSearch) runOn(ctx context.Context, list eventLister, lookUp bool) (organizer.FoundOrders, error) {
+	waiting, cancel := context.WithTimeout(s, leaderWait)
+	defer cancel()
+	events, err := list(waiting)
+	if errors.Is(err, holdfast.Unavailable) {
+		events, err = list(s, conn.AllowStale())
+	}
+	if err != nil {
+		return organizer.FoundOrders{}, err
+	}
+	return s.run(ctx, events, lookUp)
 }
 
 // run searches events until the budget or half of the time is used up, or the page is full of exact matches.
-func (s *orderSearch) run(ctx context.Context, events []holdfast.EventSummary,
+func (s *orderSearch) run(ctx context.Context, events []query.EventWithOrders,
 	lookUp bool) (out organizer.FoundOrders, _ error) {
 	var found ranking
 	deadline, _ := ctx.Deadline()
-	for i, cost := 0, 0; i < len(events); i++ {
-		if i > 0 && (cost >= searchBudget || len(found.exact) >= s.limit || time.Until(deadline) < SearchTimeMax/2) {
-			out.HasMore = true
-			out.NextCursor = events[i-1].ID.String()
-			break
-		}
-		cost += eventCost
-		if !events[i].OffloadedAt.IsZero() {
+	seeksSimilarAddress := s.keys.IsAddress && !lookUp && s.in.Cursor == ""
+	spent := 0
+	for i, next := range events {
+		cost := eventCost
+		if next.Offloaded {
 			cost += offloadedCost
 		}
-		e, err := s.DataClient.Event(ctx, events[i].EventRef)
-		if err == nil && e.Orders > 0 {
+		if !lookUp {
+			cost += next.Orders
+		}
+		isDone := spent >= searchBudget || len(found.exact) >= s.limit || time.Until(deadline) < SearchTimeMax/2
+		if i > 0 && isDone || seeksSimilarAddress && spent+cost > similarBudget {
+			out.HasMore = true
+			out.NextCursor = (next.ID + 1).String()
+			break
+		}
+		spent += cost
+		e, err := s.DataClient.Event(ctx, next.Ref())
+		if err == nil && e.Orders > 0 && s.isAbout(e.Spec.Organization) {
 			err = s.searchEvent(ctx, &e, lookUp, &found)
-			if !lookUp {
-				cost += e.Orders
-			}
 		}
 		switch {
 		case err == nil, errors.Is(err, holdfast.NotFound): // a draft was deleted meanwhile
 		case !time.Now().Before(deadline), errors.Is(err, holdfast.Unavailable):
-			out.Unfinished = append(out.Unfinished, events[i].Name)
+			out.Unfinished = append(out.Unfinished, next.Name)
 		default:
 			return out, err
 		}

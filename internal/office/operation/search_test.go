@@ -6,10 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-db/holdfast/client"
 	"github.com/holdfast-db/holdfast/client/organizer"
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
-	"github.com/holdfast-db/holdfast/internal/office/eventplan"
 )
 
 // sellTo creates an event of the caller's organization, and sells one ticket to each name. It returns the orders.
@@ -70,14 +68,12 @@ func TestFindOrders(t *testing.T) {
 func TestASearchStopsAtItsBudget(t *testing.T) {
 	s := newShop(t)
 	s.sellTo("first", "Meier")
-	first, err := s.client.Event(t.Context(), client.Named("first"))
-	s.must(err)
-	for i := range searchBudget / eventCost {
-		spec := first.Spec
-		spec.Name = fmt.Sprint("later-", i)
-		_, err := eventplan.Put(t.Context(), s.client, spec)
-		s.must(err)
-	}
+	s.sellTo("second", "Lopez")
+	s.sellTo("third", "Rossi")
+	s.sellTo("without-orders")
+	defer func(budget int) { searchBudget = budget }(searchBudget)
+	searchBudget = 2 * eventCost
+	s.finds(organizer.FindRequest{Query: "meier@example.org"}, "first:Meier")
 	cursor := s.finds(organizer.FindRequest{Query: "meier"}, "more")
 	s.finds(organizer.FindRequest{Query: "meier", Cursor: cursor}, "first:Meier")
 	if _, err := organizer.FindOrders.Call(t.Context(), s.owner, organizer.FindRequest{}); !errors.Is(err,

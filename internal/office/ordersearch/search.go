@@ -69,7 +69,7 @@ type Match struct {
 //   - an id with the prefix ord, hold, cmd, buyer, contact, promo, code or eff, the link to an order, or at least
 //     six digits of its id.
 //
-// Unless the text names one order or is a buyer's complete address, Search reads all orders of the event, because names
+// Unless the text names one order or is a complete address, Search reads all orders of the event, because names
 // are encrypted and have no index. An error ends the sequence.
 func (f Finder) Search(ctx context.Context, text string) iter.Seq2[Match, error] {
 	text = strings.TrimSpace(text)
@@ -105,13 +105,33 @@ func (f Finder) Find(ctx context.Context, text string) iter.Seq2[report.Order, e
 	}
 }
 
-// CanLookUp reports whether a search text has the form of something that LookUp finds.
-func CanLookUp(text string) bool {
+// Keys are the parts of a search text for which the shards have an index. The zero value has none.
+type Keys struct {
+	Code      holdfast.OrderCode
+	Order     holdfast.OrderID
+	IsAddress bool
+	// NamesOrder is true for an id or a ticket code. Unlike a short code, such a text cannot be a name as well.
+	NamesOrder bool
+}
+
+// KeysOf returns what LookUp finds in a search text.
+func KeysOf(text string) (keys Keys) {
 	text = strings.TrimSpace(text)
-	_, isTicket := ticketcode.Parse(text)
-	_, noCode := holdfast.ParseOrderCode(TrimTicketNumber(text))
-	_, noAddress := person.Clean(person.Person{Mail: text})
-	return isTicket || noCode == nil || noAddress == nil || orderIDPattern.MatchString(text)
+	if match := orderIDPattern.FindStringSubmatch(text); match != nil {
+		_, _ = hex.Decode(keys.Order[:], []byte(match[1])) // the pattern has checked the digits
+		keys.NamesOrder = true
+		return keys
+	}
+	if code, isTicket := ticketcode.Parse(text); isTicket {
+		return Keys{Code: code.Ticket.Order, NamesOrder: true}
+	}
+	if _, err := person.Clean(person.Person{Mail: text}); err == nil {
+		return Keys{IsAddress: true}
+	}
+	if code, err := holdfast.ParseOrderCode(TrimTicketNumber(text)); err == nil {
+		keys.Code = code
+	}
+	return keys
 }
 
 // LookUp is the cheap part of Search. It finds orders by id, order code, ticket code or a complete address.
@@ -141,12 +161,13 @@ func (f Finder) findNamed(ctx context.Context, text string, yield func(Match, er
 }
 
 // findByAddress is the fast path of Search for a complete email address: the shard looks up the orders by the address's
-// hash. It passes them to yield, and reports whether it called yield at all.
+// hash, first those of the buyer, and then those with a ticket that the address holds. It passes them to yield, and
+// reports whether it called yield at all.
 func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match, error) bool) (found bool) {
 	if f.Vault == nil {
 		return false
 	}
-	contact := f.Vault.MailHash(f.Event.ID, text)
+	contact := f.Vault.MailHash(f.Event.Spec.Organization, text)
 	if contact == (holdfast.MailHash{}) {
 		return false
 	}
@@ -157,6 +178,19 @@ func (f Finder) findByAddress(ctx context.Context, text string, yield func(Match
 			o.Person, hasPerson, err = f.Vault.Lookup(ctx, person.StoreOf(f.Client), f.Event.EventRef, o.ID.Hold())
 		}
 		if err == nil && !hasPerson { // skip orders whose personal data was erased
+			continue
+		}
+		found = true
+		if !yield(Match{Order: o}, err) || err != nil {
+			return true
+		}
+	}
+	for order, err := range f.Client.OrdersHeldBy(ctx, f.Event.EventRef, contact) {
+		var o report.Order
+		if err == nil {
+			o, err = f.Order(ctx, order.ID)
+		}
+		if err == nil && o.MailHash == contact { // it was found above
 			continue
 		}
 		found = true

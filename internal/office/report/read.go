@@ -1,8 +1,8 @@
 package report
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"time"
@@ -16,47 +16,43 @@ import (
 
 // This file reads the figures: sales, takings and the ledger. docs/concepts/money.md has the rules.
 
-// Ledger adds up the receipts and credit notes of a period by month, currency, way of payment and tax rate. It makes
-// one linearizable read for each event, which scans the orders of its shard, and fails if any of them fails.
+// Ledger adds up the receipts and credit notes of a period by month, currency, way of payment and tax rate. It reads the
+// sums of each shard, and no event. It fails if any shard does.
 func Ledger(ctx context.Context, c *client.Client, r query.PeriodRequest) (sum view.Ledger, _ error) {
-	events, err := eventsOfPeriod(ctx, c, r)
-	if err != nil {
-		return sum, err
-	}
-	read := false
-	for _, e := range events {
-		one, err := conn.Ask(ctx, c, e.EventRef, query.Ledger, r)
-		if isUnborn(e, err) {
-			continue
-		} else if err != nil {
-			return view.Ledger{}, err
-		}
-		for _, total := range one.Totals {
+	parts, err := ledgerParts(ctx, c, r)
+	for i, part := range parts {
+		for _, total := range part.Answer.Totals {
 			sum.Totals.Add(total)
 		}
-		sum.Shows = append(sum.Shows, one.Shows...)
-		if !read || one.WallMs < sum.WallMs {
-			sum.WallMs = one.WallMs
-			read = true
+		sum.Shows = append(sum.Shows, part.Answer.Shows...)
+		if i == 0 || part.Answer.WallMs < sum.WallMs {
+			sum.WallMs = part.Answer.WallMs
 		}
 	}
 	slices.Sort(sum.Shows)
 	sum.Shows = slices.Compact(sum.Shows)
-	return sum, nil
+	return sum, err
 }
 
-// Receipts returns the documents that Ledger adds up, event by event and in the order of their numbers. An error ends
-// the sequence.
+func ledgerParts(ctx context.Context, c *client.Client, r query.PeriodRequest) ([]query.Part[query.LedgerPart], error) {
+	if err := r.Period.Validate(); err != nil {
+		return nil, err
+	}
+	return conn.AskShards(ctx, c, query.Ledger, r)
+}
+
+// Receipts returns the documents that Ledger adds up, event by event and in the order of their numbers. It reads only the
+// events that have some. An error ends the sequence.
 func Receipts(ctx context.Context, c *client.Client, r query.PeriodRequest) iter.Seq2[holdfast.Receipt, error] {
 	return func(yield func(holdfast.Receipt, error) bool) {
-		events, err := eventsOfPeriod(ctx, c, r)
+		parts, err := ledgerParts(ctx, c, r)
 		if err != nil {
 			yield(holdfast.Receipt{}, err)
 			return
 		}
-		for _, e := range events {
-			for receipt, err := range conn.Items(ctx, c, e.EventRef, query.Receipts, r) {
-				if !isUnborn(e, err) && (!yield(receipt, err) || err != nil) {
+		for _, e := range eventsOf(parts, func(l query.LedgerPart) []holdfast.EventID { return l.Events }) {
+			for receipt, err := range conn.Items(ctx, c, e, query.Receipts, r) {
+				if !yield(receipt, err) || err != nil {
 					return
 				}
 			}
@@ -64,42 +60,53 @@ func Receipts(ctx context.Context, c *client.Client, r query.PeriodRequest) iter
 	}
 }
 
-// isUnborn reports whether a read failed because the directory lists a new event that its shard has not created yet.
-func isUnborn(e holdfast.EventSummary, err error) bool {
-	return !e.Published && errors.Is(err, holdfast.NotFound)
-}
-
-// eventsOfPeriod returns the events that can have documents in a period. An event has booked nothing since it was
-// offloaded. One event of each shard is returned all the same, because the shard's clock decides what is closed.
-func eventsOfPeriod(ctx context.Context, c *client.Client, r query.PeriodRequest) ([]holdfast.EventSummary, error) {
-	if err := r.Period.Validate(); err != nil {
-		return nil, err
-	}
-	all, err := c.Events(ctx)
-	from, _ := r.Period.Span()
-	isOld := func(e holdfast.EventSummary) bool { return !e.OffloadedAt.IsZero() && e.OffloadedAt.Before(from) }
-	covered := map[holdfast.ShardID]bool{}
-	for _, e := range all {
-		covered[e.Shard] = covered[e.Shard] || !isOld(e)
-	}
-	var events []holdfast.EventSummary
-	for _, e := range all {
-		if !isOld(e) || !covered[e.Shard] {
-			events = append(events, e)
-			covered[e.Shard] = true
+// eventsOf returns the events that the parts of an answer name, sorted by id.
+func eventsOf[A any](parts []query.Part[A], idsIn func(A) []holdfast.EventID) (events []holdfast.EventRef) {
+	for _, part := range parts {
+		for _, id := range idsIn(part.Answer) {
+			events = append(events, holdfast.EventRef{ID: id, Shard: part.LogPosition.Shard})
 		}
 	}
-	return events, err
+	slices.SortFunc(events, func(a, b holdfast.EventRef) int { return cmp.Compare(a.ID, b.ID) })
+	return events
+}
+
+// dayNumber returns the number of days from 1 January 1970 to the date of a time.
+func dayNumber(day time.Time) int32 {
+	return int32(time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC).Unix() / 86_400)
+}
+
+// DailySales adds up each of some days, at most query.DaysMax, over the events of an organization, or of all if that is
+// empty. Only the date of first counts. Like Ledger, it reads no event.
+func DailySales(ctx context.Context, c *client.Client, organization string, first time.Time, days int) (
+	sum view.DayTotals, _ error,
+) {
+	request := query.DaysRequest{Organization: organization, First: dayNumber(first), Count: uint16(days)}
+	parts, err := conn.AskShards(ctx, c, query.DailySales, request)
+	for _, part := range parts {
+		for _, total := range part.Answer {
+			sum.Add(total)
+		}
+	}
+	return sum, err
+}
+
+// EventsWithTakings returns the events of an organization, or of all if that is empty, for which staff have sold or paid
+// out something on a day. Only the date of day counts.
+func EventsWithTakings(ctx context.Context, c *client.Client, organization string, day time.Time) (
+	[]holdfast.EventRef, error,
+) {
+	request := query.DaysRequest{Organization: organization, First: dayNumber(day), Count: 1}
+	parts, err := conn.AskShards(ctx, c, query.EventsWithTakings, request)
+	return eventsOf(parts, func(ids []holdfast.EventID) []holdfast.EventID { return ids }), err
 }
 
 // Takings returns what each cashier has sold and paid out on one day, by way of payment. Only the date of day counts, and
 // each event's own time zone decides when that day begins and ends. It makes one read for each event.
 func Takings(ctx context.Context, c *client.Client, day time.Time, events ...holdfast.EventRef) (view.Takings, error) {
-	day = time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, time.UTC)
 	var sum view.Takings
 	for _, event := range events {
-		request := query.TakingsRequest{Day: int32(day.Unix() / 86_400)}
-		totals, err := conn.Ask(ctx, c, event, query.Takings, request)
+		totals, err := conn.Ask(ctx, c, event, query.Takings, query.TakingsRequest{Day: dayNumber(day)})
 		if err != nil {
 			return nil, err
 		}

@@ -25,6 +25,9 @@ const (
 	OfDirectory Flags = 1 << iota
 	// OfShard: the read is about a whole shard, which has the events of many organizations. Users may not call it.
 	OfShard
+	// OfOrganization: the read is about the events that one organization has on a shard. For a user, its answer function
+	// must take their own organization, whichever the request names.
+	OfOrganization
 	// FromView: the answer comes from a copy-on-write view of the shard, so it may take long.
 	FromView
 	// Paged: the answer is a stream of any number of pages.
@@ -63,7 +66,7 @@ type Row struct {
 func (r *Row) Is(flags Flags) bool { return r.Flags&flags != 0 }
 
 // OfEvent reports whether the read is about one event.
-func (r *Row) OfEvent() bool { return !r.Is(OfDirectory | OfShard) }
+func (r *Row) OfEvent() bool { return !r.Is(OfDirectory | OfShard | OfOrganization) }
 
 // Read is a Row with the types of its request, Q, and of its answer or page, A.
 type Read[Q, A any] struct{ *Row }

@@ -17,6 +17,7 @@ const (
 	office   = role.AnyUser &^ role.CheckIn    // users who may see the orders of all buyers
 
 	accountants = role.Operator | role.Owner | role.Auditor
+	cashiers    = accountants | role.BoxOffice
 )
 
 // Events and their seats.
@@ -27,9 +28,8 @@ var (
 	Picture = define[None, []byte]("picture", anyone, 0)
 	Seats   = define[None, holdfast.SeatMap]("seats", anyone, FromView)
 	Watch   = define[WatchRequest, holdfast.Changes]("watch", anyone, Paged|Endless)
-	Takings = define[TakingsRequest, view.Takings]("takings", role.Operator|role.Owner|role.BoxOffice|role.Auditor,
-		FromView)
-	Sales = define[None, view.Sales]("sales", trusted|office, FromView)
+	Takings = define[TakingsRequest, view.Takings]("takings", cashiers, FromView)
+	Sales   = define[None, view.Sales]("sales", trusted|office, FromView)
 )
 
 // Holds, orders and access codes. A public frontend may read one buyer's orders and one code, but may not list them
@@ -51,15 +51,30 @@ var (
 var (
 	OrderByCode   = define[OrderCodeRequest, holdfast.Order]("order_by_code", trusted|office, 0)
 	OrderHistory  = define[OrderRequest, []holdfast.HistoryEntry]("order_history", trusted|office&^role.Viewer, 0)
+	OrderPosition = define[OrderRequest, uint32]("order_position", trusted|office, 0) // see FeedRequest
 	KeyOutcome    = define[KeyRequest, holdfast.Outcome]("key_outcome", trusted, NeverStale)
 	RefundPreview = define[command.Refund, holdfast.RefundPreview]("refund_preview", programs|office, 0)
 )
 
 // The accountant's reads, which have no personal data. Ledger adds up what Receipts lists.
 var (
-	Ledger        = define[PeriodRequest, view.Ledger]("ledger", accountants, FromView|NeverStale)
+	Ledger        = define[PeriodRequest, Part[LedgerPart]]("ledger", accountants, OfOrganization|FromView|NeverStale)
 	Receipts      = define[PeriodRequest, []holdfast.Receipt]("receipts", accountants, FromView|Paged|Paced|NeverStale)
 	OrderReceipts = define[OrderRequest, []holdfast.Receipt]("order_receipts", programs|office, 0)
+)
+
+// Reads across the events of a shard, from its index: see acrossevents.go. Sellers lists the organizations that have had
+// orders there.
+var (
+	ShardCount        = define[None, uint32]("shard_count", anyone, OfDirectory)
+	DailySales        = define[DaysRequest, Part[view.DayTotals]]("daily_sales", trusted|office, OfOrganization|FromView)
+	EventsWithTakings = define[DaysRequest, Part[[]holdfast.EventID]]("events_with_takings", cashiers,
+		OfOrganization|FromView)
+	EventsWithOrders = define[EventsRequest, Part[[]EventWithOrders]]("events_with_orders", trusted, OfShard)
+	EventsOfOrder    = define[NamedOrderRequest, Part[[]EventWithOrders]]("events_of_order", trusted, OfShard)
+	EventsOfAddress  = define[AddressRequest, Part[[]EventWithOrders]]("events_of_address", programs, OfShard)
+	Sellers          = define[None, Part[[]string]]("sellers", programs, OfShard)
+	OrderChanges     = define[ChangesRequest, []OrderChange]("order_changes", trusted, OfShard|NeverStale)
 )
 
 // Check-in. These reads have no personal data.

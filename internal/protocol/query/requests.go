@@ -96,12 +96,14 @@ type ScansRequest struct{ OnlyConflicts bool }
 // FeedOrdersMax limits a FeedPage.
 const FeedOrdersMax = 200
 
-// FeedRequest asks for a page of an event's orders: in the order of sale, or in that of their latest changes.
+// FeedRequest asks for a page of an event's orders: in the order of their latest changes, or else those at some positions,
+// or else those from a position on. A position counts the orders of the event in the order of sale, from 0.
 type FeedRequest struct {
 	ByChange    bool
-	AfterChange uint64           // only orders whose latest change has a higher number
-	AfterOrder  holdfast.OrderID // if not zero, only orders that were sold after this one
-	Limit       uint32           // more than FeedOrdersMax counts as that
+	AfterChange uint64   // with ByChange: only orders whose latest change has a higher number
+	Positions   []uint32 `cbor:",omitempty"`
+	From        uint32   `cbor:",omitzero"`
+	Limit       uint32   // more than FeedOrdersMax counts as that
 }
 
 // FeedPage answers a FeedRequest.

@@ -3,6 +3,7 @@
 //	Array          a growable array with copy-on-write pages; the others build on it or on its Pool
 //	Slab           stores records, and gives each a number, its slot; slot 0 means none
 //	Index          a hash table from a record's key to its slot
+//	Sorted         keeps records in the order of their keys
 //	Lists          sorts slots into groups, such as the payments of each event
 //	Wheel          finds the slots whose deadline has passed
 //	PriorityQueue  keeps slots sorted by priority
@@ -35,10 +36,15 @@ type Array[T any] struct {
 	count  uint32 // number of items
 	shift  uint8  // a page has 1<<shift items
 
+	sharing
+	pool *Pool[T] // recycles pages; if nil, pages are allocated normally
+}
+
+// sharing tracks the read-only views of a copy-on-write container.
+type sharing struct {
 	frozen    bool      // true for a read-only view returned by Freeze
 	viewCount uint64    // number of Freeze calls so far
 	views     []viewRef // views that may still be in use, oldest first
-	pool      *Pool[T]  // recycles pages; if nil, pages are allocated normally
 }
 
 // A leaf is a group of 64 pages. The generation of a leaf or page is the number of views (read-only copies of the
@@ -122,10 +128,8 @@ func (a *Array[T]) Grow(n int) {
 
 // Freeze returns a read-only view of the current items. The view stays valid until pin.Release is called.
 func (a *Array[T]) Freeze(pin *Pin) Array[T] {
-	a.dropReleased()
-	a.viewCount++
-	a.views = append(a.views, viewRef{a.viewCount, pin})
-	return Array[T]{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, frozen: true}
+	a.addView(pin)
+	return Array[T]{leaves: slices.Clone(a.leaves), count: a.count, shift: a.shift, sharing: sharing{frozen: true}}
 }
 
 // Discard empties the array. Its pages go back to the pool, except those that a read-only view still uses.
@@ -163,8 +167,14 @@ func (a *Array[T]) copyShared(pageIndex uint32) {
 	}
 }
 
+func (a *sharing) addView(pin *Pin) {
+	a.dropReleased()
+	a.viewCount++
+	a.views = append(a.views, viewRef{a.viewCount, pin})
+}
+
 // newestView returns the number of the newest view that is not released, or 0 if there is none.
-func (a *Array[T]) newestView() uint64 {
+func (a *sharing) newestView() uint64 {
 	if a.views == nil {
 		return 0
 	}
@@ -178,7 +188,7 @@ func (a *Array[T]) newestView() uint64 {
 }
 
 // dropReleased removes the views that are no longer in use from a.views.
-func (a *Array[T]) dropReleased() {
+func (a *sharing) dropReleased() {
 	a.views = slices.DeleteFunc(a.views, func(s viewRef) bool { return s.pin.Released() })
 	if len(a.views) == 0 {
 		a.views = nil

@@ -18,6 +18,10 @@ var answers = query.Table(
 		return m.Keys(), nil
 	}),
 
+	query.Answer(query.ShardCount, func(m *Machine, _ *query.Call, _ query.None) (uint32, error) {
+		return uint32(m.shardCount), nil
+	}),
+
 	query.Answer(query.TicketSalt, func(m *Machine, _ *query.Call, _ query.None) ([32]byte, error) {
 		return m.ticketSalt, nil
 	}),

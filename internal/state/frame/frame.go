@@ -33,7 +33,7 @@ const (
 	payloadBytesMax = frameBytes + recordBytesMax
 
 	// TakeMax is the largest number of bytes that one call to Reader.Take can return.
-	TakeMax = 16
+	TakeMax = 64
 )
 
 // End is the special part number that marks the last frame of a snapshot.

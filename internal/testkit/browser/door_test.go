@@ -90,7 +90,7 @@ func (v *venue) sell(name string, seats ...holdfast.SeatIndex) (holdfast.Order, 
 	must(v, err)
 	must(v, person.StoreOf(v.client).PutPerson(ctx, v.event, h.ID, blob))
 	_, err = v.client.Sell(ctx, client.SellRequest{Event: v.event, Hold: h.ID, SaleKind: holdfast.SoldByInvoice,
-		Amount: h.Amount, MailHash: v.vault.MailHash(v.event.ID, "buyer@example.org")})
+		Amount: h.Amount, MailHash: v.vault.MailHash("acme", "buyer@example.org")})
 	must(v, err)
 	return v.read(h.ID.Order())
 }

@@ -142,7 +142,7 @@ func (b *builder) sellOnline(ctx context.Context, e *Event, o *Order, seated boo
 	}
 
 	request := client.PaymentRequest{Event: e.EventRef, Buyer: wanted.Buyer, Hold: hold.ID, Attempt: 1, Amount: hold.Total(),
-		CaptureMethod: holdfast.CaptureAutomatic, MailHash: b.vault.MailHash(e.ID, o.Buyer.Mail)}
+		CaptureMethod: holdfast.CaptureAutomatic, MailHash: b.vault.MailHash(e.Organization.Name, o.Buyer.Mail)}
 	buyer := o.Buyer
 	if e == b.Everything {
 		buyer.Answers, _ = person.NewAnswers([]person.Answer{
@@ -209,7 +209,7 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 		}
 		return b.dispute(ctx, e, o, holdfast.DisputeLost)
 	case Offered, PassedOn:
-		return b.passOn(ctx, first, randomPerson(s.random), o.Fate == PassedOn)
+		return b.passOn(ctx, e, first, randomPerson(s.random), o.Fate == PassedOn)
 	case Returned:
 		return b.Frontend.ReturnTicket(ctx, first)
 	case Reseated:
@@ -223,10 +223,12 @@ func (b *builder) meetFate(ctx context.Context, s *show, e *Event, o *Order) err
 }
 
 // passOn offers a ticket to a friend, who may accept it.
-func (b *builder) passOn(ctx context.Context, ticket client.TicketRequest, friend person.Person, accepts bool) (err error) {
+func (b *builder) passOn(
+	ctx context.Context, e *Event, ticket client.TicketRequest, friend person.Person, accepts bool,
+) (err error) {
 	event := ticket.Event
 	offer := client.OfferRequest{TicketRequest: ticket, Transfer: client.NewTransferID(event.ID),
-		MailHash: b.vault.MailHash(event.ID, friend.Mail)}
+		MailHash: b.vault.MailHash(e.Organization.Name, friend.Mail)}
 	if offer.Person, err = b.vault.Encrypt(ctx, event.ID, offer.Transfer.Hold(), friend); err != nil {
 		return err
 	}

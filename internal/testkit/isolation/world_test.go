@@ -217,7 +217,7 @@ func (w *world) tenant(name string) *tenant {
 	applied, err := eventplan.Put(ctx, w.client, t.spec)
 	w.must(err)
 	t.event = applied.ID
-	t.mailHash = w.vault.MailHash(applied.ID, t.person.Mail)
+	t.mailHash = w.vault.MailHash(name, t.person.Mail)
 	do := func(cmd command.Command) command.Result {
 		w.Helper()
 		result, err := w.operator.submit(t.event, cmd)

@@ -29,7 +29,7 @@ func (r *feedReader) catchUp(t *dice, m *fsm.Machine) {
 	defer sv.Release()
 	for _, e := range m.Specs() {
 		for more := true; more; {
-			page, _ := sv.OrderFeed(e.ID,
+			page := sv.OrderFeed(e.ID,
 				query.FeedRequest{ByChange: true, AfterChange: r.cursors[e.ID], Limit: 2}, func() {})
 			for i := range page.Orders {
 				r.orders[page.Orders[i].ID] = fedFields(&page.Orders[i])

@@ -22,7 +22,24 @@ func (m *model) erasePerson(e *modelEvent, c *command.ErasePerson) holdfast.Outc
 		m.removeFromWaitlist(e, w.buyer)
 	}
 	delete(e.persons, c.Hold)
+	e.eraseMailHash(c.Hold)
 	return holdfast.OK
+}
+
+// eraseMailHash erases the hash of the address of an order's buyer, or of a transfer's friend.
+func (e *modelEvent) eraseMailHash(id holdfast.HoldID) {
+	for _, h := range e.orders {
+		if x := first(h.order.transfers, func(x *holdfast.Transfer) bool { return x.ID.Hold() == id }); x != nil {
+			x.MailHash = holdfast.MailHash{}
+		}
+		if h.id != id {
+			continue
+		}
+		h.order.mail = holdfast.MailHash{}
+		for _, p := range filter(e.payments, func(p *modelPayment) bool { return p.hold == id }) {
+			p.mail = holdfast.MailHash{}
+		}
+	}
 }
 
 // person returns the personal data of a hold, an order or a waitlist entry of any event, or nil.

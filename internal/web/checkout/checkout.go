@@ -77,7 +77,7 @@ func (s *Service) Begin(
 	p.result = BeginResult{Hold: hold, Expires: requestedAt.Add(hold.TimeLeft())}
 	p.request = client.PaymentRequest{IdempotencyKey: idempotencyKey, Event: event.Ref, Buyer: buyer, Hold: id,
 		Promo: hashPromoCode(details.PromoCode)}
-	p.request.MailHash = s.MailHash(event.Ref.ID, details.Mail) // lets the buyer find the order by mail address later
+	p.request.MailHash = s.MailHash(event.Spec().Organization, details.Mail) // lets the buyer find the order later
 	err = p.begin(ctx)
 	return p.result, explainReusedKey(err)
 }

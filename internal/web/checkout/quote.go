@@ -64,13 +64,13 @@ func hashPromoCode(code string) holdfast.PromoCode {
 	return eventspec.PromoOf(code)
 }
 
-// MailHash returns a keyed hash of an email address, by which the buyer's orders for the event can be looked up. It
-// returns zero if s.Vault is nil.
-func (s *Service) MailHash(event holdfast.EventID, address string) holdfast.MailHash {
+// MailHash returns a keyed hash of an email address, by which the buyer's orders from an organization can be looked up.
+// It returns zero if s.Vault is nil.
+func (s *Service) MailHash(organization, address string) holdfast.MailHash {
 	if s.Vault == nil {
 		return holdfast.MailHash{}
 	}
-	return s.Vault.MailHash(event, address)
+	return s.Vault.MailHash(organization, address)
 }
 
 // encryptDetails validates and encrypts the buyer's details. It returns nil if there is nothing to store: storing

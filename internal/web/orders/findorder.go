@@ -12,6 +12,8 @@ import (
 	"github.com/holdfast-db/holdfast/fsm/holdfast"
 	"github.com/holdfast-db/holdfast/internal/document/brand"
 	"github.com/holdfast-db/holdfast/internal/document/locale"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
 	"github.com/holdfast-db/holdfast/internal/web/apierror"
 	"github.com/holdfast-db/holdfast/internal/web/clustersecret"
 	"github.com/holdfast-db/holdfast/internal/web/mailer"
@@ -22,7 +24,7 @@ import (
 // This file mails buyers the links to their orders, when they ask for them.
 
 // requestOrderLinks queues a search for the orders of a mail address. Links to the orders found are then mailed to that
-// address. The search reads the orders of all events, so it runs in the background, for one address at a time.
+// address. The search runs in the background, so that the time of the response does not tell whether there are orders.
 func (s *Service) requestOrderLinks(address string, l *locale.Locale) error {
 	if !s.canMailTickets() {
 		return apierror.NotFound("way to find orders: this shop sends no mail")
@@ -65,39 +67,31 @@ func (s *Service) RunSearches(ctx context.Context) {
 func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error {
 	ctx, cancel := context.WithTimeout(ctx, orderSearchTimeout)
 	defer cancel()
-	events, err := s.cfg.Events.List(ctx)
+	if s.cfg.Persons == nil {
+		return nil
+	}
+	events, err := s.cfg.Persons.EventsOf(ctx, s.cfg.Client, search.address, query.EventsRequest{}, conn.AllowStale())
 	if err != nil {
 		return err
 	}
 	var links []brand.Link
 	l := search.locale
 	letter := s.cfg.Mailer.LetterOf(s.cfg.Brands.OfShop(ctx), search.locale)
-	link := func(e holdfast.EventSummary, path string) brand.Link {
-		return brand.Link{Text: letter.Brand.Text(l, cmp.Or(e.Title, e.Name)), URL: s.cfg.PublicURL + path}
-	}
-	for _, e := range events {
-		contact := s.cfg.Checkout.MailHash(e.ID, search.address)
-		if contact == (holdfast.MailHash{}) {
-			continue // a zero mail hash would match all orders without an address
+	for _, e := range events { // the newest first, in case there are too many
+		if len(links) == foundLinksMax {
+			break
 		}
-		for order, err := range s.cfg.Client.OrdersOf(ctx, e.EventRef, contact, client.AllowStale()) {
-			if err != nil {
-				return err
-			}
-			if len(links) < foundLinksMax {
-				token := s.cfg.Secret.OrderTokenUntil(e.ID, order.ID, order.TicketVersion, s.cfg.Now().Add(FoundLinkLife))
-				links = append(links, link(e, clustersecret.OrderPagePath(order.ID, token)))
-			}
+		paths, err := s.pathsToOrders(ctx, e.Ref(), s.cfg.Persons.MailHash(e.Organization, search.address))
+		if err != nil {
+			return err
 		}
-		for order, err := range s.cfg.Client.OrdersHeldBy(ctx, e.EventRef, contact, client.AllowStale()) {
-			if err != nil {
-				return err
-			}
-			for _, t := range order.Transfers[:min(len(order.Transfers), foundLinksMax-len(links))] {
-				id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
-				path := s.cfg.Secret.HolderPathUntil(id, t.ID, s.cfg.Now().Add(FoundLinkLife))
-				links = append(links, link(e, path))
-			}
+		event, err := s.cfg.Client.Event(ctx, e.Ref(), client.AllowStale())
+		if err != nil {
+			return err
+		}
+		title := letter.Brand.Text(l, cmp.Or(event.Spec.Title, event.Name))
+		for _, path := range paths[:min(len(paths), foundLinksMax-len(links))] {
+			links = append(links, brand.Link{Text: title, URL: s.cfg.PublicURL + path})
 		}
 	}
 	if len(links) == 0 {
@@ -107,6 +101,31 @@ func (s *Service) mailOrderLinks(ctx context.Context, search orderSearch) error 
 	letter.Buttons = links
 	letter.Paragraphs = []string{l.Text("You asked for your orders. These links work for one hour:")}
 	return s.cfg.Mailer.Deliver(ctx, search.address, letter)
+}
+
+// pathsToOrders returns the paths of the pages of an address's orders in one event, and of the tickets that it holds. It
+// stops soon after foundLinksMax.
+func (s *Service) pathsToOrders(ctx context.Context, event holdfast.EventRef, contact holdfast.MailHash) (
+	paths []string, _ error,
+) {
+	until := s.cfg.Now().Add(FoundLinkLife)
+	for order, err := range s.cfg.Client.OrdersOf(ctx, event, contact, client.AllowStale()) {
+		if err != nil || len(paths) >= foundLinksMax {
+			return paths, err
+		}
+		token := s.cfg.Secret.OrderTokenUntil(event.ID, order.ID, order.TicketVersion, until)
+		paths = append(paths, clustersecret.OrderPagePath(order.ID, token))
+	}
+	for order, err := range s.cfg.Client.OrdersHeldBy(ctx, event, contact, client.AllowStale()) {
+		if err != nil || len(paths) >= foundLinksMax {
+			return paths, err
+		}
+		for _, t := range order.Transfers {
+			id := holdfast.TicketID{Order: order.ID, Number: t.Ticket}
+			paths = append(paths, s.cfg.Secret.HolderPathUntil(id, t.ID, until))
+		}
+	}
+	return paths, nil
 }
 
 func (s *Service) findPage(p *server.PageRequest) error {

@@ -62,7 +62,7 @@ func (s *Service) offerTicket(r *server.Request, t heldTicket, address string) e
 		return r.LimitExceeded(wait, "too_many_offers", "many offers were just sent; try again later")
 	}
 	offer := client.OfferRequest{TicketRequest: t.request(r), Transfer: client.NewTransferID(r.Event.Ref.ID),
-		MailHash: s.cfg.Persons.MailHash(r.Event.Ref.ID, friend.Mail)}
+		MailHash: s.cfg.Persons.MailHash(r.Event.Spec().Organization, friend.Mail)}
 	offer.Person, err = s.cfg.Persons.Encrypt(r.Context(), r.Event.Ref.ID, offer.Transfer.Hold(), friend)
 	if err == nil {
 		_, err = s.cfg.Client.OfferTicket(r.Context(), offer)

@@ -18,7 +18,10 @@ import (
 func (v *Vault) FindByMail(
 	ctx context.Context, c *client.Client, event holdfast.EventRef, mail string,
 ) (found []holdfast.HoldID, err error) {
-	want := v.MailHash(event.ID, mail)
+	want, err := v.mailHashIn(ctx, c, event, mail)
+	if err != nil {
+		return nil, err
+	}
 	if want == (holdfast.MailHash{}) {
 		return nil, invalidField("mail", "not an email address")
 	}

@@ -228,7 +228,7 @@ func buy(
 		Hold:     h.ID,
 		Attempt:  1,
 		Amount:   h.Amount,
-		MailHash: vault.MailHash(event.ID, buyer.Mail),
+		MailHash: vault.MailHash("", buyer.Mail),
 	})
 	must(t, err)
 	_, err = w.client.Sell(ctx, client.SellRequest{

@@ -150,7 +150,7 @@ func TestReplaceMasterKey(t *testing.T) {
 			t.Errorf("with the same key written as %q decrypting returned %v", same, err)
 		}
 	}
-	if old.MailHash(event, "a@b.c") != both.MailHash(event, "a@b.c") {
+	if old.MailHash("acme", "a@b.c") != both.MailHash("acme", "a@b.c") {
 		t.Error("after the key rotation orders are no longer found by email address")
 	}
 	for _, bad := range []string{"", "short", line(1) + "\n" + line(1), strings.Repeat("x", 100_000)} {
@@ -162,19 +162,19 @@ func TestReplaceMasterKey(t *testing.T) {
 	}
 }
 
-func TestContactIDDiffersByEvent(t *testing.T) {
+func TestContactIDDiffersByOrganization(t *testing.T) {
 	v := person.NewVault(person.RandomMasterKeys(), nil)
-	c := v.MailHash(event, "anna@example.org")
-	if c != v.MailHash(event, " ANNA@Example.org ") {
+	c := v.MailHash("acme", "anna@example.org")
+	if c != v.MailHash("acme", " ANNA@Example.org ") {
 		t.Error("capital letters change the contact ID")
 	}
-	if c == v.MailHash(event+1, "anna@example.org") || c == v.MailHash(event, "anne@example.org") {
+	if c == v.MailHash("rival", "anna@example.org") || c == v.MailHash("acme", "anne@example.org") {
 		t.Error("two contacts have the same ID")
 	}
-	if v.MailHash(event, "nobody") != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
+	if v.MailHash("acme", "nobody") != (holdfast.MailHash{}) || c == (holdfast.MailHash{}) {
 		t.Error("an invalid address has a contact ID, or a valid one has none")
 	}
-	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash(event, "anna@example.org") == c {
+	if other := person.NewVault(person.RandomMasterKeys(), nil); other.MailHash("acme", "anna@example.org") == c {
 		t.Error("the contact ID does not depend on the master key")
 	}
 }

@@ -238,6 +238,9 @@ func (v *Vault) ChangeMail(
 	if err != nil {
 		return contact, err
 	}
+	if contact, err = v.mailHashIn(ctx, c, event, p.Mail); err != nil {
+		return contact, err
+	}
 	old, _, err := v.Lookup(ctx, StoreOf(c), event, order.Hold())
 	if err != nil && !errors.Is(err, holdfast.Denied) && !errors.Is(err, holdfast.Internal) {
 		return contact, err
@@ -253,17 +256,18 @@ func (v *Vault) ChangeMail(
 	if err != nil {
 		return contact, err
 	}
-	return v.MailHash(event.ID, p.Mail), StoreOf(c).PutPerson(ctx, event, order.Hold(), blob)
+	return contact, StoreOf(c).PutPerson(ctx, event, order.Hold(), blob)
 }
 
-// MailHash returns a keyed hash of an email address, used to look up an event's orders. The hash differs between
-// events, so that a buyer cannot be tracked across them. It is zero for an invalid address.
-func (v *Vault) MailHash(event holdfast.EventID, mail string) (contact holdfast.MailHash) {
+// MailHash returns a keyed hash of an email address, by which its orders are found in all events of an organization. The
+// hash differs between organizations, so that a buyer cannot be tracked across them. It is zero for an invalid address.
+func (v *Vault) MailHash(organization, mail string) (contact holdfast.MailHash) {
 	if mail = normalizeMail(mail); !plausibleMail(mail) {
 		return contact
 	}
 	mac := hmac.New(sha256.New, v.masterKeys.current().contactKey)
-	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(event)))
+	mac.Write(binary.LittleEndian.AppendUint32(nil, uint32(len(organization))))
+	mac.Write([]byte(organization))
 	mac.Write([]byte(mail))
 	copy(contact[:], mac.Sum(nil))
 	return contact

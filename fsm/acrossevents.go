@@ -1,0 +1,207 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/eventspec"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
+	"github.com/holdfast-db/holdfast/internal/state/frame"
+)
+
+// This file keeps state.orderIndex, the index across events, equal to the orders. Each sale and change updates it.
+// indexOf computes an event's part from its records instead, for an event that comes or goes, and for Check.
+// acrossevents_answers.go has the reads.
+
+// orderIn returns the event of the order in a slot, and the order's name in the index.
+func (s *state) orderIn(slot uint32) (*event, orderindex.Order) {
+	e := s.events[s.holds.At(s.orders.At(slot).Hold).Event]
+	position := len(e.orders) - 1
+	if e.orders[position] != slot {
+		position, _ = slices.BinarySearch(e.orders, slot)
+	}
+	return e, orderindex.Order{Event: e.id, Position: uint32(position)}
+}
+
+// indexNewOrder adds an order that was just sold to the index. orderChanged puts it into the feed.
+func (s *state) indexNewOrder(slot uint32) {
+	e, name := s.orderIn(slot)
+	if name.Position == 0 {
+		s.orderIndex.AddEvent(e.spec.Organization, e.id)
+	}
+	o := s.orders.At(slot)
+	s.indexAddresses(&s.orderIndex, o, name)
+	s.indexSale(&s.orderIndex, e, o)
+}
+
+// indexOf returns an index that has only this event. If the event is or will be offloaded, the index has its order codes
+// too. For an event in memory, Machine.orderByCode finds those, which saves each sale the work.
+func (s *state) indexOf(e *event, offloaded bool) *orderindex.Index {
+	x := new(orderindex.New())
+	if len(e.orders) > 0 {
+		x.AddEvent(e.spec.Organization, e.id)
+	}
+	for position, slot := range e.orders {
+		o := s.orders.At(slot)
+		name := orderindex.Order{Event: e.id, Position: uint32(position)}
+		x.AddChange(e.spec.Organization, e.placeInFeed(o, name))
+		s.indexAddresses(x, o, name)
+		s.indexSale(x, e, o)
+		details := s.detailsOf(o)
+		for _, entry := range s.entriesOf(&details) {
+			s.indexEntry(x, e, o, &details.Quote, entry)
+		}
+		if offloaded {
+			x.AddCode(o.Code, e.id)
+			x.AddCode(candidateCode(s.holds.At(o.Hold).ID, 0), e.id) // for a search by id; nearly always the same code
+		}
+	}
+	for r := range s.manualRefundsIn(e) {
+		s.indexManualRefund(x, e, r)
+	}
+	return x
+}
+
+// mailHashesOf calls visit for the address of an order's buyer, and for each to which one of its tickets was offered.
+func (s *state) mailHashesOf(o *orderRecord, visit func(holdfast.MailHash)) {
+	if o.Details == 0 {
+		return
+	}
+	details := s.orderDetails.At(o.Details)
+	visit(details.MailHash)
+	for slot := details.NewestTransfer; slot != 0; slot = s.transfers.At(slot).Older {
+		visit(s.transfers.At(slot).MailHash)
+	}
+}
+
+func (s *state) indexAddresses(x *orderindex.Index, o *orderRecord, name orderindex.Order) {
+	s.mailHashesOf(o, func(mail holdfast.MailHash) { x.AddAddress(mail, name) })
+}
+
+// changeAddresses calls change, and updates the index. Every change of an order's mail hashes must go through it.
+func (s *state) changeAddresses(order uint32, change func()) {
+	_, name := s.orderIn(order)
+	s.mailHashesOf(s.orders.At(order), func(mail holdfast.MailHash) { s.orderIndex.RemoveAddress(mail, name) })
+	change()
+	s.indexAddresses(&s.orderIndex, s.orders.At(order), name)
+}
+
+// setMailHash replaces the address of an order's buyer.
+func (m *Machine) setMailHash(order uint32, mail holdfast.MailHash) {
+	m.state.changeAddresses(order, func() { m.editDetails(order).MailHash = mail })
+}
+
+func (s *state) indexSale(x *orderindex.Index, e *event, o *orderRecord) {
+	if o.Kind == holdfast.SoldByMove && o.Receipt == 0 { // its tickets were sold for another date
+		return
+	}
+	details := s.detailsOf(o)
+	sale := s.saleEntry(o, &details)
+	s.addToSums(x, e, o, &details.Quote, &sale, orderindex.Sum{Orders: 1})
+}
+
+func (s *state) indexEntry(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord) {
+	if entry.Receipt != 0 || entry.Tickets != 0 || o.Kind.ByStaff() {
+		s.addToSums(x, e, o, q, entry, orderindex.Sum{})
+	}
+}
+
+// indexManualRefund leaves a sign that a cashier has paid out money, which may have been booked on an earlier day.
+func (s *state) indexManualRefund(x *orderindex.Index, e *event, r *manualRefund) {
+	if r.Order != 0 {
+		x.AddSum(e.spec.Organization, &orderindex.Sum{AtMs: r.AtMs, Event: e.id, By: s.orders.At(r.Order).Kind})
+	}
+}
+
+// addToSums adds a ledger entry to one sum for each of its tax rates. That of the tickets' rate gets the counts too,
+// starting from those of `first`.
+func (s *state) addToSums(x *orderindex.Index, e *event, o *orderRecord, q *eventspec.Quote, entry *entryRecord,
+	first orderindex.Sum) {
+	isSale := entry.Kind == holdfast.LedgerSale
+	for index, t := range s.ticketsOf(o) {
+		switch {
+		case t.Extra || !entry.Tickets.has(index):
+		case isSale:
+			first.Tickets++
+		default:
+			first.TicketsBack++
+		}
+	}
+	lines, _ := s.sumLines(o, q, entry.Tickets, entry.OrderFee)
+	amounts := lines.taxed
+	if !isSale {
+		amounts = taxedSums{}.minus(amounts)
+	}
+	for class, amount := range amounts.plus(entry.Kept).plus(entry.Credit) {
+		var sum orderindex.Sum
+		if eventspec.TaxClass(class) == eventspec.TaxClassOf(false) {
+			sum = first
+		} else if amount == (taxedSum{}) {
+			continue
+		}
+		sum.AtMs = entry.AtMs
+		sum.Event = e.id
+		sum.By = o.Kind
+		sum.TaxBps = q.Rates[class]
+		if entry.Receipt != 0 {
+			l := e.letterheadFor(entry.Receipt)
+			sum.HasDocuments = true
+			sum.TimeZone = l.TimeZone
+			sum.Test = l.Test
+			sum.TaxMinor = amount.TaxMinor
+			sum.SalesMinor = amount.Minor
+		}
+		if !isSale {
+			sum.CreditsMinor = sum.SalesMinor
+			sum.SalesMinor = 0
+		}
+		x.AddSum(e.spec.Organization, &sum)
+	}
+}
+
+// eventFacts is what the reads across events need to know of an event.
+type eventFacts struct {
+	show     eventspec.ShowKey
+	name     string
+	timeZone string
+	currency holdfast.Currency
+	test     bool
+	orders   int
+}
+
+func (e *event) facts() eventFacts {
+	return eventFacts{show: e.spec.ShowKey(), name: e.spec.Name, timeZone: e.spec.TimeZone.Name,
+		currency: e.spec.Currency, test: e.spec.PaymentRules.Mode == holdfast.ModeTest, orders: len(e.orders)}
+}
+
+// indexedEvent is what a ColdEvent keeps for the index across events.
+type indexedEvent struct {
+	eventFacts
+	digest uint64 // of the event's records in the index, which Check cannot compute anew
+}
+
+// indexForOffload completes the index of an event that is about to be offloaded.
+func (s *state) indexForOffload(e *event) indexedEvent {
+	x := s.indexOf(e, true)
+	s.orderIndex.Add(x)
+	return indexedEvent{e.facts(), x.Digests()[e.id]}
+}
+
+func (x *indexedEvent) write(f *frame.Writer) {
+	for _, name := range []string{x.show.Organization, x.show.Name, x.name, x.timeZone, string(x.currency)} {
+		orderindex.WriteName(f, name)
+	}
+	f.Record()
+	f.Bool(x.test)
+	f.U32(uint32(x.orders))
+	f.U64(x.digest)
+}
+
+func (x *indexedEvent) read(f *frame.Reader) {
+	for _, name := range []*string{&x.show.Organization, &x.show.Name, &x.name, &x.timeZone, (*string)(&x.currency)} {
+		*name = orderindex.ReadName(f)
+	}
+	x.test = f.Bool()
+	x.orders = int(f.U32())
+	x.digest = f.U64()
+}

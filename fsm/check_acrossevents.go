@@ -1,0 +1,69 @@
+package fsm
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/internal/orderindex"
+)
+
+// checkAcrossEvents checks that the index across events has exactly what the orders say. Of an offloaded event, it must
+// have what it had at the offload.
+func (c *checker) checkAcrossEvents() {
+	if len(c.found) > 0 {
+		return // indexOf needs sound records
+	}
+	s := &c.state
+	digests := s.orderIndex.Digests()
+	for _, e := range s.events {
+		x := s.indexOf(e, false)
+		c.require(digests[e.id] == x.Digests()[e.id], RuleIndex, "the index across events is wrong for %s", e.id)
+		c.require(x.LastChange <= s.orderIndex.LastChange, RuleIndex, "%s has a change number from the future", e.id)
+		c.require(slices.Equal(slices.Collect(s.changesAfter(e, 0)), s.sortedChanges(e)), RuleIndex,
+			"%s has a wrong list of changes", e.id)
+		c.checkSums(e, x)
+		delete(digests, e.id)
+	}
+	for _, cold := range c.ColdEvents() {
+		c.require(digests[cold.Event] == cold.indexed.digest, RuleIndex,
+			"the index across events has changed for the offloaded %s", cold.Event)
+		delete(digests, cold.Event)
+	}
+	c.require(len(digests) == 0, RuleIndex, "the index across events has %d events of other shards", len(digests))
+}
+
+// checkSums checks that the sums of an event, which x has, equal those of its documents.
+func (c *checker) checkSums(e *event, x *orderindex.Index) {
+	type key struct {
+		by       holdfast.SaleKind
+		taxBps   uint16
+		test     bool
+		timeZone string
+	}
+	type amounts struct{ sales, credits, tax int64 }
+	differences := map[key]amounts{}
+	for sum := range x.Sums(e.spec.Organization, 0, math.MaxInt64) {
+		k := key{sum.By, sum.TaxBps, sum.Test, sum.TimeZone}
+		d := differences[k]
+		differences[k] = amounts{d.sales + sum.SalesMinor, d.credits + sum.CreditsMinor, d.tax + sum.TaxMinor}
+	}
+	for _, o := range c.state.ordersOf(e) {
+		for _, r := range c.state.receiptsOf(o) {
+			for _, taxed := range r.Taxes() {
+				k := key{r.SaleKind, taxed.TaxBps, r.Test, r.TimeZone}
+				d := differences[k]
+				d.tax -= taxed.TaxMinor
+				if r.IsCreditNote() {
+					d.credits -= taxed.GrossMinor
+				} else {
+					d.sales -= taxed.GrossMinor
+				}
+				differences[k] = d
+			}
+		}
+	}
+	maps.DeleteFunc(differences, func(_ key, d amounts) bool { return d == amounts{} })
+	c.require(len(differences) == 0, RuleReceipts, "the sums of %s differ from its documents: %+v", e.id, differences)
+}

@@ -1,0 +1,56 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+)
+
+// DayTotal is what was sold and what went back on one day, in one currency. Its amounts are those of the day's receipts
+// and credit notes, with tax, in minor units.
+type DayTotal struct {
+	Day      string            `json:"day,omitempty"` // such as 2027-03-12, in the time zone of each venue
+	Test     bool              `json:"test"`          // of events whose payments are in test mode
+	Currency holdfast.Currency `json:"currency"`
+
+	Orders      int `json:"orders"`
+	Tickets     int `json:"tickets"`      // sold, without extras
+	TicketsBack int `json:"tickets_back"` // refunded or never paid, whenever they were sold
+
+	SalesMinor   int64 `json:"sales_minor"`
+	CreditsMinor int64 `json:"credits_minor"` // money that went back is negative
+	GrossMinor   int64 `json:"gross_minor"`   // both together
+}
+
+// DayTotals is sorted by day, real money first, and then by currency.
+type DayTotals []DayTotal
+
+// Add adds t to the total of its day, mode and currency.
+func (all *DayTotals) Add(t DayTotal) {
+	at, found := slices.BinarySearchFunc(*all, t, func(a, b DayTotal) int {
+		return cmp.Or(cmp.Compare(a.Day, b.Day), compareModes(a.Test, b.Test), cmp.Compare(a.Currency, b.Currency))
+	})
+	if !found {
+		*all = slices.Insert(*all, at, t)
+		return
+	}
+	sum := &(*all)[at]
+	sum.Orders += t.Orders
+	sum.Tickets += t.Tickets
+	sum.TicketsBack += t.TicketsBack
+	sum.SalesMinor += t.SalesMinor
+	sum.CreditsMinor += t.CreditsMinor
+	sum.GrossMinor += t.GrossMinor
+}
+
+// compareModes sorts real money before that of test mode.
+func compareModes(aIsTest, bIsTest bool) int {
+	switch {
+	case aIsTest == bIsTest:
+		return 0
+	case aIsTest:
+		return 1
+	}
+	return -1
+}

@@ -1,0 +1,223 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/client/admin"
+	"github.com/holdfast-db/holdfast/client/organizer"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+	"github.com/holdfast-db/holdfast/internal/testkit/testcluster"
+	"github.com/holdfast-db/holdfast/internal/web/person"
+	"github.com/holdfast-db/holdfast/rpc/api"
+)
+
+// watchedShop is a shop of two shards, which notes the events that its owner's frontend reads.
+type watchedShop struct {
+	*shop
+	mu   sync.Mutex
+	read map[uint32]bool
+}
+
+func newWatchedShop(t *testing.T) *watchedShop {
+	s := &watchedShop{shop: &shop{T: t, cluster: testcluster.New(t, testcluster.Config{Shards: 2})}, read: map[uint32]bool{}}
+	s.client = s.cluster.Client()
+	s.vault = person.NewVault(person.RandomMasterKeys(), person.StoreOf(s.client))
+	s.owner = s.frontend("acme", client.WithDialOptions(grpc.WithChainUnaryInterceptor(s.note)))
+	return s
+}
+
+func (s *watchedShop) note(ctx context.Context, method string, request, reply any, cc *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
+	if r, ok := request.(*api.ReadRequest); ok && (r.GetEvent() != 0 || r.GetRead() == query.Events.Name) {
+		s.mu.Lock()
+		s.read[r.GetEvent()] = true
+		s.mu.Unlock()
+	}
+	return invoke(ctx, method, request, reply, cc, opts...)
+}
+
+// reads fails unless call reads exactly these events. The list of all events counts as event 0.
+func (s *watchedShop) reads(what string, call func(), want ...uint32) {
+	s.Helper()
+	s.mu.Lock()
+	clear(s.read)
+	s.mu.Unlock()
+	call()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if got := slices.Sorted(maps.Keys(s.read)); !slices.Equal(got, want) {
+		s.Errorf("%s reads the events %v, want %v", what, got, want)
+	}
+}
+
+// finish closes the sale of an event that has no date, and returns it.
+func (s *shop) finish(name string) holdfast.EventRef {
+	do(s, organizer.CloseSale, organizer.EventAction{Event: name})
+	e, err := s.client.Event(s.Context(), client.Named(name))
+	s.must(err)
+	return e.EventRef
+}
+
+// sellUndated is sellTo for an event that can be offloaded once its sale is closed: it has no date, and owes no mails.
+func (s *shop) sellUndated(event string, names ...string) (orders []organizer.Order) {
+	file := strings.NewReplacer("name: gala", "name: "+event, "starts: 2091-05-02 21:00\n", "").Replace(galaFile)
+	do(s, organizer.CreateEvent, organizer.EventFile{File: file})
+	do(s, organizer.OpenSale, organizer.EventAction{Event: event})
+	for _, name := range names {
+		orders = append(orders, do(s, organizer.Sell, organizer.SellRequest{
+			EventAction: organizer.EventAction{Event: event}, By: "cash", Selection: organizer.Selection{Best: 1},
+			Name: name, Mail: strings.ToLower(name) + "@example.org"}))
+	}
+	for effect, err := range s.client.Effects(s.Context(), client.Named(event)) {
+		s.must(err)
+		s.must(s.client.ReportEffect(s.Context(), client.EffectReport{Effect: effect.ID, Event: client.Named(event),
+			Result: holdfast.EffectDone}))
+	}
+	return orders
+}
+
+func TestReadsAcrossEventsTouchOnlyTheEventsOfTheirAnswer(t *testing.T) {
+	s := newWatchedShop(t)
+	s.cluster.SetWall(time.Date(2090, 1, 31, 22, 50, 0, 0, time.UTC)) // ten minutes before February in Berlin
+	old := s.sellUndated("january", "Meier", "Lopez")
+	s.cluster.SetWall(time.Date(2090, 1, 31, 23, 1, 0, 0, time.UTC))
+	s.sellUndated("february", "Rossi")
+	s.sellUndated("encore", "Meier")
+	acme := s.owner
+	s.owner = s.frontend("rival")
+	s.sellUndated("rave", "Meier")
+	s.owner = acme
+
+	for _, step := range []func(){
+		func() {},
+		func() {
+			event := s.finish("january")
+			_, err := admin.Of(s.client).MoveEvent(t.Context(), event, 3-event.Shard)
+			s.must(err)
+		},
+		func() { s.must(admin.Of(s.client).OffloadEvent(t.Context(), client.Named("january"))) },
+	} {
+		step()
+		s.reads("the ledger", func() {
+			got := ""
+			for _, month := range do(s.shop, organizer.GetLedger, organizer.LedgerRequest{Period: "2090"}).Months {
+				for _, total := range month.Totals {
+					got += fmt.Sprint(month.Month, " ", total.GrossMinor, ";")
+				}
+			}
+			if got != "2090-01 4000;2090-02 4000;" {
+				t.Errorf("the ledger has %s", got)
+			}
+		})
+		s.reads("the sales of a week", func() {
+			week := do(s.shop, organizer.GetDailySales, organizer.DailySalesRequest{From: "2090-01-30"})
+			if got := fmt.Sprint(week); got != "{[{2090-01-31 true eur 2 2 0 4000 0 4000} "+
+				"{2090-02-01 true eur 2 2 0 4000 0 4000}] [{ true eur 4 4 0 8000 0 8000}]}" {
+				t.Errorf("the week has %s", got)
+			}
+		})
+		for day, events := range map[string][]uint32{"2090-01-30": nil, "2090-01-31": {1}, "2090-02-01": {2, 3}} {
+			s.reads("the takings of "+day, func() {
+				do(s.shop, organizer.GetTakings, organizer.TakingsRequest{Day: day})
+			}, events...)
+		}
+		find := func(text, want string, events ...uint32) {
+			s.reads("a search for "+text, func() { s.finds(organizer.FindRequest{Query: text}, want) }, events...)
+		}
+		find("meier@example.org", "encore:Meier january:Meier", 1, 3)
+		find(old[1].Code, "january:Lopez", 1)
+		find(old[1].Order, "january:Lopez", 1)
+		find(holdfast.OrderID{1}.String(), "")
+	}
+	s.reads("a search for an unknown address", func() {
+		s.finds(organizer.FindRequest{Query: "nobody@nowhere.test"}, "more")
+	}, 2, 3)
+}
+
+func TestErasureTakesAnOrderOutOfTheIndexOfAddresses(t *testing.T) {
+	s := newShop(t)
+	id, err := holdfast.ParseOrderID(s.sellUndated("gala", "Meier")[0].Order)
+	s.must(err)
+	event := s.finish("gala")
+	s.must(admin.Of(s.client).OffloadEvent(t.Context(), event))
+	for _, want := range []int{1, 0} {
+		events, err := s.vault.EventsOf(t.Context(), s.client, "meier@example.org", query.EventsRequest{})
+		s.must(err)
+		order, err := s.client.GetOrder(t.Context(), event, id)
+		s.must(err)
+		if len(events) != want || (order.MailHash != holdfast.MailHash{}) != (want == 1) {
+			t.Errorf("the address leads to %v, want %d events; the order has %s", events, want, order.MailHash)
+		}
+		s.must(person.StoreOf(s.client).ErasePerson(t.Context(), event, id.Hold()))
+	}
+}
+
+func TestTheOrganizationsFeedMissesNothing(t *testing.T) {
+	s := newWatchedShop(t)
+	cursor := ""
+	feeds := func(want string) {
+		t.Helper()
+		var got []string
+		for more := true; more; {
+			page := do(s.shop, organizer.ListAllOrderChanges, organizer.ListRequest{Cursor: cursor, Limit: 2})
+			for _, o := range page.Items {
+				got = append(got, o.Name+":"+o.State)
+			}
+			cursor = page.NextCursor
+			more = page.HasMore
+		}
+		slices.Sort(got) // the shards may have changed orders in the same millisecond
+		if strings.Join(got, " ") != want {
+			t.Errorf("the feed has %q, want %q", got, want)
+		}
+	}
+	refund := func(o organizer.Order) {
+		do(s.shop, organizer.Refund, organizer.RefundRequest{All: true, ManualReference: "cash",
+			OrderAction: organizer.OrderAction{Event: o.EventName, Order: o.Order}})
+	}
+	feeds("")
+	first := s.sellUndated("first", "A", "B")
+	s.must(admin.Of(s.client).OffloadEvent(t.Context(), s.finish("first")))
+	second := s.sellUndated("second", "C", "D")
+	feeds("A:paid B:paid C:paid D:paid")
+	s.reads("a feed without news", func() { feeds("") })
+
+	refund(first[1]) // reloads the event
+	s.reads("a feed with one change", func() { feeds("B:refunded") }, 1)
+
+	// The reader has not seen this change, and is past its number on the shard to which the event then moves.
+	refund(second[0])
+	s.cluster.SetWall(s.cluster.Wall().Add(time.Minute))
+	refund(first[0])
+	ahead, err := parseFeedCursor(do(s.shop, organizer.ListAllOrderChanges, organizer.ListRequest{Cursor: cursor}).NextCursor,
+		"acme")
+	s.must(err)
+	moved := s.finish("second")
+	ahead.Places[moved.Shard-1] = feedPlace{}
+	cursor = ahead.String()
+	_, err = admin.Of(s.client).MoveEvent(t.Context(), moved, 3-moved.Shard)
+	s.must(err)
+	feeds("C:refunded D:paid")
+
+	s.owner = s.frontend("rival")
+	for _, bad := range []string{cursor, "evt_1.17", "AA"} {
+		_, err := organizer.ListAllOrderChanges.Call(t.Context(), s.owner, organizer.ListRequest{Cursor: bad})
+		if !errors.Is(err, errCursor) {
+			t.Errorf("the cursor %s: %v", bad, err)
+		}
+	}
+	cursor = ""
+	feeds("")
+}

@@ -1,0 +1,92 @@
+package conn
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"sync"
+
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// This file sends the reads across events, which every shard answers a part of.
+
+// AskEachShard makes a read on all shards that store events, at the same time. requestFor returns the request for a shard.
+// The answer of shard 1 is at index 0. The call fails if any shard fails.
+func AskEachShard[Q, A any](ctx context.Context, c Client, read query.Read[Q, A],
+	requestFor func(holdfast.ShardID) Q, opts ...ReadOption) ([]A, error) {
+	// The routes cannot serve, because they lack a shard that is new, or has no leader.
+	count, err := AskDirectory(ctx, c, query.ShardCount, query.None{}, opts...)
+	if err != nil {
+		return nil, err
+	}
+	answers := make([]A, min(count, holdfast.ShardsMax))
+	failures := make([]error, len(answers))
+	var asking sync.WaitGroup
+	for i := range answers {
+		shard := holdfast.ShardID(i + 1)
+		q := requestFor(shard)
+		asking.Go(func() { answers[i], failures[i] = AskShard(ctx, c, shard, read, q, opts...) })
+	}
+	asking.Wait()
+	return answers, cmp.Or(failures...)
+}
+
+// AskShards returns the parts of an answer, in which each event occurs once. A move between two of the reads would count
+// its event twice or never. So if any event has ever moved, it reads until no move has come between two rounds.
+func AskShards[Q, A any](ctx context.Context, c Client, read query.Read[Q, query.Part[A]], q Q,
+	opts ...ReadOption) ([]query.Part[A], error) {
+	const roundsMax = 10
+	before := uint64(0)
+	for range roundsMax {
+		parts, err := AskEachShard(ctx, c, read, func(holdfast.ShardID) Q { return q }, opts...)
+		if err != nil {
+			return nil, err
+		}
+		moves := uint64(0)
+		for _, part := range parts {
+			moves += part.Moves
+		}
+		if moves == before {
+			return parts, nil
+		}
+		before = moves
+	}
+	return nil, &holdfast.Error{Kind: holdfast.Unavailable, Op: opOf(read.Row),
+		Message: "events are moving between shards all the time; try again when they have arrived"}
+}
+
+// EventsWithOrders yields the events that a read finds on all shards, the newest first. It reads them in pages, and calls
+// requestBefore for each: with 0, and then with the id of the last event so far. An error ends the sequence.
+func EventsWithOrders[Q any](ctx context.Context, c Client, read query.Read[Q, query.Part[[]query.EventWithOrders]],
+	requestBefore func(holdfast.EventID) Q, opts ...ReadOption) iter.Seq2[query.EventWithOrders, error] {
+	return func(yield func(query.EventWithOrders, error) bool) {
+		for before := holdfast.EventID(0); ; {
+			parts, err := AskShards(ctx, c, read, requestBefore(before), opts...)
+			if err != nil {
+				yield(query.EventWithOrders{}, err)
+				return
+			}
+			var all []query.EventWithOrders
+			for _, part := range parts {
+				for _, e := range part.Answer {
+					e.Shard = part.LogPosition.Shard
+					all = append(all, e)
+				}
+			}
+			slices.SortFunc(all, func(a, b query.EventWithOrders) int { return cmp.Compare(b.ID, a.ID) })
+			// Beyond the size of one part, a shard may have left out newer events than another one has sent.
+			for _, e := range all[:min(len(all), query.EventsWithOrdersMax)] {
+				before = e.ID
+				if !yield(e, nil) {
+					return
+				}
+			}
+			if len(all) < query.EventsWithOrdersMax {
+				return
+			}
+		}
+	}
+}

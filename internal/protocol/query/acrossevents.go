@@ -1,0 +1,105 @@
+package query
+
+import (
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/fsm/view"
+)
+
+// This file has the requests and answers of the reads across events. conn.AskShards asks each shard for its part. In each
+// request, an empty Organization stands for all, and a user always gets their own.
+
+// Part is one shard's part of an answer.
+type Part[A any] struct {
+	Answer A
+	// Moves grows with each step of a move to or from the shard. While it stays the same on all shards, each event is in
+	// exactly one part.
+	Moves       uint64               `cbor:",omitzero"`
+	LogPosition holdfast.LogPosition `cbor:"-"`
+}
+
+// LedgerPart is a shard's part of a ledger.
+type LedgerPart struct {
+	view.Ledger
+	Events []holdfast.EventID `cbor:",omitempty"` // those with documents in the period, sorted
+}
+
+// DaysMax limits a DaysRequest.
+const DaysMax = 366
+
+// DaysRequest names some days, in the time zone of each event.
+type DaysRequest struct {
+	Organization string `cbor:",omitzero"`
+	First        int32  // days since 1 January 1970
+	Count        uint16
+}
+
+// Validate limits the number of days.
+func (q *DaysRequest) Validate() error {
+	if q.Count > DaysMax {
+		return invalid("Count", "%d days, at most %d", q.Count, DaysMax)
+	}
+	return nil
+}
+
+// EventsWithOrdersMax limits the events in a Part.
+const EventsWithOrdersMax = 256
+
+// EventsRequest asks for the newest events that have orders.
+type EventsRequest struct {
+	Organization string           `cbor:",omitzero"`
+	Show         string           `cbor:",omitzero"` // if not empty, only its dates
+	Before       holdfast.EventID `cbor:",omitzero"` // if not zero, only lower ids
+}
+
+// MailHashesMax limits an AddressRequest.
+const MailHashesMax = 1000
+
+// AddressRequest asks for the newest events in which an address may have bought, or been offered, a ticket. An address
+// has another hash in each organization.
+type AddressRequest struct {
+	EventsRequest
+	MailHashes []holdfast.MailHash `cbor:",omitempty"`
+}
+
+// Validate limits the number of hashes.
+func (q *AddressRequest) Validate() error {
+	if len(q.MailHashes) > MailHashesMax {
+		return invalid("MailHashes", "%d hashes, at most %d", len(q.MailHashes), MailHashesMax)
+	}
+	return nil
+}
+
+// NamedOrderRequest asks for the events that may have an order with this code or this id.
+type NamedOrderRequest struct {
+	EventsRequest
+	Code  holdfast.OrderCode `cbor:",omitzero"`
+	Order holdfast.OrderID   `cbor:",omitzero"`
+}
+
+// EventWithOrders is an event that is worth searching.
+type EventWithOrders struct {
+	ID                 holdfast.EventID
+	Shard              holdfast.ShardID `cbor:"-"`
+	Name, Organization string
+	Orders             int
+	Offloaded          bool `cbor:",omitzero"`
+}
+
+// Ref returns the reference with which the event is read.
+func (e *EventWithOrders) Ref() holdfast.EventRef {
+	return holdfast.EventRef{Name: e.Name, ID: e.ID, Shard: e.Shard}
+}
+
+// OrderChange is the place of an order in its organization's feed on one shard. The feed is sorted by these fields.
+type OrderChange struct {
+	Number   uint64
+	Event    holdfast.EventID
+	Position uint32 // of the order among those of its event: see FeedRequest
+}
+
+// ChangesRequest asks for the next places of a feed.
+type ChangesRequest struct {
+	Organization string `cbor:",omitzero"`
+	After        OrderChange
+	Limit        uint32 // more than FeedOrdersMax+1 counts as that
+}

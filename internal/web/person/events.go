@@ -1,0 +1,64 @@
+package person
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/holdfast-db/holdfast/client"
+	"github.com/holdfast-db/holdfast/fsm/holdfast"
+	"github.com/holdfast-db/holdfast/internal/protocol/conn"
+	"github.com/holdfast-db/holdfast/internal/protocol/query"
+)
+
+// EventsOf returns the events in which an address has bought or was offered a ticket, the newest first, from the shards'
+// indexes. It reads no event. Very rarely, an event of the list does not have the address. If q names no organization,
+// it asks with the address's hash in each one that has orders.
+func (v *Vault) EventsOf(ctx context.Context, c *client.Client, mail string, q query.EventsRequest,
+	opts ...conn.ReadOption) (events []query.EventWithOrders, err error) {
+	if !plausibleMail(normalizeMail(mail)) {
+		return nil, invalidField("mail", "not an email address")
+	}
+	organizations := []string{q.Organization}
+	if q.Organization == "" {
+		if organizations, err = sellers(ctx, c, opts); err != nil {
+			return nil, err
+		}
+	}
+	for some := range slices.Chunk(organizations, query.MailHashesMax) {
+		request := query.AddressRequest{EventsRequest: q}
+		for _, organization := range some {
+			request.MailHashes = append(request.MailHashes, v.MailHash(organization, mail))
+		}
+		requestBefore := func(id holdfast.EventID) query.AddressRequest {
+			request.Before = cmp.Or(id, q.Before)
+			return request
+		}
+		for e, err := range conn.EventsWithOrders(ctx, c, query.EventsOfAddress, requestBefore, opts...) {
+			if err != nil {
+				return nil, err
+			}
+			events = append(events, e)
+		}
+	}
+	slices.SortFunc(events, func(a, b query.EventWithOrders) int { return cmp.Compare(b.ID, a.ID) })
+	return slices.Compact(events), nil
+}
+
+// sellers returns the organizations that have had orders.
+func sellers(ctx context.Context, c *client.Client, opts []conn.ReadOption) (all []string, _ error) {
+	parts, err := conn.AskShards(ctx, c, query.Sellers, query.None{}, opts...)
+	for _, part := range parts {
+		all = append(all, part.Answer...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all), err
+}
+
+// mailHashIn is MailHash for the organization of an event.
+func (v *Vault) mailHashIn(ctx context.Context, c *client.Client, event holdfast.EventRef, mail string) (
+	holdfast.MailHash, error,
+) {
+	e, err := c.Event(ctx, event)
+	return v.MailHash(e.Spec.Organization, mail), err
+}
